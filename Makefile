@@ -107,7 +107,7 @@ CTL_SOURCES := $(wildcard src/ctl/main.cpp)
 SINK_SOURCES := $(wildcard src/sink/main.cpp)
 UNIT_SOURCES := $(filter-out tests/e2e/% tests/bench/% tests/fuzz/%,$(call sources_in,tests))
 # Where there is one thread only there is nothing for ThreadSanitizer to see.
-SINGLE_THREADED := broker config core doctor journal mqtt session sim sink topic transfer
+SINGLE_THREADED := broker config doctor journal mqtt session sim sink topic transfer
 ifeq ($(FLAVOUR),tsan)
   UNIT_SOURCES := $(filter-out tests/%_test.cpp,$(UNIT_SOURCES)) \
                   $(filter-out $(SINGLE_THREADED:%=tests/%/%),$(filter tests/%_test.cpp,\
@@ -122,7 +122,8 @@ SHARED_SOURCES := $(filter-out %_test.cpp %_fuzz.cpp tests/main.cpp tests/sim/%,
 
 # Most of the time goes into headers, so about 20 sources of a folder are compiled as one unit. What is
 # local to a source therefore has a name that no other source of its folder gives to something else.
-# A checksum of its name says which unit a source belongs to: a new file changes one unit.
+# A checksum of its name says which unit a source belongs to, so a new file changes one unit. Only each
+# 26th file of a folder brings a new unit, which divides the folder again.
 define UNIT_OF
 BEGIN { for (i = 32; i < 127; ++i) code[sprintf("%c", i)] = i }
 {
@@ -144,6 +145,9 @@ UNITED := $(if $(filter 0,$(UNITY)),,\
 UNIT_MEMBERS := $(if $(UNITED),$(shell printf '%s\n' $(UNITED) | awk '$(UNIT_OF)'))
 unit_sources = $(patsubst $(1):%,%,$(filter $(1):%,$(UNIT_MEMBERS)))
 UNITS := $(sort $(foreach member,$(UNIT_MEMBERS),$(firstword $(subst :, ,$(member)))))
+# A source that no unit has would be missing without an error, or only fail to link.
+LEFT_OUT := $(filter-out $(foreach unit,$(UNITS),$(call unit_sources,$(unit))),$(UNITED))
+$(if $(LEFT_OUT),$(error No compile unit has $(LEFT_OUT)))
 
 LIB_OBJECTS := $(patsubst %,$(B)/unity/%.o,$(filter-out tests%,$(UNITS))) \
                $(call objects_of,$(filter-out $(UNITED),$(LIB_SOURCES)))
@@ -306,7 +310,7 @@ test:
 	@$(MAKE) fuzz
 	@$(MAKE) e2e
 
-# The house's own rules (tests/tidy_test.cpp) are unit tests like the others.
+# The rules for this code base (tests/tidy_test.cpp) are unit tests like the others.
 check: unit-tests
 
 # ThreadSanitizer needs a fixed memory layout where the kernel randomises too many bits.
@@ -333,11 +337,11 @@ monitoring-test: $(PROMTOOL)
 	  $< test rules tests/monitoring/alerts.yml; } > build/monitoring.log 2>&1 || \
 	  { cat build/monitoring.log; exit 1; }
 
-# The two nodes of tests/sim: SEED=n tells the story of that run, RUNS=n tries so many.
+# The pairs of tests/sim: SEED=n tells the story of that run, RUNS=n tries so many.
 RUNS ?= 10000
 SEED ?= 0
 sim: $(UNIT_TESTS)
-	$(Q)TANDEMQ_SIM_SEED=$(SEED) TANDEMQ_SIM_SEEDS=$(RUNS) $< -tc='a pair keeps*'
+	$(Q)TANDEMQ_SIM_SEED=$(SEED) TANDEMQ_SIM_SEEDS=$(RUNS) $< -tc='a pair keeps*,bridged sites keep*'
 
 # What spin proves of failover/model, and how each bad order ends; `make test` asks again only when
 # the model has changed.
@@ -456,7 +460,7 @@ install: all
 	install -Dm644 etc/prometheus/* -t $(DESTDIR)$(PREFIX)/share/tandemq/prometheus
 	install -Dm644 etc/grafana/* -t $(DESTDIR)$(PREFIX)/share/tandemq/grafana
 	sed '$(PLACES)' etc/tandemq.conf > $(DESTDIR)$(DOCDIR)/tandemq.conf.example
-	for unit in $(filter-out %-sink-postgresql.service,$(wildcard systemd/*.service)); do \
+	for unit in $(filter-out %-sink-postgresql.service,$(wildcard systemd/*)); do \
 	  sed '$(PLACES)' $$unit > $(DESTDIR)$(UNITDIR)/$${unit##*/}; done
 	for page in $(filter-out %-sink-postgresql.8,$(wildcard docs/man/*.[158])); do \
 	  sed '$(PLACES)' $$page > $(DESTDIR)$(PREFIX)/share/man/man$${page##*.}/$${page##*/}; done
@@ -516,7 +520,7 @@ define HELP
   make run        a pair on ports 1883 and 1884 with its data in ./run; NODES=1 runs a single
                   broker, RUN_PORT=n chooses other ports
   make test       everything: build, check, fuzz, e2e
-  make check      the rules of the house and the unit tests; ARGS=-tc='pattern*' chooses
+  make check      the rules for this code base and the unit tests; ARGS=-tc='pattern*' chooses
   make asan       the unit tests under AddressSanitizer and UndefinedBehaviorSanitizer
   make tsan       the unit tests under ThreadSanitizer
   make monitoring-test  the alerts, played by promtool

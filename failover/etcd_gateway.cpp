@@ -165,12 +165,12 @@ std::string witness_key(const std::string& cluster) {
   return "/tandemq/" + cluster;
 }
 
-EtcdRequest read_request(const std::string& key) {
+HttpRequest read_request(const std::string& key) {
   return {"/v3/kv/txn",
           json_text({{"success", Json::array({range_of(key), range_of(heir_key(key))})}})};
 }
 
-EtcdRequest swap_request(const std::string& key, std::uint64_t expected_revision,
+HttpRequest swap_request(const std::string& key, std::uint64_t expected_revision,
                          const WitnessRecord& record) {
   const std::string heir = heir_key(key);
   return {"/v3/kv/txn",
@@ -179,7 +179,7 @@ EtcdRequest swap_request(const std::string& key, std::uint64_t expected_revision
                      {"failure", Json::array({range_of(key), range_of(heir)})}})};
 }
 
-EtcdRequest strike_request(const std::string& key, std::uint64_t expected_revision, Struck struck) {
+HttpRequest strike_request(const std::string& key, std::uint64_t expected_revision, Struck struck) {
   const std::string heir = heir_key(key);
   const std::string& lost = struck == Struck::heir ? heir : key;
   const Json removal = {{"request_delete_range", Json{{"key", encode_base64(lost)}}}};
@@ -192,17 +192,8 @@ EtcdRequest strike_request(const std::string& key, std::uint64_t expected_revisi
                      {"failure", Json::array({range_of(key), range_of(heir)})}})};
 }
 
-EtcdRequest authenticate_request(const std::string& user, const std::string& password) {
+HttpRequest authenticate_request(const std::string& user, const std::string& password) {
   return {"/v3/auth/authenticate", json_text({{"name", user}, {"password", password}})};
-}
-
-std::string http_text(const EtcdRequest& request, const std::string& host,
-                      const std::string& token) {
-  std::string text = "POST " + request.path + " HTTP/1.1\r\nHost: " + host +
-                     "\r\nContent-Type: application/json\r\nContent-Length: " +
-                     std::to_string(request.body.size()) + "\r\n";
-  if (!token.empty()) text += "Authorization: " + token + "\r\n";
-  return text + "\r\n" + request.body;
 }
 
 Outcome parse_read(const HttpAnswer& answer, const std::string& key) {

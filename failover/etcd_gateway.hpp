@@ -5,8 +5,8 @@
 // sent it. Plain functions; any thread.
 #pragma once
 
-#include "failover/http_answer.hpp"
 #include "failover/witness.hpp"
+#include "transport/http_message.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -14,24 +14,16 @@
 
 namespace tandemq {
 
-struct EtcdRequest {
-  std::string path;
-  std::string body;
-};
-
 // "/tandemq/CLUSTER".
 std::string witness_key(const std::string& cluster);
 
-EtcdRequest read_request(const std::string& key);
+HttpRequest read_request(const std::string& key);
 // Writes if nothing has changed since `expected_revision`, and reads otherwise, in one transaction.
-EtcdRequest swap_request(const std::string& key, std::uint64_t expected_revision,
+HttpRequest swap_request(const std::string& key, std::uint64_t expected_revision,
                          const WitnessRecord& record);
 // The same, but only deletes, which etcd also does when its database has reached its quota.
-EtcdRequest strike_request(const std::string& key, std::uint64_t expected_revision, Struck struck);
-EtcdRequest authenticate_request(const std::string& user, const std::string& password);
-// The whole of it as HTTP; without a token there is no header for it.
-std::string http_text(const EtcdRequest& request, const std::string& host,
-                      const std::string& token);
+HttpRequest strike_request(const std::string& key, std::uint64_t expected_revision, Struck struck);
+HttpRequest authenticate_request(const std::string& user, const std::string& password);
 
 // The server has not done what we asked, or is no etcd: another one may.
 struct EtcdRefusal {

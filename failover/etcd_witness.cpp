@@ -1,8 +1,8 @@
 #include "failover/etcd_witness.hpp"
 
-#include "failover/etcd_endpoint.hpp"
 #include "failover/etcd_gateway.hpp"
 #include "transport/client_tls.hpp"
+#include "transport/http_client.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -35,7 +35,7 @@ struct Job {
 // One job after the other; the first one of `jobs` is under way.
 class Lane : public std::enable_shared_from_this<Lane> {
  public:
-  Lane(asio::io_context& io, EtcdWitnessConfig config, std::vector<EtcdEndpoint> endpoints)
+  Lane(asio::io_context& io, EtcdWitnessConfig config, std::vector<HttpClient> endpoints)
       : io_(io),
         config_(std::move(config)),
         key_(witness_key(config_.cluster)),
@@ -45,7 +45,7 @@ class Lane : public std::enable_shared_from_this<Lane> {
   void stop();
 
  private:
-  using Answer = tl::expected<HttpAnswer, EtcdEndpoint::Failure>;
+  using Answer = tl::expected<HttpAnswer, HttpClient::Failure>;
 
   void begin();
   void try_endpoint();
@@ -53,7 +53,7 @@ class Lane : public std::enable_shared_from_this<Lane> {
   void on_token(const Answer& answer);
   void send();
   void on_answer(const Answer& answer);
-  void post(const EtcdRequest& request, const std::string& token,
+  void post(const HttpRequest& request, const std::string& token,
             void (Lane::*then)(const Answer&));
   bool repeat(const Answer& answer);
   void refuse(const EtcdRefusal& refusal);
@@ -63,7 +63,7 @@ class Lane : public std::enable_shared_from_this<Lane> {
   asio::io_context& io_;
   const EtcdWitnessConfig config_;
   const std::string key_;
-  std::vector<EtcdEndpoint> endpoints_;
+  std::vector<HttpClient> endpoints_;
   std::size_t current_ = 0;  // The one that answered last.
   std::string token_;        // Empty: none yet, or not needed.
   std::deque<Job> jobs_;
@@ -84,7 +84,7 @@ void Lane::add(Job job) {
   });
 }
 
-// Nobody is called from now on.
+// No callback is called from now on.
 void Lane::stop() {
   endpoints_.clear();
   jobs_.clear();
@@ -109,7 +109,7 @@ void Lane::try_endpoint() {
 }
 
 // The last endpoint to be tried has all the time that is left.
-void Lane::post(const EtcdRequest& request, const std::string& token,
+void Lane::post(const HttpRequest& request, const std::string& token,
                 void (Lane::*then)(const Answer&)) {
   const Job& job = jobs_.front();
   const auto own = Clock::now() + std::chrono::milliseconds(config_.endpoint_timeout_ms);
@@ -237,7 +237,7 @@ Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
     if (!made) return tl::unexpected(made.error());
     tls = std::move(*made);
   }
-  std::vector<EtcdEndpoint> endpoints;
+  std::vector<HttpClient> endpoints;
   for (EtcdUrl& url : urls) endpoints.emplace_back(io, std::move(url), url.tls ? tls : nullptr);
   return std::make_unique<EtcdWitness>(std::make_shared<Lane>(io, config, std::move(endpoints)));
 }

@@ -31,10 +31,10 @@ EchoFamily family_of(const asio::ip::address& address) {
 
 }  // namespace
 
-GatewayProbe::GatewayProbe(asio::io_context& io, Config config, Ports ports)
+GatewayProbe::GatewayProbe(asio::io_context& io, Config config, Callbacks callbacks)
     : io_(io),
       config_(std::move(config)),
-      ports_(std::move(ports)),
+      callbacks_(std::move(callbacks)),
       record_(config_.gap_ms),
       timer_(io) {}
 
@@ -94,7 +94,7 @@ void GatewayProbe::ask_later() {
 
 // What cannot be sent is not answered: an unreachable network is one that is silent.
 void GatewayProbe::ask() {
-  sent_.push_back({++number_, ports_.now()});
+  sent_.push_back({++number_, callbacks_.now()});
   if (sent_.size() > kSentKept) sent_.pop_front();
   for (const asio::ip::address& gateway : gateways_) {
     Door& door = doors_[gateway.is_v4() ? 0 : 1];
@@ -107,15 +107,16 @@ void GatewayProbe::ask() {
 
 bool GatewayProbe::answers() const {
   return !record_.since().is_never() &&
-         ms_between(record_.answered_at(), ports_.now()) <= config_.gap_ms + config_.every_ms;
+         ms_between(record_.answered_at(), callbacks_.now()) <= config_.gap_ms + config_.every_ms;
 }
 
 void GatewayProbe::tell() {
   // At the start the first answer is on its way.
   if (number_ * config_.every_ms <= config_.gap_ms || answers() == told_answers_) return;
   told_answers_ = !told_answers_;
-  ports_.warn(told_answers_ ? "a gateway answers again (failover.gateway)"
-                            : "no gateway answers (failover.gateway): this node may be cut off");
+  callbacks_.warn(told_answers_
+                      ? "a gateway answers again (failover.gateway)"
+                      : "no gateway answers (failover.gateway): this node may be cut off");
 }
 
 // ---------------------------------------------------------------- hear

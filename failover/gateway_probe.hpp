@@ -6,8 +6,8 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "failover/echo.hpp"
 #include "failover/gateway_record.hpp"
+#include "failover/icmp_echo.hpp"
 
 #include <array>
 #include <cstddef>
@@ -34,12 +34,12 @@ class GatewayProbe {
     std::uint64_t nonce = 0;   // Random.
   };
 
-  struct Ports {
+  struct Callbacks {
     std::function<Instant()> now;
     std::function<void(const std::string&)> warn;  // None answers any more, or one does again.
   };
 
-  GatewayProbe(asio::io_context& io, Config config, Ports ports);
+  GatewayProbe(asio::io_context& io, Config config, Callbacks callbacks);
 
   // The error is for the operator, and says what to allow.
   Result<void> start();
@@ -70,7 +70,7 @@ class GatewayProbe {
 
   asio::io_context& io_;
   const Config config_;
-  const Ports ports_;
+  const Callbacks callbacks_;
   GatewayRecord record_;
   std::vector<asio::ip::address> gateways_;
   std::array<Door, 2> doors_{Door{{}, EchoFamily::v4}, Door{{}, EchoFamily::v6}};

@@ -1,7 +1,7 @@
 // GatewayRecord: when the gateways have answered. One that answers is as good as all. What counts
 // is when the answered request was sent. A node whose gateways have answered without a gap since it
 // heard its peer last had a network all that time, so it is the peer that has none (machine.hpp).
-// Asks nobody; pure. Owned by gateway_probe, or by who simulates it.
+// Asks nobody; pure. Owned by gateway_probe or by the simulator.
 #pragma once
 
 #include "base/time.hpp"

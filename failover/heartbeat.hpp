@@ -1,16 +1,15 @@
-// Heartbeat: what one node says and knows over the second path: it numbers what it says, answers
-// what it has taken, and tells a sign of life from something that was recorded and is played back.
-// The sequence numbers of one incarnation of the peer rise, and what does not answer this
-// incarnation of ours counts for nothing; so a process that begins anew is believed when it has
-// answered us once.
+// Heartbeat: what one node says and knows over the second path: it numbers its datagrams, answers
+// those of the peer, and detects recorded ones that are replayed. The sequence numbers of one
+// incarnation of the peer rise, and what does not answer this incarnation of ours counts for
+// nothing; so a restarted process is accepted when it has answered once.
 //
-// Two times follow. heard_at: something of the peer came, so it lives. met_at: what it has answered
-// was sent then, so at that time or later each heard the other one; whatever was delayed on the way
-// or in a queue does not make it later.
+// Two times follow. heard_at: a datagram of the peer arrived, so it is running. met_at: its answer
+// is to a datagram sent then, so at that time or later both directions worked; whatever was delayed
+// on the way or in a queue does not make it later.
 //
 // A primary that has lost its standby asks it to write down that it is outdated, once for each
 // loss; the number of the loss comes back when that is on the disk (README.md, "Without a
-// witness"). Knows no socket and no clock. Pure; owned by heartbeat_port, or by the simulator.
+// witness"). Knows no socket and no clock. Pure; owned by heartbeat_socket, or by the simulator.
 #pragma once
 
 #include "base/time.hpp"
@@ -46,7 +45,7 @@ class Heartbeat {
     std::uint64_t incarnation = 0;  // Not 0.
   };
   struct Taken {
-    bool counts = false;   // It is a sign of life; peer() is what it says.
+    bool counts = false;   // It is a valid heartbeat; peer() has its content.
     bool answers = false;  // Its sender waits for an answer, to be believed.
   };
   static constexpr std::size_t kSentKept = 256;
@@ -58,7 +57,8 @@ class Heartbeat {
 
   // The next datagram.
   std::string beat(const Beat& about_us, Instant now);
-  // The error is for the log: somebody who does not belong here. What is late counts for nothing.
+  // The error is for the log: a sender that does not belong to this pair. What is late counts for
+  // nothing.
   Result<Taken> take(ByteView bytes, Instant now);
 
   // The last that counted; null: none yet.

@@ -50,7 +50,7 @@ std::string HeartbeatCodec::encode(const HeartbeatFrame& frame) {
 }
 
 Result<HeartbeatFrame> HeartbeatCodec::decode(ByteView bytes) {
-  if (!bytes.starts_with(kMagic)) return failure("it is no heartbeat");
+  if (!bytes.starts_with(kMagic)) return failure("it is not a heartbeat");
   if (bytes.size() <= kMagic.size()) return failure("it is cut short");
   const auto version = static_cast<std::uint8_t>(bytes[kMagic.size()]);
   if (version != kHeartbeatVersion)

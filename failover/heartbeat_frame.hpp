@@ -7,7 +7,7 @@
 //   cluster  checksum of cluster.id       flags  1 leads, 2 in sync, 4 outdated
 //   tag      HMAC-SHA256(key, all before); key = HMAC-SHA256(secret, "tandemq heartbeat")
 //
-// Numbers are big-endian. The tag says who has sent it, not when: heartbeat.hpp judges that.
+// Numbers are big-endian. The tag proves the sender, not the time: heartbeat.hpp judges that.
 // Pure values.
 #pragma once
 
@@ -27,7 +27,7 @@ inline constexpr std::uint8_t kHeartbeatVersion = 1;
 inline constexpr std::size_t kHeartbeatSize = 8 + 8 * 8 + 1 + 2 * 8 + kSha256Size;
 
 struct HeartbeatFrame {
-  // A datagram of somebody; incarnation 0: none.
+  // A datagram of any sender; incarnation 0: none.
   struct Number {
     std::uint64_t incarnation = 0;  // Random, of the process.
     std::uint64_t sequence = 0;     // From 1, and rising.

@@ -1,5 +1,5 @@
-// keepalived_config: the whole keepalived.conf of one node, explained line by line to who operates
-// it. etc/keepalived.conf.a and .b are what it makes of the addresses of the documentation.
+// keepalived_config: the whole keepalived.conf of one node, with every line explained.
+// etc/keepalived.conf.a and .b are what it makes of the addresses of the documentation.
 // Plain values; any thread.
 #pragma once
 

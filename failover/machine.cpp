@@ -1,5 +1,6 @@
 #include "failover/machine.hpp"
 
+#include "config/config.hpp"
 #include "failover/reach.hpp"
 
 #include <algorithm>
@@ -30,10 +31,11 @@ bool is_out_of_touch(const Facts& facts, std::uint32_t ms, Instant now) {
   return ms_between(facts.heard_at, now) >= ms;
 }
 
-// The record names who may lead; whether it is time to ask for it is judged here. The end of a
-// process is proof; otherwise its promise to a standby and its renewals have to be over. A primary
-// renews only while it misses its standby, so the record has to stand still from then on. With a
-// witness that is full it cannot, and has its standby taken out instead when alone_ms are over.
+// The record names the nodes that may lead; whether it is time to ask for it is judged here. The
+// end of a process is proof; otherwise its promise to a standby and its renewals have to be over. A
+// primary renews only while it misses its standby, so the record has to stand still from then on.
+// With a witness that is full it cannot, and has its standby taken out instead when alone_ms are
+// over.
 bool may_ask_witness(const Facts& facts, const Settings& settings, Instant now) {
   const Witnessed& witness = facts.witness;
   if (!witness.may_claim) return false;
@@ -58,7 +60,7 @@ bool gateway_answers(const Facts& facts, const Settings& settings, Instant now) 
   return !facts.gateway_since.is_never() && ms_between(facts.gateway_at, now) < settings.silent_ms;
 }
 
-// This node has had a network since both heard each other last, without a gap.
+// This node has had a network without a gap since the last contact with the peer.
 bool has_no_gap(const Facts& facts) {
   return facts.gateway_since < facts.heard_at;
 }
@@ -75,7 +77,7 @@ bool may_be_alone(const Facts& facts, const Settings& settings, Instant now) {
   return is_out_of_touch(facts, settings.alone_ms - std::min(settings.alone_ms, margin_ms), now);
 }
 
-// Of a node in sync, or claiming, that hears nobody any more.
+// Of a node in sync, or claiming, that no longer receives anything.
 std::optional<Event> classify_orphan(Role role, const Facts& facts, const Settings& settings,
                                      Instant now) {
   const bool may_lack = facts.standing.outdated || !facts.standing.in_sync;
@@ -85,8 +87,8 @@ std::optional<Event> classify_orphan(Role role, const Facts& facts, const Settin
     return gone && facts.standing.can_serve ? std::nullopt : std::optional(Event::refuted);
   if (!gone || settings.policy == FailoverPolicy::manual) return std::nullopt;
   Standing standing = facts.standing;
-  standing.follows = false;  // Of a host that is lost nobody closes the connection.
-  if (objection_to_lead(standing) != Objection::none) return std::nullopt;
+  standing.follows = false;  // Connections to a lost host are not closed.
+  if (promotion_blocker(standing) != Objection::none) return std::nullopt;
   return Event::primary_gone;
 }
 
@@ -119,8 +121,8 @@ bool is_cut_off(const Facts& facts, const Settings& settings, Instant now) {
          ms_between(facts.witness.renewed_at, now) >= kRenewalHolds_ms;
 }
 
-// Whoever is cut off from everything cannot rule out that its standby takes over; nor can who was,
-// for a while, since it heard that one last.
+// A node that is cut off from everything cannot rule out that its standby takes over; nor can who
+// was, for a while, since it heard that one last.
 bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instant now) {
   if (settings.policy != FailoverPolicy::gateway || facts.refused) return false;
   if (role != Role::paired && role != Role::stalled) return false;
@@ -133,12 +135,12 @@ bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instan
 
 std::optional<Event> classify_leader(Role role, const Facts& facts, const Settings& settings,
                                      Instant now) {
-  // The claim of whoever was offered the lead may be seen before its answer comes.
+  // The claim of a standby that was offered the lead may be seen before its answer.
   const bool claimed = facts.witness.superseded && role != Role::handing;
   if (facts.superseded || claimed) return Event::superseded;
   if (role == Role::handing) {
-    if (facts.move == Feed::Move::taken) return Event::taken;
-    if (facts.move == Feed::Move::none) return Event::declined;
+    if (facts.switchover == Switchover::Phase::accepted) return Event::taken;
+    if (facts.switchover == Switchover::Phase::none) return Event::declined;
   }
   if (is_isolated(role, facts, settings, now)) return Event::isolated;
   if (role == Role::promoting) return facts.serves ? std::optional(Event::serves) : std::nullopt;
@@ -147,8 +149,8 @@ std::optional<Event> classify_leader(Role role, const Facts& facts, const Settin
   const bool may_pair = !settings.witness || (facts.witness.answers && !facts.witness.full);
   if (role == Role::solo && facts.wants_pair && may_pair) return Event::standby_near;
   if (role != Role::paired) return std::nullopt;
-  if (facts.move == Feed::Move::drained) return Event::drained;
-  const bool offers = facts.may_offer && facts.move == Feed::Move::none;
+  if (facts.switchover == Switchover::Phase::drained) return Event::drained;
+  const bool offers = facts.may_offer && facts.switchover == Switchover::Phase::none;
   return offers && lacks_reach(facts, settings, now) ? std::optional(Event::clients_lost)
                                                      : std::nullopt;
 }
@@ -180,7 +182,7 @@ bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant 
   if (role != Role::stalled) return false;
   if (settings.witness || settings.policy == FailoverPolicy::manual || facts.refused) return true;
   if (facts.standby_answers || facts.standby_noted) return true;
-  // Whoever stood still may be led by now, and hears of it first.
+  // After a pause of the process another node may lead, so it asks first.
   return is_out_of_touch(facts, settings.alone_ms, now) &&
          ms_between(facts.awake_since, now) >= settings.alone_ms &&
          (!by_gateway || has_been_here(facts, facts.heard_at, settings.alone_ms));
@@ -188,7 +190,7 @@ bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant 
 
 Objection objection_to_promote(const Facts& facts, const Settings& settings, Instant now) {
   const Standing& standing = facts.standing;
-  const Objection objection = objection_to_lead(standing);
+  const Objection objection = promotion_blocker(standing);
   if (objection == Objection::follows || objection == Objection::not_whole ||
       objection == Objection::restored)
     return objection;
@@ -196,8 +198,8 @@ Objection objection_to_promote(const Facts& facts, const Settings& settings, Ins
   if (settings.witness && facts.witness.may_claim) return Objection::none;
   if (objection != Objection::none) return objection;
   if (settings.witness) return facts.witness.newer ? Objection::older : Objection::none;
-  // A peer that has answered has said how far its log goes. With `manual` the operator is the one
-  // who knows how the primary ended.
+  // A peer that has answered has said how far its log goes. With `manual` only the operator knows
+  // how the primary ended.
   const bool may_lack = standing.in_sync && !standing.peer_end &&
                         settings.policy != FailoverPolicy::manual &&
                         may_be_alone(facts, settings, now);

@@ -1,11 +1,11 @@
-// Machine: the failover of one node in one life: the role it has by the rules, and what has to be
+// Machine: the failover of one node in one role: the role it has by the rules, and what has to be
 // done now. classify() turns what the shell sees into events; nothing else judges facts. It asks no
 // clock and does nothing.
 // Owned by PairController; core thread.
 #pragma once
 
 #include "base/time.hpp"
-#include "config/config.hpp"
+#include "config/failover_config.hpp"
 #include "failover/rules.hpp"
 #include "failover/standing.hpp"
 #include "failover/witnessed.hpp"
@@ -15,6 +15,10 @@
 #include <deque>
 #include <optional>
 #include <string_view>
+
+namespace tandemq {
+struct Config;
+}
 
 namespace tandemq::failover {
 
@@ -33,10 +37,11 @@ Settings settings_of(const Config& config);
 struct Facts {
   Standing standing;        // Of a node that does not lead.
   bool tried_peer = false;  // It was dialled in vain, or has answered that it does not lead.
-  Instant heard_at;         // Each heard the other one; of a leader: when it was lost.
-  Instant seen_at;          // The last sign of life, which need not mean that it hears this node.
-  Instant awake_since;      // See Machine::wake().
-  bool refused = false;     // Since then: nobody listens there, so its process is dead.
+  Instant heard_at;         // The last contact in both directions; of a leader: when it was lost.
+  Instant
+      seen_at;  // The last heartbeat received, which does not prove that the peer receives ours.
+  Instant awake_since;   // See Machine::wake().
+  bool refused = false;  // Since then its port refuses connections, so its process is dead.
   // Of the gateways; see GatewayRecord.
   Instant gateway_at;
   Instant gateway_since = Instant::never();
@@ -47,16 +52,16 @@ struct Facts {
   // it. Never: it is there.
   Instant address_gone_at = Instant::never();
   // Of a node that leads.
-  bool may_offer = false;        // The lead, if clients do not reach it; see Event::clients_lost.
-  bool serves = false;           // The listeners are open.
-  bool wants_pair = false;       // The standby has all; see Feed::Wish.
-  bool wants_alone = false;      // The standby is lost.
-  bool standby_answers = false;  // It follows, knowing that it is not in sync.
-  bool standby_noted = false;    // It has written down that it is outdated, after this loss.
-  bool superseded = false;       // A newer term has been seen.
-  Instant promised_at;           // See Feed::Status.
-  Witnessed witness;             // If there is one.
-  Feed::Move move{};             // To the standby, as the operator wants it.
+  bool may_offer = false;          // The lead, if clients do not reach it; see Event::clients_lost.
+  bool serves = false;             // The listeners are open.
+  bool wants_pair = false;         // The standby has all; see QuorumChange.
+  bool wants_alone = false;        // The standby is lost.
+  bool standby_answers = false;    // It follows, knowing that it is not in sync.
+  bool standby_noted = false;      // It has written down that it is outdated, after this loss.
+  bool superseded = false;         // A newer term has been seen.
+  Instant promised_at;             // See Feed::Status.
+  Witnessed witness;               // If there is one.
+  Switchover::Phase switchover{};  // To the standby, as an operator wants it.
 };
 
 // What follows from the facts in this role; nothing: all is as it was.
@@ -72,8 +77,8 @@ Objection objection_to_promote(const Facts& facts, const Settings& settings, Ins
 // Whether the proof is the fence: not for a standby that cannot take over, and says so.
 bool needs_fence(Role role, const Facts& facts, const Settings& settings);
 
-// Whether the witness has to know that this node lives, or this node whether the other one does:
-// they do not hear each other. Never of a node that leads alone.
+// Whether this node must renew its record at the witness, or read the peer's: they do not hear each
+// other. Never of a node that leads alone.
 bool misses_peer(Role role, const Facts& facts, const Settings& settings, Instant now);
 
 class Machine {
@@ -89,8 +94,8 @@ class Machine {
 
   explicit Machine(const Settings& settings) : settings_(settings) {}
 
-  // Before the facts are looked at, many times a second. A process that stood still has heard
-  // nothing meanwhile, so it has to listen anew before it holds the other one's silence against it.
+  // Before the facts are looked at, many times a second. After a pause this process has received
+  // nothing, so it must listen again before it counts the silence of the peer.
   void wake(Instant now);
   [[nodiscard]] Instant awake_since() const { return awake_since_; }
   // What has happened; says what has to be done.

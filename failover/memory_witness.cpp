@@ -43,7 +43,7 @@ class MemoryWitness::Port final : public Witness {
 };
 
 std::unique_ptr<Witness> MemoryWitness::connect(const std::string& node) {
-  return std::make_unique<Port>(*this, ++ports_, node);
+  return std::make_unique<Port>(*this, ++callbacks_, node);
 }
 
 void MemoryWitness::send(Request request) {
@@ -57,7 +57,7 @@ void MemoryWitness::forget(std::uint64_t port) {
     if (request.port == port) request.callback = nullptr;
 }
 
-// Of those that are over nobody needs to know.
+// Finished ones need no callback.
 void MemoryWitness::clean() {
   std::erase_if(requests_, [](const Request& request) {
     return request.callback == nullptr && (request.outcome || request.lost);

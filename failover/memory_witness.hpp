@@ -1,6 +1,6 @@
 // MemoryWitness: a witness in memory, for tests and the simulator, with the faults that a real one
 // has. Nothing happens by itself: a request arrives when the caller says so, and so does its
-// answer. Owned by who tests; it outlives what connect() gave. One thread.
+// answer. Owned by the test; it outlives what connect() gave. One thread.
 #pragma once
 
 #include "failover/witness.hpp"
@@ -35,7 +35,7 @@ class MemoryWitness {
   void set_stalled(bool stalled) { stalled_ = stalled; }
   // It deletes, and writes nothing.
   void set_full(bool full) { full_ = full; }
-  // As if set up anew: no key, and revisions that begin again.
+  // As after a new installation: no key, and revisions that begin again.
   void lose_data();
   // From a backup: what stood there once does so again, at its old revision.
   void restore(const WitnessEntry& entry);
@@ -53,7 +53,7 @@ class MemoryWitness {
     std::optional<std::uint64_t> expects;  // Nothing: a read.
     WitnessRecord record;
     std::optional<Struck> struck;           // Instead of a record.
-    Witness::Callback callback;             // Null: nobody waits any more.
+    Witness::Callback callback;             // Null: cancelled.
     std::optional<WitnessOutcome> outcome;  // Nothing: it has not arrived.
   };
 
@@ -65,7 +65,7 @@ class MemoryWitness {
 
   WitnessEntry entry_;
   std::uint64_t revision_ = 0;
-  std::uint64_t ports_ = 0;  // So many there were.
+  std::uint64_t callbacks_ = 0;  // So many there were.
   std::uint64_t sent_ = 0;
   std::deque<Request> requests_;
   std::set<std::string> unreachable_;

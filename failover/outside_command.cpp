@@ -101,7 +101,7 @@ struct OutsideCommand::Process : std::enable_shared_from_this<Process> {
   pid_t pid = 0;  // 0: not started, or reaped.
   std::string text;
   std::array<char, kOutputBytes> incoming;
-  Done done;  // Null: nobody waits any more.
+  Done done;  // Null: cancelled.
 };
 
 // The io_context has gone before the process.

@@ -42,7 +42,7 @@ class OutsideCommand {
  private:
   struct Process;
   asio::io_context& io_;
-  std::shared_ptr<Process> process_;  // The last one; it lives until its process has ended.
+  std::shared_ptr<Process> process_;  // The last one; it exists until its process has ended.
 };
 
 }  // namespace tandemq

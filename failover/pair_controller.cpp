@@ -27,7 +27,8 @@ std::optional<PairAction> PairController::next() {
     const bool leads = std::holds_alternative<BeginTerm>(action);
     if (leads && (ended_ || machine_.role() != Role::promoting)) continue;
     const Feed* const feed = see_().feed;
-    const bool is_drained = feed != nullptr && feed->move() == Feed::Move::drained;
+    const bool is_drained =
+        feed != nullptr && feed->switchover_phase() == Switchover::Phase::drained;
     if (std::holds_alternative<OfferLead>(action) && !is_drained) continue;
     return action;
   }
@@ -49,13 +50,14 @@ void PairController::look() {
     take_verdict();
     while (const auto event = machine_.classify(facts(), now())) take(*event);
     offer_what_is_drained();
+    ask_for_lead();
     if (!proof_.under_way && may_prove(machine_.role(), facts(), settings(), now())) prove();
   }
   ask_witness();
   looking_ = false;
 }
 
-// A node that did not run itself cannot tell.
+// A node that was not running cannot know.
 void PairController::watch_silence() {
   const Facts seen = facts();
   const std::int64_t silent_ms = ms_between(heard_at_, seen.heard_at);
@@ -84,7 +86,7 @@ Action PairController::change(Event event) {
     actions_.emplace_back(RoleChanged{machine_.changes().back()});
   }
   if (role == Role::stalled || role == Role::handing || role == Role::demoting)
-    permitted_ = Feed::Wish::none;
+    permitted_ = QuorumChange::none;
   return action;
 }
 
@@ -103,7 +105,7 @@ void PairController::act(Action action) {
       if (witness_.admits) return dialogue_->admit(standby(), now());
       [[fallthrough]];
     case Action::go_alone:
-      permitted_ = action == Action::pair ? Feed::Wish::pair : Feed::Wish::alone;
+      permitted_ = action == Action::pair ? QuorumChange::pair : QuorumChange::alone;
       actions_.emplace_back(GrantWish{});
       return;
     case Action::hand_over:
@@ -179,14 +181,14 @@ void PairController::proven(std::uint64_t proof, bool holds, const std::string& 
 
 // ---------------------------------------------------------------- a term, and its end
 
-Result<bool> PairController::grants(Feed::Wish wish) {
-  if (wish == Feed::Wish::none || wish != permitted_) return false;
-  const bool alone = wish == Feed::Wish::alone;
+Result<bool> PairController::grants(QuorumChange change) {
+  if (change == QuorumChange::none || change != permitted_) return false;
+  const bool alone = change == QuorumChange::alone;
   const auto written = file_.change([alone](NodeState& state) {
     state.role = alone ? NodeState::Role::solo : NodeState::Role::primary;
   });
   if (!written) return tl::unexpected(written.error());
-  permitted_ = Feed::Wish::none;
+  permitted_ = QuorumChange::none;
   return true;
 }
 
@@ -226,8 +228,8 @@ bool PairController::end_run(bool aside) {
   const Feed* const feed = see_().feed;
   if (feed == nullptr) return true;
   const bool was_paired = file_.state().role == NodeState::Role::primary;
-  const bool may_lead_again =
-      feed->move() == Feed::Move::offered || (was_paired && machine_.is_superseded());
+  const bool may_lead_again = feed->switchover_phase() == Switchover::Phase::offered ||
+                              (was_paired && machine_.is_superseded());
   // If it cannot be written, the peer's answer decides whether the next run leads.
   if (demotes_ || !(aside || may_lead_again))
     static_cast<void>(

@@ -1,6 +1,6 @@
 // PairController: decides which node of a pair leads: when this node follows, takes over, continues
 // alone, takes a standby, hands the lead over and restarts. Its methods take events. next() returns
-// the actions, in order. PairService (node/pair_service) and the simulator (tests/sim/pair_node)
+// the actions, in order. PairService (pair/pair_service) and the simulator (tests/sim/pair_node)
 // carry the actions out and decide nothing.
 //
 // If something must be on the disk before an action, the controller writes it to node.state itself.
@@ -37,7 +37,7 @@ struct PairView {
   bool has_link = false;       // To the standby; of a node that does not lead: to the primary.
   // ---- Of a node that does not lead.
   StandbyStatus standby;
-  bool takes_image = false;     // A full sync is under way.
+  bool takes_snapshot = false;  // A full sync is under way.
   bool restored = false;        // Its data are from a backup, and the operator has not decided yet.
   std::string obstacle;         // Why its listeners cannot be opened. Empty: they can be.
   bool lacked_address = false;  // The virtual IP did not come to this node when it led last.
@@ -60,12 +60,13 @@ struct BeginTerm {       // Open the listeners, call begin_term(), lead, and cal
   bool offered = false;  // The primary waits for the answer: see answer_to_offer().
 };
 struct GrantWish {};    // Of the Feed: see grants().
-struct BeginHandover {  // hand_over(), then Feed::begin_move().
+struct BeginHandover {  // hand_over(), then Feed::begin_switchover().
   std::string reach;
 };
-struct OfferLead {  // Feed::offer()
+struct OfferLead {  // Feed::offer_lead()
   std::string reach;
 };
+struct AskForLead {};  // Of the standby: as if an operator had asked it to lead.
 struct DeclineOffer {  // Call Standby::decline(), and give a waiting operator the reason.
   std::string why;
 };
@@ -85,8 +86,8 @@ struct NearMiss {  // See RoleCounts::near_misses.
   std::int64_t silent_ms = 0;
 };
 using PairAction =
-    std::variant<RoleChanged, BeginTerm, GrantWish, BeginHandover, OfferLead, DeclineOffer,
-                 OfferLapsed, Restart, RunFence, AskWitness, NearMiss, LogLine>;
+    std::variant<RoleChanged, BeginTerm, GrantWish, BeginHandover, OfferLead, AskForLead,
+                 DeclineOffer, OfferLapsed, Restart, RunFence, AskWitness, NearMiss, LogLine>;
 
 // Writes down that this node leads in that term, alone.
 Result<void> note_lead(NodeFile& file, Term term);
@@ -139,9 +140,9 @@ class PairController {
   Result<void> outdated();
   Result<void> in_sync();
 
-  // ---- Called by a primary with each batch. True: the wish of the Feed is in node.state, so the
-  // caller grants it. An error: node.state cannot be written, and acknowledgements wait.
-  Result<bool> grants(Feed::Wish wish);
+  // ---- Called by a primary with each batch. True: the change is in node.state, so the caller
+  // confirms it to the Feed. An error: node.state cannot be written, and acknowledgements wait.
+  Result<bool> grants(QuorumChange change);
 
   // ---- BeginTerm.
   // Chooses the term and writes it down, when this node follows no more.
@@ -155,7 +156,7 @@ class PairController {
   // Whether the standby may be asked to lead now; the error says why not. `reach`: empty if an
   // operator wants it; a name_of(Reach) if clients do not reach this node.
   Result<void> hand_over(std::string reach);
-  void handover_failed();  // See Feed::take_move_failure().
+  void handover_failed();  // See Feed::take_switchover_failure().
   // The primary offers the lead; `reach` as above.
   void offered(const std::string& reach);
 
@@ -241,6 +242,7 @@ class PairController {
   void watch_silence();
   void offer_if_better();
   void offer_what_is_drained();
+  void ask_for_lead();
   [[nodiscard]] std::string objection_to_offer(const std::string& reach) const;
   void accept_offer();
 
@@ -269,7 +271,10 @@ class PairController {
   Proof proof_;
   Fence fence_;
   Offer offer_;
-  Feed::Wish permitted_ = Feed::Wish::none;
+  // Of a standby where keepalived did not run and now does. Never: it does not run.
+  Instant keepalived_since_ = Instant::never();
+  bool lacked_keepalived_ = false;
+  QuorumChange permitted_ = QuorumChange::none;
   std::string reach_;      // Of the last hand_over().
   Instant heard_at_;       // Facts::heard_at at the last look.
   bool followed_ = false;  // Standing::follows at the last look.

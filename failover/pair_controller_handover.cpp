@@ -12,6 +12,8 @@ namespace {
 // double.
 constexpr std::int64_t kOfferSoon_ms = 500;
 constexpr std::int64_t kOfferSeldom_ms = 30'000;
+// The keepalived of the primary may have started at the same time: it takes the address in 0.2 s.
+constexpr std::int64_t kOtherStarts_ms = 2'000;
 
 }  // namespace
 
@@ -26,7 +28,7 @@ Result<void> PairController::hand_over(std::string reach) {
     return failure("The witness does not answer, and without it the standby could not lead.");
   if (witness.full)
     return failure("The witness takes no writes, so this node could not be in sync afterwards.");
-  if (!view.feed->moves()) reach_ = std::move(reach);
+  if (!view.feed->switchover().is_under_way()) reach_ = std::move(reach);
   return {};
 }
 
@@ -44,12 +46,14 @@ void PairController::offer_if_better() {
 void PairController::offer_what_is_drained() {
   const Feed* const feed = see_().feed;
   const bool hands_over = machine_.role() == Role::handing && feed != nullptr;
-  if (hands_over && feed->move() == Feed::Move::drained) actions_.emplace_back(OfferLead{reach_});
+  if (hands_over && feed->switchover_phase() == Switchover::Phase::drained)
+    actions_.emplace_back(OfferLead{reach_});
 }
 
 void PairController::handover_failed() {
   const Feed* const feed = see_().feed;
-  if (demotes_ && feed != nullptr && !feed->has_offered()) static_cast<void>(demote(false));
+  if (demotes_ && feed != nullptr && !feed->switchover().has_offered_lead())
+    static_cast<void>(demote(false));
 }
 
 // ---------------------------------------------------------------- the standby
@@ -70,6 +74,28 @@ std::string PairController::objection_to_offer(const std::string& reach) const {
   if (reach.empty() && !gets_address && view.peer_has_address == true)
     return "keepalived does not run there, so vip.address would not come";
   return witness_.promotes ? "its operator has it promoted already" : "";
+}
+
+// Without keepalived on either node the virtual IP is on none, and the primary offers the lead
+// seldom. A standby whose keepalived starts first does not wait for that.
+void PairController::ask_for_lead() {
+  const PairView view = see_();
+  if (machine_.role() != Role::insync || view.peer_has_address == true) lacked_keepalived_ = false;
+  if (!view.address_gone_at.is_never()) {
+    lacked_keepalived_ = machine_.role() == Role::insync;
+    keepalived_since_ = Instant::never();
+    return;
+  }
+  keepalived_since_ = std::min(keepalived_since_, view.now);
+  if (!lacked_keepalived_ || view.peer_has_address != false ||
+      ms_between(keepalived_since_, view.now) < kOtherStarts_ms)
+    return;
+  lacked_keepalived_ = false;  // Once; the primary goes on offering.
+  if (!objection_to_offer(std::string(name_of(Reach::lost))).empty()) return;
+  log(Severity::warning,
+      "failover: the virtual IP is on neither node, and keepalived runs here again: this node asks "
+      "to lead");
+  actions_.emplace_back(AskForLead{});
 }
 
 void PairController::offered(const std::string& reach) {

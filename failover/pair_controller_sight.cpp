@@ -123,7 +123,7 @@ Standing PairController::standing(const PairView& view) const {
   standing.was = file_.state().role;
   standing.outdated = file_.state().outdated;
   standing.restored = view.restored;
-  standing.whole = !view.standby.differs && !view.takes_image;
+  standing.whole = !view.standby.differs && !view.takes_snapshot;
   standing.can_serve = view.obstacle.empty();
   standing.follows = view.has_link && !view.standby.greeting;
   standing.in_sync = view.standby.in_sync && !peer_.may_lead;
@@ -141,17 +141,19 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
   const Feed& feed = *view.feed;
   const Feed::Status status = feed.status(view.now);
   facts.heard_at = status.silent_since;
-  facts.seen_at = status.heard_at;
+  facts.seen_at = status.last_frame_at;
   facts.serves = view.serves;
   // A wish that is about to be granted is wanted no more.
-  facts.wants_pair = feed.wish() == Feed::Wish::pair && permitted_ != Feed::Wish::pair;
+  facts.wants_pair =
+      feed.quorum().wanted_change() == QuorumChange::pair && permitted_ != QuorumChange::pair;
   // A primary that has offered the lead gets no news of its own disk, so the wish would not come.
-  const bool lost = feed.has_offered() && !view.has_link;
-  facts.wants_alone = (feed.wish() == Feed::Wish::alone || lost) && permitted_ != Feed::Wish::alone;
+  const bool lost = feed.switchover().has_offered_lead() && !view.has_link;
+  facts.wants_alone = (feed.quorum().wanted_change() == QuorumChange::alone || lost) &&
+                      permitted_ != QuorumChange::alone;
   facts.standby_answers = status.answers;
   facts.superseded = feed.superseded_by().has_value();
   facts.promised_at = status.promised_at;
-  facts.move = feed.move();
+  facts.switchover = feed.switchover_phase();
 }
 
 void PairController::add_paths(const PairView& view, Facts& facts) const {

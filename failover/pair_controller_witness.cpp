@@ -78,7 +78,7 @@ void PairController::end_admission() {
   const bool asked = dialogue_->want() == WitnessDialogue::Want::admit;
   if (asked && dialogue_->verdict() == WitnessDialogue::Verdict::done) {
     witness_.admits = false;
-    permitted_ = Feed::Wish::pair;
+    permitted_ = QuorumChange::pair;
     actions_.emplace_back(GrantWish{});
   } else if (now() >= witness_.again_at) {
     witness_.again_at = now().plus_ms(kAskAgain_ms);

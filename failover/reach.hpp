@@ -27,8 +27,9 @@ inline constexpr std::int64_t kCarrierGone_ms = 200;
 // processes has died; a switchover takes 0.2 s.
 inline constexpr std::int64_t kAddressGone_ms = 400;
 // After a restart a switch may forward to one node sooner than to the other. The lead should not
-// move for that, so a standby counts a gateway only when it has answered for so long without a gap.
-// A needless move costs clients 0.2 s, waiting for a gateway that has just come back all of it.
+// move for that, so a standby counts a gateway only after it has answered for this long without a
+// gap. A needless move costs clients 0.2 s, waiting for a gateway that has just come back all of
+// it.
 inline constexpr std::int64_t kSteady_ms = 1'000;
 
 Reach reach_of(const Facts& facts, const Settings& settings, Instant now);

@@ -35,7 +35,7 @@ struct RoleEvent {
   bool operator==(const RoleEvent&) const = default;
 };
 
-// The event with which a life of a node ends, and another one in the same process begins.
+// The event with which a node ends its role and restarts in the same process.
 inline constexpr std::string_view kAnew = "starts anew";
 // The operator had failover.fence_command run: no change of the role.
 inline constexpr std::string_view kFenced = "fence";

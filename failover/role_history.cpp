@@ -1,6 +1,6 @@
 #include "failover/role_history.hpp"
 
-#include "config/files.hpp"
+#include "config/text_files.hpp"
 #include "failover/rules.hpp"
 
 #include <algorithm>
@@ -18,7 +18,7 @@ namespace tandemq::failover {
 namespace {
 
 constexpr mode_t kFileMode = 0640;
-constexpr std::size_t kLinesMax = 2 * RoleHistory::kKept;  // Then the file is made anew.
+constexpr std::size_t kLinesMax = 2 * RoleHistory::kKept;  // Then the file is written again.
 
 // All of it in one write, or an error.
 bool write_to(const std::string& path, int how, std::string_view bytes) {
@@ -33,7 +33,7 @@ bool write_to(const std::string& path, int how, std::string_view bytes) {
 
 }  // namespace
 
-// What begins a process or a life is no change, and neither is a note.
+// The first event of a process or of a role is not a change, and neither is a note.
 void RoleCounts::add(const RoleEvent& event) {
   if (event.from.empty() || event.from == event.to) return;
   ++changes;

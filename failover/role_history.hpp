@@ -1,8 +1,7 @@
-// RoleHistory: the last changes of this node's role, across the lives and restarts of its process,
-// in the file `role.events` of data.dir. A change is one short write and is not forced to the disk:
-// a power loss may cost the last ones, and a takeover never waits for them. A file that is damaged
-// is told of and made anew from what is sound in it; nothing that fails here keeps a node from
-// anything.
+// RoleHistory: the last changes of this node's role, also from before a restart, in the file
+// `role.events` of data.dir. A change is one short write and is not forced to the disk: a power
+// loss may cost the last ones, and a takeover never waits for them. A damaged file is logged, and
+// written again with its valid lines; nothing that fails here keeps a node from anything.
 // Owned by node; core thread.
 #pragma once
 
@@ -16,11 +15,12 @@
 
 namespace tandemq::failover {
 
-// How often since the process has started, over all lives of its nodes: owned by main.
+// Counts since the start of the process: owned by main.
 struct RoleCounts {
   std::uint64_t changes = 0;
   std::uint64_t leads = 0;  // Those by which the node has begun to lead.
-  // A slow primary was silent for half of heartbeat.timeout_ms or longer, and then was heard again.
+  // A slow primary was silent for half of heartbeat.timeout_ms or longer, but not long enough for a
+  // failover.
   std::uint64_t near_misses = 0;
   bool lacked_address = false;  // The virtual one, when the node led last.
 

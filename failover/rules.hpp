@@ -1,7 +1,7 @@
-// rules: who may do what when: one row for every role and event, with the next role, what the shell
-// has to do, and why. The facts are judged before (machine.hpp: classify), never here. That each
-// pair of role and event has exactly one row, and the safety rules below the table, are proven when
-// this is compiled. diagram.hpp prints the table; README.md of this folder holds it.
+// rules: the rules of failover: one row for every role and event, with the next role, what the
+// shell has to do, and why. The facts are judged before (machine.hpp: classify), never here. That
+// each pair of role and event has exactly one row, and the safety rules below the table, are proven
+// when this is compiled. diagram.hpp prints the table; README.md of this folder holds it.
 // Constants only.
 #pragma once
 
@@ -18,12 +18,12 @@ enum class Role : std::uint8_t {
   syncing,      // A primary is, and this node lacks something.
   insync,       // Every commit needs this node; it may take over when the primary is gone.
   claiming,     // The primary is silent; what the policy asks for is being proven.
-  promoting,    // It is going to lead; nobody is served yet.
+  promoting,    // It is going to lead; no client is served yet.
   solo,         // It leads alone.
   paired,       // It leads with a standby in sync.
   stalled,      // The standby is lost; acknowledgements wait until it may go on alone.
   handing,      // All is acknowledged, and the standby is asked to lead; nothing is sealed.
-  demoting,     // It stops serving; another life of the node follows.
+  demoting,     // It stops serving; the node then restarts with its new role.
 };
 inline constexpr std::size_t kRoles = 10;
 
@@ -35,8 +35,8 @@ enum class Event : std::uint8_t {
   primary_gone,  // Its process is dead, or it has been silent for long enough.
   proven,        // What the policy asks for has been proven: this node may act.
   refuted,       // It has not.
-  led_before,    // Nobody can have led since this node did.
-  listed,        // By the witness's record it may lead, and nobody does.
+  led_before,    // No other node can have led since this node did.
+  listed,        // By the record of the witness it may lead, and no node does.
   promote,       // The operator wants it, and nothing speaks against it, or he answers for it.
   serves,        // The listeners are open.
   standby_near,  // It has all that was ever committed.
@@ -61,7 +61,7 @@ enum class Action : std::uint8_t {
   take_vip,    // The address may come.
   pair,        // Write down that there is a standby in sync, then say so to it.
   go_alone,    // Write down that there is none, then let out what waits.
-  step_down,   // Stop to serve; follow whoever leads.
+  step_down,   // Stop serving; follow the node that leads.
   step_aside,  // The same, and lead again when the other one says that it has not led.
   hand_over,   // As a switchover that the operator asks for; the standby leads if it is better off.
   offer,       // Ask the standby to lead.

@@ -39,7 +39,7 @@ bool is_ahead(const Position& one, const Position& other) {
   return one.term != other.term ? other.term < one.term : other.lsn < one.lsn;
 }
 
-Objection objection_to_lead(const Standing& standing) {
+Objection promotion_blocker(const Standing& standing) {
   if (standing.follows) return Objection::follows;
   if (!standing.can_serve) return Objection::cannot_serve;
   if (!standing.whole) return Objection::not_whole;
@@ -49,6 +49,13 @@ Objection objection_to_lead(const Standing& standing) {
   if (standing.peer_returns) return Objection::peer_returns;
   if (standing.in_sync || standing.peer_end || led_alone(standing)) return Objection::none;
   return is_empty(standing) ? Objection::empty : Objection::unknown;
+}
+
+Objection establish_blocker(const Standing& standing) {
+  const Objection objection = promotion_blocker(standing);
+  const bool may_lack = objection == Objection::empty || objection == Objection::outdated ||
+                        objection == Objection::peer_has_more;
+  return may_lack ? objection : Objection::none;
 }
 
 bool leads_again(const Standing& standing) {
@@ -67,22 +74,21 @@ Term next_term(Term seen, std::uint64_t number, bool forced) {
 std::string_view sentence_of(Objection objection) {
   switch (objection) {
     case Objection::none:
-      return "Nothing speaks against it.";
+      return "It can be promoted.";
     case Objection::follows:
       return "A primary is connected: 'tandemqctl switchover' moves the leadership here without "
              "loss.";
     case Objection::cannot_serve:
       return "Its listeners cannot be opened.";
     case Objection::not_whole:
-      return "What is here is not whole: it needs a full sync.";
+      return "Its data are incomplete: it needs a full sync.";
     case Objection::restored:
-      return "The data here come from a backup: by force both nodes go back to them, and "
-             "'tandemqctl "
-             "demote' gives them up.";
+      return "This node has a restored backup: 'promote --force' takes both nodes back to it, "
+             "'tandemqctl demote' discards it.";
     case Objection::outdated:
       return "The primary went on without this node: acknowledged messages may be missing.";
     case Objection::peer_has_more:
-      return "The peer has more: promote that one.";
+      return "The other node has newer data: promote that one.";
     case Objection::peer_returns:
       return "The other node led last, has started again, and leads in a moment.";
     case Objection::empty:
@@ -96,7 +102,7 @@ std::string_view sentence_of(Objection objection) {
     case Objection::unknown:
       break;
   }
-  return "This node was not in sync when it last heard of the primary.";
+  return "This node was not in sync when it last saw the primary.";
 }
 
 }  // namespace tandemq::failover

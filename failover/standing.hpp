@@ -1,5 +1,5 @@
 // Standing: what a node that does not lead knows of itself and of its peer, and whether it may lead
-// without an operator who answers for it. Pure values; no clock is asked (invariants I3, I5).
+// without --force. Pure values; no clock is asked (invariants I3, I5).
 #pragma once
 
 #include "journal/record.hpp"
@@ -23,7 +23,7 @@ struct Standing {
   Position end;                      // Of its log.
   std::optional<Position> peer_end;  // Of a peer that has said that it does not lead,
   Term peer_term;                    // and the highest term that it has seen.
-  bool peer_yields = false;          // It led with this node in sync, has less, and was told so.
+  bool peer_yields = false;          // It led with this node in sync, has less data, and knows it.
   bool peer_returns = false;  // It led with this node in sync, and may lead again at any moment.
 };
 
@@ -37,17 +37,20 @@ enum class Objection : std::uint8_t {
   peer_has_more,
   peer_returns,
   empty,  // It has no data, and the peer has not said that it has none either.
-  alone,  // The primary may have gone on alone since it was heard last.
+  alone,  // The primary may have gone on alone since the last contact.
   older,  // The witness knows of a newer term.
   unknown,
 };
 
 // Whether the log that ends at `one` may hold what the other does not.
 bool is_ahead(const Position& one, const Position& other);
-// Why it must not lead: acknowledged messages may be missing here, or somebody leads.
-Objection objection_to_lead(const Standing& standing);
-// Whether it goes on leading after a restart: it led last, and nobody can have led since. A node
-// without data never does.
+// Why it must not lead: acknowledged messages may be missing here, or another node leads.
+Objection promotion_blocker(const Standing& standing);
+// Why it must not write the first record at the witness, which would let it lead: acknowledged
+// messages are known to be missing here, or may be.
+Objection establish_blocker(const Standing& standing);
+// Whether it goes on leading after a restart: it led last, and no other node can have led since. A
+// node without data never does.
 bool leads_again(const Standing& standing);
 // Of a new leader: above all that it has seen. By force by far, so that it also outlasts terms that
 // the other node has begun unseen: the operator's word counts, not the name of the node.

@@ -1,5 +1,6 @@
 #include "failover/vip.hpp"
 
+#include "config/config.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip_bid.hpp"
 

@@ -9,7 +9,6 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
 
 #include <optional>
 #include <string>
@@ -17,8 +16,10 @@
 
 namespace tandemq {
 
+struct Config;
+
 struct VipConfig {
-  std::string role_file;   // Empty: there is no keepalived to tell.
+  std::string role_file;   // Empty: keepalived is not used.
   std::string claim_file;  // Empty: a stale primary is not outbid.
   std::string address;     // As vip.address has it. Empty: it is not looked for.
 };
@@ -32,8 +33,8 @@ class Vip {
   // to do.
   static Result<Vip> open(const VipConfig& config);
 
-  // Written at each call, also when nothing changes, so that a file that somebody has removed comes
-  // back with the next one.
+  // Written at each call, also without a change, so that a deleted file comes back with the next
+  // one.
   Result<void> set_role(bool may_hold);
   Result<void> set_claim(int claim);
 

@@ -24,8 +24,8 @@ bool VipCommand::is_busy() const {
   return command_.is_running();
 }
 
-// The next one begins before the end of this one is told, so that who hears of it sees that there
-// is more to come.
+// The next one begins before the end of this one is reported, so that the callback sees that more
+// follows.
 void VipCommand::start(Deed deed) {
   std::vector<std::string> words = words_;
   words.emplace_back(name_of(deed));

@@ -1,7 +1,7 @@
 // VipCommand: runs vip.command as COMMAND take ADDRESS... when this node gets the virtual IP and
 // COMMAND release ADDRESS... when it gives it up: for clouds, where gratuitous ARP moves no
-// address. One after the other; of what is asked for meanwhile the last one counts, so the command
-// must bear being told the same thing twice. It logs nothing: VirtualIp does, from `ended`.
+// address. One after the other; of requests made meanwhile only the last one counts, so the command
+// must be idempotent. It logs nothing: VirtualIp does, from `ended`.
 // Owned by VirtualIp; one io_context, one thread.
 #pragma once
 

@@ -21,22 +21,22 @@ std::vector<std::string> bare(std::vector<std::string> addresses) {
 }  // namespace
 
 VirtualIp::VirtualIp(asio::io_context& io, VipConfig config,
-                     const std::vector<std::string>& command, Ports ports)
+                     const std::vector<std::string>& command, Callbacks callbacks)
     : config_(std::move(config)),
       has_command_(!command.empty()),
-      ports_(std::move(ports)),
+      callbacks_(std::move(callbacks)),
       command_(io, command, bare(vip_addresses(config_.address)),
                [this](VipCommand::Deed deed, const CommandEnd& end) {
-                 ports_.log({end.succeeded ? Severity::info : Severity::error,
-                             std::string("vip.command ") + name_of(deed) + ": " + end.what + " " +
-                                 end.output});
+                 callbacks_.log({end.succeeded ? Severity::info : Severity::error,
+                                 std::string("vip.command ") + name_of(deed) + ": " + end.what +
+                                     " " + end.output});
                }) {}
 
 Result<void> VirtualIp::open() {
   auto files = Vip::open(config_);
   if (!files) return tl::unexpected(std::move(files.error()));
   files_.emplace(std::move(*files));
-  bid_.begin(files_->says_held(), ports_.now());
+  bid_.begin(files_->says_held(), callbacks_.now());
   return {};
 }
 
@@ -63,9 +63,9 @@ void VirtualIp::bid(bool served) {
 
 void VirtualIp::write_files() {
   if (auto written = files_->set_role(bid_.may_hold()); !written)
-    ports_.log({Severity::error, "failover: " + written.error().text});
+    callbacks_.log({Severity::error, "failover: " + written.error().text});
   if (auto written = files_->set_claim(bid_.claim()); !written)
-    ports_.log({Severity::error, "failover: " + written.error().text});
+    callbacks_.log({Severity::error, "failover: " + written.error().text});
 }
 
 // ---------------------------------------------------------------- whether it is here
@@ -83,7 +83,7 @@ bool VirtualIp::has_or_gets_address(const std::optional<Vip::Sight>& sight, Inst
 
 // A keepalived that was killed leaves it where it was.
 void VirtualIp::watch() {
-  const Instant now = ports_.now();
+  const Instant now = callbacks_.now();
   if (!files_ || (!bid_.yields() && ms_between(looked_at_, now) < kAddressEvery_ms)) return;
   looked_at_ = now;
   const auto sight = files_->look();
@@ -105,15 +105,17 @@ void VirtualIp::watch() {
 
 void VirtualIp::complain() {
   if (unexpected_ == kUnexpectedLooks)
-    ports_.log({Severity::error, "failover: vip.address " + config_.address +
-                                     " is on this machine, and this node does not lead: is "
-                                     "keepalived dead? 'systemctl restart keepalived' removes the "
-                                     "address"});
+    callbacks_.log(
+        {Severity::error, "failover: vip.address " + config_.address +
+                              " is on this machine, and this node does not lead: is "
+                              "keepalived dead? 'systemctl restart keepalived' removes the "
+                              "address"});
   if (missing_ == kMissingLooks && !has_command_)
-    ports_.log({Severity::error, "failover: this node leads, and vip.address " + config_.address +
-                                     " is not on this machine, so no client reaches it: is "
-                                     "keepalived running, and does it read vip.role_file? "
-                                     "'tandemqctl doctor' looks"});
+    callbacks_.log({Severity::error, "failover: this node leads, and vip.address " +
+                                         config_.address +
+                                         " is not on this machine, so no client reaches it: is "
+                                         "keepalived running, and does it read vip.role_file? "
+                                         "'tandemqctl doctor' looks"});
 }
 
 }  // namespace tandemq::failover

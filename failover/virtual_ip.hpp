@@ -24,14 +24,14 @@ namespace tandemq::failover {
 
 class VirtualIp {
  public:
-  struct Ports {
+  struct Callbacks {
     std::function<Instant()> now;
     std::function<void(const LogLine&)> log;
   };
 
   // `command`: the words of vip.command; see parse_command().
   VirtualIp(asio::io_context& io, VipConfig config, const std::vector<std::string>& command,
-            Ports ports);
+            Callbacks callbacks);
 
   // The error is for the operator.
   Result<void> open();
@@ -60,7 +60,7 @@ class VirtualIp {
 
   const VipConfig config_;
   const bool has_command_;
-  const Ports ports_;
+  const Callbacks callbacks_;
   VipCommand command_;
   std::optional<Vip> files_;
   VipBid bid_;

@@ -1,8 +1,8 @@
 // Witness: the third place that decides what two nodes cannot decide between them (I4, I5): one
-// record, changed only by who names the revision that it read. Every read is linearizable. A
-// witness that is full takes no new record, but it still deletes: so that of the heir (heir_of())
-// stands beside each record from the beginning, and to strike one of the two out is a change too.
-// It never throws and never blocks.
+// record, changed only by compare-and-swap on its revision. Every read is linearizable. A witness
+// that is full takes no new record, but it still deletes: so that of the heir (heir_of()) stands
+// beside each record from the beginning, and to strike one of the two out is a change too. It never
+// throws and never blocks.
 // Owned and called by node, on the core thread; callbacks come on that thread too, each once, and
 // never within read() or swap(). To stop is to destroy it, which a callback may do: those that
 // still wait are dropped, and a swap that was sent may yet be done.
@@ -30,17 +30,17 @@ struct WitnessDone {
   WitnessEntry entry;
 };
 
-// Our record does not stand there, but this one. Somebody else has written.
+// Our record does not stand there, but this one. Another node has written it.
 struct WitnessConflict {
   WitnessEntry entry;
 };
 
-// Nobody answered in time, or nothing that makes sense. A swap is then neither done nor not done,
-// and it may still arrive later, even after a read that did not show it. What ends the doubt is the
-// next swap that is done, or a record that is ours: it leaves the late one no revision to meet.
+// No valid answer in time. A swap is then neither done nor not done, and it may still arrive later,
+// even after a read that did not show it. What ends the doubt is the next swap that is done, or a
+// record that is ours: it leaves the late one no revision to meet.
 struct WitnessUnknown {
   std::string why;
-  // Of what stands there and is no record, for the operator who replaces it; otherwise 0.
+  // Of data there that are not a record, for the operator that replaces them; otherwise 0.
   std::uint64_t damaged_revision = 0;
   bool full = false;  // It takes no writes. This swap is not done, and never will be.
 };

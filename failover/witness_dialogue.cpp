@@ -19,8 +19,8 @@ const std::string kNoRecord =
 
 const std::string kOld =
     "The record at the witness is older than what this node knows: the witness was restored from a "
-    "backup. The primary writes it anew. If there is none, 'tandemqctl promote --force' on the "
-    "node with the newest messages does";
+    "backup. The primary writes it again. If there is no primary, run 'tandemqctl promote --force' "
+    "on the node with the newest messages";
 
 const std::string kFull =
     "The witness takes no writes: the database of etcd has reached its quota (alarm NOSPACE). The "
@@ -167,7 +167,7 @@ std::optional<WitnessDialogue::Request> WitnessDialogue::swap(Instant now) {
   if (!record) {
     if (verdict_ == Verdict::pending) refuse(record.error().text);
     trouble_ = record.error().text;
-    // Whether the record comes back, or somebody else has written one.
+    // Whether the record is back, or another node has written one.
     return want_ == Want::claim ? std::nullopt : read(now);
   }
   asked_.waits = asked_.swaps = true;
@@ -260,7 +260,7 @@ void WitnessDialogue::take_conflict() {
     verdict_ = Verdict::done;
     hold_since(wished_at_);
   } else if (!claim_.peer_dead && !claim_.forced) {
-    refuse("the record has changed: the primary lives, or another node leads");
+    refuse("the record has changed: the primary is running, or another node leads");
   }
 }
 

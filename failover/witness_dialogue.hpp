@@ -17,9 +17,9 @@
 
 namespace tandemq::failover {
 
-// For so long after its last renewal was sent a primary may still serve.
+// A primary may serve for this long after it has sent its last renewal.
 inline constexpr std::int64_t kRenewalHolds_ms = 800;
-// For so long a standby sees the record unmoved before it claims: longer than that.
+// A standby must see the record unchanged for this long before it claims: longer than that.
 inline constexpr std::int64_t kUnmoved_ms = 900;
 
 class WitnessDialogue {
@@ -88,7 +88,7 @@ class WitnessDialogue {
   [[nodiscard]] Instant answered_at() const { return answered_at_; }  // Zero: never.
   // When the last swap of this term that was done was sent. Zero: none.
   [[nodiscard]] Instant renewed_at() const { return renewed_at_; }
-  // Somebody else leads there, in a newer term than ours.
+  // Another node leads there, in a newer term.
   [[nodiscard]] bool superseded() const;
   // It takes no writes, as far as is known. A renewal is then an answer that shows this node
   // leading.
@@ -124,7 +124,8 @@ class WitnessDialogue {
   Term ours_;  // Of the last claim, done or not.
   WitnessMember standby_;
   WitnessRecord record_;  // To establish.
-  WitnessRecord held_;  // Of a leader: what it has written last, and nobody else can have changed.
+  WitnessRecord
+      held_;  // Of a leader: what it has written last, which no other node can have changed.
   Term seen_;
   struct Question {  // The last one.
     Instant sent_at;

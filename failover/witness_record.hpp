@@ -1,6 +1,7 @@
-// WitnessRecord: what the witness knows of the pair, the value of its one key: who leads in which
-// term, and who may be promoted; and the rules by which it may change. A rule gives the record to
-// swap in, or says why there is none; that nobody else changed it meanwhile, the swap sees to.
+// WitnessRecord: what the witness knows of the pair, the value of its one key: which node leads in
+// which term, and which may be promoted; and the rules by which it may change. A rule gives the
+// record to swap in, or says why there is none; the compare-and-swap ensures that it has not
+// changed meanwhile.
 //
 //   {"format": 1, "term": {"counter": "7", "node": "81985529216486895"}, "primary": "a",
 //    "insync": [{"node": "a", "incarnation": "17", "boot": "7f3c…"}], "mode": "written",
@@ -11,7 +12,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
+#include "config/replication_config.hpp"
 #include "journal/term.hpp"
 
 #include <cstdint>
@@ -39,7 +40,7 @@ struct WitnessRecord {
   std::vector<WitnessMember> insync;                // The primary, then its standby if it has one.
   ReplicationMode mode = ReplicationMode::written;  // By which `insync` commits.
   std::uint64_t renew = 0;                          // Rises with every change.
-  bool released = false;  // The primary has stepped down; nobody need wait for it.
+  bool released = false;  // The primary has stepped down; no wait is needed.
   // Since it leads, the primary has forced all that it had to its disk. Before, what was said of a
   // standby is still true of it.
   bool settled = false;
@@ -69,7 +70,8 @@ WitnessRecord without(Struck struck, const WitnessRecord& record);
 Result<WitnessRecord> claim(const WitnessRecord& record, const WitnessMember& us, Term term,
                             bool pair_here = false);
 
-// These are for the primary, in its own term `ours`: a record of another term is somebody else's.
+// These are for the primary, in its own term `ours`: a record of another term belongs to another
+// primary.
 
 // I4: the standby is out before anything is acknowledged without it.
 Result<WitnessRecord> go_alone(const WitnessRecord& record, Term ours);
@@ -77,7 +79,7 @@ Result<WitnessRecord> go_alone(const WitnessRecord& record, Term ours);
 Result<WitnessRecord> admit(const WitnessRecord& record, Term ours, const WitnessMember& standby,
                             ReplicationMode mode);
 Result<WitnessRecord> renewed(const WitnessRecord& record, Term ours);
-// The last word of a primary that serves nobody any more.
+// The last record of a primary that no longer serves clients.
 Result<WitnessRecord> release(const WitnessRecord& record, Term ours);
 
 }  // namespace tandemq

@@ -46,7 +46,7 @@ Witnessed witnessed(const WitnessDialogue& dialogue, const Standing& standing,
   const std::string& us = dialogue.us().node;
   seen.left_out = !lists(*record, us);
   seen.released = record->released;
-  // It has given its leadership away, unless there is nobody who could take it.
+  // It has released its leadership, unless no other node could take it.
   seen.own = record->primary == us && (!record->released || record->insync.size() == 1);
   seen.unmoved_since = dialogue.unmoved_since();
   seen.newer = !is_as_old(*record, standing, record->primary == us);

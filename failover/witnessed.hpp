@@ -13,7 +13,7 @@ struct Witnessed {
   bool may_claim = false;  // This node may lead by the record.
   bool left_out = false;   // The primary has gone on without this node.
   bool newer = false;      // The record is of a term that the data here are too old for.
-  bool own = false;        // An earlier life of this node led last, and may go on.
+  bool own = false;        // This node led last, before its restart, and may go on.
   bool released = false;   // The primary has stepped down.
   bool superseded = false;
   bool full = false;                         // It takes no writes.
@@ -24,7 +24,7 @@ struct Witnessed {
 Witnessed witnessed(const WitnessDialogue& dialogue, const Standing& standing,
                     std::uint64_t term_number, Instant now);
 
-// With a term above all that this node has heard of.
+// With a term above all that this node knows.
 WitnessDialogue::Claim claim_of(const WitnessDialogue& dialogue, const Standing& standing,
                                 std::uint64_t term_number);
 

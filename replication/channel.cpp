@@ -239,7 +239,7 @@ Result<void> Channel::take_proof(ByteView step) {
     us_.secret.swap(us_.other_secret);
     proved = equal_in_constant_time(step, proof_of(other(side_)));
   }
-  // The dialler has proved itself first: whoever merely connects gets nothing to guess at.
+  // The dialler has proved itself first: a stranger gets no data with which it could try secrets.
   if (side_ == Side::acceptor)
     output_.append(proved ? proof_of(side_) : std::string(view_of(kNoProof)));
   if (!proved)
@@ -256,7 +256,7 @@ Result<void> Channel::take_frame(ByteView step, const std::function<void(Frame&&
   const auto tag = received_->next(frame);
   if (!equal_in_constant_time(step.substr(frame.size()), view_of(tag)))
     return failure("sent frame " + number +
-                   " with a wrong tag: it is damaged, out of order or from somebody else");
+                   " with a wrong tag: it is damaged, out of order or forged");
   auto read = read_frame(frame.substr(kLengthBytes));
   if (!read) return failure("sent frame " + number + " that is none: " + read.error().text);
   visit(std::move(*read));

@@ -1,9 +1,8 @@
 // Channel: one connection between the two nodes, as bytes. Both sides greet each other with a
 // nonce, prove that they know the secret of the cluster, and from then on exchange frames, each
-// with a tag that covers its number: what is damaged, truncated, replayed, out of order, too large
-// or from somebody else ends the connection and never becomes a Frame. README.md draws the bytes.
-// It does not encrypt (peer_link does, with TLS), and knows no socket, clock or randomness.
-// Pure; one thread.
+// with a tag that covers its number: a damaged, truncated, replayed, reordered, forged or oversized
+// frame ends the connection and never becomes a Frame. README.md draws the bytes. It does not
+// encrypt (peer_link does, with TLS), and knows no socket, clock or randomness. Pure; one thread.
 //
 // Mutual challenge-response with HMAC-SHA256, as SCRAM (RFC 5802) and TLS-PSK have it: each side's
 // proof covers both greetings whole, so neither can be played back or reflected.
@@ -50,7 +49,7 @@ class Channel {
   [[nodiscard]] std::size_t output_size() const { return output_.size(); }
   // `visit` is called with each frame that is whole and true. The error ends the connection; it is
   // a sentence for the log that names the peer's claim and what did not fit. What is left to send
-  // may still be sent: it tells a peer whose proof was wrong that it was.
+  // may still be sent: it lets a peer know that its proof was wrong.
   Result<void> receive(ByteView bytes, const std::function<void(Frame&&)>& visit);
   void send(const Frame& frame);  // Only when it is open.
 

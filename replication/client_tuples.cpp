@@ -5,32 +5,32 @@ namespace tandemq {
 void ClientTuples::opened(std::uint64_t client, const FourTuple& tuple) {
   if (here_.size() >= kTuplesMax) return;
   here_[client] = tuple;
-  if (told_) untold_.insert(client);
+  if (has_standby_) unsent_.insert(client);
 }
 
 void ClientTuples::closed(std::uint64_t client) {
-  if (here_.erase(client) == 1 && told_) untold_.insert(client);
+  if (here_.erase(client) == 1 && has_standby_) unsent_.insert(client);
 }
 
 void ClientTuples::begin() {
   end();
-  told_ = begins_ = true;
-  for (const auto& [client, tuple] : here_) untold_.insert(client);
+  has_standby_ = begins_ = true;
+  for (const auto& [client, tuple] : here_) unsent_.insert(client);
 }
 
 void ClientTuples::end() {
-  told_ = begins_ = false;
-  untold_.clear();
+  has_standby_ = begins_ = false;
+  unsent_.clear();
 }
 
 std::optional<Ephemeral> ClientTuples::take_piece() {
-  if (untold_.empty() && !begins_) return std::nullopt;
+  if (unsent_.empty() && !begins_) return std::nullopt;
   Ephemeral piece;
   piece.begins = begins_;
   begins_ = false;
-  for (std::size_t i = 0; i < kPieceMax && !untold_.empty(); ++i) {
-    const std::uint64_t client = *untold_.begin();
-    untold_.erase(untold_.begin());
+  for (std::size_t i = 0; i < kPieceMax && !unsent_.empty(); ++i) {
+    const std::uint64_t client = *unsent_.begin();
+    unsent_.erase(unsent_.begin());
     if (const auto found = here_.find(client); found != here_.end()) {
       piece.opened.emplace_back(client, found->second);
     } else {

@@ -1,7 +1,7 @@
 // ClientTuples and ClientMirror: the clients of the primary as the ends of their TCP connections,
-// there and at the standby, which has them when it takes over (failover/wake.hpp). They go over the
-// link as Ephemeral frames in pieces, behind what replication has to send, and never into the log.
-// Neither knows more of a client. Pure; core thread.
+// there and at the standby, which has them when it takes over (failover/tickle.hpp). They go over
+// the link as Ephemeral frames in pieces, behind what replication has to send, and never into the
+// log. Neither knows more of a client. Pure; core thread.
 #pragma once
 
 #include "base/four_tuple.hpp"
@@ -35,9 +35,9 @@ class ClientTuples {
 
  private:
   std::map<std::uint64_t, FourTuple> here_;
-  std::set<std::uint64_t> untold_;  // Opened or closed since it was told.
-  bool told_ = false;               // There is somebody to tell,
-  bool begins_ = false;             // who has heard nothing.
+  std::set<std::uint64_t> unsent_;  // Opened or closed, and not in a frame yet.
+  bool has_standby_ = false;
+  bool begins_ = false;  // The standby has got no frame yet.
 };
 
 // Of the standby. What it has stays when the link is lost: that is when it is needed.

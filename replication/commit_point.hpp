@@ -1,6 +1,6 @@
 // CommitPoint: up to where the log is committed, that is, durable on every node that the role
-// requires (replication.mode). It only counts; who is a standby, and since when, it is told.
-// Owned by Feed.
+// requires (replication.mode). It only counts: CommitQuorum says when a standby is needed.
+// Owned by CommitQuorum.
 //
 // At the level of the node (replication.mode):
 //
@@ -16,7 +16,7 @@
 // behind `async` all mean the disk of this node.
 #pragma once
 
-#include "config/config.hpp"
+#include "config/replication_config.hpp"
 #include "journal/committed.hpp"
 #include "replication/protocol.hpp"
 
@@ -40,7 +40,7 @@ class CommitPoint {
   [[nodiscard]] bool has_barrier() const;  // Of admitting: it may be called in sync.
   void pair();
   // The standby is lost. What it has is committed still, but from now on on this node's disk too,
-  // for this node may be listed alone before it is told so.
+  // for this node may be listed alone before remove() is called.
   void leave();
   // It is not needed from now on. Whether that is allowed was decided before.
   void remove();

@@ -27,7 +27,7 @@ void Comparison::sent(const StateDigest& ours, bool is_last) {
   awaits_ = true;
 }
 
-void Comparison::take(const StateDigest& theirs) {
+void Comparison::receive(const StateDigest& theirs) {
   const bool is_answer = awaits_ && theirs.lsn == last_.lsn &&
                          theirs.first_session == last_.first_session &&
                          theirs.last_session == last_.last_session;

@@ -14,7 +14,7 @@ namespace tandemq {
 class Comparison {
  public:
   enum class Phase : std::uint8_t {
-    none,       // Nobody has asked yet.
+    none,       // No comparison was requested.
     under_way,  // Parts are compared.
     equal,      // All of them were.
     differs,    // One was not.
@@ -23,8 +23,8 @@ class Comparison {
 
   void begin();
   void sent(const StateDigest& ours, bool is_last);
-  // An answer to what nobody has asked for is none.
-  void take(const StateDigest& theirs);
+  // An answer without a request is ignored.
+  void receive(const StateDigest& theirs);
   // If it is under way: the end of it.
   void end(std::string why, bool differs);
 

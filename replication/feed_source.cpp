@@ -5,17 +5,17 @@
 namespace tandemq {
 
 std::optional<FeedAnswer> FeedSource::read(const FeedRequest& request) {
-  if (std::holds_alternative<DropImage>(request.what)) {
-    image_.reset();
+  if (std::holds_alternative<DropSnapshot>(request.what)) {
+    snapshot_.reset();
     return std::nullopt;
   }
   FeedAnswer answer{request.link, ReadFailed{}};
   if (const auto* log = std::get_if<ReadLog>(&request.what)) {
     answer.what = read(*log);
-  } else if (const auto* open = std::get_if<OpenImage>(&request.what)) {
+  } else if (const auto* open = std::get_if<OpenSnapshot>(&request.what)) {
     answer.what = read(*open);
   } else {
-    answer.what = read(std::get<ReadImage>(request.what));
+    answer.what = read(std::get<ReadSnapshot>(request.what));
   }
   return answer;
 }
@@ -36,25 +36,25 @@ FeedAnswer::What FeedSource::read(const ReadLog& wanted) const {
   return piece;
 }
 
-FeedAnswer::What FeedSource::read(const OpenImage& wanted) {
-  if (wanted.progress && image_ && image_->resume(*wanted.progress)) {
-    ImageBegin begin = image_->begin();
+FeedAnswer::What FeedSource::read(const OpenSnapshot& wanted) {
+  if (wanted.progress && snapshot_ && snapshot_->resume(*wanted.progress)) {
+    SnapshotBegin begin = snapshot_->begin();
     begin.resumed = true;
     return begin;
   }
-  image_.reset();
-  auto opened = ImageSource::open(wanted.image, store_.snapshot());
+  snapshot_.reset();
+  auto opened = SnapshotSource::open(wanted.snapshot, store_.snapshot());
   if (!opened) return ReadFailed{opened.error().text};
-  image_.emplace(std::move(*opened));
-  return image_->begin();
+  snapshot_.emplace(std::move(*opened));
+  return snapshot_->begin();
 }
 
-FeedAnswer::What FeedSource::read(const ReadImage& wanted) {
-  if (!image_) return ReadFailed{"the image is gone"};
-  auto rows = image_->next(wanted.bytes_max);
+FeedAnswer::What FeedSource::read(const ReadSnapshot& wanted) {
+  if (!snapshot_) return ReadFailed{"the image is gone"};
+  auto rows = snapshot_->next(wanted.bytes_max);
   if (!rows) return ReadFailed{rows.error().text};
   if (*rows) return std::move(**rows);
-  return image_->end();
+  return snapshot_->end();
 }
 
 }  // namespace tandemq

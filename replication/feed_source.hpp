@@ -1,10 +1,10 @@
-// FeedSource: reads for a Feed what it asks for: older records of the log, and images, whose
+// FeedSource: reads for a Feed what it asks for: older records of the log, and snapshots, whose
 // snapshot it holds from one piece to the next. Pure over the Store; one thread, which need not be
 // the one that writes.
 #pragma once
 
-#include "replication/feed.hpp"
-#include "replication/image.hpp"
+#include "replication/feed_output.hpp"
+#include "replication/snapshot.hpp"
 #include "store/store.hpp"
 
 #include <optional>
@@ -19,11 +19,11 @@ class FeedSource {
 
  private:
   FeedAnswer::What read(const ReadLog& wanted) const;
-  FeedAnswer::What read(const OpenImage& wanted);
-  FeedAnswer::What read(const ReadImage& wanted);
+  FeedAnswer::What read(const OpenSnapshot& wanted);
+  FeedAnswer::What read(const ReadSnapshot& wanted);
 
   const Store& store_;
-  std::optional<ImageSource> image_;
+  std::optional<SnapshotSource> snapshot_;
 };
 
 }  // namespace tandemq

@@ -8,25 +8,25 @@ namespace tandemq {
 Follower::Follower(State& state, const Position& end)
     : state_(state), end_(end), committed_(0), progress_{end.lsn, end.lsn, end.lsn} {}
 
-Result<void> Follower::take(Records&& records) {
+Result<void> Follower::receive(Records&& records) {
   if (records.first != end_.lsn + 1)
     return failure("record " + std::to_string(records.first) + " came where " +
                    std::to_string(end_.lsn + 1) + " is the next one");
   wants_flush_ = records.flush;
   for (std::string& bytes : records.records)
-    if (auto taken = take(std::move(bytes)); !taken) return taken;
+    if (auto applied = apply(std::move(bytes)); !applied) return applied;
   committed_ = std::max(committed_, records.committed);
   return {};
 }
 
-Result<void> Follower::take(std::string&& bytes) {
+Result<void> Follower::apply(std::string&& bytes) {
   const auto record = open_record(bytes, end_);
   if (!record) return tl::unexpected(record.error());
   const std::string where = "record " + std::to_string(record->position.lsn);
   if (record->position.term < end_.term || leader_ < record->position.term)
     return failure(where + " is of a term that it cannot be of");
   for (const Mutation& mutation : record->mutations) {
-    // A whole log has none; and a standby that ends itself over one would help nobody.
+    // A whole log has none; and a standby should not end because of it.
     if (const std::string why = state_.objection_to(mutation); !why.empty())
       return failure(where + " does not fit this State: " + why);
     state_.apply(mutation);
@@ -44,7 +44,7 @@ Result<StateDigest> Follower::digest_like(const StateDigest& theirs) const {
   return ours;
 }
 
-void Follower::take(const Ping& ping) {
+void Follower::receive(const Ping& ping) {
   committed_ = std::max(committed_, ping.committed);
 }
 

@@ -2,7 +2,7 @@
 // and nothing else. Each must follow by lsn, chain and term (invariant I6); what it says is applied
 // to the State at once, which stays warm, and given out to be appended; and how far that has come
 // is acknowledged. What is not the next record of this log ends the link and changes nothing. Never
-// cuts, never decides who leads. Pure; core thread.
+// cuts the log, never decides which node leads. Pure; core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -22,12 +22,12 @@ class Follower {
 
   // A primary of `term` is going to send what is behind the end.
   void begin(Term term) { leader_ = term; }
-  // The error is for the log. Records before the one that is wrong are taken.
-  Result<void> take(Records&& records);
+  // The error is for the log. Records before the one that is wrong are applied.
+  Result<void> receive(Records&& records);
   // That of the same part here; it is an error if it is of another position. If it is not the same
   // as the primary's, this State is not what the log says.
   [[nodiscard]] Result<StateDigest> digest_like(const StateDigest& theirs) const;
-  void take(const Ping& ping);
+  void receive(const Ping& ping);
   void local(Lsn written, Lsn flushed);
 
   // To be appended, in order.
@@ -36,11 +36,11 @@ class Follower {
   [[nodiscard]] const Position& end() const { return end_; }
   // What no primary will ever take back: the tables may hold it.
   [[nodiscard]] Lsn settled() const;
-  // Somebody waits for the disk.
+  // An output waits for the disk.
   [[nodiscard]] bool wants_flush() const { return wants_flush_; }
 
  private:
-  Result<void> take(std::string&& bytes);
+  Result<void> apply(std::string&& bytes);
 
   State& state_;
   Position end_;

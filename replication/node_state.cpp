@@ -1,7 +1,7 @@
 #include "replication/node_state.hpp"
 
 #include "base/checksum.hpp"
-#include "config/files.hpp"
+#include "config/text_files.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -71,14 +71,16 @@ std::string encode(const NodeState& state) {
   writer.u8(static_cast<std::uint8_t>(state.role));
   writer.u8(state.outdated ? 1 : 0);
   writer.u8(static_cast<std::uint8_t>(state.sync));
-  if (state.log_ahead_ms != 0) writer.u64(static_cast<std::uint64_t>(state.log_ahead_ms));
+  if (state.log_ahead_ms != 0 || state.is_follower)
+    writer.u64(static_cast<std::uint64_t>(state.log_ahead_ms));
+  if (state.is_follower) writer.u8(1);
   writer.u64(checksum(bytes));
   return bytes;
 }
 
 Result<NodeState> decode_node_state(ByteView bytes) {
   if (bytes.size() < kHeadSize + kChecksumSize) return failure("it is cut short");
-  if (!bytes.starts_with(kFileMagic)) return failure("it is no node.state");
+  if (!bytes.starts_with(kFileMagic)) return failure("it is not a node.state");
   const ByteView sealed = bytes.substr(0, bytes.size() - kChecksumSize);
   if (Reader(bytes.substr(sealed.size())).u64() != checksum(sealed))
     return failure("its checksum does not match");
@@ -95,6 +97,7 @@ Result<NodeState> decode_node_state(ByteView bytes) {
   const std::uint8_t outdated = reader.u8();
   const std::uint8_t sync = reader.u8();
   if (!reader.done()) state.log_ahead_ms = static_cast<std::int64_t>(reader.u64());
+  if (!reader.done()) state.is_follower = reader.u8() == 1;
   state.role = static_cast<NodeState::Role>(role);
   state.outdated = outdated == 1;
   state.sync = static_cast<NodeState::Sync>(sync);

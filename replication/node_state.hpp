@@ -1,6 +1,6 @@
 // NodeState: what one node knows and the log does not hold, in a small file `node.state` of
-// data.dir: who it is, the highest term it has seen, what it was last. Written whole by temp file,
-// fsync, rename, fsync of the folder, so that it is the old one or the new one.
+// data.dir: its identity, the highest term it has seen, and its last role. Written whole by temp
+// file, fsync, rename, fsync of the folder, so that it is the old one or the new one.
 //
 //   8 bytes "TQNODE" 0 format | fields | u64 checksum of all before
 //
@@ -20,7 +20,7 @@ struct NodeState {
   enum class Role : std::uint8_t { standby, primary, solo };  // Solo: a primary without a standby.
   enum class Sync : std::uint8_t {
     none,
-    receiving,   // An image comes into data.dir/store.image.
+    receiving,   // A snapshot comes into data.dir/store.snapshot.
     installing,  // It is whole and verified, and is being put in the place of data.dir/store.
     installed,   // The data it replaced stand in data.dir/store.old until this node is in sync.
   };
@@ -32,6 +32,7 @@ struct NodeState {
   bool outdated = false;  // The primary has gone on without this node.
   Sync sync = Sync::none;
   std::int64_t log_ahead_ms = 0;  // The time of the log before the wall clock of this machine.
+  bool is_follower = false;       // At another site: `role` is what it was since it is one.
   bool operator==(const NodeState&) const = default;
 };
 
@@ -46,7 +47,7 @@ Result<void> write_node_state(const std::string& folder, const NodeState& state)
 
 // The number of a node in a Term: a checksum of its node.id, never 0.
 std::uint64_t term_number_of(const std::string& node);
-// Of this boot of the machine; an error if the kernel does not tell.
+// Of this boot of the machine; an error if the kernel does not give it.
 Result<std::string> boot_id();
 
 }  // namespace tandemq

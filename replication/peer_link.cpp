@@ -31,8 +31,8 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kReadBytes = 65'536;
 constexpr std::chrono::seconds kLastWords{1};  // For what was sent before the end.
-// A peer that writes an image may not read for a while, and whether that is too long is not decided
-// here: this only ends connections to a machine that is gone.
+// A peer that writes a snapshot may not read for a while, and whether that is too long is not
+// decided here: this only ends connections to a machine that is gone.
 constexpr std::uint64_t kUserTimeoutFactor = 10;
 
 // Asio says a thing of its own for each way in which a peer may hang up.
@@ -42,7 +42,7 @@ bool is_hang_up(const asio::error_code& error) {
 }
 
 void set_options(tcp::socket& socket, std::uint32_t timeout_ms) {
-  // A socket that is dead already takes none; reading tells.
+  // A socket that is closed already takes none; then reading fails.
   asio::error_code ignored;
   socket.set_option(tcp::no_delay(true), ignored);
   const int user_timeout_ms = static_cast<int>(
@@ -111,7 +111,7 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   bool writing = false;
   bool flush_posted = false;
   std::string write_error;             // Reading goes on: the peer may have said why.
-  std::shared_ptr<Handlers> handlers;  // Null: nobody listens any more.
+  std::shared_ptr<Handlers> handlers;  // Null: no listener any more.
   std::string outgoing;                // On its way to the kernel; more gathers in the channel.
   std::size_t written = 0;             // Of it.
   std::uint64_t sent_bytes = 0;
@@ -187,11 +187,11 @@ void PeerLink::Wire::speak() {
   read();
 }
 
-// `then` is called unless the timer is set anew.
+// `then` is called unless the timer is set again.
 void PeerLink::Wire::wait(std::chrono::milliseconds time, void (Wire::*then)()) {
   timer.expires_after(time);
   timer.async_wait([self = shared_from_this(), then](const asio::error_code& error) {
-    // The timer may have been set anew when this was already on its way.
+    // The timer may have been set again when this was already queued.
     if (!error && self->timer.expiry() <= Clock::now()) (self.get()->*then)();
   });
 }

@@ -1,12 +1,12 @@
 // PeerLink: the connection to the other node: a TCP socket, under TLS 1.3 when it has a TLS
 // context, and a Channel over it. It carries frames and says when it opened and why it ended; it
 // decides nothing, and never calls a handler after close(). PeerListener accepts them; PeerDialler
-// connects. Whoever lets go of one of the three hears no more of it, as after close() or cancel(),
-// and may do that within one of its handlers. Owned by node; one io_context, one thread.
+// connects. After the destruction of one of the three, as after close() or cancel(), no handler is
+// called; this may happen within one of its handlers. Owned by node; one io_context, one thread.
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
+#include "config/replication_config.hpp"
 #include "replication/channel.hpp"
 
 #include <cstdint>
@@ -29,8 +29,8 @@ class PeerLink {
   struct Handlers {
     std::function<void()> opened;        // The peer has proved itself.
     std::function<void(Frame&&)> frame;  // In the order in which they were sent.
-    // Not after close(). A sentence: who it was, and what was wrong with it. `refused` is true if
-    // it never opened.
+    // Not after close(). A sentence: its address, and what was wrong. `refused` is true if it never
+    // opened.
     std::function<void(const std::string& why, bool refused)> closed;
   };
 
@@ -42,7 +42,7 @@ class PeerLink {
   PeerLink& operator=(const PeerLink&) = delete;
 
   void start(Handlers handlers);
-  // What comes next is somebody else's; may be called by a handler. Nothing after close().
+  // What follows belongs to another protocol; may be called by a handler. Nothing after close().
   void set_handlers(Handlers handlers);
   // Only when open. Frames of one turn leave in one write.
   void send(const Frame& frame);
@@ -89,7 +89,7 @@ class PeerDialler {
   void dial(const std::string& address, std::uint32_t timeout_ms,
             std::function<void(Result<asio::ip::tcp::socket>)> done);
   void cancel();
-  // Of the last dial that failed: each address refused it, so nobody listens there.
+  // Of the last dial that failed: each address refused it, so no process listens there.
   [[nodiscard]] bool was_refused() const;
   // The name that was dialled last has this address.
   [[nodiscard]] bool has_found(const asio::ip::address& address) const;

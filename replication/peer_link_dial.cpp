@@ -1,4 +1,4 @@
-#include "config/listener_url.hpp"
+#include "config/host_port.hpp"
 #include "replication/peer_address.hpp"
 #include "replication/peer_link.hpp"
 
@@ -71,7 +71,7 @@ void PeerDialler::Call::cancel() {
 }
 
 void PeerDialler::Call::resolve(const HostPort& parsed) {
-  limit(deadline - std::chrono::steady_clock::now(), "no answer to who it is");
+  limit(deadline - std::chrono::steady_clock::now(), "no answer from the name server");
   resolver.async_resolve(
       parsed.host, std::to_string(parsed.port), tcp::resolver::numeric_service,
       [self = shared_from_this(), begun = step](const asio::error_code& error,

@@ -1,4 +1,4 @@
-#include "config/listener_url.hpp"
+#include "config/host_port.hpp"
 #include "replication/peer_address.hpp"
 #include "replication/peer_link.hpp"
 

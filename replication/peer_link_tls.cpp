@@ -28,7 +28,7 @@ TlsFile file_of(const char* key, const std::string& path) {
   return {std::string(key) + " = '" + path + "'", path};
 }
 
-// Each node is the client or the server, whoever dials.
+// Each node can be the client or the server.
 Result<void> check_purposes(X509* certificate, const std::string& name) {
   for (const int purpose : {X509_PURPOSE_SSL_CLIENT, X509_PURPOSE_SSL_SERVER}) {
     if (X509_check_purpose(certificate, purpose, 0) == 1) continue;
@@ -76,7 +76,7 @@ std::string secret_failure(int reason, const std::string& text) {
     case SSL_AD_REASON_OFFSET + SSL_AD_HANDSHAKE_FAILURE:
       return "does not know our secret: copy the same replication.secret_file to both nodes";
     default:
-      return "does not get on with us in TLS 1.3: " + text;
+      return "does not agree on TLS 1.3 with this node: " + text;
   }
 }
 
@@ -99,7 +99,7 @@ Result<std::shared_ptr<asio::ssl::context>> make_peer_context(const ReplicationC
   auto context = std::make_shared<asio::ssl::context>(asio::ssl::context::tlsv13);
   SSL_CTX* const native = context->native_handle();
   refuse_pass_phrases(native);
-  // Every connection shows its certificates anew.
+  // Every connection sends its certificates again.
   SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(native, 0);
   SSL_CTX_set_verify(native, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
@@ -139,7 +139,8 @@ std::string tls_failure(SSL* connection, const asio::error_code& error) {
     case SSL_AD_CERTIFICATE_REQUIRED:
       return "refused our certificate, " + std::string(kCert) + ": " + text;
     default:
-      return "does not get on with us in TLS 1.3: " + text + "; has it replication.tls.* too?";
+      return "does not agree on TLS 1.3 with this node: " + text +
+             "; has it replication.tls.* too?";
   }
 }
 

@@ -14,7 +14,7 @@ namespace tandemq {
 bool is_tls_error(const asio::error_code& error);
 // Goes on behind "the peer ": what it did that ended the connection.
 std::string tls_failure(SSL* connection, const asio::error_code& error);
-// What both ends of this connection know and nobody else: "tls-exporter" of RFC 9266.
+// A secret that only both ends of this connection know: "tls-exporter" of RFC 9266.
 std::string tls_binding(SSL* connection);
 
 }  // namespace tandemq

@@ -58,7 +58,7 @@ class Out {
     writer_.varint(value.lsn);
     writer_.u64(value.chain);
   }
-  void progress(const char* field, const std::optional<ImageProgress>& value);
+  void progress(const char* field, const std::optional<SnapshotProgress>& value);
   void history(const char* field, const TermHistory& value);
   void records(const char* field, const std::vector<std::string>& value);
   void rows(const char* field, const std::vector<std::pair<std::string, std::string>>& value);
@@ -115,7 +115,7 @@ class In {
     value.chain = reader_.u64();
     note(field);
   }
-  void progress(const char* field, std::optional<ImageProgress>& value);
+  void progress(const char* field, std::optional<SnapshotProgress>& value);
   void history(const char* field, TermHistory& value);
   void records(const char* field, std::vector<std::string>& value);
   void rows(const char* field, std::vector<std::pair<std::string, std::string>>& value);
@@ -138,19 +138,19 @@ class In {
 
 template <class F, class M>
 void visit_progress(F& f, M& m) {
-  auto& [image, table, last_key, rows] = m;
-  f.number("image", image);
+  auto& [snapshot, table, last_key, rows] = m;
+  f.number("image", snapshot);
   f.one_of("image table", table, kLastTable);
   f.name("image key", last_key, kKeyBytesMax);
   f.number("image rows", rows);
 }
 
-void Out::progress(const char* field, const std::optional<ImageProgress>& value) {
+void Out::progress(const char* field, const std::optional<SnapshotProgress>& value) {
   flag(field, value.has_value());
   if (value) visit_progress(*this, *value);
 }
 
-void In::progress(const char* field, std::optional<ImageProgress>& value) {
+void In::progress(const char* field, std::optional<SnapshotProgress>& value) {
   bool present = false;
   flag(field, present);
   if (present) visit_progress(*this, value.emplace());
@@ -312,8 +312,9 @@ void visit_news(F& f, M& m) {
     f.name("problems", problems, kObservedBytesMax);
     f.name("visits", visits, kObservedBytesMax);
   } else if constexpr (std::is_same_v<T, ConsoleNews>) {
-    auto& [samples, ended, used] = m;
+    auto& [samples, ended, used, findings] = m;
     f.name("samples", samples, kObservedBytesMax), f.fixed("ended", ended), f.closed("used", used);
+    f.name("findings", findings, kObservedBytesMax);
   } else {
     auto& [push, taken, lines] = m;  // SettingsAnswer.
     f.fixed("push", push), f.flag("taken", taken), f.records("lines", lines);
@@ -325,18 +326,18 @@ template <class F, class M>
 void visit(F& f, M& m) {
   using T = std::remove_const_t<M>;
   if constexpr (std::is_same_v<T, Hello>) {
-    auto& [level, incarnation, boot, primary, outdated, paired, seen, end, tables, wants, image,
+    auto& [level, incarnation, boot, primary, outdated, paired, seen, end, tables, wants, snapshot,
            terms] = m;
     f.number("feature level", level), f.fixed("incarnation", incarnation);
     f.name("boot id", boot, kBootIdBytesMax), f.flag("is primary", primary);
     f.flag("outdated", outdated), f.flag("led paired", paired), f.term("term seen", seen),
         f.position("end", end);
     f.number("tables at", tables), f.flag("wants image", wants);
-    f.progress("image progress", image), f.history("history", terms);
+    f.progress("image progress", snapshot), f.history("history", terms);
   } else if constexpr (std::is_same_v<T, Welcome>) {
     auto& [level, term, way, lsn, end, committed] = m;
     f.number("feature level", level), f.term("term", term);
-    f.one_of("way", way, Welcome::Way::image), f.number("lsn", lsn);
+    f.one_of("way", way, Welcome::Way::snapshot), f.number("lsn", lsn);
     f.position("end", end), f.number("committed", committed);
   } else if constexpr (std::is_same_v<T, Refused>) {
     auto& [why, term, end, text] = m;
@@ -353,16 +354,16 @@ void visit(F& f, M& m) {
   } else if constexpr (std::is_same_v<T, Ping>) {
     auto& [committed, in_sync, number] = m;
     f.number("committed", committed), f.flag("in sync", in_sync), f.number("number", number);
-  } else if constexpr (std::is_same_v<T, ImageBegin>) {
-    auto& [image, at, rows, bytes, resumed] = m;
-    f.number("image", image), f.position("at", at), f.number("rows", rows);
+  } else if constexpr (std::is_same_v<T, SnapshotBegin>) {
+    auto& [snapshot, at, rows, bytes, resumed] = m;
+    f.number("image", snapshot), f.position("at", at), f.number("rows", rows);
     f.number("bytes", bytes), f.flag("resumed", resumed);
-  } else if constexpr (std::is_same_v<T, ImageRows>) {
+  } else if constexpr (std::is_same_v<T, SnapshotRows>) {
     auto& [table, rows] = m;
     f.one_of("table", table, kLastTable), f.rows("rows", rows);
-  } else if constexpr (std::is_same_v<T, ImageTaken>) {
+  } else if constexpr (std::is_same_v<T, SnapshotTaken>) {
     f.number("rows", m.rows);
-  } else if constexpr (std::is_same_v<T, ImageEnd>) {
+  } else if constexpr (std::is_same_v<T, SnapshotEnd>) {
     auto& [rows, checksum] = m;
     f.number("rows", rows), f.fixed("checksum", checksum);
   } else if constexpr (std::is_same_v<T, StateDigest>) {
@@ -424,7 +425,7 @@ Result<Frame> read_frame(ByteView bytes) {
   return read_kind(kind, reader);
 }
 
-std::uint64_t image_checksum(std::uint64_t before, Table table, ByteView key, ByteView value) {
+std::uint64_t snapshot_checksum(std::uint64_t before, Table table, ByteView key, ByteView value) {
   const char number = static_cast<char>(table);
   return checksum(value, checksum(key, checksum(ByteView(&number, 1), before)));
 }

@@ -1,6 +1,5 @@
-// Protocol: what two nodes say to each other once they have proved who they are (channel.hpp), as
-// values and as bytes. README.md of this folder draws the bytes. Nothing here decides anything.
-// Pure values.
+// Protocol: the frames that two authenticated nodes exchange (channel.hpp), as values and as bytes.
+// README.md of this folder draws the bytes. Nothing here decides anything. Pure values.
 #pragma once
 
 #include "base/four_tuple.hpp"
@@ -20,20 +19,20 @@
 namespace tandemq {
 
 // What a node can follow. A log may hold what belongs to its level only after both can read it.
-inline constexpr std::uint32_t kFeatureLevel = 1;
+inline constexpr std::uint32_t kFeatureLevel = 2;
 inline constexpr std::size_t kFrameBytesMax = 512U << 20U;
 inline constexpr std::size_t kTextBytesMax = 1'024;  // Of a sentence; a longer one is cut.
 
-// How far an image has come, so that it can go on after the link was lost.
-struct ImageProgress {
-  std::uint64_t image = 0;  // Its number, of the node that makes it.
+// How far a snapshot has come, so that it can go on after the link was lost.
+struct SnapshotProgress {
+  std::uint64_t snapshot = 0;  // Its number, of the node that makes it.
   Table table{};
   std::string last_key;    // Of that table; empty: none of it yet.
   std::uint64_t rows = 0;  // All rows so far.
-  bool operator==(const ImageProgress&) const = default;
+  bool operator==(const SnapshotProgress&) const = default;
 };
 
-// The first frame of the dialler: who it is and how far its log goes.
+// The first frame of the dialler: its identity and its log position.
 struct Hello {
   std::uint32_t feature_level = kFeatureLevel;
   std::uint64_t incarnation = 0;  // Random, of the process.
@@ -44,8 +43,8 @@ struct Hello {
   Term term_seen;           // The highest one.
   Position end;             // Of its log.
   Lsn tables_at = 0;        // What is up to here cannot be cut.
-  bool wants_image = false;
-  std::optional<ImageProgress> image;
+  bool wants_snapshot = false;
+  std::optional<SnapshotProgress> snapshot;
   TermHistory history;
   bool operator==(const Hello&) const = default;
 };
@@ -55,7 +54,7 @@ struct Welcome {
   enum class Way : std::uint8_t {
     stream,  // Records from `lsn` on follow.
     cut,     // What is behind `lsn` is not in our log: export it, cut it off, and say Hello again.
-    image,   // ImageBegin follows. What is behind `lsn` is not in our log.
+    snapshot,  // SnapshotBegin follows. What is behind `lsn` is not in our log.
   };
   std::uint32_t feature_level = kFeatureLevel;
   Term term;
@@ -85,7 +84,7 @@ struct Refused {
 struct Records {
   Lsn first = 0;
   Lsn committed = 0;   // Everything up to it is settled: the tables may hold it.
-  bool flush = false;  // Somebody waits for them to be on the standby's disk.
+  bool flush = false;  // An output waits until they are on the standby's disk.
   std::vector<std::string> records;
   bool operator==(const Records&) const = default;
 };
@@ -107,30 +106,30 @@ struct Ping {
   bool operator==(const Ping&) const = default;
 };
 
-struct ImageBegin {
-  std::uint64_t image = 0;
+struct SnapshotBegin {
+  std::uint64_t snapshot = 0;
   Position at;
   std::uint64_t rows = 0;  // About, for the progress.
   std::uint64_t bytes = 0;
-  bool resumed = false;  // Rows go on behind the ImageProgress of the Hello.
-  bool operator==(const ImageBegin&) const = default;
+  bool resumed = false;  // Rows go on behind the SnapshotProgress of the Hello.
+  bool operator==(const SnapshotBegin&) const = default;
 };
 
-struct ImageRows {
+struct SnapshotRows {
   Table table{};
   std::vector<std::pair<std::string, std::string>> rows;  // Key and value; keys rise.
-  bool operator==(const ImageRows&) const = default;
+  bool operator==(const SnapshotRows&) const = default;
 };
 
-struct ImageTaken {
+struct SnapshotTaken {
   std::uint64_t rows = 0;  // Since the beginning.
-  bool operator==(const ImageTaken&) const = default;
+  bool operator==(const SnapshotTaken&) const = default;
 };
 
-struct ImageEnd {
+struct SnapshotEnd {
   std::uint64_t rows = 0;
-  std::uint64_t checksum = 0;  // image_checksum() of all of them.
-  bool operator==(const ImageEnd&) const = default;
+  std::uint64_t checksum = 0;  // snapshot_checksum() of all of them.
+  bool operator==(const SnapshotEnd&) const = default;
 };
 
 // Of a part of the State as it is behind the record `lsn`; sent right behind it.
@@ -142,7 +141,7 @@ struct StateDigest {
   bool operator==(const StateDigest&) const = default;
 };
 
-// The standby has found another digest at `lsn`, or another chain. It needs an image.
+// The standby has found another digest at `lsn`, or another chain. It needs a snapshot.
 struct Differs {
   Lsn lsn = 0;
   std::string text;
@@ -248,10 +247,11 @@ struct ConsoleNews {
   std::string samples;              // Of broker/samples.hpp: new ones of the primary.
   std::uint64_t ended_ms = 0;       // Sessions that began until then have ended; 0: nothing new.
   std::vector<std::uint64_t> used;  // Codes that are good no more.
+  std::string findings;             // Of node/findings.hpp; empty: nothing new.
   bool operator==(const ConsoleNews&) const = default;
 };
 
-// Whether a standby reaches the other sites of the bridges, see node/bridge_reach.hpp. In no log
+// Whether a standby reaches the other sites of the bridges, see pair/bridge_reach.hpp. In no log
 // either.
 struct BridgeTrials {
   static constexpr std::uint16_t kSince = 6;  // Version of the protocol.
@@ -270,11 +270,11 @@ struct BridgeTrials {
   bool operator==(const BridgeTrials&) const = default;
 };
 
-using Frame =
-    std::variant<Hello, Welcome, Refused, Records, Durable, Ping, ImageBegin, ImageRows, ImageTaken,
-                 ImageEnd, StateDigest, Differs, Outdated, About, HandOver, Ephemeral, KnownLogins,
-                 Readiness, SettingsPart, SettingsAnswer, Observed, ConsoleNews,
-                 BridgeTrials>;  // See kSince of those that have it.
+using Frame = std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin,
+                           SnapshotRows, SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated,
+                           About, HandOver, Ephemeral, KnownLogins, Readiness, SettingsPart,
+                           SettingsAnswer, Observed, ConsoleNews,
+                           BridgeTrials>;  // See kSince of those that have it.
 
 // The kind and the fields: what stands between the length and the tag of a frame.
 void write_frame(Writer& writer, const Frame& frame);
@@ -282,6 +282,6 @@ void write_frame(Writer& writer, const Frame& frame);
 Result<Frame> read_frame(ByteView bytes);
 
 // Of rows in their order; begins with 0.
-std::uint64_t image_checksum(std::uint64_t before, Table table, ByteView key, ByteView value);
+std::uint64_t snapshot_checksum(std::uint64_t before, Table table, ByteView key, ByteView value);
 
 }  // namespace tandemq

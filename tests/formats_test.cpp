@@ -6,8 +6,8 @@
 //   bytes in base64
 #include "base/base64.hpp"
 #include "recovery/recover.hpp"
-#include "store/memory_store.hpp"
 #include "tests/session/mutations.hpp"
+#include "tests/store/memory_store.hpp"
 
 #include <cstdlib>
 #include <fstream>
@@ -96,7 +96,7 @@ void read_sample(int format, MemoryStore& store, std::uint64_t& digest) {
 
 TEST_CASE("what this version and every earlier one wrote can be recovered, to the last bit") {
   if (std::getenv("TANDEMQ_WRITE_SAMPLE") != nullptr) write_sample(kTableFormat);
-  static_assert(kRecordFormat == 1);  // A sample has the format of its tables.
+  static_assert(kRecordFormat == 2);  // A sample has the format of its tables.
   for (int format = 1; format <= kTableFormat; ++format) {
     INFO("format ", format);
     MemoryStore store;

@@ -1,4 +1,4 @@
-// The rules of the house, applied to the house, and each of them to a small house that breaks it.
+// The rules for this code base, applied to it, and each of them to a small example that breaks it.
 #include "tests/tidy/functions.hpp"
 #include "tests/tidy/layers.hpp"
 #include "tests/tidy/rules.hpp"
@@ -11,7 +11,7 @@
 namespace tandemq::tidy {
 namespace {
 
-const std::vector<std::string> kFloorFolders = {"src", "replication", "failover"};
+const std::vector<std::string> kLayerFolders = {"src", "replication", "failover"};
 
 void add(Findings& all, const Findings& found) {
   all.insert(all.end(), found.begin(), found.end());
@@ -21,9 +21,9 @@ void expect_none(const Findings& findings) {
   CHECK_MESSAGE(findings.empty(), to_string(findings));
 }
 
-Layers small_house() {
+Layers small_table() {
   return parse_layers(
-      "floor\tstands on\tpure\tholds\n"
+      "layer\tstands on\tpure\tholds\n"
       "base\t-\tyes\tground\n"
       "topic\tbase\tyes\tnames\n"
       "net\ttopic\tno\tsockets\n"
@@ -41,13 +41,13 @@ std::string lines(std::size_t count, const std::string& line) {
 TEST_CASE("every folder of the sources has its row in docs/layers.tsv, and the table is sound") {
   const Layers layers = parse_layers(read_file("docs/layers.tsv"));
   expect_none(layers.findings);
-  expect_none(check_floors(layers, folders_in("src")));
+  expect_none(check_folders(layers, folders_in("src")));
 }
 
-TEST_CASE("no source includes what its floor does not stand on") {
+TEST_CASE("no source includes what its layer does not stand on") {
   const Layers layers = parse_layers(read_file("docs/layers.tsv"));
   Findings findings;
-  for (const Source& source : read_sources(kFloorFolders, {".cpp", ".hpp"})) {
+  for (const Source& source : read_sources(kLayerFolders, {".cpp", ".hpp"})) {
     add(findings, check_includes(layers, source));
     add(findings, check_libraries(source));
   }
@@ -57,14 +57,14 @@ TEST_CASE("no source includes what its floor does not stand on") {
 TEST_CASE("no pure source names a clock, a socket, a thread, a disk or randomness") {
   const Layers layers = parse_layers(read_file("docs/layers.tsv"));
   Findings findings;
-  for (const Source& source : read_sources(kFloorFolders, {".cpp", ".hpp"}))
+  for (const Source& source : read_sources(kLayerFolders, {".cpp", ".hpp"}))
     if (layers.is_pure(source)) add(findings, check_pure(source));
   expect_none(findings);
 }
 
 TEST_CASE("every source and test keeps the limits, the names and the form of a header") {
   Findings findings;
-  std::vector<std::string> folders = kFloorFolders;
+  std::vector<std::string> folders = kLayerFolders;
   folders.emplace_back("tests");
   for (const Source& source : read_sources(folders, {".cpp", ".hpp"})) {
     add(findings, check_limits(source));
@@ -72,15 +72,16 @@ TEST_CASE("every source and test keeps the limits, the names and the form of a h
     add(findings, check_names(source));
     add(findings, check_header(source));
     add(findings, check_words(source));
+    add(findings, check_plain_words(source));
     if (source.under("tests")) add(findings, check_test(source));
   }
   expect_none(findings);
 }
 
-TEST_CASE("every unit of a pure floor has its test") {
+TEST_CASE("every unit of a pure layer has its test") {
   const Layers layers = parse_layers(read_file("docs/layers.tsv"));
   std::vector<Source> pure;
-  for (const Source& source : read_sources(kFloorFolders, {".cpp"}))
+  for (const Source& source : read_sources(kLayerFolders, {".cpp"}))
     if (layers.is_pure(source)) pure.push_back(source);
   std::vector<std::string> tests;
   for (const Source& source : read_sources({"tests"}, {".cpp"})) tests.push_back(source.path);
@@ -102,17 +103,17 @@ TEST_CASE("tidy finds whole words only") {
   CHECK(find_word("std::mutex_like", "std::mutex") == std::string::npos);
 }
 
-TEST_CASE("tidy finds a table that is not a house") {
-  CHECK(small_house().findings.empty());
-  CHECK(parse_layers("floor\tstands on\tpure\tholds\n").findings.size() == 1);
+TEST_CASE("tidy finds a table of layers that is not sound") {
+  CHECK(small_table().findings.empty());
+  CHECK(parse_layers("layer\tstands on\tpure\tholds\n").findings.size() == 1);
   CHECK(parse_layers("h\na\tb\tyes\tx\nb\t-\tyes\tx\n").findings.size() == 1);
   CHECK(parse_layers("h\na\t-\tperhaps\tx\n").findings.size() == 1);
   CHECK(parse_layers("h\na\t-\tyes\n").findings.size() == 2);
-  CHECK(check_floors(small_house(), {"base", "cellar"}).size() == 1);
+  CHECK(check_folders(small_table(), {"base", "cellar"}).size() == 1);
 }
 
 TEST_CASE("tidy finds an include that goes up, sideways or nowhere") {
-  const Layers layers = small_house();
+  const Layers layers = small_table();
   const auto count = [&](const char* path, const std::string& text) {
     return check_includes(layers, Source(path, text)).size();
   };
@@ -140,7 +141,7 @@ TEST_CASE("tidy finds a clock, a lock and a file in pure code, and knows the exc
   CHECK(count("src/base/a.cpp", "#include <asio.hpp>") == 1);
   CHECK(count("src/base/mailbox.hpp", "std::mutex mutex_;") == 0);
 
-  const Layers layers = small_house();
+  const Layers layers = small_table();
   CHECK(layers.is_pure(Source("src/admin/reports.cpp", "")));
   CHECK_FALSE(layers.is_pure(Source("src/admin/server.cpp", "")));
   CHECK_FALSE(layers.is_pure(Source("src/net/hub.cpp", "")));
@@ -154,6 +155,26 @@ TEST_CASE("tidy counts the data members of a class, and not what is in its struc
   CHECK(check_members(of(30)).empty());
   CHECK(check_members(of(31)).size() == 1);
   CHECK(check_members(Source("a.hpp", "class A;\n")).empty());
+}
+
+TEST_CASE("tidy counts the methods of a class, with a body or without, and not what they call") {
+  const std::string others =
+      "class A {\n  using B = std::function<void()>;\n  struct C { void d(); };\n"
+      "  static constexpr int kE = f(1);\n  std::function<void()> g_;\n  int h_{i(1)};\n";
+  const auto of = [&](std::size_t count) {
+    return Source("a.hpp", others +
+                               "  explicit A(int j) : h_{j}, k_(j) { l(1); }\n"
+                               "  bool operator==(const A&) const = default;\n"
+                               "  void m(int n = {}, int o = 2);\n" +
+                               lines(count, "  int p() { return q(1); }") + "};\n");
+  };
+  CHECK(check_members(of(37)).empty());
+  REQUIRE(check_members(of(38)).size() == 1);
+  CHECK(to_string(check_members(of(38))).find("A has 2 data members and 41 methods") !=
+        std::string::npos);
+  const std::string body = "template <class T>\nvoid f() {\n" + lines(41, "  g(1);") + "}\n";
+  CHECK(check_members(Source("a.hpp", body)).empty());
+  CHECK(check_members(Source("tests/a.hpp", of(38).text)).empty());
 }
 
 TEST_CASE("tidy finds a file, a line or a function that is too long") {
@@ -202,6 +223,13 @@ TEST_CASE("tidy finds exceptions, coroutines, notes and sleeps") {
   CHECK(check_words(Source("src/net/a.cpp", std::string("// TO") + "DO later\n")).size() == 1);
   CHECK(check_test(Source("tests/net/a_test.cpp", "std::this_thread::sleep_for(s);")).size() == 1);
   CHECK(check_test(Source("tests/bench/a.cpp", "std::this_thread::sleep_for(s);")).empty());
+}
+
+TEST_CASE("tidy finds vague words in the folders that are done, and whole words only") {
+  CHECK(check_plain_words(Source("src/net/a.cpp", "// Who is here hears of it.")).size() == 2);
+  CHECK(check_plain_words(Source("src/net/a.cpp", "f(\"nobody was told\");")).size() == 2);
+  CHECK(check_plain_words(Source("src/net/a.cpp", "// The whole lifetime.")).empty());
+  CHECK(check_plain_words(Source("src/access/a.cpp", "// nobody")).empty());
 }
 
 TEST_CASE("tidy finds a unit without a test") {

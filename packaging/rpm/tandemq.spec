@@ -48,6 +48,8 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 /usr/bin/tandemqctl
 /usr/sbin/tandemqd
 /usr/lib/systemd/system/tandemq.service
+/usr/lib/systemd/system/tandemq-doctor.service
+/usr/lib/systemd/system/tandemq-doctor.timer
 /usr/lib/systemd/system/tandemq-vip.service
 /usr/lib/systemd/system-preset/50-tandemq.preset
 /usr/lib/sysusers.d/tandemq.conf
@@ -69,11 +71,11 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 %post
 systemd-sysusers tandemq.conf
 systemd-tmpfiles --create tandemq.conf
-if [ "$1" -eq 1 ]; then systemctl --no-reload preset tandemq.service tandemq-vip.service || :; fi
+if [ "$1" -eq 1 ]; then systemctl --no-reload preset tandemq.service tandemq-vip.service tandemq-doctor.timer || :; fi
 
 %preun
 if [ "$1" -eq 0 ]; then
-  systemctl --no-reload disable --now tandemq-vip.service tandemq.service || :
+  systemctl --no-reload disable --now tandemq-doctor.timer tandemq-vip.service tandemq.service || :
 fi
 
 %postun

@@ -43,7 +43,7 @@ CheckResult PasswordCheck::run() const {
   if (remote() != nullptr) {
     CheckResult unknown;
     unknown.unavailable = true;
-    unknown.reason = "there is nobody to ask";
+    unknown.reason = "no service is configured";
     return unknown;
   }
   if (const auto* token = std::get_if<Token>(&by_)) return verify_token(*token);
@@ -128,7 +128,7 @@ Login Access::decide_login(const LoginRequestView& request) const {
                                   std::string(request.listener)}));
   if (file == nullptr)
     return refused(Login::Kind::bad_credentials,
-                   "the password is no token, and no password file is configured");
+                   "the password is not a token, and no password file is configured");
 
   const std::string_view user = *request.user_name;
   const PasswordEntry* entry = file->find(user);

@@ -1,6 +1,6 @@
-// Who may log in and who may do what: all that the broker asks about rights. An immutable snapshot;
-// on reload a new one takes its place. Reads no file itself and never hashes a password or verifies
-// a signature in decide_login: that is a PasswordCheck, which a worker thread runs.
+// Logins and access rights: all that the broker asks about rights. An immutable snapshot; on reload
+// a new one takes its place. Reads no file itself and never hashes a password or verifies a
+// signature in decide_login: that is a PasswordCheck, which a worker thread runs.
 #pragma once
 
 #include "access/acl.hpp"
@@ -46,9 +46,9 @@ struct Policy {
   std::shared_ptr<const PasswordFile> passwords;       // Null: no file is configured.
   std::shared_ptr<const Acl> acl;                      // Null: everything is allowed.
   std::shared_ptr<const TokenRules> tokens = nullptr;  // Null: a token is a password like others.
-  bool asks_http = false;                              // Who is in no file is asked about there.
-  std::string dead_letter_topic{};                     // mqtt.dead_letter_topic
-  std::vector<ListenerPolicy> listeners{};             // By ListenerConfig::number, from 1 on.
+  bool asks_http = false;                   // Users that are in no file are checked there.
+  std::string dead_letter_topic{};          // mqtt.dead_letter_topic
+  std::vector<ListenerPolicy> listeners{};  // By ListenerConfig::number, from 1 on.
 };
 
 // Lives no longer than the texts.
@@ -65,7 +65,7 @@ struct LoginRequestView {
   std::uint16_t listener_number = 0;  // See ListenerConfig; 0: of none.
 };
 
-// A login that somebody else decides, over HTTP.
+// A login that an HTTP service decides.
 struct RemoteLogin {
   std::string user_name;
   std::string password;
@@ -80,7 +80,7 @@ struct CheckResult {
   std::string user;                       // With granted; never empty for a token.
   std::string reason;                     // Without: why, for log and Reason String.
   Instant expires_at = Instant::never();  // With granted: when the login ends.
-  bool unavailable = false;               // Without: nobody could say whether it is right.
+  bool unavailable = false;               // None: the service did not answer.
   std::vector<std::string> roles{};       // With granted: of the ACL, for this login.
 };
 
@@ -104,8 +104,7 @@ class PasswordCheck {
   // asked, may be another one next time.
   [[nodiscard]] bool result_lasts() const { return std::holds_alternative<PasswordEntry>(by_); }
 
-  // Slow: never on a core or net thread. For users who do not exist it takes its time too and
-  // grants nothing.
+  // Slow: never on a core or net thread. For an unknown user it takes as long, and grants nothing.
   CheckResult run() const;
 
  private:
@@ -146,7 +145,7 @@ class Access {
   Login decide_login(const LoginRequestView& request) const;
 
   // Whether a login may bring roles with it. They belong to the connection: while the client is
-  // away, nobody knows them.
+  // away they are not known.
   [[nodiscard]] bool roles_come_with_login() const;
   // Those that the ACL does not have.
   std::vector<std::string> unknown_roles(const std::vector<std::string>& roles,
@@ -157,12 +156,12 @@ class Access {
     return of(listener).passwords.get();
   }
 
-  // False: everybody may do everything, and nobody needs to ask.
+  // False: every client may do everything, so no check is needed.
   [[nodiscard]] bool has_rules() const { return rules_differ() || away_rules_.front() != nullptr; }
   // True: what a client may do depends on the listener of its connection.
   [[nodiscard]] bool rules_differ() const { return away_rules_.size() > 1; }
-  // Who operates the broker may do everything. To receive a dead letter takes the right to receive
-  // the message that it was.
+  // An operator of the broker may do everything. To receive a dead letter takes the right to
+  // receive the message that it was.
   Verdict check(const WhoView& who, Action action, std::string_view topic) const;
   bool may_publish(const WhoView& who, std::string_view topic) const;
   bool may_subscribe(const WhoView& who, std::string_view filter) const;
@@ -171,7 +170,7 @@ class Access {
   // Where logins bring roles only a deny rule says no. What this lets pass is asked about again
   // when it is delivered.
   bool may_while_away(const WhoView& who, Action action, std::string_view topic) const;
-  // Null: everybody may do everything.
+  // Null: every client may do everything.
   [[nodiscard]] const Acl* acl(std::uint16_t listener) const { return of(listener).acl.get(); }
 
  private:

@@ -254,6 +254,16 @@ Acl::Place Acl::place_of(std::uint32_t line) const {
   return place;
 }
 
+std::string Acl::rules_left_out(const WhoView& who) const {
+  std::string text = pattern_left_out(who);
+  const bool has_rules = users_.contains(who.user) || !who.roles.empty();
+  if (who.user.empty() || has_rules || anonymous_.empty()) return text;
+  return "User " + quoted(who.user) +
+         " has no topic rules: those above the first 'user' line are only for clients without a "
+         "user name. Write 'pattern' in place of 'topic' for rules that are for all clients." +
+         (text.empty() ? "" : " " + text);
+}
+
 std::string Acl::pattern_left_out(const WhoView& who) const {
   const auto holds = [](std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;

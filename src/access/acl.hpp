@@ -44,8 +44,8 @@ class Acl {
   // publish needs a write rule, receive a read rule that matches the topic name. subscribe takes
   // a topic filter, also "$share/GROUP/FILTER", and is refused only if no read rule matches any
   // topic of the filter, or one deny rule matches all of them; what may not be read of the rest is
-  // held back at delivery. Who has subscribe rules may subscribe only to filters all of whose
-  // topics one of them matches, besides.
+  // held back at delivery. A client with subscribe rules may subscribe only to filters that one of
+  // them covers as a whole.
   //
   // A rule whose first level is a wildcard says nothing of topics that begin with '$'. A pattern
   // with %u says nothing of anonymous clients. A client id or user name with '/' stands for several
@@ -60,11 +60,14 @@ class Acl {
     std::string text;
   };
   [[nodiscard]] Place place_of(std::uint32_t line) const;
-  // The first pattern that allows nothing to this client because of its names, as a sentence with
-  // the reason; empty: none. For a person.
-  [[nodiscard]] std::string pattern_left_out(const WhoView& who) const;
+  // Why rules that seem to be for this client are not, in sentences; empty: there are no such
+  // rules. For a person.
+  [[nodiscard]] std::string rules_left_out(const WhoView& who) const;
 
  private:
+  // The first pattern that allows nothing to this client because of its names.
+  [[nodiscard]] std::string pattern_left_out(const WhoView& who) const;
+
   class Parser;
   struct User {
     RuleTree own;
@@ -73,10 +76,10 @@ class Acl {
   template <class Value>
   using ByName = std::unordered_map<std::string, Value, TextHash, std::equal_to<>>;
 
-  // Those of the client, its groups and roles, but not the patterns for everybody.
+  // Those of the client, its groups and roles, without the patterns for all clients.
   template <class Use>
   void for_each_tree(const WhoView& who, Use use) const;
-  // What the patterns for everybody say to this client: see check().
+  // What the patterns for all clients say about this client: see check().
   static RuleHits granted_to(RuleHits hits, const WhoView& who);
 
   RuleTree anonymous_;

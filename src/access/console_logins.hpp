@@ -1,6 +1,6 @@
-// ConsoleLogins: decides who may use the web console, from codes and tokens (console_pass.hpp). A
-// code that was used is remembered until it would have ended anyway. Wrong codes and tokens are
-// slowed down by a LoginBrake; right ones never wait for it.
+// ConsoleLogins: decides which codes and tokens (console_pass.hpp) may use the web console. A code
+// that was used is remembered until it would have ended anyway. Wrong codes and tokens are slowed
+// down by a LoginBrake; right ones never wait for it.
 // Pure: time and randomness come in. Owned by node; core thread.
 #pragma once
 

@@ -21,7 +21,7 @@ struct ConsolePass {
   std::int64_t ends_at_ms = 0;
   std::int64_t session_ms = 0;  // Of a code: how long the session is going to last.
   std::uint64_t number = 0;     // Random; a code is known by it when it comes again.
-  std::string user;             // Of the system, who has run `tandemqctl console`.
+  std::string user;             // The system user that ran `tandemqctl console`.
   bool operator==(const ConsolePass&) const = default;
 };
 
@@ -32,7 +32,7 @@ std::string_view name(ConsolePass::Role role);
 // Of the secret that both nodes have.
 std::string console_key(std::string_view secret);
 std::string sign(const ConsolePass& pass, std::string_view key);  // Letters, digits, '-' and '_'.
-// Nothing: it was not signed with this key, or is no pass at all. The time is for the caller.
+// Nothing: it was not signed with this key, or is not a pass. The time is for the caller.
 std::optional<ConsolePass> read_console_pass(std::string_view text, std::string_view key);
 
 }  // namespace tandemq

@@ -7,7 +7,6 @@
 #include "base/json.hpp"
 #include "base/utf8.hpp"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -51,7 +50,7 @@ CheckResult parse_http_login_answer(const RemoteLogin& login, int status, std::s
   if (answer->contains("user")) {
     const std::string* user = text_member(*answer, "user");
     if (user == nullptr || user->empty() || !is_mqtt_utf8(*user))
-      return no_http_login_answer("user in its answer is no user name");
+      return no_http_login_answer("user in its answer is not a user name");
     result.user = *user;
   }
   if (const auto roles = answer->find("roles"); roles != answer->end()) {
@@ -62,9 +61,6 @@ CheckResult parse_http_login_answer(const RemoteLogin& login, int status, std::s
   result.granted = true;
   return result;
 }
-
-HttpLoginCache::HttpLoginCache(std::string key, std::uint32_t keep_s)
-    : secret_(std::move(key)), keep_s_(keep_s) {}
 
 std::string HttpLoginCache::key_of(const RemoteLogin& login) const {
   HmacSha256 hash(secret_);
@@ -89,8 +85,8 @@ const CheckResult* HttpLoginCache::find(const std::string& key, Instant now) {
 }
 
 void HttpLoginCache::put(const std::string& key, const CheckResult& result, Instant now) {
-  if (keep_s_ == 0 || result.unavailable) return;
-  const std::uint32_t keep_s = result.granted ? keep_s_ : std::min(keep_s_, kDenialMaxS);
+  if (result.unavailable) return;
+  const std::uint32_t keep_s = result.granted ? kGrantS : kDenialS;
   if (const auto old = entries_.find(key); old != entries_.end()) {
     by_age_.erase(old->second.place);
     entries_.erase(old);

@@ -1,10 +1,10 @@
 // http_login: what is asked of auth.http_url about a login, and what its answer means:
 //   {"username":…,"password":…,"clientid":…,"address":"192.0.2.7:50123","listener":"mqtt://…"}
 //   200 {"result":"allow","user":…,"roles":[…]}     user and roles may be missing
-//   200 {"result":"deny","reason":…}                reason may be missing; it is for the log
-// Whatever else comes means that nobody could say whether the login is right.
+//   200 {"result":"deny","reason":…}                reason may be missing; it is for the log. Any
+//   other answer means that the login could not be checked.
 // HttpLoginCache: answers that were given, under a keyed hash of the question, so that no password
-// is kept. A yes is remembered as long as the settings say, a no shortly.
+// is kept. A yes is remembered for a minute, a no shortly.
 // Pure: the time and the key come in. Owned by one thread.
 #pragma once
 
@@ -16,6 +16,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace tandemq {
 
@@ -27,10 +28,10 @@ CheckResult no_http_login_answer(const std::string& why);
 class HttpLoginCache {
  public:
   static constexpr std::size_t kEntriesMax = 10'000;
-  static constexpr std::uint32_t kDenialMaxS = 5;
+  static constexpr std::uint32_t kGrantS = 60;
+  static constexpr std::uint32_t kDenialS = 5;
 
-  // `keep_s` 0: nothing is remembered. The key is random.
-  HttpLoginCache(std::string key, std::uint32_t keep_s);
+  explicit HttpLoginCache(std::string key) : secret_(std::move(key)) {}  // The key is random.
 
   // Of everything but the port of the address: another one is another connection.
   [[nodiscard]] std::string key_of(const RemoteLogin& login) const;
@@ -46,7 +47,6 @@ class HttpLoginCache {
   };
 
   const std::string secret_;
-  const std::uint32_t keep_s_;
   std::map<std::string, Entry, std::less<>> entries_;
   std::list<std::string> by_age_;
 };

@@ -114,7 +114,7 @@ Result<JwtKeys> parse_secret(std::string_view line) {
   if (is_bare_public_key(line))
     return failure(
         "this is a public key without its -----BEGIN PUBLIC KEY----- and -----END PUBLIC "
-        "KEY-----, and would be a secret that everybody knows.");
+        "KEY-----, and would be a secret that is public.");
   auto key = VerifyKey::from_secret(std::string(line));
   if (!key) return failure(key.error().text + ".");
   JwtKeys keys;

@@ -1,4 +1,4 @@
-// jwks: the keys that sign tokens, from the text of a file. What it holds is told by its content:
+// jwks: the keys that sign tokens, from the text of a file. The content decides what it is:
 //   {"keys":[…]}              a JWK Set (RFC 7517), or one JWK alone
 //   -----BEGIN PUBLIC KEY     one or more public keys in PEM
 //   anything else             one line, the secret of HS256

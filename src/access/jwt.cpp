@@ -78,7 +78,7 @@ std::optional<Instant> numeric_date(const StrictJson& value) {
 
 Result<Instant> check_times(const StrictJson& claims, const JwtPolicy& policy, Instant now) {
   const auto exp = claims.find("exp");
-  if (exp == claims.end()) return failure("the token has no exp and would be good for ever");
+  if (exp == claims.end()) return failure("the token has no exp, so it would never expire");
   const auto end = numeric_date(*exp);
   if (!end) return failure("the token's exp is not a number");
   const Instant expires_at = end->plus_s(policy.leeway_s);
@@ -103,7 +103,7 @@ Result<void> check_parties(const StrictJson& claims, const JwtPolicy& policy) {
   const auto audience = claims.find("aud");
   if (policy.audience.empty()) {
     if (audience == claims.end()) return {};
-    // RFC 7519 section 4.1.3: who does not know its own name among them must refuse it.
+    // RFC 7519 section 4.1.3: a recipient that is not among them must refuse it.
     return failure("the token has an aud, and auth.jwt_audience is not set");
   }
   if (audience == claims.end() || !is_meant_for(*audience, policy.audience))

@@ -1,5 +1,5 @@
-// JSON Web Tokens (RFC 7519), signed, as the password of a CONNECT: who somebody is, until when, by
-// the word of whoever holds the key. Three parts in base64url with dots between them:
+// JSON Web Tokens (RFC 7519), signed, as the password of a CONNECT: the user and the expiry, signed
+// by the holder of the key. Three parts in base64url with dots between them:
 //   {"alg":…,"kid":…} . {"sub":…,"exp":…,"nbf":…,"iss":…,"aud":…} . signature of what is before
 // Pure: the time comes in, the keys are access/jwks's. A key that a token brings with it or points
 // to (jwk, jku, x5c, x5u) is never looked at.

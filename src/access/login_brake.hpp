@@ -5,7 +5,7 @@
 // Further wrong guesses of one client count for that client alone, so one faulty device does not
 // slow down its neighbours.
 // The caller asks only about logins that were not verified before (login_memory.hpp).
-// Pure: the time comes in. Owned by the broker's World; core thread.
+// Pure: the time comes in. Owned by the broker's BrokerContext; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -40,7 +40,7 @@ class LoginBrake {
   struct Guess {
     std::string network;   // See network_of().
     std::string client;    // Client id and user name.
-    bool vouched = false;  // The client has a session of this user, so it is not a stranger.
+    bool vouched = false;  // The client has a session of this user, so it is known.
   };
   // A guess that may be checked. right(), wrong() or withdraw() ends it.
   struct Pass {

@@ -5,7 +5,8 @@
 // their own: wrong logins push out no right one.
 // The standby gets the digests of right logins over the replication link. Both nodes make the key
 // from the secret of the pair and a random salt, and only the salt travels.
-// Pure: the salt comes in. Owned by node, from the promotion on by the broker's World; core thread.
+// Pure: the salt comes in. Owned by node, from the promotion on by the broker's BrokerContext; core
+// thread.
 #pragma once
 
 #include "access/digest.hpp"

@@ -1,5 +1,5 @@
-// Who may log in, and what proves it: the password file, parsed. A line is "USER:HASH"; empty lines
-// and lines that begin with '#' are skipped. HASH is one of
+// Users and the hashes of their passwords: the password file, parsed. A line is "USER:HASH"; empty
+// lines and lines that begin with '#' are skipped. HASH is one of
 //   $6$SALT$HASH                              Mosquitto 1.x: SHA-512 of password and salt; read
 //   $7$ITERATIONS$SALT$HASH                   Mosquitto 2.x: PBKDF2 with HMAC-SHA-512; read
 //   $argon2id$v=19$m=KIB,t=PASSES,p=LANES$SALT$HASH     RFC 9106; read and written
@@ -48,9 +48,9 @@ class PasswordFile {
   // Null if the user is not in the file.
   const PasswordEntry* find(std::string_view user) const;
 
-  // An entry for a user who is not in the file: as costly to check as the file's first entry of
-  // this kind, always the same for one user and key, and opened by no password. Answers built
-  // from it do not tell an attacker which users exist.
+  // An entry for a user that is not in the file: as costly to check as the file's first entry of
+  // this kind, always the same for one user and key, and opened by no password. Answers built from
+  // it do not show an attacker which users exist.
   PasswordEntry decoy(std::string_view user, PasswordKind kind) const;
   // Should outlive changes of the file, as the salts of real users do.
   void set_decoy_key(std::string key) { secret_ = std::move(key); }

@@ -9,7 +9,7 @@ namespace tandemq {
 
 Result<std::vector<std::string>> parse_role_list(const StrictJson& value) {
   const auto wrong = [] {
-    return failure("is no list of role names, at most " + std::to_string(kRolesMax) + " of " +
+    return failure("is not a list of role names, at most " + std::to_string(kRolesMax) + " of " +
                    std::to_string(kRoleNameSizeMax) + " bytes");
   };
   std::vector<std::string> roles;

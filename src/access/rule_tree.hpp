@@ -61,6 +61,7 @@ class RuleTree {
   // Adds every read and write rule that matches some topic of the filter, and every subscribe and
   // deny rule that matches all of them.
   void overlap(std::string_view filter, const WhoView& who, RuleHits& hits) const;
+  [[nodiscard]] bool empty() const { return nodes_.size() == 1; }  // The root.
   [[nodiscard]] bool has_subscribe_rules() const { return has_subscribe_rules_; }
 
  private:

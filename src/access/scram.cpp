@@ -15,11 +15,12 @@ namespace {
 
 using Reply = ScramServer::Reply;
 
-// Far above what a name of reasonable length needs; bounds what a stranger makes us keep.
+// Far above what a name of reasonable length needs; limits what an unknown client can make the
+// broker store.
 constexpr std::size_t kMessageSizeMax = 4'096;
 
-// The values of server-error in RFC 5802 section 7 that we send. A user who does not exist gets
-// the same as one with a wrong password.
+// The values of server-error in RFC 5802 section 7 that we send. An unknown user gets the same
+// answer as a wrong password.
 Reply failed(std::string_view error) {
   return {Reply::Kind::failure, std::string("e=").append(error), {}};
 }

@@ -21,7 +21,7 @@ class ScramServer {
   struct Reply {
     enum class Kind {
       challenge,  // Send data in AUTH 0x18, expect one more message.
-      success,    // Send data in CONNACK or AUTH 0x00; `user` has proved who he is.
+      success,    // Send data in CONNACK or AUTH 0x00; `user` is authenticated.
       failure,    // Send data ("e=...") or nothing, and refuse with 0x87.
     };
     Kind kind = Kind::failure;

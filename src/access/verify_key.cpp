@@ -27,7 +27,7 @@ constexpr std::string_view kP256 = "prime256v1";  // OpenSSL's name for the curv
 constexpr std::size_t kCoordinateSize = 32;       // Of P-256, and of r and s.
 constexpr std::string_view kPemBegin = "-----BEGIN ";
 
-// What OpenSSL makes and somebody has to free.
+// Objects of OpenSSL that must be freed.
 template <auto kFree>
 struct FreeBy {
   template <class T>
@@ -123,7 +123,7 @@ Result<VerifyKey> VerifyKey::from_pem_block(std::string_view block) {
         "part, which openssl pkey -pubout or openssl x509 -pubkey prints");
   const Bio bio(BIO_new_mem_buf(block.data(), static_cast<int>(block.size())));
   ENSURE(bio != nullptr, "OpenSSL has memory for a PEM block");
-  // Nobody is there to be asked for a password.
+  // A daemon cannot ask for a password.
   const auto no_password = [](char*, int, int, void*) { return 0; };
   return from_handle(Handle(PEM_read_bio_PUBKEY(bio.get(), nullptr, no_password, nullptr)));
 }
@@ -199,7 +199,7 @@ bool VerifyKey::verify(std::string_view message, std::string_view signature) con
   ENSURE(begun == 1, "OpenSSL verifies with a key that it has taken");
   const int verdict = EVP_DigestVerify(context.get(), octets_of(signature), signature.size(),
                                        octets_of(message), message.size());
-  ERR_clear_error();  // A wrong signature leaves errors for whoever asks next.
+  ERR_clear_error();  // A wrong signature leaves errors in the queue of OpenSSL.
   return verdict == 1;
 }
 

@@ -1,6 +1,6 @@
-// VerifyKey: a key that tells who has signed a token, together with the one algorithm that it is
-// good for. It is never used with another one, whatever a token says: a public key is no secret for
-// HS256. OpenSSL does the work. An immutable value; any thread may use it.
+// VerifyKey: a key that verifies tokens, with its only algorithm. It is never used with another
+// one, whatever a token says: a public key is no secret for HS256. OpenSSL does the work. An
+// immutable value; any thread may use it.
 #pragma once
 
 #include "base/result.hpp"
@@ -59,7 +59,7 @@ class VerifyKey {
 };
 
 // True of a public key without the lines around it, as some consoles show it: as a secret it would
-// be one that everybody knows.
+// be public.
 bool is_bare_public_key(std::string_view text);
 
 }  // namespace tandemq

@@ -52,7 +52,7 @@ inline constexpr CommandArgument kAclTestArguments[] = {
 
 inline constexpr CommandColumn kAclTestColumns[] = {
     {"allowed", "allowed"},   {"user", "user"}, {"roles", "roles of the login"},
-    {"listener", "listener"}, {"rule", "rule"}, {"section", "- below"},
-    {"line", "- line"},       {"why", "why"}};
+    {"listener", "listener"}, {"rule", "rule"}, {"section", "- in section"},
+    {"line", "- in line"},    {"why", "why"}};
 
 }  // namespace tandemq

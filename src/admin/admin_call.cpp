@@ -5,7 +5,7 @@
 namespace tandemq {
 
 Json arguments_for_audit(const Json& arguments) {
-  constexpr std::array kContents = {"payload", "payload_base64", "lines"};
+  constexpr std::array kContents = {"payload", "payload_base64", "lines", "findings"};
   Json safe = arguments;
   for (const char* name : kContents) {
     const auto found = safe.find(name);

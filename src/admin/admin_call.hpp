@@ -1,5 +1,4 @@
-// AdminCall: who has asked for which command, and what became of it, for the audit trail. Plain
-// values.
+// AdminCall: a command of an operator and its result, for the audit trail. Plain values.
 #pragma once
 
 #include "admin/json.hpp"

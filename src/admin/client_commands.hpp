@@ -49,6 +49,12 @@ inline constexpr CommandArgument kQueueListArguments[] = {
      "The largest first: queued (the default), queued_bytes, percent or per_hour."},
     number("top", kAny, "How many of the largest queues to list; 20 by default.")};
 inline constexpr CommandArgument kClientArguments[] = {kClient};
+inline constexpr CommandArgument kFindArguments[] = {
+    word("text", "A part of the name; capitals make no difference."), kLimit};
+inline constexpr CommandColumn kFindColumns[] = {{"client", "CLIENT"},
+                                                 {"connected", "CONNECTED"},
+                                                 {"queued", "QUEUED", CommandColumn::Show::count},
+                                                 {"topic", "TOPIC"}};
 inline constexpr CommandArgument kSubscriptionArguments[] = {
     text("client", "Only those of this client."), kLimit};
 inline constexpr CommandArgument kRetainedArguments[] = {
@@ -62,7 +68,7 @@ inline constexpr CommandArgument kPeekArguments[] = {
 inline constexpr CommandArgument kPublishArguments[] = {
     word("topic", "The topic."),
     maybe_word("payload", "The payload; without it an empty one."),
-    text("payload_base64", "The payload in base64, for bytes that are no text."),
+    text("payload_base64", "The payload in base64, for bytes that are not text."),
     number("qos", 2, "The QoS; 0 if it is not given."),
     flag("retain",
          "Keep it as the retained message of its topic; with an empty payload remove it."),
@@ -98,6 +104,7 @@ inline constexpr CommandArgument kDropArguments[] = {
 inline constexpr CommandArgument kProblemArguments[] = {
     maybe_word("subject", "Only problems of this client or address."),
     text("topic", "Only problems with this topic."),
+    flag("all", "Every problem, also when many clients have the same kind."),
     flag("follow", "Go on, and show each problem again when it begins or ends."), kLimit};
 inline constexpr CommandArgument kTopArguments[] = {
     flag("topics", "By topic and not by client."),
@@ -119,7 +126,7 @@ inline constexpr CommandArgument kExplainArguments[] = {
          "client: which clients publish the topic, receive it, or nearly receive it."),
     text("since",
          "Only what happened from then on, as 2026-11-21T10:00:00Z or in milliseconds since 1970."),
-    number("limit", kAny, "The largest number of rows, the newest ones; 100 by default.")};
+    number("limit", kAny, "The largest number of rows, the newest ones; 20 by default.")};
 inline constexpr CommandArgument kConfigArguments[] = {
     flag("changed", "Only what differs from its default.")};
 inline constexpr CommandArgument kLevelArguments[] = {
@@ -144,20 +151,20 @@ inline constexpr CommandColumn kClientDetails[] = {
     {"listener", "listener"},
     {"protocol", "MQTT version"},
     {"connected_at", "connected since", Show::time},
-    {"received_at", "last heard of", Show::age},
+    {"received_at", "last packet", Show::age},
     {"keep_alive_s", "keep-alive", Show::seconds},
     {"session_expiry_s", "session expiry", Show::seconds},
     {"blocked", "blocked"},
-    {"held", "held for memory"},
-    {"throttled.count", "pauses for its rate", Show::count},
-    {"throttled.ms", "- of together ms", Show::count},
+    {"held", "paused for memory"},
+    {"throttled.count", "slowed down, times", Show::count},
+    {"throttled.ms", "- for together, ms", Show::count},
     {"inflight", "in flight", Show::count},
     {"queued", "queued", Show::count},
     {"queued_bytes", "queued bytes", Show::bytes},
     {"subscriptions", "subscriptions", Show::count},
     {"will", "will"},
-    {"ack.level", "acknowledged at"},
-    {"ack.by", "- because of its"},
+    {"ack.level", "acknowledgement level"},
+    {"ack.by", "- set by its"},
     {"received", "messages received", Show::count},
     {"sent", "messages sent", Show::count},
 };
@@ -188,9 +195,12 @@ inline constexpr CommandColumn kSessionDetails[] = {
     {"incoming", "QoS 2 not released", Show::count},
 };
 inline constexpr CommandColumn kSubscriptionColumns[] = {
-    {"client", "CLIENT"},     {"filter", "FILTER"},
-    {"qos", "QOS"},           {"identifier", "IDENTIFIER"},
-    {"no_local", "NO LOCAL"}, {"retain_as_published", "RETAIN AS PUBLISHED"},
+    {"client", "CLIENT"},
+    {"filter", "FILTER"},
+    {"qos", "QOS"},
+    {"identifier", "IDENTIFIER", Show::text, 1},
+    {"no_local", "NO LOCAL", Show::text, 2},
+    {"retain_as_published", "RETAIN AS PUBLISHED", Show::text, 3},
     {"granted", "GRANTED"},
 };
 inline constexpr CommandColumn kRetainedColumns[] = {
@@ -255,9 +265,9 @@ inline constexpr CommandColumn kProblemColumns[] = {
     {"text", "WHAT, AND WHAT TO DO"},
 };
 inline constexpr CommandColumn kTopColumns[] = {
-    {"share_percent", "SHARE %"},       {"in_s", "IN/S", Show::count},
-    {"out_s", "OUT/S", Show::count},    {"bytes_s", "BYTES/S", Show::bytes},
-    {"qos2_s", "QOS 2/S", Show::count}, {"name", "NAME"},
+    {"share_percent", "SHARE %"},          {"in_s", "PUBLISHED/S", Show::count},
+    {"out_s", "DELIVERED/S", Show::count}, {"bytes_s", "BYTES/S", Show::bytes},
+    {"qos2_s", "QOS 2/S", Show::count},    {"name", "NAME"},
 };
 inline constexpr CommandColumn kBranchColumns[] = {
     {"topic", "TOPIC"},

@@ -1,6 +1,6 @@
 // Command: what can be asked of a running broker or done with its data, in one table that the
 // server, tandemqctl, its help and its manual page share: names, arguments, and how a person wants
-// to see the answer. Pure values, any thread. What a command does stands in node/commands.
+// to see the answer. Pure values, any thread. What a command does stands in control/commands.
 #pragma once
 
 #include "admin/json.hpp"

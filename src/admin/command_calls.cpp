@@ -3,6 +3,7 @@
 #include "base/ensure.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -13,6 +14,7 @@ namespace {
 constexpr std::string_view kPrefix = "/v1/";
 constexpr const char* kJsonType = "application/json";
 constexpr const char* kLinesType = "application/x-ndjson";
+constexpr std::chrono::seconds kRightsEvery{3};
 
 // "/v1/clients/list" is the command "clients list".
 const Command* command_at(const std::string& path) {
@@ -57,8 +59,8 @@ CommandCalls::CommandCalls(CommandHandlers handlers, CallReport told, const Term
 }
 
 void CommandCalls::answer(const httplib::Request& request, httplib::Response& response,
-                          AdminCall call, const std::function<Result<void>(const Command&)>& may) {
-  call.error = carry_out(request, call, response, may);
+                          AdminCall call, const CallerRights& rights) {
+  call.error = carry_out(request, call, response, rights);
   report(std::move(call));
 }
 
@@ -73,13 +75,12 @@ std::string CommandCalls::refuse(httplib::Response& response, int status,
 }
 
 std::string CommandCalls::carry_out(const httplib::Request& request, AdminCall& call,
-                                    httplib::Response& response,
-                                    const std::function<Result<void>(const Command&)>& may) {
+                                    httplib::Response& response, const CallerRights& rights) {
   const Command* command = command_at(request.path);
   call.command = command == nullptr ? request.path : std::string(command->name);
   if (command == nullptr || !is_for_broker(*command))
-    return refuse(response, 404, "There is no command '" + request.path + "'.");
-  if (const Result<void> allowed = may ? may(*command) : Result<void>(); !allowed)
+    return refuse(response, 404, "Unknown command '" + request.path + "'.");
+  if (const Result<void> allowed = rights.may ? rights.may(*command) : Result<void>(); !allowed)
     return refuse(response, 403, allowed.error().text);
   const Result<Json> arguments = request.body.empty() ? Json::object() : parse_json(request.body);
   if (!arguments) return refuse(response, 400, arguments.error().text);
@@ -87,7 +88,8 @@ std::string CommandCalls::carry_out(const httplib::Request& request, AdminCall& 
   if (!checked) return refuse(response, 400, checked.error().text);
   call.arguments = arguments_for_audit(*arguments);
   if (command->answer != Command::Answer::record)
-    return start_rows(handlers_.rows.find(command->name)->second, *arguments, response);
+    return start_rows(handlers_.rows.find(command->name)->second, *arguments, rights.lasts,
+                      response);
   const Result<Json> record = handlers_.records.find(command->name)->second(*arguments);
   if (!record) return refuse(response, 409, record.error().text);
   answer_json(response, 200, *record);
@@ -95,7 +97,7 @@ std::string CommandCalls::carry_out(const httplib::Request& request, AdminCall& 
 }
 
 std::string CommandCalls::start_rows(const RowsHandler& handler, const Json& arguments,
-                                     httplib::Response& response) {
+                                     std::function<bool()> lasts, httplib::Response& response) {
   const std::shared_ptr<StreamPlace> place = StreamPlace::take(streams_, terms_.streams_max);
   if (!place)
     return refuse(response, 503,
@@ -103,8 +105,15 @@ std::string CommandCalls::start_rows(const RowsHandler& handler, const Json& arg
   Result<RowSource> source = handler(arguments);
   if (!source) return refuse(response, 409, source.error().text);
   response.set_chunked_content_provider(
-      kLinesType, [this, place, next = std::move(*source)](std::size_t, httplib::DataSink& sink) {
+      kLinesType,
+      [this, place, next = std::move(*source), lasts = std::move(lasts),
+       asked_at = std::chrono::steady_clock::now()](std::size_t, httplib::DataSink& sink) mutable {
         if (terms_.stopping || !sink.is_writable()) return false;
+        if (const auto now = std::chrono::steady_clock::now();
+            lasts && now - asked_at >= kRightsEvery) {
+          if (!lasts()) return sink.done(), true;
+          asked_at = now;
+        }
         std::vector<Json> rows;
         const bool more = next(rows);
         std::string lines;

@@ -23,6 +23,12 @@ namespace tandemq {
 
 void answer_json(httplib::Response& response, int status, const Json& body);
 
+// What a caller may do. A null function allows everything.
+struct CallerRights {
+  std::function<Result<void>(const Command&)> may;  // Asked about a command that exists.
+  std::function<bool()> lasts;  // Asked every few seconds while a stream runs: false ends it.
+};
+
 class CommandCalls {
  public:
   // How this server says what went wrong.
@@ -35,18 +41,17 @@ class CommandCalls {
 
   CommandCalls(CommandHandlers handlers, CallReport told, const Terms& terms);
 
-  // `call` says who asks. `may` is asked about a command that exists; null: everything is allowed.
+  // `call` names the caller.
   void answer(const httplib::Request& request, httplib::Response& response, AdminCall call,
-              const std::function<Result<void>(const Command&)>& may = nullptr);
+              const CallerRights& rights = {});
   void report(AdminCall call) const;
 
  private:
   // The sentence of an error; empty: there was none.
   std::string carry_out(const httplib::Request& request, AdminCall& call,
-                        httplib::Response& response,
-                        const std::function<Result<void>(const Command&)>& may);
+                        httplib::Response& response, const CallerRights& rights);
   std::string start_rows(const RowsHandler& handler, const Json& arguments,
-                         httplib::Response& response);
+                         std::function<bool()> lasts, httplib::Response& response);
   std::string refuse(httplib::Response& response, int status, const std::string& why) const;
 
   const CommandHandlers handlers_;

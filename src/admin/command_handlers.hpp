@@ -19,7 +19,7 @@ using RecordHandler = std::function<Result<Json>(const Json& arguments)>;
 
 // Appends the next rows; waits for them, but not longer than kRowsWait_ms. False: these were the
 // last. A row {"error": ...} says that the stream ended before its time. It is destroyed when the
-// stream is over, whoever ended it.
+// stream ends, from either side.
 using RowSource = std::function<bool(std::vector<Json>& rows)>;
 using RowsHandler = std::function<Result<RowSource>(const Json& arguments)>;
 inline constexpr int kRowsWait_ms = 200;

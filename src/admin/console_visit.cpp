@@ -138,7 +138,7 @@ void ConsoleVisit::serve(const std::string& refusal) {
   });
   set_exception_handler(
       [](const httplib::Request&, httplib::Response& response, std::exception_ptr) {
-        refuse_console(response, 500, "The command failed for want of memory, or by a bug.");
+        refuse_console(response, 500, "The command failed: out of memory, or a bug in the broker.");
       });
   set_error_handler([](const httplib::Request&, httplib::Response& response) {
     if (response.body.empty())
@@ -174,7 +174,8 @@ bool ConsoleVisit::answer_without_body(const httplib::Request& request,
     return true;
   }
   if (request.path == "/v1/login") return false;
-  auto found = parts_.ports.find(bearer_of(request.get_header_value("Authorization")), address_);
+  auto found =
+      parts_.callbacks.find(bearer_of(request.get_header_value("Authorization")), address_);
   if (!found) {
     response.set_header("WWW-Authenticate", "Bearer");
     refuse_entry(response, found.error());
@@ -208,7 +209,7 @@ void ConsoleVisit::log_in(const httplib::Request& request, httplib::Response& re
   if (request.body.size() > kLoginBytesMax || !body || text_of(*body, "code").empty())
     return refuse_console(response, 400,
                           "Send {\"code\": \"CODE\"}, as 'tandemqctl console' shows it.");
-  const auto session = parts_.ports.log_in(text_of(*body, "code"), address_);
+  const auto session = parts_.callbacks.log_in(text_of(*body, "code"), address_);
   AdminCall call;
   call.command = "login";
   call.console = address_;
@@ -230,15 +231,20 @@ void ConsoleVisit::run_command(const httplib::Request& request, httplib::Respons
   AdminCall call;
   call.user = session_->user;
   call.console = address_;
-  parts_.calls.answer(
-      request, response, std::move(call), [this](const Command& command) -> Result<void> {
-        const std::string name(command.name);
-        if (!is_on_console(command))
-          return failure("Run 'tandemqctl " + name + "' on the node instead.");
-        if (!session_->may_change && command.effect != Command::Effect::shows)
-          return failure("This session may only look, and '" + name + "' needs an operator.");
-        return {};
-      });
+  CallerRights rights;
+  rights.may = [this](const Command& command) -> Result<void> {
+    const std::string name(command.name);
+    if (!is_on_console(command))
+      return failure("Run 'tandemqctl " + name + "' on the node instead.");
+    if (!session_->may_change && command.effect != Command::Effect::shows)
+      return failure("This session may only look, and '" + name + "' needs an operator.");
+    return {};
+  };
+  rights.lasts = [this] {
+    const auto found = parts_.callbacks.find(session_->token, address_);
+    return found || found.error().why == ConsoleRefusal::Why::no_answer;
+  };
+  parts_.calls.answer(request, response, std::move(call), rights);
 }
 
 }  // namespace tandemq

@@ -1,11 +1,11 @@
 // ConsoleVisit: one request of the web console, from a browser or a script, and its answer: the
-// page and its files, POST /v1/login, GET /v1/commands, and the commands of the table
-// (command_calls.hpp) for those who have a token. An error is {"error": {"code": ..., "text": "a
-// sentence"}}. Lives as long as the request; one thread.
+// page and its files, POST /v1/login, GET /v1/commands, and, with a token, the commands of the
+// table (command_calls.hpp). An error is {"error": {"code": ..., "text": "a sentence"}}. Lives as
+// long as the request; one thread.
 #pragma once
 
 #include "admin/command_calls.hpp"
-#include "admin/console_ports.hpp"
+#include "admin/console_callbacks.hpp"
 #include "admin/http_connection.hpp"
 
 #include <optional>
@@ -26,7 +26,7 @@ Json commands_json();
 class ConsoleVisit : HttpEngine {
  public:
   struct Parts {
-    const ConsolePorts& ports;
+    const ConsoleCallbacks& callbacks;
     CommandCalls& calls;
     int listening;  // The socket of the server.
     bool has_tls;   // The server has, and wants it here.

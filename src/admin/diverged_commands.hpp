@@ -20,7 +20,8 @@ inline constexpr CommandColumn kPromoteColumns[] = {
     {"node", "node"},
     {"term", "term", CommandColumn::Show::count},
     {"lsn", "log position", CommandColumn::Show::count},
-    {"found", "found before"}};
+    {"found", "found before"},
+    {"next", "what to do"}};
 inline constexpr CommandArgument kFenceArguments[] = {
     {"force",
      CommandArgument::Kind::flag,

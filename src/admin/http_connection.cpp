@@ -40,7 +40,7 @@ HttpConnection::HttpConnection(int socket, const Terms& terms)
 HttpConnection::~HttpConnection() {
   if (tls_) SSL_shutdown(tls_.get());
   ERR_clear_error();
-  // Bytes that nobody has read would make the kernel take the answer back.
+  // Unread bytes would make the kernel discard the answer.
   char unread[kReadSize];
   for (int i = 0; i < kUnreadReads; ++i)
     if (recv(socket_, unread, sizeof unread, MSG_DONTWAIT) <= 0) break;
@@ -164,7 +164,7 @@ bool HttpConnection::is_writable() const {
   return !has_left() && await(POLLOUT);
 }
 
-// Who reads an answer sends nothing more, but may go.
+// A client that reads an answer sends nothing more, but may disconnect.
 bool HttpConnection::has_left() const {
   char byte = 0;
   if (!tls_) {

@@ -1,6 +1,6 @@
 // HttpConnection: the bytes of one request and of its answer, as cpp-httplib reads and writes them,
-// with or without TLS. It bounds what a client may send, and how long all of it may take: the more
-// others wait for a thread, the less, so that nobody is kept waiting by clients that dawdle.
+// with or without TLS. It bounds what a client may send, and how long all of it may take: the less,
+// the more connections wait for a thread, so that slow clients do not delay others.
 // One thread at a time; closes the socket.
 #pragma once
 

@@ -4,8 +4,8 @@
 #include "admin/console_visit.hpp"
 #include "admin/http_connection.hpp"
 #include "base/ensure.hpp"
+#include "config/host_port.hpp"
 #include "config/ip_network.hpp"
-#include "config/listener_url.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -79,7 +79,7 @@ Result<Address> resolve(const std::string& text) {
 int listen_on(Address& address) {
   const int listening = socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (listening < 0) return -1;
-  const int on = 1;  // A node that comes back does not wait for connections of its last life.
+  const int on = 1;  // A node that restarts does not wait for old connections.
   setsockopt(listening, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   if (bind(listening, address.get(), address.size) == 0 && listen(listening, kHttpBacklog) == 0)
     return listening;
@@ -164,7 +164,7 @@ struct HttpServer::Http : HttpEngine {
   const std::string token;
   const bool is_local;  // Only this machine reaches it.
   std::atomic<std::shared_ptr<SSL_CTX>> tls;
-  Ports ports;
+  Callbacks callbacks;
   std::unique_ptr<CommandCalls> calls;
   std::atomic<std::size_t> waiting{0};
   std::atomic<std::size_t> waiting_at_console{0};
@@ -186,13 +186,13 @@ HttpServer::Http::Http(int listening_, const HttpConfig& config)
   });
   set_exception_handler(
       [](const httplib::Request&, httplib::Response& response, std::exception_ptr) {
-        refuse(response, 500, "There is no answer, for want of memory or by a mistake of ours.");
+        refuse(response, 500, "The request failed: out of memory, or a bug in the broker.");
       });
   set_error_handler([](const httplib::Request&, httplib::Response& response) {
     if (!response.body.empty()) return;
     refuse(response, response.status,
-           "This is no request of HTTP, or it is longer than " + std::to_string(kHttpRequestMax) +
-               " bytes, or it took too long.");
+           "This is not a valid HTTP request, or it is longer than " +
+               std::to_string(kHttpRequestMax) + " bytes, or it took too long.");
   });
 }
 
@@ -210,15 +210,15 @@ void HttpServer::Http::route(const httplib::Request& request, httplib::Response&
   }
   const bool known = path == "/" || path == "/metrics" || path == "/status" ||
                      path == "/health/live" || path == "/health/ready" || path == "/health/primary";
-  if (!known) return refuse(response, 404, "There is nothing here. See / for what there is.");
+  if (!known) return refuse(response, 404, "There is no such page. / lists the routes.");
   if (request.method != "GET" && request.method != "HEAD") {
     response.set_header("Allow", "GET, HEAD");
-    return refuse(response, 405, "This can only be read: use GET.");
+    return refuse(response, 405, "Only GET is allowed here.");
   }
   if (path == "/") return answer(response, 200, kIndex, kTextType);
-  if (path == "/metrics") return answer(response, 200, ports.metrics(), kMetricsType);
-  if (path == "/status") return answer_status(response, ports.status());
-  const HealthReport health = ports.health();
+  if (path == "/metrics") return answer(response, 200, callbacks.metrics(), kMetricsType);
+  if (path == "/status") return answer_status(response, callbacks.status());
+  const HealthReport health = callbacks.health();
   const bool good = path == "/health/live"    ? health.live
                     : path == "/health/ready" ? health.live && health.ready
                                               : health.live && health.primary;
@@ -266,7 +266,7 @@ void HttpServer::Http::serve(int socket, httplib::ThreadPool& console_pool) {
 
 void HttpServer::Http::serve_console(HttpConnection& connection) {
   connection.grant(kConsolePatience, 0);
-  ConsoleVisit visit(connection, {ports.console, *calls, listening, tls.load() != nullptr});
+  ConsoleVisit visit(connection, {callbacks.console, *calls, listening, tls.load() != nullptr});
   visit.serve(console_refusal(connection));
 }
 
@@ -298,12 +298,12 @@ Result<void> HttpServer::open() {
   return {};
 }
 
-void HttpServer::start(Ports ports) {
+void HttpServer::start(Callbacks callbacks) {
   ENSURE(http_ != nullptr && !http_->thread.joinable(), "a server is started once, and open");
-  http_->ports = std::move(ports);
-  if (http_->ports.console.find)
+  http_->callbacks = std::move(callbacks);
+  if (http_->callbacks.console.find)
     http_->calls = std::make_unique<CommandCalls>(
-        std::move(http_->ports.commands), std::move(http_->ports.report),
+        std::move(http_->callbacks.commands), std::move(http_->callbacks.report),
         CommandCalls::Terms{kConsoleStreamsMax, http_->stopping, refuse_console});
   http_->thread = std::thread([http = http_.get()] { http->run(); });
 }

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "admin/command_handlers.hpp"
-#include "admin/console_ports.hpp"
+#include "admin/console_callbacks.hpp"
 #include "admin/json.hpp"
 #include "base/result.hpp"
 
@@ -36,17 +36,17 @@ Json to_json(const HealthReport& health);
 struct HttpConfig {
   std::string address;                        // HOST:PORT
   std::chrono::milliseconds patience{2'000};  // With a client, from first byte to last.
-  std::string token{};                        // Empty: nobody is asked for one.
+  std::string token{};                        // Empty: none is needed.
   std::shared_ptr<SSL_CTX> tls{};             // Null: without TLS.
 };
 
 class HttpServer {
  public:
-  struct Ports {
+  struct Callbacks {
     std::function<std::string()> metrics;
     std::function<Result<Json>()> status;
     std::function<HealthReport()> health;
-    ConsolePorts console{};
+    ConsoleCallbacks console{};
     CommandHandlers commands{};
     CallReport report{};  // Of what the console has done.
   };
@@ -56,9 +56,9 @@ class HttpServer {
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
-  // Takes the address; who connects waits for start(). The error says which key to change.
+  // Takes the address; connections wait for start(). The error says which key to change.
   Result<void> open();
-  void start(Ports ports);
+  void start(Callbacks callbacks);
   // For connections that come from now on; the server has TLS. Any thread.
   void set_tls(std::shared_ptr<SSL_CTX> tls);
   // Returns when no port is called any more.

@@ -77,12 +77,12 @@ inline constexpr CommandColumn kStatusColumns[] = {
     {"wills", "wills", CommandColumn::Show::count},
     {"publishers_blocked", "publishers blocked", CommandColumn::Show::count},
     {"queues.when_full", "full queues"},
-    {"queues.rules", "- but"},
+    {"queues.rules", "- for some topics"},
     {"queues.at_50", "- half full", CommandColumn::Show::count},
     {"queues.at_80", "- 80 % full", CommandColumn::Show::count},
     {"queues.at_95", "- 95 % full", CommandColumn::Show::count},
     {"ack.level", "acknowledges at"},
-    {"ack.rules", "- but"},
+    {"ack.rules", "- for some topics"},
     {"acknowledged.memory", "- at memory", CommandColumn::Show::count},
     {"acknowledged.async", "- at async", CommandColumn::Show::count},
     {"acknowledged.local", "- at local", CommandColumn::Show::count},
@@ -150,13 +150,13 @@ inline constexpr CommandColumn kHistoryColumns[] = {
     {"received_s", "IN/S", CommandColumn::Show::count},
     {"sent_s", "OUT/S", CommandColumn::Show::count},
     {"queued", "QUEUED", CommandColumn::Show::count},
-    {"deepest_queue", "DEEPEST", CommandColumn::Show::count, 6},
+    {"deepest_queue", "LONGEST", CommandColumn::Show::count, 6},
     {"dropped_s", "DROPPED/S", CommandColumn::Show::count, 1},
     {"commit_p99_ms", "COMMIT MS", CommandColumn::Show::text, 2},
     {"fsync_p99_ms", "FSYNC MS", CommandColumn::Show::text, 8},
     {"memory_bytes", "MEMORY", CommandColumn::Show::bytes, 3},
     {"disk_free_bytes", "DISK FREE", CommandColumn::Show::bytes, 4},
-    {"lag_records", "LAG", CommandColumn::Show::count, 5},
+    {"lag_records", "STANDBY LAG", CommandColumn::Show::count, 5},
 };
 
 inline constexpr std::array<std::string_view, 10> kRolesToWaitFor = {
@@ -263,6 +263,29 @@ inline constexpr CommandArgument kDoctorArguments[] = {
      "The configuration of keepalived; otherwise /etc/keepalived/keepalived.conf."}};
 inline constexpr CommandColumn kDoctorColumns[] = {
     {"state", "STATE"}, {"check", "CHECK"}, {"finding", "FINDING"}};
+inline constexpr CommandColumn kFindingColumns[] = {
+    {"node", "NODE"},
+    {"state", "STATE"},
+    {"checked_at", "CHECKED", CommandColumn::Show::age},
+    {"check", "CHECK", CommandColumn::Show::text, 1},
+    {"finding", "WHAT, AND WHAT TO DO"}};
+inline constexpr CommandArgument kTakeFindingsArguments[] = {
+    {"findings",
+     CommandArgument::Kind::word,
+     CommandArgument::Type::text,
+     true,
+     0,
+     {},
+     "A JSON list of what 'tandemqctl --json doctor' shows."}};
+inline constexpr CommandColumn kTakenFindings[] = {{"node", "taken for"}};
+inline constexpr CommandColumn kWatchColumns[] = {
+    {"node", "NODE"},
+    {"role", "ROLE"},
+    {"term", "TERM", CommandColumn::Show::count},
+    {"peer.node", "OTHER NODE"},
+    {"peer.in_sync", "IN SYNC"},
+    {"replication.lag_records", "RECORDS BEHIND", CommandColumn::Show::count},
+    {"failover.waits", "WAITS FOR"}};
 inline constexpr CommandColumn kKeepalivedColumns[] = {{"config", "keepalived.conf"}};
 inline constexpr CommandArgument kKeepalivedArguments[] = {
     plain_option("interface",

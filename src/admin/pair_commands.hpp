@@ -13,8 +13,10 @@ inline constexpr auto kPairNode =
 
 inline constexpr CommandArgument kPairCreateArguments[] = {kPairVip, kPairNode};
 inline constexpr CommandArgument kPairJoinArguments[] = {
-    arguments::word("host", "The address of the machine on which 'pair create' waits."),
-    arguments::word("code", "The code that it shows."), kPairNode,
+    arguments::word("host",
+                    "The address that 'pair create' or 'pair add-follower' has shown, or another "
+                    "one by which this machine reaches that one."),
+    arguments::word("code", "The code that it has shown."), kPairNode,
     arguments::flag("discard",
                     "Delete the sessions and messages that the broker of this machine holds.")};
 inline constexpr CommandArgument kPairPlanArguments[] = {

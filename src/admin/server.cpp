@@ -39,7 +39,7 @@ std::string errno_text(const std::string& what) {
   return what + ": " + std::strerror(errno) + ".";
 }
 
-// True if somebody answers on the socket.
+// True if a process answers on the socket.
 bool is_alive(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -60,7 +60,7 @@ Result<void> clear_way(const std::string& path) {
                    std::to_string(sizeof(sockaddr_un::sun_path) - 1) + " bytes.");
   if (lstat(path.c_str(), &status) != 0) return {};
   if (!S_ISSOCK(status.st_mode))
-    return failure("admin.socket = '" + path + "': there is a file that is no socket.");
+    return failure("admin.socket = '" + path + "': there is a file that is not a socket.");
   if (is_alive(path))
     return failure("admin.socket = '" + path + "': another process listens on it.");
   if (unlink(path.c_str()) != 0) return failure(errno_text("Cannot remove '" + path + "'"));
@@ -71,7 +71,7 @@ void fail(httplib::Response& response, int status, const std::string& why) {
   answer_json(response, status, Json{{"error", why}});
 }
 
-// The library's own stream would not say who is at the other end.
+// The library's own stream does not give the user at the other end.
 class AdminConnection : public HttpConnection {
  public:
   AdminConnection(int socket, const Terms& terms) : HttpConnection(socket, terms) {
@@ -112,7 +112,7 @@ struct AdminServer::Http : HttpEngine {
 
   CommandCalls& calls;
   const std::atomic<bool>& stopping;
-  std::atomic<std::size_t> waiting{0};  // Nobody is hurried here.
+  std::atomic<std::size_t> waiting{0};  // There is no timeout here.
   int listening = -1;
   std::thread thread;
 };
@@ -152,7 +152,7 @@ void AdminServer::Http::set_up() {
   });
   set_exception_handler(
       [](const httplib::Request&, httplib::Response& response, std::exception_ptr) {
-        fail(response, 500, "The command failed for want of memory, or by a mistake of ours.");
+        fail(response, 500, "The command failed: out of memory, or a bug in the broker.");
       });
   set_error_handler([](const httplib::Request&, httplib::Response& response) {
     if (response.body.empty())

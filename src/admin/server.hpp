@@ -21,7 +21,7 @@ class AdminServer {
   AdminServer(const AdminServer&) = delete;
   AdminServer& operator=(const AdminServer&) = delete;
 
-  // Takes the place of a socket that nobody listens on; one that somebody does is an error.
+  // Replaces a socket on which no process listens; otherwise it is an error.
   Result<void> start();
   // Ends the streams and returns when no handler runs any more.
   void stop();

@@ -1,4 +1,4 @@
-// CommitLevel: who has to have a record before somebody may rely on it, from the least to the most;
+// CommitLevel: where a record must be before it is acknowledged, from the weakest to the strongest;
 // what is committed at one level is committed at all that stand before it. A node has one level
 // (replication.mode); an acknowledgement may ask for another one (`ack`), see docs/DURABILITY.md.
 #pragma once
@@ -9,7 +9,7 @@
 namespace tandemq {
 
 enum class CommitLevel : std::uint8_t {
-  memory,    // Nobody: this process knows it.
+  memory,    // Nowhere but in this process.
   async,     // This node has written it, and the standby is not too far behind.
   local,     // It is on the disk of this node, or the standby has it as the node's level asks.
   received,  // The standby has it in memory.

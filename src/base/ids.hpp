@@ -16,7 +16,7 @@ enum class MessageId : std::uint64_t { none = 0 };
 
 // A network connection of this process, never reused. It names the sink that owns the connection
 // (a net thread, or the admin server), the slot there, and how many connections the slot has seen,
-// so that owner and core find theirs without hashing and a late message finds nobody.
+// so that owner and core find theirs without hashing, and a late message finds none.
 //   bits 63..56 sink | 55..24 generation, from 1 | 23..0 slot
 enum class ConnectionId : std::uint64_t { none = 0 };
 

@@ -22,7 +22,7 @@ class Mailbox {
   Mailbox(std::size_t count_max, std::function<void()> wake)
       : count_max_(count_max), wake_(std::move(wake)) {}
 
-  // True while there is room for more: false asks the sender to stop until it is told otherwise.
+  // True while there is room for more: false asks the sender to stop until it is resumed.
   bool put(T value) {
     bool first = false;
     bool room = false;

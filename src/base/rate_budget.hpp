@@ -1,7 +1,7 @@
 // RateBudget: how much of something may happen now, if so much of it may happen in a second. A
 // bucket that fills at the rate and holds what comes in a second. What is taken may be more than
 // there is: then it is owed, and the next has to wait until that has come. Pure: time comes in as a
-// value. Owned by whoever is to be slowed down.
+// value. Owned by the object whose rate it limits.
 #pragma once
 
 #include "base/time.hpp"

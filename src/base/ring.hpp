@@ -1,23 +1,26 @@
 // Ring: a queue that holds nothing while it is empty, grows by doubling, and gives its memory back
 // when it has drained. Unlike std::deque an empty one costs 32 bytes and no allocation, which
-// matters with a million sessions. Index 0 is the oldest. Not shared between threads.
-// Elements that are erased far from the front leave a gap, and there is one gap at the most: so
-// erasing many elements in their order moves each of the others once.
+// matters with a million sessions. A long one consists of chunks: it grows without moving what is
+// in it. Index 0 is the oldest. Not shared between threads. Elements that are erased far from the
+// front leave a gap, and there is one gap at the most: so erasing many elements in their order
+// moves each of the others once.
 #pragma once
 
 #include "base/ensure.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <utility>
 
 namespace tandemq {
 
-template <class T>
+template <class T, std::uint32_t kChunk = 1'024>
 class Ring {
+  static_assert((kChunk & (kChunk - 1)) == 0, "a power of two");
+
  public:
   Ring() = default;
+  ~Ring() { free(); }
   Ring(Ring&& from) noexcept { swap(from); }
   Ring& operator=(Ring&& from) noexcept {
     Ring taken(std::move(from));
@@ -27,15 +30,17 @@ class Ring {
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] bool empty() const { return size_ == 0; }
-  T& operator[](std::size_t i) { return slots_[slot_of(i)]; }
-  const T& operator[](std::size_t i) const { return slots_[slot_of(i)]; }
+  T& operator[](std::size_t i) { return in_slot(slot_of(i)); }
+  const T& operator[](std::size_t i) const { return in_slot(slot_of(i)); }
   T& front() { return (*this)[0]; }
   const T& front() const { return (*this)[0]; }
   T& back() { return (*this)[size_ - 1]; }
 
   void push_back(T&& value) {
     if (size_ + gap_ == capacity_) make_room();
-    slots_[slot_of(size_)] = std::move(value);
+    const std::size_t slot = slot_of(size_);
+    if (is_long() && chunks_[slot / kChunk] == nullptr) chunks_[slot / kChunk] = new T[kChunk];
+    in_slot(slot) = std::move(value);
     ++size_;
   }
 
@@ -57,7 +62,7 @@ class Ring {
   void clear() { *this = Ring{}; }
 
   void swap(Ring& other) noexcept {
-    slots_.swap(other.slots_);
+    std::swap(slots_, other.slots_);  // Or the chunks.
     std::swap(capacity_, other.capacity_);
     std::swap(head_, other.head_);
     std::swap(size_, other.size_);
@@ -72,11 +77,15 @@ class Ring {
   [[nodiscard]] std::size_t slot_of(std::size_t i) const {
     return (head_ + i + (i < gap_at_ ? 0 : gap_)) & (capacity_ - 1);
   }
+  [[nodiscard]] bool is_long() const { return capacity_ > kChunk; }
+  [[nodiscard]] T& in_slot(std::size_t slot) const {
+    return is_long() ? chunks_[slot / kChunk][slot % kChunk] : slots_[slot];
+  }
 
   // Moves those before it.
   void erase_near(std::size_t i) {
     for (; i > 0; --i) (*this)[i] = std::move((*this)[i - 1]);
-    slots_[head_] = T{};
+    in_slot(head_) = T{};
     ++head_;
     if (gap_ > 0 && --gap_at_ == 0) head_ += std::exchange(gap_, 0);
     head_ &= capacity_ - 1;
@@ -88,9 +97,10 @@ class Ring {
     const auto at = static_cast<std::uint32_t>(i);
     if (gap_ == 0) gap_at_ = at;
     for (; gap_at_ < at; ++gap_at_)
-      slots_[(head_ + gap_at_) & mask] = std::move(slots_[(head_ + gap_at_ + gap_) & mask]);
+      in_slot((head_ + gap_at_) & mask) = std::move(in_slot((head_ + gap_at_ + gap_) & mask));
     for (; gap_at_ > at + 1; --gap_at_)
-      slots_[(head_ + gap_at_ - 1 + gap_) & mask] = std::move(slots_[(head_ + gap_at_ - 1) & mask]);
+      in_slot((head_ + gap_at_ - 1 + gap_) & mask) =
+          std::move(in_slot((head_ + gap_at_ - 1) & mask));
     (*this)[i] = T{};
     gap_at_ = at;
     ++gap_;
@@ -99,19 +109,50 @@ class Ring {
   // Closes the gap, and grows if that does not give much.
   void make_room() {
     const bool grows = size_ >= capacity_ - capacity_ / 8;
-    resize(capacity_ == 0 ? 2 : grows ? capacity_ * 2 : capacity_);
+    if (capacity_ < kChunk) return resize(capacity_ == 0 ? 2 : grows ? capacity_ * 2 : capacity_);
+    if (grows) return add_chunks();
+    for (std::size_t i = gap_at_; i < size_; ++i)
+      in_slot((head_ + i) & (capacity_ - 1)) = std::move((*this)[i]);
+    gap_ = 0;
   }
 
   void resize(std::uint32_t capacity) {
-    auto slots = std::make_unique<T[]>(capacity);
+    T* const slots = new T[capacity];
     for (std::uint32_t i = 0; i < size_; ++i) slots[i] = std::move((*this)[i]);
-    slots_ = std::move(slots);
+    delete[] slots_;
+    slots_ = slots;
     capacity_ = capacity;
     head_ = 0;
     gap_ = 0;
   }
 
-  std::unique_ptr<T[]> slots_;
+  // All slots are used: as many more come behind the last one. The chunks are put in order, and the
+  // first one, which is the last one too, gives half of itself to a new one.
+  void add_chunks() {
+    const std::size_t count = capacity_ / kChunk;
+    const std::size_t first = head_ / kChunk;
+    T** const chunks = new T* [2 * count] {};
+    for (std::size_t i = 0; i < count; ++i)
+      chunks[i] = is_long() ? chunks_[(first + i) % count] : slots_;
+    if (is_long()) delete[] chunks_;
+    head_ %= kChunk;
+    if (head_ > 0) chunks[count] = new T[kChunk];
+    for (std::size_t i = 0; i < head_; ++i) chunks[count][i] = std::move(chunks[0][i]);
+    chunks_ = chunks;
+    capacity_ *= 2;
+  }
+
+  void free() {
+    if (!is_long()) return delete[] slots_;
+    for (std::size_t i = 0; i < capacity_ / kChunk; ++i) delete[] chunks_[i];
+    delete[] chunks_;
+  }
+
+  // One pointer for both, so that the ring of an idle session stays small.
+  union {
+    T* slots_ = nullptr;  // Up to kChunk of them are an array;
+    T** chunks_;          // more are in chunks. Null: it was not reached yet.
+  };
   std::uint32_t capacity_ = 0;  // Zero or a power of two.
   std::uint32_t head_ = 0;
   std::uint32_t size_ = 0;

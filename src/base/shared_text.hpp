@@ -2,6 +2,7 @@
 // connections. Never changes. Any thread.
 #pragma once
 
+#include <compare>
 #include <memory>
 #include <string>
 #include <utility>
@@ -11,13 +12,19 @@ namespace tandemq {
 class SharedText {
  public:
   SharedText() = default;
-  SharedText(std::string text) : text_(std::make_shared<const std::string>(std::move(text))) {}
+  SharedText(std::string text) {
+    if (!text.empty()) text_ = std::make_shared<const std::string>(std::move(text));
+  }
   SharedText(const char* text) : SharedText(std::string(text)) {}
 
   [[nodiscard]] const std::string& text() const {
     static const std::string kEmpty;
     return text_ ? *text_ : kEmpty;
   }
+  friend auto operator<=>(const SharedText& a, const SharedText& b) {
+    return a.text() <=> b.text();
+  }
+  friend bool operator==(const SharedText& a, const SharedText& b) { return a.text() == b.text(); }
 
  private:
   std::shared_ptr<const std::string> text_;  // Null: empty.

@@ -1,4 +1,4 @@
-// Instant: a point in time as the shell tells it. Pure code receives it as a value and never asks
+// Instant: a point in time, supplied by the shell. Pure code receives it as a value and never asks
 // for it. Unit: milliseconds since the Unix epoch; the shell derives it from a clock that never
 // steps back, anchored to the wall clock at start, so that it can be stored and survives a restart.
 #pragma once

@@ -1,6 +1,6 @@
-// Timers: what is due when, as a heap of values. A timer is never cancelled: whoever handles one
-// asks its subject whether it still holds, and sets it anew if it was put off. So the heap has one
-// entry a subject however often a deadline moves. Ties come in the order in which they were set.
+// Timers: what is due when, as a heap of values. A timer is never cancelled: its handler checks
+// whether it still holds, and sets it again if it was postponed. So the heap has one entry a
+// subject however often a deadline moves. Ties come in the order in which they were set.
 // No clock: the owner says what time it is.
 #pragma once
 

@@ -1,6 +1,5 @@
 #include "bridge/bridge_dialogue.hpp"
 
-#include "bridge/bridge_route.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "mqtt/encode.hpp"
 #include "topic/name.hpp"
@@ -21,7 +20,9 @@ constexpr std::size_t kEarlyMax = 10'000;  // Packets.
 constexpr std::int64_t kGreetingMax_ms = 10'000;
 constexpr std::int64_t kAnswerMax_ms = 60'000;
 constexpr std::size_t kRefusedInARow = 100;
-constexpr std::int64_t kDeniedAgain_ms = 300'000;  // Somebody may have granted it.
+constexpr std::int64_t kDeniedAgain_ms = 300'000;  // An operator may have granted it.
+constexpr std::int64_t kSilence_ms = 2'000;        // With messages unanswered: then it is asked.
+constexpr std::int64_t kNoRoom_ms = 60'000;        // As long as messages go out meanwhile.
 
 // The same message may be taken later.
 bool is_for_now(ReasonCode reason) {
@@ -92,7 +93,8 @@ void BridgeDialogue::finish(End::Kind kind, std::string why) {
   end.why = std::move(why);
   end.unanswered = answers_.missing;
   end.proved = answers_.count >= limits_.window;
-  end.stuck = answers_.missing > 0 && answers_.count < limits_.window && answers_.no_room.empty();
+  end.stuck = answers_.missing > 0 && answers_.count < limits_.window && answers_.no_room.empty() &&
+              no_room_here_.empty();
   end_ = std::move(end);
   if (phase_ != Phase::greeting) packets_.there.emplace_back(mqtt::Disconnect{});
 }
@@ -179,22 +181,12 @@ void BridgeDialogue::take_serving(mqtt::Packet&& packet) {
   packets_.here.emplace_back(Ack{PacketType::pubrel, ack->packet_id, {}, {}});
 }
 
-// As in a ring of sites, or if both sites have a bridge for the same topics.
-bool BridgeDialogue::is_loop(const mqtt::Publish& packet) {
-  if (!has_come_back(packet.properties, session_.site)) return false;
-  if (!std::exchange(loops_, true))
-    warnings_.push_back("messages come back to this site, such as one to '" + packet.topic +
-                        "', and are dropped; another bridge carries the same topics");
-  return true;
-}
-
 void BridgeDialogue::take_message(mqtt::Publish&& packet) {
+  if (!no_room_here_.empty() && packet.qos != QoS::at_most_once) return;  // It waits there.
   auto topic = topic_here(settings_.topics, packet.topic);
   keep_forwarded(packet.properties);
-  const bool loops = is_loop(packet);
   if (!topic) warn("a message of '" + packet.topic + "' has no name here, or one that is too long");
-  if (topic && !loops) {
-    add_site(packet.properties, session_.site);  // The other site may fetch it again.
+  if (topic) {
     packet.topic = std::move(topic->topic);
     ++counts_.received;
     packets_.here.emplace_back(std::move(packet));
@@ -218,7 +210,7 @@ void BridgeDialogue::take_answer_there(Ack&& packet) {
          ". It is kept: tandemqctl queue peek '" + client_of(settings_) + "/refused'");
     count_refusal(packet.reason);
   }
-  if (refused || packet.type != PacketType::pubrec) count_answer();
+  if (refused || packet.type != PacketType::pubrec) count_answer(packet.packet_id);
   const ReasonCode reason = refused ? packet.reason : ReasonCode::success;
   packets_.here.emplace_back(Ack{packet.type, packet.packet_id, reason, {}});
 }
@@ -247,10 +239,18 @@ void BridgeDialogue::count_refusal(ReasonCode reason) {
                                  " messages in a row: " + std::string(name(reason)));
 }
 
-void BridgeDialogue::count_answer() {
+void BridgeDialogue::expect_answer(std::uint16_t packet_id) {
+  if (answers_.open[packet_id]) return;
+  answers_.open.set(packet_id);
+  if (answers_.missing++ == 0) answers_.at = now_;
+}
+
+void BridgeDialogue::count_answer(std::uint16_t packet_id) {
   answers_.at = now_;
   ++answers_.count;
-  if (answers_.missing > 0) --answers_.missing;
+  if (answers_.open[packet_id]) --answers_.missing;
+  answers_.open.reset(packet_id);
+  send_behind();
 }
 
 // ---------------------------------------------------------------- packets of this broker
@@ -291,15 +291,14 @@ void BridgeDialogue::reject_here(const mqtt::Publish& packet, ReasonCode reason)
 }
 
 void BridgeDialogue::send_message(mqtt::Publish&& packet) {
-  if ((congested_ && packet.qos == QoS::at_most_once) || is_loop(packet)) {
+  if (congested_ && packet.qos == QoS::at_most_once) {
     ++counts_.dropped;
-    return reject_here(packet, ReasonCode::success);
+    return;
   }
   auto topic = topic_there(settings_.topics, packet.topic);
   const std::string before = std::exchange(packet.topic, topic ? std::move(topic->topic) : "");
   packet.retain = packet.retain && limits_.retains;
   keep_forwarded(packet.properties);
-  add_site(packet.properties, session_.site);
   const std::string_view obstacle =
       topic ? obstacle_to(packet) : "it has no name at the other site, or one that is too long";
   if (!obstacle.empty()) {
@@ -308,18 +307,37 @@ void BridgeDialogue::send_message(mqtt::Publish&& packet) {
          "/refused': " + std::string(obstacle));
     return reject_here(packet, ReasonCode::topic_name_invalid);
   }
-  ++counts_.sent;
-  answers_.ids.set(packet.packet_id);
-  if (packet.qos != QoS::at_most_once && answers_.missing++ == 0) answers_.at = now_;
-  packets_.there.emplace_back(std::move(packet));
+  if (packet.qos == QoS::at_most_once) {
+    ++counts_.sent;
+    packets_.there.emplace_back(std::move(packet));
+    return;
+  }
+  answers_.behind.push_back(std::move(packet));
+  send_behind();
+}
+
+// This broker has committed them already, so that the other site does not wait for its disk.
+void BridgeDialogue::send_behind() {
+  while (!answers_.behind.empty() && answers_.missing < limits_.window &&
+         answers_.no_room.empty() && !end_) {
+    mqtt::Publish& packet = answers_.behind.front();
+    ++counts_.sent;
+    answers_.ids.set(packet.packet_id);
+    expect_answer(packet.packet_id);
+    packets_.there.emplace_back(std::move(packet));
+    answers_.behind.pop_front();
+  }
 }
 
 void BridgeDialogue::take_answer_here(Ack&& packet) {
   const bool refused = is_error(packet.reason);
-  if (refused && is_for_now(packet.reason))
-    return finish(End::Kind::lost,
-                  "this broker has no room now: " + std::string(name(packet.reason)));
+  if (refused && is_for_now(packet.reason)) {
+    if (no_room_here_.empty()) no_room_at_ = now_;
+    no_room_here_ = "this broker has no room now: " + std::string(name(packet.reason));
+    return;
+  }
   if (refused) ++counts_.dropped;
+  if (packet.type == PacketType::pubrel) expect_answer(packet.packet_id);
   packets_.there.emplace_back(Ack{packet.type, packet.packet_id, {}, {}});
 }
 
@@ -340,14 +358,21 @@ void BridgeDialogue::tick(Instant now) {
                                        std::to_string(ms_between(heard_at_, now) / 1'000) + " s");
   if (answers_.missing > 0 && ms_between(answers_.at, now) > kAnswerMax_ms)
     return finish(End::Kind::lost, "it does not acknowledge messages");
+  // What goes out may be what makes room. Only another connection gets the message again.
+  const bool goes_out = answers_.missing > 0 || ms_between(answers_.at, now) < kSilence_ms;
+  if (!no_room_here_.empty() && (!goes_out || ms_between(no_room_at_, now) > kNoRoom_ms))
+    return finish(End::Kind::lost, no_room_here_);
   if (!denied_.empty() && ms_between(denied_at_, now) >= kDeniedAgain_ms) {
     denied_at_ = now;
     std::vector<mqtt::SubscribeEntry> again = subscriptions_there();
     std::erase_if(again, [&](const auto& one) { return !denied_.contains(one.filter); });
     ask_for(std::move(again));
   }
-  const std::int64_t interval_ms =
+  // If another node of that site has its address now, this ends the connection at once.
+  const bool is_silent = answers_.missing > 0 && ms_between(heard_at_, now) >= kSilence_ms;
+  const std::int64_t usual_ms =
       (keep_alive_ms > 0 ? keep_alive_ms : settings_.keep_alive_s * 1'000LL) / 2;
+  const std::int64_t interval_ms = is_silent ? std::min(usual_ms, kSilence_ms) : usual_ms;
   if (ms_between(pinged_at_, now) < interval_ms) return;
   pinged_at_ = now;
   packets_.there.emplace_back(mqtt::Ping{PacketType::pingreq});

@@ -19,6 +19,7 @@
 #include <array>
 #include <bitset>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -35,7 +36,6 @@ inline constexpr std::string_view kRemovedMark = "/removed";
 
 // What this broker holds of the session.
 struct BridgeSession {
-  std::string site;  // Of the broker itself, see bridge_route.
   std::set<std::string, std::less<>> filters;
   std::set<std::uint16_t> packet_ids;  // Of what is in flight.
 };
@@ -50,7 +50,7 @@ struct BridgeCounts {
   std::uint64_t sent = 0;      // Messages to the other site,
   std::uint64_t received = 0;  // and from it.
   std::uint64_t refused = 0;   // By the other site.
-  // Of QoS 0, while the other site is too slow; what is not taken here; what has come back.
+  // Of QoS 0, while the other site is too slow; and what is not taken here.
   std::uint64_t dropped = 0;
 
   BridgeCounts& operator+=(const BridgeCounts& more) {
@@ -68,11 +68,15 @@ std::vector<mqtt::SubscribeEntry> subscriptions_here(const BridgeSettings& setti
 
 struct BridgeDialect {
   mqtt::Version version{};
-  bool bridge_bit = false;  // Of MQTT 3.1.1, for brokers that know Mosquitto's.
+  // It says that it is a bridge: with MQTT 3.1.1 to brokers that know Mosquitto's, with MQTT 5 in a
+  // User Property, which some clouds refuse.
+  bool says_bridge = false;
 };
 // In the order in which they are tried.
-inline constexpr std::array<BridgeDialect, 3> kBridgeDialects = {
-    {{mqtt::Version::v5, false}, {mqtt::Version::v311, true}, {mqtt::Version::v311, false}}};
+inline constexpr std::array<BridgeDialect, 4> kBridgeDialects = {{{mqtt::Version::v5, true},
+                                                                  {mqtt::Version::v5, false},
+                                                                  {mqtt::Version::v311, true},
+                                                                  {mqtt::Version::v311, false}}};
 
 // What the other site has said of itself.
 struct SiteLimits {
@@ -98,7 +102,7 @@ class BridgeDialogue {
   struct End {
     enum class Kind : std::uint8_t {
       lost,           // It may work at the next try.
-      refused,        // It will not, before somebody changes something.
+      refused,        // It will not, before a setting changes.
       other_version,  // The next version of MQTT may do.
     };
     Kind kind{};
@@ -157,10 +161,12 @@ class BridgeDialogue {
   struct Answers {          // Of the other site, to messages of QoS 1 and 2.
     std::size_t count = 0;  // Since the connection began.
     std::size_t missing = 0;
-    std::size_t refused = 0;  // In a row.
-    Instant at;               // The last one, or when it got the first message.
-    std::bitset<65'536> ids;  // Packet ids of this connection, and what was in flight before.
-    std::string no_room;      // Why it takes no more; empty: it does.
+    std::size_t refused = 0;   // In a row.
+    Instant at;                // The last one, or when it got the first message.
+    std::bitset<65'536> ids;   // Packet ids of this connection, and what was in flight before.
+    std::bitset<65'536> open;  // Of them those that are missing.
+    std::deque<mqtt::Publish> behind;  // Messages that go out when one has come.
+    std::string no_room;               // Why it takes no more; empty: it does.
   };
   enum class Phase : std::uint8_t { greeting, comparing, joining, serving };
 
@@ -178,9 +184,9 @@ class BridgeDialogue {
   void take_serving(mqtt::Packet&& packet);
   void take_message(mqtt::Publish&& packet);
   void send_message(mqtt::Publish&& packet);
+  void send_behind();
   void take_answer_there(mqtt::Ack&& packet);
   void take_answer_here(mqtt::Ack&& packet);
-  [[nodiscard]] bool is_loop(const mqtt::Publish& packet);
   [[nodiscard]] std::string_view obstacle_to(const mqtt::Publish& packet);  // Empty: none.
   void reject_here(const mqtt::Publish& packet, mqtt::ReasonCode reason);
   void count_refusal(mqtt::ReasonCode reason);
@@ -188,7 +194,8 @@ class BridgeDialogue {
   void take_goodbye(const mqtt::Disconnect& packet);
   void warn(std::string text);  // Once a second at most.
   void finish(End::Kind kind, std::string why);
-  void count_answer();
+  void expect_answer(std::uint16_t packet_id);
+  void count_answer(std::uint16_t packet_id);
   void take_no_room(mqtt::ReasonCode reason);
   [[nodiscard]] std::string mark_of(std::string_view filter) const;
   [[nodiscard]] std::string mark_here(std::string_view filter) const;
@@ -203,7 +210,6 @@ class BridgeDialogue {
   Comparing compare_;
   bool congested_ = false;
   bool has_lost_session_ = false;
-  bool loops_ = false;  // And the operator knows.
   Packets packets_;
   std::vector<std::string> warnings_;
   std::optional<End> end_;
@@ -223,6 +229,8 @@ class BridgeDialogue {
   Instant heard_at_;
   Instant pinged_at_;
   Answers answers_;
+  std::string no_room_here_;  // Why this broker takes nothing for now; empty: it does.
+  Instant no_room_at_;
 };
 
 }  // namespace tandemq

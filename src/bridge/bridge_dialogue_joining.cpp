@@ -1,6 +1,7 @@
 // BridgeDialogue until it serves: the greetings and the subscriptions of both sides.
 #include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_topics.hpp"
+#include "mqtt/via.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -14,12 +15,16 @@ using mqtt::ReasonCode;
 
 constexpr std::uint16_t kReceiveMaximum = 1'000;  // Towards us: it is a whole site.
 constexpr std::size_t kFiltersOfPacket = 8;       // AWS takes no more.
+constexpr std::uint16_t kAheadMax = 1'000;        // Messages that wait here for room in the window.
 constexpr std::uint64_t kTheirsBytesMax = 64U << 20U;
 
 BridgeDialogue::End::Kind kind_of(ReasonCode reason) {
   using Kind = BridgeDialogue::End::Kind;
   switch (reason) {
     case ReasonCode::unsupported_protocol_version:
+    case ReasonCode::malformed_packet:
+    case ReasonCode::protocol_error:
+    case ReasonCode::implementation_specific_error:
       return Kind::other_version;
     case ReasonCode::client_identifier_not_valid:
     case ReasonCode::bad_user_name_or_password:
@@ -37,7 +42,10 @@ BridgeDialogue::End::Kind kind_of(ReasonCode reason) {
 void BridgeDialogue::greet() {
   mqtt::Connect connect;
   connect.version = greeting_.dialect.version;
-  connect.bridge = greeting_.dialect.bridge_bit;
+  const bool is_v5 = greeting_.dialect.version == mqtt::Version::v5;
+  connect.bridge = greeting_.dialect.says_bridge && !is_v5;
+  if (greeting_.dialect.says_bridge && is_v5)
+    connect.properties.add_user(mqtt::kBridgeProperty, settings_.name);
   connect.clean_start =
       !joined_ && !settings_.resume;  // What it knows of an earlier one is not ours.
   connect.keep_alive_s = settings_.keep_alive_s;
@@ -157,7 +165,7 @@ void BridgeDialogue::join() {
 std::vector<mqtt::SubscribeEntry> BridgeDialogue::subscriptions_there() {
   // Without No Local our own messages would come back, and each would be here twice.
   const bool echoes =
-      greeting_.dialect.version != mqtt::Version::v5 && !greeting_.dialect.bridge_bit;
+      greeting_.dialect.version != mqtt::Version::v5 && !greeting_.dialect.says_bridge;
   std::vector<mqtt::SubscribeEntry> all;
   std::set<std::string, std::less<>> filters;
   for (const BridgeTopic& row : settings_.topics) {
@@ -180,17 +188,23 @@ std::vector<mqtt::SubscribeEntry> BridgeDialogue::subscriptions_there() {
   return all;
 }
 
+// With MQTT 5 it subscribes to everything again, which brings no retained message twice. If the
+// last connection ended before SUBSCRIBE arrived, the session there is a new one without
+// subscriptions.
 void BridgeDialogue::subscribe_there(bool session_present) {
+  const bool again = greeting_.dialect.version == mqtt::Version::v5;
   std::vector<mqtt::SubscribeEntry> wanted = subscriptions_there();
   mqtt::Unsubscribe old;
   const std::string mark = mark_of("");
   for (const std::string& one : session_.filters) {
     if (!session_present || !one.starts_with(mark)) continue;
     const std::string filter = one.substr(mark.size());
-    if (std::erase_if(wanted, [&](const auto& entry) { return entry.filter == filter; }) > 0) {
-      held_there_.insert(filter);
-    } else {
+    const auto is_it = [&](const mqtt::SubscribeEntry& entry) { return entry.filter == filter; };
+    if (std::none_of(wanted.begin(), wanted.end(), is_it)) {
       old.filters.push_back(filter);
+    } else if (!again) {
+      std::erase_if(wanted, is_it);
+      held_there_.insert(filter);
     }
   }
   ask_for(std::move(wanted));
@@ -241,7 +255,10 @@ void BridgeDialogue::join_here() {
   connect.clean_start = false;
   connect.client_id = client_of(settings_);
   connect.properties.add(PropertyId::session_expiry_interval, UINT32_MAX);
-  connect.properties.add(PropertyId::receive_maximum, std::uint32_t{limits_.window});
+  const std::uint32_t ahead = std::min(limits_.window, kAheadMax);
+  connect.properties.add(PropertyId::receive_maximum,
+                         std::min<std::uint32_t>(limits_.window + ahead, UINT16_MAX));
+  if (!session_present_) connect.properties.add_user(mqtt::kNewSessionProperty, "");
   packets_.here.emplace_back(std::move(connect));
 
   mqtt::Subscribe wanted;

@@ -1,6 +1,6 @@
 #include "bridge/bridge_files.hpp"
 
-#include "config/files.hpp"
+#include "config/text_files.hpp"
 #include "config/tls_files.hpp"
 #include "transport/client_tls.hpp"
 

@@ -1,5 +1,5 @@
 // bridge_files: what a connection to another site takes from files: a password, certificates. They
-// are read anew for each connection, so that a new file needs no restart.
+// are read again for each connection, so a new file needs no restart.
 #pragma once
 
 #include "base/result.hpp"

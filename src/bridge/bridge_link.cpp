@@ -28,7 +28,7 @@ constexpr std::int64_t kRefusedMin_ms = 60'000;
 constexpr std::int64_t kRefusedMax_ms = 900'000;
 constexpr std::int64_t kTakenOverMin_ms = 15'000;  // Doubled: two of them end each other's links.
 constexpr int kStrikesMax = 3;  // Then a message that ends each connection is left out.
-constexpr std::int64_t kProven_ms = 60'000;  // A connection that has lasted so long was good.
+constexpr std::int64_t kProven_ms = 60'000;  // A connection that lasted this long was healthy.
 
 }  // namespace
 
@@ -76,7 +76,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
       : link(&owner),
         there{stream_there, greeting.dialect.version, {}, {}, {}, false, {}},
         here{nullptr, mqtt::Version::v5, {}, {}, {}, false, {}},
-        dialogue(owner.settings_, std::move(greeting), std::move(session), owner.ports_.now()),
+        dialogue(owner.settings_, std::move(greeting), std::move(session), owner.callbacks_.now()),
         timer(owner.io_) {}
 
   void run() {
@@ -100,7 +100,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
     if (!packets.here.empty() && !here.stream) open_here();
     if (auto question = dialogue.take_question()) compare(std::move(*question));
     for (const std::string& warning : dialogue.take_warnings())
-      link->ports_.warn(link->prefix_ + warning);
+      link->callbacks_.warn(link->prefix_ + warning);
     if (dialogue.serves() && !std::exchange(served, true)) link->serves();
     send(there);
     if (here.stream) send(here);
@@ -115,19 +115,20 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   }
 
   void compare(BridgeComparison question) {
-    link->ports_.compare(link->settings_, std::move(question),
-                         [self = shared_from_this(), &io = link->io_](std::set<std::string> both) {
-                           asio::post(io, [self, known = std::move(both)] {
-                             if (self->link == nullptr) return;
-                             self->dialogue.compared(known);
-                             self->go_on();
-                           });
-                         });
+    link->callbacks_.compare(
+        link->settings_, std::move(question),
+        [self = shared_from_this(), &io = link->io_](std::set<std::string> both) {
+          asio::post(io, [self, known = std::move(both)] {
+            if (self->link == nullptr) return;
+            self->dialogue.compared(known);
+            self->go_on();
+          });
+        });
   }
 
   // Not before there is something to say: this broker waits for CONNECT only for a while.
   void open_here() {
-    const Result<int> socket = link->ports_.open_here();
+    const Result<int> socket = link->callbacks_.open_here();
     if (!socket) return dialogue.fail(socket.error().text);
     here.stream = std::make_shared<HereStream>(link->io_);
     here.stream->socket.assign(asio::local::stream_protocol(), *socket);
@@ -176,7 +177,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
 
   template <class Stream>
   void take(Side<Stream>& side) {
-    const Instant now = link->ports_.now();
+    const Instant now = link->callbacks_.now();
     std::size_t taken = 0;
     while (!dialogue.end()) {
       const ByteView rest = ByteView(side.input).substr(taken);
@@ -207,7 +208,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
     timer.async_wait([self = shared_from_this()](const asio::error_code& error) {
       if (error || self->link == nullptr) return;
       if (self->dialogue.end()) return self->finish();  // The other site does not take the rest.
-      self->dialogue.tick(self->link->ports_.now());
+      self->dialogue.tick(self->link->callbacks_.now());
       self->tick();
       self->go_on();
       if (self->link != nullptr && self->dialogue.serves()) self->link->widen_window();
@@ -222,16 +223,17 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   bool served = false;
 };
 
-BridgeLink::BridgeLink(asio::io_context& io, BridgeSettings settings, const BridgePorts& ports)
+BridgeLink::BridgeLink(asio::io_context& io, BridgeSettings settings,
+                       const BridgeCallbacks& callbacks)
     : io_(io),
       settings_(std::move(settings)),
-      ports_(ports),
+      callbacks_(callbacks),
       prefix_("bridge '" + settings_.name + "': "),
       timer_(io),
       window_(settings_.window),
       random_(std::random_device()()) {
   status_.name = settings_.name;
-  status_.since = ports_.now();
+  status_.since = callbacks_.now();
 }
 
 BridgeLink::~BridgeLink() {
@@ -252,13 +254,14 @@ void BridgeLink::look_again() {
   if (dialer_) std::exchange(dialer_, nullptr)->cancel();
   if (!wire_) return dial();
   again_ = true;
-  wire_->dialogue.fail("it connects anew");
+  wire_->dialogue.fail("it reconnects");
   wire_->go_on();
 }
 
 // This broker takes another window with a new connection only.
 void BridgeLink::widen_window() {
-  if (window_ == settings_.window || ms_between(status_.since, ports_.now()) < kProven_ms) return;
+  if (window_ == settings_.window || ms_between(status_.since, callbacks_.now()) < kProven_ms)
+    return;
   if (!wire_->dialogue.is_idle()) return;  // What is on its way would come twice.
   window_ = static_cast<std::uint16_t>(std::min<int>(settings_.window, window_ * 4));
   look_again();
@@ -283,7 +286,7 @@ BridgeStatus BridgeLink::status() const {
 }
 
 void BridgeLink::enter(BridgeState state, std::string why) {
-  if (state != status_.state) status_.since = ports_.now();
+  if (state != status_.state) status_.since = callbacks_.now();
   status_.state = state;
   status_.why = std::move(why);
 }
@@ -302,9 +305,9 @@ auto BridgeLink::guarded(Then then) {
 void BridgeLink::dial() {
   ++number_;
   status_.address = settings_.addresses[address_].text;
-  ports_.find_session(settings_, [&io = io_, next = guarded([this](BridgeSession&& found) {
-                                               dial_with(std::move(found));
-                                             })](BridgeSession session) mutable {
+  callbacks_.find_session(settings_, [&io = io_, next = guarded([this](BridgeSession&& found) {
+                                                   dial_with(std::move(found));
+                                                 })](BridgeSession session) mutable {
     asio::post(io, [next = std::move(next), found = std::move(session)]() mutable {
       next(std::move(found));
     });
@@ -317,7 +320,7 @@ bool BridgeLink::is_held(const BridgeSession& session) {
   if (session.filters.contains(client + std::string(kRemovedMark))) {
     enter(BridgeState::removed, "an operator has removed it" + resume);
   } else if (session.filters.contains(client + std::string(kPausedMark))) {
-    enter(BridgeState::paused, "an operator has paused it" + resume);
+    enter(BridgeState::paused, "it is paused" + resume);
   } else {
     return false;
   }
@@ -350,7 +353,7 @@ void BridgeLink::begin(const std::shared_ptr<ClientStream>& there, BridgeSession
                        std::optional<std::string> password) {
   wire_ = std::make_shared<Wire>(
       *this, there,
-      BridgeGreeting{kBridgeDialects[version_], std::move(password), ports_.packet_size_max,
+      BridgeGreeting{kBridgeDialects[version_], std::move(password), callbacks_.packet_size_max,
                      window_, strikes_ == kStrikesMax},
       std::move(session));
   wire_->run();
@@ -360,7 +363,7 @@ void BridgeLink::serves() {
   ++status_.connects;
   if (wire_->dialogue.has_lost_session()) ++status_.sessions_lost;
   enter(BridgeState::connected, "");
-  ports_.inform(prefix_ + "connected to " + status_.address);
+  callbacks_.inform(prefix_ + "connected to " + status_.address);
 }
 
 // ---------------------------------------------------------------- the end of a connection
@@ -372,7 +375,7 @@ void BridgeLink::ended(const BridgeDialogue::End& end) {
   if (stopped_) return std::exchange(stopped_, nullptr)();
   if (std::exchange(again_, false)) return dial();
   const bool lasted = status_.state == BridgeState::connected &&
-                      ms_between(status_.since, ports_.now()) >= kProven_ms;
+                      ms_between(status_.since, callbacks_.now()) >= kProven_ms;
   if (lasted) window_ = settings_.window;
   if (lasted || end.proved) pause_ms_ = 0;
   if (wire->served) heed(end);
@@ -419,8 +422,8 @@ void BridgeLink::fail(const std::string& why, bool refused, std::optional<std::s
   pause_ms_ = std::clamp(pause_ms_ * 2, least_ms, most_ms);
   enter(refused ? BridgeState::refused : BridgeState::waiting, why);
   status_.last_error = why;
-  status_.last_error_at = ports_.now();
-  if (is_new) ports_.warn(prefix_ + "no connection to " + address + ": " + why);
+  status_.last_error_at = callbacks_.now();
+  if (is_new) callbacks_.warn(prefix_ + "no connection to " + address + ": " + why);
   if (others) return dial();
   // Not all bridges of a site that is back should come at the same moment.
   const auto spread = std::uniform_int_distribution<std::int64_t>(0, pause_ms_ / 4)(random_);

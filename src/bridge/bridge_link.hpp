@@ -48,7 +48,7 @@ struct BridgeStatus {
   Instant last_error_at{};
 };
 
-struct BridgePorts {
+struct BridgeCallbacks {
   std::function<Instant()> now;
   // A new connection to this broker, by a client with all rights. Any thread.
   std::function<Result<int>()> open_here;
@@ -68,7 +68,7 @@ struct BridgePorts {
 
 class BridgeLink {
  public:
-  BridgeLink(asio::io_context& io, BridgeSettings settings, const BridgePorts& ports);
+  BridgeLink(asio::io_context& io, BridgeSettings settings, const BridgeCallbacks& callbacks);
   ~BridgeLink();
   BridgeLink(const BridgeLink&) = delete;
   BridgeLink& operator=(const BridgeLink&) = delete;
@@ -105,7 +105,7 @@ class BridgeLink {
   const std::shared_ptr<const int> alive_ = std::make_shared<const int>(0);
   asio::io_context& io_;
   const BridgeSettings settings_;
-  const BridgePorts& ports_;
+  const BridgeCallbacks& callbacks_;
   const std::string prefix_;  // "bridge 'west': "
   asio::steady_timer timer_;  // Of the next try, or of the one under way.
   std::shared_ptr<Dialer> dialer_;
@@ -116,7 +116,7 @@ class BridgeLink {
   std::int64_t pause_ms_ = 0;
   std::uint16_t window_;  // Less than that of the settings after a crowded end.
   int strikes_ = 0;       // Such ends with a window of 1.
-  bool again_ = false;    // It connects anew as soon as this connection has ended.
+  bool again_ = false;    // It reconnects as soon as this connection has ended.
   BridgeStatus status_;
   std::minstd_rand random_;
   std::function<void()> stopped_;  // Set while it stops.

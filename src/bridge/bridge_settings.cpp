@@ -1,8 +1,8 @@
 #include "bridge/bridge_settings.hpp"
 
 #include "base/utf8.hpp"
+#include "config/host_port.hpp"
 #include "config/listener_parameters.hpp"
-#include "config/listener_url.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

@@ -1,9 +1,11 @@
 #include "broker/admission.hpp"
 
 #include "base/ensure.hpp"
+#include "broker/leave.hpp"
 
 #include <algorithm>
 #include <cstring>
+#include <string>
 #include <utility>
 
 #include <arpa/inet.h>
@@ -11,9 +13,16 @@
 namespace tandemq {
 namespace {
 
+using mqtt::ReasonCode;
+
 constexpr std::int64_t kKeptMs = 1'000;  // In which a budget is full again.
 constexpr std::size_t kNetworkBytes = 8;
 constexpr AddressKey kMapped = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xFF, 0xFF};  // Of IPv4 in IPv6.
+
+constexpr std::uint64_t kWillShare = 8;  // Of memory.max_bytes.
+constexpr std::string_view kFull = "limits.max_connections is reached";
+constexpr std::string_view kTooMany = "limits.connections_per_address is reached";
+constexpr std::string_view kTooOften = "limits.connect_rate_per_address is reached";
 
 }  // namespace
 
@@ -64,8 +73,8 @@ Admission::Opened Admission::open(std::string_view address, const LimitsConfig& 
     ++entry.connections;
     return {Admittance::welcome};
   }
-  const bool turned_away = entry.told >= kToldMax;
-  if (!turned_away) ++entry.told;
+  const bool turned_away = entry.refused >= kRefusalsMax;
+  if (!turned_away) ++entry.refused;
   return {too_often ? Admittance::too_often : Admittance::too_many, turned_away};
 }
 
@@ -75,7 +84,7 @@ void Admission::close(std::string_view address, Admittance was, Instant now) {
   const auto found = addresses_.find(*key);
   ENSURE(found != addresses_.end(), "an address is kept as long as it has connections");
   Address& entry = found->second;
-  --(was == Admittance::welcome ? entry.connections : entry.told);
+  --(was == Admittance::welcome ? entry.connections : entry.refused);
   if (entry.is_idle() && !std::exchange(entry.queued, true)) idle_.emplace_back(*key, now);
 }
 
@@ -85,14 +94,14 @@ Admittance Admission::count(std::string_view address, Admittance was) {
   if (!counts_addresses_ || !key) return Admittance::uncounted;
   if (was == Admittance::uncounted) was = Admittance::welcome;
   Address& entry = addresses_.try_emplace(*key, rate_).first->second;
-  ++(was == Admittance::welcome ? entry.connections : entry.told);
+  ++(was == Admittance::welcome ? entry.connections : entry.refused);
   return was;
 }
 
 void Admission::replace(std::string_view address) {
   const auto found = addresses_.find(*address_key(address));
   ENSURE(found != addresses_.end(), "an address is kept as long as it has connections");
-  --found->second.told;
+  --found->second.refused;
   ++found->second.connections;
 }
 
@@ -132,8 +141,158 @@ void Admission::leave(const std::string& user, std::uint16_t listener) {
   if (listener > 0 && listener < clients_.size()) --clients_[listener];
   if (!counts_users_ || user.empty()) return;
   const auto found = users_.find(user);
-  ENSURE(found != users_.end(), "who leaves has entered");
+  ENSURE(found != users_.end(), "a client that leaves has entered");
   if (--found->second == 0) users_.erase(found);
+}
+
+namespace {
+
+// The client's earlier connection, which this one replaces. Null: none.
+const Connection* earlier_of(const Step& step, const Connection& connection) {
+  const Session* session = step.state.find_session(connection.client_id);
+  return session == nullptr ? nullptr
+                            : std::as_const(step.context.clients.connections).of(session->id);
+}
+
+// Whether limits.max_connections of the node and of the listener leave room.
+bool has_place(const Step& step, const Connection& connection) {
+  const Connection* earlier = earlier_of(step, connection);
+  const auto has_place_at = [&](std::uint16_t listener) {
+    const std::uint32_t most = step.context.policy.limits.of(listener).max_connections;
+    const bool is_left =
+        earlier != nullptr && (listener == 0 || earlier->origin->listener_number == listener);
+    return most == 0 || step.context.clients.admission.clients(listener) < most + (is_left ? 1 : 0);
+  };
+  return connection.origin->admin ||
+         (has_place_at(0) && has_place_at(connection.origin->listener_number));
+}
+
+void refuse_for_lack_of_places(Step& step, Connection& connection) {
+  step.context.telemetry.limit_hits.add(Limit::max_connections, connection.client_id);
+  refuse(step, connection, ReasonCode::quota_exceeded, kFull);
+}
+
+// The address has too many connections. The client may still replace its earlier one.
+void replace_at_address(Step& step, Connection& connection) {
+  const Connection* earlier = earlier_of(step, connection);
+  const std::string& address = connection.origin->address;
+  if (connection.welcome != Admittance::too_many || earlier == nullptr) return;
+  if (earlier->welcome != Admittance::welcome ||
+      address_key(earlier->origin->address) != address_key(address))
+    return;
+  connection.welcome = Admittance::welcome;
+  step.context.clients.admission.replace(address);
+}
+
+}  // namespace
+
+void admit(Step& step, Connection& connection) {
+  BrokerContext& context = step.context;
+  const Origin& origin = *connection.origin;
+  connection.limits = &context.policy.limits.of(origin.listener_number);
+  if (origin.admin) return;
+  const auto opened = context.clients.admission.open(origin.address, *connection.limits, step.now);
+  connection.welcome = opened.turned_away ? Admittance::turned_away : opened.welcome;
+  if (opened.welcome == Admittance::uncounted || opened.welcome == Admittance::welcome) return;
+  const bool often = opened.welcome == Admittance::too_often;
+  context.telemetry.limit_hits.add(
+      often ? Limit::connect_rate_per_address : Limit::connections_per_address, origin.address);
+  if (opened.turned_away)
+    refuse(step, connection, ReasonCode::quota_exceeded, often ? kTooOften : kTooMany);
+}
+
+bool may_connect(Step& step, Connection& connection) {
+  replace_at_address(step, connection);
+  if (connection.welcome == Admittance::too_many) {
+    refuse(step, connection, ReasonCode::quota_exceeded, kTooMany);
+  } else if (connection.welcome == Admittance::too_often) {
+    refuse(step, connection, ReasonCode::connection_rate_exceeded, kTooOften);
+  } else if (!has_place(step, connection)) {
+    refuse_for_lack_of_places(step, connection);
+  } else if (step.context.backpressure.memory.refuses_connections() && !connection.origin->admin &&
+             earlier_of(step, connection) == nullptr) {
+    step.context.telemetry.limit_hits.add(Limit::memory_connections, connection.origin->address);
+    refuse(step, connection, ReasonCode::quota_exceeded,
+           "the memory of the broker is nearly used up");
+  } else {
+    return true;
+  }
+  return false;
+}
+
+bool may_enter(Step& step, Connection& connection) {
+  BrokerContext& context = step.context;
+  if (!has_place(step, connection)) {  // Others may have connected during the password check.
+    refuse_for_lack_of_places(step, connection);
+    return false;
+  }
+  const std::string& user = connection.user_name;
+  const std::uint32_t most = connection.limits->connections_per_user;
+  if (most == 0 || user.empty()) return true;
+  const Connection* earlier = earlier_of(step, connection);
+  const bool replaces_own = earlier != nullptr && earlier->user_name == user;
+  const std::uint32_t others = context.clients.admission.of_user(user) - (replaces_own ? 1 : 0);
+  if (others < most) return true;
+  context.telemetry.limit_hits.add(Limit::connections_per_user, user);
+  refuse(step, connection, ReasonCode::quota_exceeded, "limits.connections_per_user is reached");
+  return false;
+}
+
+bool may_keep(Step& step, Connection& connection, const mqtt::Connect& packet) {
+  if (connection.origin->admin) return true;
+  const LimitsConfig& limits = step.context.policy.config.limits;
+  const auto refuse_by = [&](Limit limit, const std::string& subject) {
+    step.context.telemetry.limit_hits.add(limit, subject);
+    refuse(step, connection, ReasonCode::quota_exceeded, std::string(key(limit)) + " is reached");
+    return false;
+  };
+  const Session* session = step.state.find_session(connection.client_id);
+  const bool is_new = connection.session_expiry_s > 0 && (session == nullptr || !session->durable);
+  const auto is_reached = [is_new](std::size_t count, std::uint32_t most) {
+    return is_new && most > 0 && count >= most;
+  };
+  if (is_reached(step.state.durable_count(), limits.sessions_max))
+    return refuse_by(Limit::sessions_max, connection.client_id);
+  const std::string& user = connection.user_name;
+  if (is_reached(step.state.durable_count_of(user), limits.sessions_per_user))
+    return refuse_by(Limit::sessions_per_user, user);
+  if (!packet.will) return true;
+  const std::uint64_t memory = step.context.backpressure.memory.max_bytes();
+  const std::uint64_t most =
+      memory == 0 ? limits.wills_bytes_max : std::min(limits.wills_bytes_max, memory / kWillShare);
+  const auto own = step.state.wills().find(connection.client_id);
+  const std::size_t replaced =
+      own == step.state.wills().end() ? 0 : own->second.will.message->size();
+  if (step.state.will_bytes() - replaced + packet.will->topic.size() +
+          packet.will->payload.size() <=
+      most)
+    return true;
+  return refuse_by(Limit::wills_bytes_max, connection.client_id);
+}
+
+void enter(BrokerContext& context, const Connection& connection) {
+  if (!connection.origin->admin)
+    context.clients.admission.enter(connection.user_name, connection.origin->listener_number);
+}
+
+void leave(BrokerContext& context, const Connection& connection) {
+  if (!connection.origin->admin)
+    context.clients.admission.leave(connection.user_name, connection.origin->listener_number);
+}
+
+void forget(Step& step, const Connection& connection) {
+  if (connection.held) std::erase(step.context.backpressure.held, connection.id);
+  step.context.clients.admission.close(connection.origin->address, connection.welcome, step.now);
+}
+
+void recount_clients(BrokerContext& context) {
+  context.clients.admission.set_limits(context.policy.limits);
+  context.clients.connections.for_each([&](Connection& one) {
+    one.limits = &context.policy.limits.of(one.origin->listener_number);
+    if (one.origin->admin) return;
+    one.welcome = context.clients.admission.count(one.origin->address, one.welcome);
+    if (one.phase == ConnectionPhase::ready) enter(context, one);
+  });
 }
 
 }  // namespace tandemq

@@ -1,14 +1,16 @@
-// Admission: how many clients are connected, in all and by listener, how many connections an
-// address and a user have, and how often an address connects. An address is an IPv4 address or an
-// IPv6 network of 64 bits, since one customer has all of that. Counts nothing while no limit asks
-// for it. Addresses without a connection are forgotten when their budget is full again, in a
-// second, and the oldest of them earlier if there are many. Works on the address of Origin, so that
-// of a client behind a proxy if that names it. Owned by the broker's World; core thread.
+// Admission: the limits on connections, clients, lasting sessions and wills, and on new clients
+// when memory is short. The class counts, the functions below it decide about a connection.
+//
+// An address is an IPv4 address or an IPv6 network of 64 bits, since one customer has all of that;
+// of a client behind a proxy it is the client's own, if the proxy names it. Nothing is counted that
+// no limit asks for. An address without a connection is forgotten a second later, when its budget
+// is full again, or earlier if there are many. Part of Clients; core thread.
 #pragma once
 
 #include "base/rate_budget.hpp"
 #include "base/time.hpp"
 #include "config/listener_limits.hpp"
+#include "mqtt/packet.hpp"
 
 #include <array>
 #include <cstddef>
@@ -22,31 +24,35 @@
 
 namespace tandemq {
 
+class Step;
+struct BrokerContext;
+struct Connection;
+
 using AddressKey = std::array<std::uint8_t, 16>;
 
-// The same address without its port. What is no address of IP stays as it is.
+// The address without its port. Anything but an IP address stays as it is.
 std::string_view host_of(std::string_view address);
-// Of "192.0.2.7:50123" or "[2001:db8::7]:50123"; nothing for what is no address of IP, such as a
-// unix socket.
+// The key of "192.0.2.7:50123" or "[2001:db8::7]:50123". None for anything but an IP address, such
+// as a unix socket.
 std::optional<AddressKey> address_key(std::string_view address);
 
-// What becomes of a connection.
+// How a new connection is treated.
 enum class Admittance : std::uint8_t {
-  uncounted,  // No limit asks, or it has no address.
+  uncounted,  // No limit needs the count, or it has no IP address.
   welcome,
-  too_many,  // It is told so when it sends its CONNECT.
+  too_many,  // Refused when it sends its CONNECT; so is the next one.
   too_often,
-  turned_away,  // Enough are being told: it is closed at once.
+  turned_away,  // Closed at once: too many wait for their refusal.
 };
 
 class Admission {
  public:
-  // Connections of an address that wait to be told; more cost us nothing but a close.
-  static constexpr std::uint32_t kToldMax = 8;
+  // Connections of an address that may wait for their refusal. Further ones are closed at once.
+  static constexpr std::uint32_t kRefusalsMax = 8;
   static constexpr std::size_t kIdleMax = 65'536;  // Addresses without a connection.
 
   explicit Admission(const ListenerLimits& limits) { set_limits(limits); }
-  // Forgets all; whoever has connections counts them again.
+  // Resets all counts. The caller counts its connections and clients again.
   void set_limits(const ListenerLimits& limits);
   [[nodiscard]] bool counts_addresses() const { return counts_addresses_; }
   [[nodiscard]] bool counts_users() const { return counts_users_; }
@@ -55,12 +61,12 @@ class Admission {
     Admittance welcome{};
     bool turned_away = false;  // With too_many and too_often.
   };
-  // A connection comes, `limits` are those of its listener; and goes.
+  // Counts a new connection. `limits` are those of its listener.
   Opened open(std::string_view address, const LimitsConfig& limits, Instant now);
   void close(std::string_view address, Admittance was, Instant now);
-  // It was here before set_limits(); what becomes of it now.
+  // Counts a connection again after set_limits(), and returns how it is treated now.
   [[nodiscard]] Admittance count(std::string_view address, Admittance was);
-  // It replaces another connection of its address, which closes next: too_many becomes welcome.
+  // A connection that was too_many replaces another one of its address, and becomes welcome.
   void replace(std::string_view address);
 
   // Clients whose CONNECT was accepted. Listener 0: all.
@@ -76,11 +82,11 @@ class Admission {
  private:
   struct Address {
     explicit Address(std::uint32_t rate) : budget(rate) {}
-    [[nodiscard]] bool is_idle() const { return connections == 0 && told == 0; }
+    [[nodiscard]] bool is_idle() const { return connections == 0 && refused == 0; }
 
     std::uint32_t connections = 0;
-    std::uint32_t told = 0;  // They wait to be.
-    bool queued = false;     // In idle_.
+    std::uint32_t refused = 0;  // They wait for their refusal.
+    bool queued = false;        // In idle_.
     RateBudget budget;
   };
   void forget(Instant now);
@@ -88,10 +94,30 @@ class Admission {
   std::uint32_t rate_ = 0;  // limits.connect_rate_per_address
   bool counts_addresses_ = false;
   bool counts_users_ = false;
-  std::map<AddressKey, Address> addresses_;  // Whom a stranger's choice of address does not slow.
+  std::map<AddressKey, Address> addresses_;          // Ordered: no choice of addresses slows it.
   std::deque<std::pair<AddressKey, Instant>> idle_;  // Without a connection since then.
   std::map<std::string, std::uint32_t> users_;
   std::vector<std::uint32_t> clients_;  // By listener; the first is all.
 };
+
+// All but the limit on users apply before a password is checked: a name alone proves nothing. A
+// client that is connected already gives up that connection, so it gets in when the broker is full.
+
+// A connection was opened. It is closed at once if many of its address are being refused already.
+void admit(Step& step, Connection& connection);
+// The connection has sent its CONNECT. False: it was refused.
+bool may_connect(Step& step, Connection& connection);
+// The client has logged in. False: it was refused.
+bool may_enter(Step& step, Connection& connection);
+// Whether the limits allow its lasting session and its will. False: it was refused.
+bool may_keep(Step& step, Connection& connection, const mqtt::Connect& packet);
+// From enter() to leave() the connection counts as a client.
+void enter(BrokerContext& context, const Connection& connection);
+void leave(BrokerContext& context, const Connection& connection);
+// The connection is closed.
+void forget(Step& step, const Connection& connection);
+
+// The limits have changed: counts all connections and clients again.
+void recount_clients(BrokerContext& context);
 
 }  // namespace tandemq

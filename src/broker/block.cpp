@@ -14,7 +14,7 @@ constexpr std::size_t kParkedBytes = 65'536;
 
 bool is_much_parked(const Connection& connection) {
   if (!connection.parked) return false;
-  // Behind the message for which there is no room, however large that is.
+  // Without the message that has no room, however large it is.
   const std::size_t first = connection.blocked ? 1 : 0;
   if (connection.parked->size() > first + kParkedMax) return true;
   std::size_t bytes = 0;
@@ -26,17 +26,18 @@ bool is_much_parked(const Connection& connection) {
   return bytes > kParkedBytes;
 }
 
-// Stops reading when much is parked, and goes on when it is not any more.
-void bound_parked(Turn& turn, Connection& connection) {
+// Stops reading from the connection while much is parked.
+void bound_parked(Step& step, Connection& connection) {
   const bool unread = is_much_parked(connection);
   if (std::exchange(connection.unread, unread) == unread) return;
-  if (!unread) connection.received_at = turn.now;  // It may have sent something meanwhile.
-  if (!connection.held) turn.send(connection, ReadFrom{!unread});
+  if (!unread) connection.received_at = step.now;  // It may have sent something meanwhile.
+  if (!connection.held) step.send(connection, ReadFrom{!unread});
 }
 
 }  // namespace
 
 bool must_wait(const Connection& connection, const mqtt::Packet& packet) {
+  if (connection.subscribing) return true;
   if (!connection.blocked) return false;
   if (std::holds_alternative<mqtt::Publish>(packet)) return true;
   const auto* ack = std::get_if<mqtt::Ack>(&packet);
@@ -49,64 +50,68 @@ bool must_wait(const Connection& connection, const mqtt::Packet& packet) {
                      });
 }
 
-void park(Turn& turn, Connection& connection, mqtt::Packet packet) {
+void park(Step& step, Connection& connection, mqtt::Packet packet) {
   if (!connection.parked) connection.parked = std::make_unique<std::deque<mqtt::Packet>>();
   connection.parked->push_back(std::move(packet));
-  bound_parked(turn, connection);
+  bound_parked(step, connection);
 }
 
-void block(Turn& turn, Connection& connection, mqtt::Packet packet) {
+void block(Step& step, Connection& connection, mqtt::Packet packet) {
   if (!connection.parked) connection.parked = std::make_unique<std::deque<mqtt::Packet>>();
   connection.parked->push_front(std::move(packet));
   if (std::exchange(connection.blocked, true)) return;
-  turn.world.blocked.push_back(connection.id);
-  bound_parked(turn, connection);
-  const bool waits_already = !connection.blocked_at.is_never();  // It has just been tried again.
+  step.context.backpressure.blocked.push_back(connection.id);
+  bound_parked(step, connection);
+  const bool waits_already = !connection.waits_since.is_never();  // It has just been tried again.
   if (waits_already) return;
-  connection.blocked_at = turn.now;
-  ++turn.world.counters.publishers_blocked;
+  connection.waits_since = step.now;
+  ++step.context.telemetry.counters.publishers_blocked;
   if (std::exchange(connection.block_timer, true)) return;
-  turn.world.timers.set(turn.now.plus_ms(turn.world.config.limits.block_max_ms),
-                        {Due::Kind::blocked, number(connection.id), {}});
+  step.context.deadlines.timers.set(
+      step.now.plus_ms(step.context.policy.config.limits.block_max_ms),
+      {Due::Kind::blocked, number(connection.id), {}});
 }
 
-void unblock(Turn& turn, Connection& connection) {
-  while (connection.parked && !connection.parked->empty() && !connection.blocked) {
+void unblock(Step& step, Connection& connection) {
+  while (connection.parked && !connection.parked->empty() && !connection.blocked &&
+         !connection.subscribing) {
     mqtt::Packet packet = std::move(connection.parked->front());
     connection.parked->pop_front();
-    handle(turn, connection, std::move(packet));
+    handle(step, connection, std::move(packet));
   }
   if (connection.parked && connection.parked->empty()) connection.parked.reset();
-  if (connection.phase == ConnectionPhase::ready) bound_parked(turn, connection);
+  if (connection.phase == ConnectionPhase::ready) bound_parked(step, connection);
 }
 
-void retry_blocked(Turn& turn) {
-  if (!std::exchange(turn.world.room_made, false) || turn.world.blocked.empty()) return;
-  const std::vector<ConnectionId> waiting = std::exchange(turn.world.blocked, {});
+void retry_blocked(Step& step) {
+  if (!std::exchange(step.context.backpressure.room_made, false) ||
+      step.context.backpressure.blocked.empty())
+    return;
+  const std::vector<ConnectionId> waiting = std::exchange(step.context.backpressure.blocked, {});
   for (const ConnectionId id : waiting) {
-    Connection* connection = turn.world.connections.find(id);
+    Connection* connection = step.context.clients.connections.find(id);
     if (connection == nullptr || !connection->blocked) continue;
     const std::size_t parked = connection->parked->size();
     connection->blocked = false;
-    unblock(turn, *connection);
+    unblock(step, *connection);
     if (connection->blocked) {
-      // Another packet waits now: the publisher gets on, however slowly.
-      if (connection->parked->size() < parked) connection->blocked_at = turn.now;
+      // Another packet waits now, so the publisher makes progress.
+      if (connection->parked->size() < parked) connection->waits_since = step.now;
     } else if (connection->phase == ConnectionPhase::ready) {
-      connection->blocked_at = Instant::never();
+      connection->waits_since = Instant::never();
     }
   }
 }
 
-void forget_parked(Turn& turn, Connection& connection) {
+void forget_parked(Step& step, Connection& connection) {
   const auto parked = std::move(connection.parked);
   if (!std::exchange(connection.blocked, false)) return;
-  std::erase(turn.world.blocked, connection.id);
+  std::erase(step.context.backpressure.blocked, connection.id);
   for (mqtt::Packet& packet : *parked) {
     auto* publish = std::get_if<mqtt::Publish>(&packet);
     if (publish == nullptr || publish->qos != mqtt::QoS::at_most_once) continue;
-    turn.note_drop(
-        {0, turn.now, DropReason::queue_full, 1, connection.client_id, std::move(publish->topic)});
+    step.note_drop(
+        {0, step.now, DropReason::queue_full, 1, connection.client_id, std::move(publish->topic)});
   }
 }
 

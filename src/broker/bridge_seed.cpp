@@ -6,12 +6,12 @@
 
 namespace tandemq {
 
-void seed_bridge(Turn& turn, std::string_view client_id, const std::string& filter,
+void seed_bridge(Step& step, std::string_view client_id, const std::string& filter,
                  const std::set<std::string>& there, TopicCursor& cursor,
                  std::set<std::string>& both) {
   std::vector<TopicTree::Found> found;
-  turn.state.retained_topics().match(filter, cursor, kOperatePage, found);
-  const Session* const session = turn.state.find_session(client_id);
+  step.state.retained_topics().match(filter, cursor, kOperatePage, found);
+  const Session* const session = step.state.find_session(client_id);
   if (session == nullptr) return;
   for (const TopicTree::Found& one : found) {
     const std::string topic(one.topic);
@@ -22,10 +22,10 @@ void seed_bridge(Turn& turn, std::string_view client_id, const std::string& filt
     Queued queued;
     queued.session = session->id;
     queued.sequence = session->outgoing.next_sequence();
-    queued.message = turn.state.find_retained(topic)->id;
+    queued.message = step.state.find_retained(topic)->id;
     queued.qos = mqtt::QoS::at_least_once;  // One of QoS 0 would not wait.
     queued.retain = true;
-    turn.apply(queued);
+    step.apply(queued);
   }
 }
 

@@ -3,7 +3,7 @@
 // its message on each side until the next publication.
 #pragma once
 
-#include "broker/turn.hpp"
+#include "broker/step.hpp"
 
 #include <set>
 #include <string>
@@ -13,7 +13,7 @@ namespace tandemq {
 
 // Queues those that the other site lacks, a page at a time; the cursor says when all were looked
 // at. `there`: the topics that it has, by their names here. `both` gets those that both have.
-void seed_bridge(Turn& turn, std::string_view client_id, const std::string& filter,
+void seed_bridge(Step& step, std::string_view client_id, const std::string& filter,
                  const std::set<std::string>& there, TopicCursor& cursor,
                  std::set<std::string>& both);
 

@@ -1,5 +1,6 @@
-// ClientNotes: what the broker remembers of its clients and of itself for the operator, apart from
-// messages. The node has it before it leads, from the primary, and the World from then on.
+// ClientNotes: what the broker records about its clients and itself for the operator, apart from
+// messages. The primary sends it to the standby. Owned by the node until it leads, then by
+// Telemetry.
 #pragma once
 
 #include "broker/problems.hpp"

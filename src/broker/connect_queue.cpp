@@ -10,9 +10,9 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kConnectsAtOnce = 64;  // About 5 ms.
-constexpr std::string_view kGone = "its client had hung up before its CONNECT was served";
+constexpr std::string_view kGone = "its client disconnected before its CONNECT was processed";
 
-// What a client leaves behind its CONNECT that is worth a session.
+// Whether the client has sent anything behind its CONNECT that needs a session.
 bool has_left_work(const Connection& connection) {
   const auto is_work = [](const mqtt::Packet& packet) {
     return !std::holds_alternative<mqtt::Disconnect>(packet) &&
@@ -22,52 +22,54 @@ bool has_left_work(const Connection& connection) {
          std::any_of(connection.parked->begin(), connection.parked->end(), is_work);
 }
 
-void serve(Turn& turn, Connection& connection) {
+void serve(Step& step, Connection& connection) {
   if (connection.hung_up && !has_left_work(connection))
-    return close(turn, connection, std::string(kGone));
+    return close(step, connection, std::string(kGone));
   const std::unique_ptr<mqtt::Connect> packet = std::move(connection.connect);
-  // The wait was ours: what is left to the client begins now.
-  turn.world.timers.set(turn.now.plus_ms(turn.world.config.limits.connect_timeout_ms),
-                        {Due::Kind::connect_timeout, number(connection.id), {}});
-  connect(turn, connection, std::move(*packet));
+  // The broker has caused the wait, so the client's time begins now.
+  step.context.deadlines.timers.set(
+      step.now.plus_ms(step.context.policy.config.limits.connect_timeout_ms),
+      {Due::Kind::connect_timeout, number(connection.id), {}});
+  connect(step, connection, std::move(*packet));
 }
 
 }  // namespace
 
-void take_connect(Turn& turn, Connection& connection, mqtt::Connect packet) {
+void receive_connect(Step& step, Connection& connection, mqtt::Connect packet) {
   connection.version = packet.version;  // It may be refused before connect().
-  ConnectQueue& queue = turn.world.connect_queue;
-  // What follows the CONNECT of a client that has hung up decides whether it is served.
+  ConnectQueue& queue = step.context.clients.connect_queue;
+  // If the client has hung up, what follows its CONNECT decides whether it is served.
   if (!connection.hung_up && queue.empty() && queue.served < kConnectsAtOnce) {
     ++queue.served;
-    return connect(turn, connection, std::move(packet));
+    return connect(step, connection, std::move(packet));
   }
-  if (queue.empty()) turn.world.timers.set(turn.now, {Due::Kind::connects, 0, {}});
-  const Session* session = turn.state.find_session(packet.client_id);
+  if (queue.empty()) step.context.deadlines.timers.set(step.now, {Due::Kind::connects, 0, {}});
+  const Session* session = step.state.find_session(packet.client_id);
   const bool subscribes = session != nullptr && !session->filters.empty();
   (subscribes ? queue.subscribers : queue.others).push_back(connection.id);
   connection.phase = ConnectionPhase::queued;
   connection.connect = std::make_unique<mqtt::Connect>(std::move(packet));
 }
 
-void serve_connects(Turn& turn) {
-  ConnectQueue& queue = turn.world.connect_queue;
+void serve_connects(Step& step) {
+  ConnectQueue& queue = step.context.clients.connect_queue;
   while (!queue.empty() && queue.served < kConnectsAtOnce) {
     auto& first = queue.subscribers.empty() ? queue.others : queue.subscribers;
-    Connection* connection = turn.world.connections.find(first.front());
+    Connection* connection = step.context.clients.connections.find(first.front());
     first.pop_front();
     if (connection == nullptr || connection->phase != ConnectionPhase::queued) continue;
     ++queue.served;
-    serve(turn, *connection);
+    serve(step, *connection);
   }
-  if (!queue.empty()) turn.world.timers.set(turn.now.plus_ms(1), {Due::Kind::connects, 0, {}});
+  if (!queue.empty())
+    step.context.deadlines.timers.set(step.now.plus_ms(1), {Due::Kind::connects, 0, {}});
 }
 
-void hang_up(Turn& turn, Connection& connection) {
+void hang_up(Step& step, Connection& connection) {
   connection.hung_up = true;
   const bool logs_in = connection.phase == ConnectionPhase::verifying ||
                        connection.phase == ConnectionPhase::authenticating;
-  if (logs_in && !has_left_work(connection)) close(turn, connection, std::string(kGone));
+  if (logs_in && !has_left_work(connection)) close(step, connection, std::string(kGone));
 }
 
 bool has_given_up(const Connection& connection) {

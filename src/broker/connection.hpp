@@ -1,6 +1,6 @@
 // Connection: the volatile side of a client, from accept to close; nothing of it outlives the
 // process. Connections is the table of all, found by id without hashing, and by session.
-// Owned by the broker's World; core thread.
+// Owned by the broker's BrokerContext; core thread.
 #pragma once
 
 #include "access/login_brake.hpp"
@@ -27,12 +27,12 @@
 namespace tandemq {
 
 enum class ConnectionPhase : std::uint8_t {
-  opened,          // Nothing has come; the next packet must be CONNECT [MQTT-3.1.0-1].
-  queued,          // Its CONNECT waits for those that came before; what follows is parked.
-  verifying,       // Its login waits for a check; what comes meanwhile is parked.
-  authenticating,  // Enhanced authentication of a CONNECT goes on (4.12).
-  ready,           // CONNACK with success is out.
-  closing,         // Close is out; whatever still comes is ignored.
+  opened,          // The next packet must be CONNECT [MQTT-3.1.0-1].
+  queued,          // Its CONNECT waits for earlier ones; what follows is parked.
+  verifying,       // Its login waits for a check; what follows is parked.
+  authenticating,  // Enhanced authentication of a CONNECT (4.12).
+  ready,           // CONNACK with success was sent.
+  closing,         // Close was sent; further packets are ignored.
 };
 
 // Retained messages that a new subscription still has to get.
@@ -48,7 +48,7 @@ struct Authentication {
   ScramServer scram;
 };
 
-// Messages that a client has published and receives itself, in the running second.
+// Messages that a client has published and receives itself, in the current second.
 struct Echo {
   static constexpr std::uint64_t kLoopRate = 50;  // A second, with a payload that came before.
 
@@ -58,11 +58,13 @@ struct Echo {
   Instant since;
 };
 
-// What only some logins bring.
+// What only some logins have.
 struct LoginDetails {
   std::vector<std::string> roles;
-  std::string auth_method;             // Of the CONNECT; empty: none.
-  Instant ends_at = Instant::never();  // When its token expires.
+  std::string auth_method;                                   // Of the CONNECT; empty: none.
+  Instant ends_at = Instant::never();                        // When its token expires.
+  std::unique_ptr<Authentication> authentication = nullptr;  // During an exchange.
+  std::uint32_t authentications = 0;  // Exchanges begun; makes each nonce differ.
 };
 inline const LoginDetails kNoLoginDetails;
 
@@ -81,48 +83,48 @@ struct Connection {
   bool bridge = false;                   // Of a Mosquitto, see resume_bridge().
   bool sink : 1 = false;                 // To a database: its client id says so.
   bool identified : 1 = false;           // It gets the identity of its messages.
-  bool problem_information : 1 = false;  // It is told Reason Strings [MQTT-3.1.2-29].
+  bool problem_information : 1 = false;  // It gets Reason Strings [MQTT-3.1.2-29].
   bool sends_aliases : 1 = false;        // The first use of one makes a packet larger.
+  bool sending : 1 = false;              // It is in OngoingWork::sending,
+  bool subscribing : 1 = false;          // and in OngoingWork::subscribing.
   bool will_set = false;                 // State holds a will of this connection.
   bool blocked = false;                  // Its publisher waits for room in a queue,
   bool unread = false;                   // and nothing is read from it: too much is parked.
-  bool block_timer = false;              // A timer is set that looks at blocked_at.
-  bool page_sent = true;                 // The last page of a walk is with the kernel.
-  bool held = false;                     // Not read from for lack of memory.
-  bool hung_up = false;                  // Its client, before its CONNECT was answered.
-  bool refused = false;                  // The answer waits; what still comes is ignored.
+  bool block_timer = false;              // A timer is set that looks at waits_since.
+  bool page_sent : 1 = true;             // The last page of a walk is with the kernel.
+  bool held : 1 = false;                 // Not read from for lack of memory.
+  bool hung_up : 1 = false;              // Its client, before its CONNECT was answered.
+  bool refused : 1 = false;              // Its refusal waits; further packets are ignored.
   CommitLevel held_level{};              // Of held_until.
-  CommitLevel ack{};               // Of its PUBACKs and PUBRECs, if the topic says nothing else.
-  Admittance welcome{};            // What its address was told.
-  std::uint16_t keep_alive_s = 0;  // As in force: ours if we set it.
-  std::uint16_t receive_maximum = 65'535;      // What the client takes unacknowledged.
-  std::uint32_t packet_size_max = UINT32_MAX;  // What the client takes at all, bytes.
+  CommitLevel ack{};                     // Of its PUBACKs and PUBRECs, unless its topic has a rule.
+  Admittance welcome{};                  // See Admission.
+  std::uint16_t keep_alive_s = 0;        // In force: that of the broker if it has set one.
+  std::uint16_t receive_maximum = 65'535;      // Of the client.
+  std::uint32_t packet_size_max = UINT32_MAX;  // Maximum Packet Size of the client, bytes.
   std::uint32_t session_expiry_s = 0;
   SessionId session = SessionId::none;
-  std::uint32_t authentications = 0;  // Exchanges begun; makes each nonce another one.
-  std::uint32_t outstanding = 0;      // Deliveries in flight on this connection.
-  std::uint32_t incoming = 0;         // QoS 2 messages taken on this connection and not released.
-  std::uint32_t resent = 0;  // Deliveries of the window that this connection has been sent.
-  std::uint64_t fetch = 0;   // The request for bodies that it waits for; 0: none.
-  Lsn held_until = 0;        // Outputs for it wait for this record; later ones queue behind.
+  std::uint16_t outstanding = 0;  // Deliveries in flight on this connection.
+  std::uint16_t incoming = 0;     // QoS 2 messages received on this connection and not released.
+  std::uint16_t resent = 0;       // Deliveries of the window that this connection has been sent.
+  std::uint64_t fetch = 0;        // The request for bodies that it waits for; 0: none.
+  Lsn held_until = 0;             // Outputs for it wait for this record; later ones queue behind.
   Instant opened_at;
   Instant received_at;
-  // Since when its login waits for a check; never while it waits for none.
-  Instant login_at = Instant::never();
-  Instant blocked_at = Instant::never();  // Since when it waits for the packet parked first.
-  std::uint64_t received_count = 0;       // PUBLISH packets.
+  // Since when its login waits for a check, and later the packet that is parked first for room in a
+  // queue. Never: neither waits.
+  Instant waits_since = Instant::never();
+  std::uint64_t received_count = 0;  // PUBLISH packets.
   std::uint64_t sent_count = 0;
-  const LimitsConfig* limits = nullptr;  // Of its listener, in World::limits.
+  const LimitsConfig* limits = nullptr;  // Of its listener, in BrokerPolicy::limits.
   std::uint64_t received_bytes = 0;      // Payload of the PUBLISH packets,
   std::uint64_t received_qos2 = 0;       // Of these packets those of QoS 2.
   std::uint64_t sent_bytes = 0;          // Payload of the PUBLISH packets to it.
-  std::uint64_t measured_bytes = 0;      // and at the last look of relieve().
+  std::uint64_t measured_bytes = 0;      // and at the last look of relieve_memory().
   std::unique_ptr<Origin> origin;
   std::string client_id;
   std::string user_name;
   mqtt::InboundAliases inbound_aliases;
   std::unique_ptr<mqtt::Connect> connect;            // While verifying or authenticating.
-  std::unique_ptr<Authentication> authentication;    // While an exchange goes on.
   std::unique_ptr<std::deque<mqtt::Packet>> parked;  // Null if nothing is.
   std::unique_ptr<Echo> echo;                        // Null if it gets none of its own messages.
   std::unique_ptr<RetainedWalks> walks;              // Null if there is none.
@@ -133,18 +135,18 @@ struct Connection {
   [[nodiscard]] const LoginDetails& login_details() const {
     return login ? *login : kNoLoginDetails;
   }
-  [[nodiscard]] WhoView who() const {
+  [[nodiscard]] WhoView identity() const {
     return {client_id, user_name, login_details().roles, origin->admin, origin->listener_number};
   }
 };
 
-static_assert(sizeof(Connection) <= 320, "an idle connection stays within its budget");
+static_assert(sizeof(Connection) <= 280, "an idle connection stays within its budget");
 
 class Connections {
  public:
   Connection& open(ConnectionId id);
   void close(ConnectionId id);
-  [[nodiscard]] Connection* find(ConnectionId id);  // Null if it is gone.
+  [[nodiscard]] Connection* find(ConnectionId id);  // Null if it was closed.
   [[nodiscard]] const Connection* find(ConnectionId id) const;
 
   // The connection that serves a session; null if it is offline.

@@ -1,18 +1,45 @@
 #include "broker/deliver.hpp"
 
-#include "broker/audit_event.hpp"
+#include "broker/audit.hpp"
 #include "broker/fetch.hpp"
+#include "broker/retain.hpp"
 #include "broker/share.hpp"
 #include "mqtt/encode.hpp"
 #include "mqtt/frame.hpp"
 #include "mqtt/identity.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <span>
 #include <utility>
 
 namespace tandemq {
 namespace {
+
+// The most that one client is sent in a step, and all clients in a tick: less than a millisecond.
+constexpr std::size_t kPageMessages = 100;  // As many as limits.max_inflight has by default.
+constexpr std::uint64_t kPageBytes = 1U << 20U;
+constexpr std::size_t kTickMessages = 1'000;
+constexpr std::size_t kAskedInMessage = 8;  // Members that are checked in the time of a message.
+
+struct Page {
+  explicit Page(const Step& turn_) : step(turn_), asked_before(turn_.members_asked) {}
+
+  const Step& step;
+  const std::size_t asked_before;  // Of shared groups, see pass_on().
+  std::size_t messages = 0;        // Sent or dropped.
+  std::uint64_t bytes = 0;
+
+  // In messages.
+  [[nodiscard]] std::size_t work() const {
+    return messages + (step.members_asked - asked_before) / kAskedInMessage;
+  }
+  [[nodiscard]] bool has_room() const { return work() < kPageMessages && bytes < kPageBytes; }
+  void add(const Delivery& delivery) {
+    ++messages;
+    if (delivery.phase != DeliveryPhase::released) bytes += delivery.size();
+  }
+};
 
 std::uint32_t window(const Connection& connection) {
   return std::min<std::uint32_t>(connection.receive_maximum, inflight_max(connection));
@@ -36,7 +63,7 @@ Deliver delivery_of(const Delivery& delivery, Instant now, bool dup) {
   return out;
 }
 
-// The mutation by which the message comes to the session; still without a packet id.
+// The mutation that queues the message for the session, without a packet id yet.
 Queued queued_of(const Session& session, const MessageRef& message, const Assignment& assignment) {
   Queued queued;
   queued.session = session.id;
@@ -53,16 +80,16 @@ Queued queued_of(const Session& session, const MessageRef& message, const Assign
   return queued;
 }
 
-// The body is on its way from the disk, and the delivery cannot do without.
+// The delivery needs its body, which is still on the disk.
 bool waits_for_body(const Delivery& delivery) {
   return delivery.on_disk() && !delivery.stored->lost;
 }
 
-// Why the delivery must not be sent to this connection; count if nothing speaks against it.
-DropReason obstacle(const Turn& turn, const Connection& connection, const Delivery& delivery,
+// Why the delivery must not be sent to this connection; `count`: it may be sent.
+DropReason obstacle(const Step& step, const Connection& connection, const Delivery& delivery,
                     const Deliver& out) {
-  if (!turn.world.access->may_receive(connection.who(), delivery.message()->topic)) {
-    audit_receive_denied(turn, *turn.state.session(connection.session), delivery.message()->topic);
+  if (!step.context.policy.access->may_receive(connection.identity(), delivery.message()->topic)) {
+    audit_receive_denied(step, *step.state.session(connection.session), delivery.message()->topic);
     return DropReason::not_authorized;
   }
   if (!fits(connection, *delivery.message(), out.qos, out.subscription_ids))
@@ -71,56 +98,57 @@ DropReason obstacle(const Turn& turn, const Connection& connection, const Delive
 }
 
 // [MQTT-4.4.0-1]: what an earlier connection left in flight, in its order, with its packet ids.
-void resend(Turn& turn, Connection& connection) {
-  const Outgoing& outgoing = turn.state.session(connection.session)->outgoing;
-  while (connection.resent < outgoing.inflight_count() &&
+void resend(Step& step, Connection& connection, Page& page) {
+  const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
+  while (page.has_room() && connection.resent < outgoing.inflight_count() &&
          connection.outstanding < window(connection)) {
     const Delivery& delivery = outgoing[connection.resent];
     if (waits_for_body(delivery)) return;
+    page.add(delivery);
     ++connection.resent;
     ++connection.outstanding;
     if (delivery.phase == DeliveryPhase::released) {
-      turn.happens(Happening::pubrel_out, connection.session, {}, delivery.packet_id,
-                   delivery.message_id());
-      turn.send(connection, mqtt::Ack{mqtt::PacketType::pubrel, delivery.packet_id, {}, {}});
+      step.record_event(HistoryKind::pubrel_out, connection.session, {}, delivery.packet_id,
+                        delivery.message_id());
+      step.send(connection, mqtt::Ack{mqtt::PacketType::pubrel, delivery.packet_id, {}, {}});
       continue;
     }
     const MessageRef message = delivery.message();
     DropReason reason = DropReason::damaged;
     if (message) {
-      Deliver out = delivery_of(delivery, turn.now, true);
-      reason = obstacle(turn, connection, delivery, out);
+      Deliver out = delivery_of(delivery, step.now, true);
+      reason = obstacle(step, connection, delivery, out);
       if (reason == DropReason::count) {
-        turn.deliver(connection, message, std::move(out));
+        step.deliver(connection, message, std::move(out));
         continue;
       }
     }
-    const bool passed_on = message && pass_on(turn, connection.session, delivery);
-    turn.apply(Acknowledged{connection.session, delivery.packet_id});
+    const bool passed_on = message && pass_on(step, connection.session, delivery);
+    step.apply(Acknowledged{connection.session, delivery.packet_id});
     --connection.resent, --connection.outstanding;
-    if (!passed_on) turn.drop(reason, connection.client_id, message);
+    if (!passed_on) step.drop(reason, connection.client_id, message);
   }
 }
 
-// Sends or drops the oldest that waits.
-void send_next(Turn& turn, Connection& connection) {
-  const Outgoing& outgoing = turn.state.session(connection.session)->outgoing;
+// Sends or drops the oldest queued message.
+void send_next(Step& step, Connection& connection) {
+  const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
   const Delivery& delivery = outgoing[outgoing.inflight_count()];
   const MessageRef message = delivery.message();
   Deliver out;
   DropReason reason = DropReason::expired;  // [MQTT-3.3.2-5]
-  if (!delivery.expired_at(turn.now)) {
+  if (!delivery.expired_at(step.now)) {
     reason = DropReason::damaged;
     if (message) {
-      out = delivery_of(delivery, turn.now, false);
-      reason = obstacle(turn, connection, delivery, out);
+      out = delivery_of(delivery, step.now, false);
+      reason = obstacle(step, connection, delivery, out);
     }
   }
   if (reason != DropReason::count) {
     const bool can_pass_on = message && reason != DropReason::expired;
-    const bool passed_on = can_pass_on && pass_on(turn, connection.session, delivery);
-    turn.apply(Discarded{connection.session, delivery.sequence});
-    if (!passed_on) turn.drop(reason, connection.client_id, message);
+    const bool passed_on = can_pass_on && pass_on(step, connection.session, delivery);
+    step.apply(Discarded{connection.session, delivery.sequence});
+    if (!passed_on) step.drop(reason, connection.client_id, message);
     return;
   }
   if (out.qos != mqtt::QoS::at_most_once) {
@@ -128,8 +156,32 @@ void send_next(Turn& turn, Connection& connection) {
     ++connection.outstanding;
     ++connection.resent;
   }
-  turn.apply(Sent{connection.session, out.packet_id});
-  turn.deliver(connection, message, std::move(out));
+  step.apply(Sent{connection.session, out.packet_id});
+  step.deliver(connection, message, std::move(out));
+}
+
+// Sends at most a page. Returns the work that it took, in messages.
+std::size_t send_page(Step& step, Connection& connection) {
+  Page page(step);
+  resend(step, connection, page);
+  const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
+  if (outgoing.queued_count() > 0) step.context.backpressure.room_made = true;
+  while (page.has_room() && outgoing.queued_count() > 0 &&
+         connection.outstanding < window(connection) &&
+         connection.resent == outgoing.inflight_count()) {
+    const Delivery& next = outgoing[connection.resent];
+    if (waits_for_body(next) && !next.expired_at(step.now)) break;
+    page.add(next);
+    send_next(step, connection);
+  }
+  fetch_ahead(step, connection, connection.outstanding < window(connection));
+  const bool goes_on =
+      connection.resent < outgoing.size() && connection.outstanding < window(connection);
+  if (goes_on && !page.has_room()) {
+    connection.sending = true;
+    step.context.ongoing.sending.push_back(connection.id);
+  }
+  return page.work();
 }
 
 }  // namespace
@@ -140,6 +192,7 @@ std::uint32_t inflight_max(const Connection& connection) {
   // Half of all packet ids. Where nearly all are in use, the search for a free one takes so long
   // that other clients wait.
   constexpr std::uint32_t kMost = 32'768;
+  if (connection.origin->bridge) return kMost;  // It asks for the `window` of bridge.file.
   const std::uint32_t max = std::min<std::uint32_t>(connection.limits->max_inflight, kMost);
   if (connection.sink) return std::max(max, kSinkMin);
   return connection.bridge && !connection.is_v5() ? std::min(max, kMosquittoMax) : max;
@@ -151,18 +204,22 @@ std::uint16_t receive_maximum(const Connection& connection) {
   return connection.bridge ? std::max(max, kBridgeMin) : max;
 }
 
-void pump(Turn& turn, Connection& connection) {
-  if (connection.phase != ConnectionPhase::ready) return;
-  resend(turn, connection);
-  const Outgoing& outgoing = turn.state.session(connection.session)->outgoing;
-  if (outgoing.queued_count() > 0) turn.world.room_made = true;
-  while (outgoing.queued_count() > 0 && connection.outstanding < window(connection) &&
-         connection.resent == outgoing.inflight_count()) {
-    const Delivery& next = outgoing[connection.resent];
-    if (waits_for_body(next) && !next.expired_at(turn.now)) break;
-    send_next(turn, connection);
+void pump(Step& step, Connection& connection) {
+  if (connection.phase == ConnectionPhase::ready && !connection.sending)
+    send_page(step, connection);
+}
+
+void continue_sending(Step& step) {
+  std::deque<ConnectionId>& sending = step.context.ongoing.sending;
+  for (std::size_t messages = 0; messages < kTickMessages && !sending.empty(); ++messages) {
+    Connection* connection = step.context.clients.connections.find(sending.front());
+    sending.pop_front();
+    if (connection == nullptr) continue;
+    connection->sending = false;
+    if (connection->phase != ConnectionPhase::ready) continue;
+    messages += send_page(step, *connection);
+    continue_retained(step, *connection);
   }
-  fetch_ahead(turn, connection, connection.outstanding < window(connection));
 }
 
 bool sends_at_once(const Session& session, const Connection* connection, mqtt::QoS qos) {
@@ -172,45 +229,46 @@ bool sends_at_once(const Session& session, const Connection* connection, mqtt::Q
          connection->outstanding < window(*connection);
 }
 
-void assign(Turn& turn, const Session& session, const MessageRef& message,
+void assign(Step& step, const Session& session, const MessageRef& message,
             Assignment&& assignment) {
-  assign(turn, session, turn.world.connections.of(session.id), message, std::move(assignment));
+  assign(step, session, step.context.clients.connections.of(session.id), message,
+         std::move(assignment));
 }
 
-void assign(Turn& turn, const Session& session, Connection* connection, const MessageRef& message,
+void assign(Step& step, const Session& session, Connection* connection, const MessageRef& message,
             Assignment&& assignment) {
   const bool qos0 = assignment.qos == mqtt::QoS::at_most_once;
   if (!sends_at_once(session, connection, assignment.qos)) {
-    const bool kept = !qos0 || (session.durable && turn.world.config.mqtt.queue_qos0);
+    const bool kept = !qos0 || (session.durable && step.context.policy.config.mqtt.queue_qos0);
     const Wait wait = connection == nullptr                 ? Wait::away
                       : session.outgoing.queued_count() > 0 ? Wait::behind
                                                             : Wait::window;
-    turn.happens(kept ? Happening::queued : Happening::passed_over, session.id, wait,
-                 assignment.qos, *message);
+    step.record_event(kept ? HistoryKind::queued : HistoryKind::passed_over, session.id, wait,
+                      assignment.qos, *message);
     if (!kept) return;
-    return turn.apply(queued_of(session, message, assignment));
+    return step.apply(queued_of(session, message, assignment));
   }
 
   Deliver out;
-  out.expiry_s = expiry_left_s(*message, turn.now);
+  out.expiry_s = expiry_left_s(*message, step.now);
   out.qos = assignment.qos;
   out.retain = assignment.retain;
   if (!assignment.subscription_ids.empty()) out.subscription_ids = assignment.subscription_ids;
   if (!fits(*connection, *message, out.qos, out.subscription_ids))
-    return turn.drop(DropReason::packet_too_large, session.client_id, message);
+    return step.drop(DropReason::packet_too_large, session.client_id, message);
   if (!qos0) {
     Queued queued = queued_of(session, message, assignment);
     queued.packet_id = out.packet_id = session.outgoing.free_packet_id();
-    turn.apply(std::move(queued));
+    step.apply(std::move(queued));
     ++connection->outstanding;
     ++connection->resent;
   }
-  turn.deliver(*connection, message, std::move(out));
+  step.deliver(*connection, message, std::move(out));
 }
 
 bool fits(const Connection& connection, const Message& message, mqtt::QoS qos,
           const SubscriptionIds& subscription_ids) {
-  // A topic, which came as an alias, and identifiers may make it larger than any packet can be.
+  // With its topic in place of an alias, and identifiers, it may be larger than any packet.
   const bool is_huge = message.size() > mqtt::kPacketSizeMax / 2;
   if (connection.packet_size_max == UINT32_MAX && !is_huge) return true;
   mqtt::PublishParts parts;
@@ -218,16 +276,17 @@ bool fits(const Connection& connection, const Message& message, mqtt::QoS qos,
   parts.payload = message.payload;
   parts.forwarded = message.forwarded;
   parts.qos = qos;
-  if (!message.expires_at.is_never()) parts.expiry_s = 0;  // Whatever is left of it takes 4 bytes.
+  if (!message.expires_at.is_never()) parts.expiry_s = 0;  // Any interval takes 4 bytes.
   parts.subscription_ids = subscription_ids;
   if (connection.sends_aliases) parts.topic_alias = 1;
-  const std::size_t identity = connection.identified ? mqtt::kIdentitySizeMax : 0;
+  const bool identified = connection.identified || connection.bridge;  // See broker/site.hpp.
+  const std::size_t identity = identified ? mqtt::kIdentitySizeMax : 0;
   return mqtt::publish_size(parts, connection.version) + identity <=
          std::min(connection.packet_size_max, mqtt::kPacketSizeMax);
 }
 
-bool is_full(const World& world, const Session& session, std::size_t message_size) {
-  const QueueLimits limits = queue_limits(world.config.limits, session);
+bool is_full(const BrokerContext& context, const Session& session, std::size_t message_size) {
+  const QueueLimits limits = queue_limits(context.policy.config.limits, session);
   return session.outgoing.queued_count() >= limits.messages ||
          session.outgoing.queued_bytes() + message_size > limits.bytes;
 }

@@ -41,12 +41,7 @@ void Drops::add(Drop drop) {
   counts_[static_cast<std::size_t>(drop.reason)] += drop.count;
   drop.sequence = next_sequence_++;
   latest_.push_back(std::move(drop));
-  if (latest_.size() > kept_max_) latest_.pop_front();
-}
-
-void Drops::keep_at_most(std::size_t kept_max) {
-  kept_max_ = kept_max;
-  while (latest_.size() > kept_max_) latest_.pop_front();
+  if (latest_.size() > kKeptMax) latest_.pop_front();
 }
 
 std::uint64_t Drops::total() const {

@@ -1,6 +1,5 @@
-// Drops: no message is lost without a word. Each one that is not delivered is counted by its reason
-// and remembered, the last ones in full, with client, topic and time.
-// Owned by the broker's World; core thread.
+// Drops: messages that were not delivered, counted by reason. The latest are kept with client,
+// topic and time. Owned by the broker's BrokerContext; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -37,15 +36,15 @@ struct Drop {
   Instant at;
   DropReason reason{};
   std::uint32_t count = 1;  // Messages that this record stands for.
-  std::string client_id;    // Who did not get it; the publisher if it went to nobody.
+  std::string client_id;  // The client that did not get it; the publisher if there was no receiver.
   std::string topic;
 };
 
 class Drops {
  public:
-  explicit Drops(std::size_t kept_max) : kept_max_(kept_max) {}
+  static constexpr std::size_t kKeptMax = 1'000;
+
   void add(Drop drop);  // Gives it its sequence.
-  void keep_at_most(std::size_t kept_max);
 
   [[nodiscard]] std::uint64_t count(DropReason reason) const {
     return counts_[static_cast<std::size_t>(reason)];
@@ -54,7 +53,6 @@ class Drops {
   [[nodiscard]] const std::deque<Drop>& latest() const { return latest_; }  // Oldest first.
 
  private:
-  std::size_t kept_max_;
   std::uint64_t next_sequence_ = 1;
   std::array<std::uint64_t, static_cast<std::size_t>(DropReason::count)> counts_{};
   std::deque<Drop> latest_;

@@ -1,6 +1,6 @@
-// Effects: all that the steps of one batch want to happen: the mutations they made, as a record in
-// the making, and the outputs, each list in order. Kept from batch to batch for its capacity.
-// Owned by the role object; core thread.
+// Effects: what the steps of one batch produce: mutations, as a draft of the next record, and
+// outputs, both in order. Kept from batch to batch for its capacity. Owned by the role object; core
+// thread.
 #pragma once
 
 #include "base/commit_level.hpp"

@@ -19,17 +19,17 @@ namespace tandemq {
 
 // Where a connection comes from.
 struct Origin {
-  std::string address;        // "192.0.2.7:50123", for the log and `clients list`.
-  SharedText listener;        // Its URL.
-  bool loopback = false;      // The listener is bound to a loopback address.
-  bool foreign_page = false;  // A web page of another host, which no `origin` allows.
-  bool admin = false;         // A client inside this process: of tandemqctl, or a bridge.
-  bool bridge = false;        // The latter.
-  // Whom the client's certificate names; empty: nobody, though it should. None: it does not say who
-  // the client is.
-  std::optional<std::string> certificate_user;
-  std::uint32_t waited_ms = 0;        // From accept to Opened.
+  std::string address;                // "192.0.2.7:50123", for the log and `clients list`.
+  SharedText listener;                // Its URL.
+  bool loopback : 1 = false;          // The listener is bound to a loopback address.
+  bool foreign_page : 1 = false;      // A web page of another host, which no `origin` allows.
+  bool admin : 1 = false;             // A client inside this process: of tandemqctl, or a bridge.
+  bool bridge : 1 = false;            // The latter.
   std::uint16_t listener_number = 0;  // See ListenerConfig; 0: of none.
+  std::uint32_t waited_ms = 0;        // From accept to Opened.
+  // The user name in the certificate of the client; empty: it has none. Null: this listener takes
+  // no user names from certificates.
+  std::shared_ptr<const std::string> certificate_user;
   // From the shell's random source: for an assigned client id and for SCRAM's nonce.
   std::array<std::uint8_t, 16> entropy{};
 };
@@ -46,7 +46,7 @@ struct Received {
   mqtt::Packet packet = mqtt::Ping{};  // What is decoded takes its place; this costs nothing.
 };
 
-// A part of a large packet, nothing whole.
+// A part of a large packet was received.
 struct Receiving {
   ConnectionId connection{};
 };
@@ -54,7 +54,7 @@ struct Receiving {
 // What the first bytes of a connection look like.
 enum class Speaks : std::uint8_t { mqtt, tls, http };
 
-// Bytes that are no packet; nothing more is read from this connection.
+// Bytes that are not a valid packet. The connection is not read from any more.
 struct Malformed {
   ConnectionId connection{};
   mqtt::DecodeError error;
@@ -78,15 +78,15 @@ struct TurnedAway {
   std::string text;      // A clause.
 };
 
-// The connection is gone: closed by the peer or by the network, or after our Close was carried out.
-// Always the last event of its id.
+// The connection has ended: by the client, by the network, or after a Close of the broker. Always
+// the last event of its id.
 struct Closed {
   ConnectionId connection{};
   std::string why;
 };
 
-// The client has closed its side before its CONNECT was answered; all that it sent has come. If
-// that is known already when its CONNECT comes, this is the event before it.
+// The client has closed its side before its CONNECT was answered; all its packets were received. If
+// this is known before its CONNECT is handled, this event precedes it.
 struct HungUp {
   ConnectionId connection{};
 };
@@ -98,7 +98,7 @@ struct OutboxDropped {
   std::uint32_t count = 0;
 };
 
-// The connection takes nothing any more and its outbox is beyond its bound.
+// The client does not read, and its outbox is over its limit.
 struct OutboxOverflowed {
   ConnectionId connection{};
 };
@@ -108,13 +108,13 @@ struct SentAll {
   ConnectionId connection{};
 };
 
-// Answer to a check in Effects::checks; it comes when the connection is gone, too.
+// Answer to a check in Effects::checks, even if the connection was closed meanwhile.
 struct PasswordChecked {
   ConnectionId connection{};
   CheckResult result;
 };
 
-// The connection is not read from for so long: it publishes more than it may.
+// The connection is not read from for this time, because it publishes more than it may.
 struct Throttled {
   ConnectionId connection{};
   std::int64_t pause_ms = 0;

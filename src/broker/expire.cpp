@@ -1,10 +1,11 @@
 #include "broker/expire.hpp"
 
-#include "broker/adopt.hpp"
 #include "broker/connect_queue.hpp"
+#include "broker/ending.hpp"
 #include "broker/leave.hpp"
-#include "broker/log_in.hpp"
+#include "broker/logins.hpp"
 #include "broker/problem_notes.hpp"
+#include "broker/resume_state.hpp"
 #include "broker/retain.hpp"
 #include "broker/sys.hpp"
 #include "broker/will.hpp"
@@ -17,101 +18,104 @@ namespace {
 
 using mqtt::ReasonCode;
 
-// A timer stays when its connection goes, so that of a login that ends next year looks earlier.
+// A timer outlives its connection. So the timer of a token that is valid for a year fires earlier,
+// and is set again.
 constexpr std::int64_t kLoginLookS = 3'600;
 
 // [MQTT-3.1.2-22]: one and a half times the Keep Alive without a packet.
-void check_keep_alive(Turn& turn, Connection& connection, const Due& due) {
+void check_keep_alive(Step& step, Connection& connection, const Due& due) {
   if (connection.phase != ConnectionPhase::ready) return;
   const std::int64_t allowed_ms = connection.keep_alive_s * 1500LL;
-  // Nothing can come from a connection that is not read from.
+  // Silence means nothing while the broker does not read from the connection.
   const bool waits = connection.unread || connection.held;
-  Instant heard_at = waits ? turn.now : connection.received_at;
-  if (connection.pauses) heard_at = std::max(heard_at, connection.pauses->until);
-  const Instant until = heard_at.plus_ms(allowed_ms);
-  if (until > turn.now) return turn.world.timers.set(until, due);
-  const std::int64_t silent_ms = ms_between(heard_at, turn.now);
-  note_silence(turn, connection, silent_ms);
-  refuse(turn, connection, ReasonCode::keep_alive_timeout,
+  Instant active_at = waits ? step.now : connection.received_at;
+  if (connection.pauses) active_at = std::max(active_at, connection.pauses->until);
+  const Instant until = active_at.plus_ms(allowed_ms);
+  if (until > step.now) return step.context.deadlines.timers.set(until, due);
+  const std::int64_t silent_ms = ms_between(active_at, step.now);
+  note_silence(step, connection, silent_ms);
+  refuse(step, connection, ReasonCode::keep_alive_timeout,
          "nothing came for " + std::to_string(silent_ms / 1'000) + " s, and its Keep Alive is " +
              std::to_string(connection.keep_alive_s) + " s");
 }
 
-void check_login(Turn& turn, Connection& connection) {
+void check_login(Step& step, Connection& connection) {
   if (connection.phase != ConnectionPhase::ready) return;
-  if (connection.login_details().ends_at > turn.now) return watch_login(turn, connection);
-  refuse(turn, connection, ReasonCode::not_authorized, "the token has expired");
+  if (connection.login_details().ends_at > step.now) return watch_login(step, connection);
+  refuse(step, connection, ReasonCode::not_authorized, "the token has expired");
 }
 
-void check_blocked(Turn& turn, Connection& connection, const Due& due) {
+void check_blocked(Step& step, Connection& connection, const Due& due) {
   connection.block_timer = connection.blocked;
   if (!connection.blocked) return;
-  const Instant until = connection.blocked_at.plus_ms(turn.world.config.limits.block_max_ms);
-  if (until > turn.now) return turn.world.timers.set(until, due);
-  refuse(turn, connection, ReasonCode::quota_exceeded,
+  const Instant until =
+      connection.waits_since.plus_ms(step.context.policy.config.limits.block_max_ms);
+  if (until > step.now) return step.context.deadlines.timers.set(until, due);
+  refuse(step, connection, ReasonCode::quota_exceeded,
          "the queue of a receiver has been full for longer than limits.block_max_ms");
 }
 
-void check_connection(Turn& turn, const Due& due) {
-  Connection* connection = turn.world.connections.find(static_cast<ConnectionId>(due.subject));
+void check_connection(Step& step, const Due& due) {
+  Connection* connection =
+      step.context.clients.connections.find(static_cast<ConnectionId>(due.subject));
   if (connection == nullptr) return;
-  if (due.kind == Due::Kind::keep_alive) return check_keep_alive(turn, *connection, due);
-  if (due.kind == Due::Kind::login) return check_login(turn, *connection);
-  if (due.kind == Due::Kind::blocked) return check_blocked(turn, *connection, due);
-  if (due.kind == Due::Kind::refusal) return refuse_late(turn, *connection, due);
+  if (due.kind == Due::Kind::keep_alive) return check_keep_alive(step, *connection, due);
+  if (due.kind == Due::Kind::login) return check_login(step, *connection);
+  if (due.kind == Due::Kind::blocked) return check_blocked(step, *connection, due);
+  if (due.kind == Due::Kind::refusal) return refuse_late(step, *connection, due);
   if (connection->phase == ConnectionPhase::verifying)
-    return check_login_wait(turn, *connection, due);
+    return check_login_wait(step, *connection, due);
   const bool waits =
       connection->phase != ConnectionPhase::ready && connection->phase != ConnectionPhase::queued;
-  if (waits) close(turn, *connection, "no valid CONNECT within limits.connect_timeout_ms");
+  if (waits) close(step, *connection, "no valid CONNECT within limits.connect_timeout_ms");
 }
 
-void check_session(Turn& turn, const Due& due) {
-  const Session* session = turn.state.session(static_cast<SessionId>(due.subject));
-  // It may be connected again, have another expiry, or be another session in the same place.
+void check_session(Step& step, const Due& due) {
+  const Session* session = step.state.session(static_cast<SessionId>(due.subject));
+  // It may be connected again, expire later, or be another session with the same id.
   if (session == nullptr) return;
-  if (session->expires_at() > turn.now) return turn.watch(session->expires_at(), due);
-  ++turn.world.counters.sessions_expired;
-  end_session(turn, session->id, DropReason::session_ended);
+  if (session->expires_at() > step.now) return step.watch(session->expires_at(), due);
+  ++step.context.telemetry.counters.sessions_expired;
+  end_session(step, session->id, DropReason::session_ended);
 }
 
-void check_will(Turn& turn, const Due& due) {
-  const auto found = turn.state.wills().find(due.name);
-  if (found == turn.state.wills().end()) return;
-  if (found->second.at > turn.now) return turn.watch(found->second.at, due);
-  publish_will(turn, due.name);
+void check_will(Step& step, const Due& due) {
+  const auto found = step.state.wills().find(due.name.text());
+  if (found == step.state.wills().end()) return;
+  if (found->second.at > step.now) return step.watch(found->second.at, due);
+  publish_will(step, due.name.text());
 }
 
 }  // namespace
 
-void watch_login(Turn& turn, const Connection& connection) {
+void watch_login(Step& step, const Connection& connection) {
   const Instant ends_at = connection.login_details().ends_at;
   if (ends_at.is_never()) return;
-  turn.world.timers.set(std::min(ends_at, turn.now.plus_s(kLoginLookS)),
-                        {Due::Kind::login, number(connection.id), {}});
+  step.context.deadlines.timers.set(std::min(ends_at, step.now.plus_s(kLoginLookS)),
+                                    {Due::Kind::login, number(connection.id), {}});
 }
 
-void expire(Turn& turn, const Due& due) {
-  turn.world.watched.erase(due);
+void expire(Step& step, const Due& due) {
+  step.context.deadlines.watched.erase(due);
   switch (due.kind) {
     case Due::Kind::connect_timeout:
     case Due::Kind::keep_alive:
     case Due::Kind::login:
     case Due::Kind::blocked:
     case Due::Kind::refusal:
-      return check_connection(turn, due);
+      return check_connection(step, due);
     case Due::Kind::session:
-      return check_session(turn, due);
+      return check_session(step, due);
     case Due::Kind::will:
-      return check_will(turn, due);
+      return check_will(step, due);
     case Due::Kind::retained:
-      return expire_retained(turn, due.name);
+      return expire_retained(step, due.name.text());
     case Due::Kind::sys:
-      return publish_sys(turn);
-    case Due::Kind::adopt:
-      return adopt_page(turn);
+      return publish_sys(step);
+    case Due::Kind::resumption:
+      return resume_page(step);
     case Due::Kind::connects:
-      return serve_connects(turn);
+      return serve_connects(step);
   }
 }
 

@@ -2,13 +2,13 @@
 // session expiry, will delay, retained messages, blocked publishers).
 #pragma once
 
-#include "broker/turn.hpp"
+#include "broker/step.hpp"
 
 namespace tandemq {
 
-void expire(Turn& turn, const Due& due);
+void expire(Step& step, const Due& due);
 
 // Sets the timer that closes a connection when its login ends, if it ends at all.
-void watch_login(Turn& turn, const Connection& connection);
+void watch_login(Step& step, const Connection& connection);
 
 }  // namespace tandemq

@@ -13,20 +13,20 @@ namespace {
 
 constexpr std::size_t kInflightShown = 10;
 
-// What a row of the ring and the row of the log that says the same have in common.
-using Key = std::tuple<Lsn, Happening, std::uint32_t>;
+// Is equal for a row of the ring and a row of the log that are about the same event.
+using Key = std::tuple<Lsn, HistoryKind, std::uint32_t>;
 
 Key key_of(const HistoryRow& row) {
   switch (row.what) {
-    case Happening::puback_in:
-    case Happening::pubcomp_in:
-      return {row.lsn, Happening::acknowledged, row.number};
-    case Happening::pubrec_in: {
+    case HistoryKind::puback_in:
+    case HistoryKind::pubcomp_in:
+      return {row.lsn, HistoryKind::acknowledged, row.number};
+    case HistoryKind::pubrec_in: {
       const bool over = mqtt::is_error(static_cast<mqtt::ReasonCode>(row.detail));
-      return {row.lsn, over ? Happening::acknowledged : row.what, row.number};
+      return {row.lsn, over ? HistoryKind::acknowledged : row.what, row.number};
     }
-    case Happening::dropped:
-      return {row.lsn, Happening::discarded, 0};
+    case HistoryKind::dropped:
+      return {row.lsn, HistoryKind::discarded, 0};
     default:
       return {row.lsn, row.what, row.number};
   }
@@ -35,7 +35,7 @@ Key key_of(const HistoryRow& row) {
 // Gives the row what its twin in the log knows, and takes the twin out.
 void join_twins(HistoryRow& row, std::multimap<Key, HistoryRow>& log) {
   const Key key = key_of(row);
-  const std::uint64_t count = row.what == Happening::dropped ? std::uint64_t{row.number} + 1 : 1;
+  const std::uint64_t count = row.what == HistoryKind::dropped ? std::uint64_t{row.number} + 1 : 1;
   row.lsn = 0;
   for (std::uint64_t i = 0; i < count; ++i) {
     const auto twin = log.find(key);
@@ -47,16 +47,16 @@ void join_twins(HistoryRow& row, std::multimap<Key, HistoryRow>& log) {
   }
 }
 
-bool is_answer(Happening what) {
-  return what == Happening::puback_in || what == Happening::pubrec_in ||
-         what == Happening::pubcomp_in || what == Happening::pubrel_out ||
-         what == Happening::acknowledged;
+bool is_answer(HistoryKind what) {
+  return what == HistoryKind::puback_in || what == HistoryKind::pubrec_in ||
+         what == HistoryKind::pubcomp_in || what == HistoryKind::pubrel_out ||
+         what == HistoryKind::acknowledged;
 }
 
 void name_answers(std::vector<HistoryRow>& rows) {
   std::map<std::uint32_t, const HistoryRow*> sent;  // By packet id.
   for (HistoryRow& row : rows) {
-    if (row.what == Happening::publish_out && row.number != 0) sent[row.number] = &row;
+    if (row.what == HistoryKind::publish_out && row.number != 0) sent[row.number] = &row;
     if (!is_answer(row.what)) continue;
     const auto found = sent.find(row.number);
     if (found == sent.end()) continue;
@@ -85,15 +85,15 @@ std::string_view sentence_of(Wait wait) {
 
 }  // namespace
 
-bool is_about_message(Happening what) {
+bool is_about_message(HistoryKind what) {
   switch (what) {
-    case Happening::opened:
-    case Happening::resumed:
-    case Happening::refused:
-    case Happening::suspended:
-    case Happening::ended:
-    case Happening::subscribed:
-    case Happening::unsubscribed:
+    case HistoryKind::opened:
+    case HistoryKind::resumed:
+    case HistoryKind::refused:
+    case HistoryKind::suspended:
+    case HistoryKind::ended:
+    case HistoryKind::subscribed:
+    case HistoryKind::unsubscribed:
       return false;
     default:
       return true;
@@ -102,47 +102,69 @@ bool is_about_message(Happening what) {
 
 bool concerns(const HistoryRow& row, std::string_view topic) {
   return !is_about_message(row.what) || row.text == topic.substr(0, History::kTextMax) ||
-         (row.text.empty() && row.what != Happening::pubrel_in && row.what != Happening::answered);
+         (row.text.empty() && row.what != HistoryKind::pubrel_in &&
+          row.what != HistoryKind::answered);
 }
 
-Present present_of(const World& world, const std::string& client_id, const std::string& topic,
-                   Instant now) {
+namespace {
+
+std::vector<SharedWith> shared_with(const State& state, const Session& session) {
+  constexpr std::size_t kFilters = 5;
+  constexpr std::size_t kClients = 10;
+  std::vector<SharedWith> all;
+  for (auto filter = session.filters.lower_bound("$share/");
+       filter != session.filters.end() && filter->starts_with("$share/") && all.size() < kFilters;
+       ++filter) {
+    const std::vector<Subscription>* const members = state.subscriptions().shared_members(*filter);
+    if (members == nullptr || members->size() < 2) continue;
+    SharedWith& one = all.emplace_back(SharedWith{*filter, {}, members->size() - 1});
+    for (const Subscription& member : *members)
+      if (member.session != session.id && one.clients.size() < kClients)
+        one.clients.push_back(state.session(member.session)->client_id);
+  }
+  return all;
+}
+
+}  // namespace
+
+Present present_of(const BrokerContext& context, const std::string& client_id,
+                   const std::string& topic, Instant now) {
   Present present;
   present.client_id = client_id;
   present.now = now;
-  present.inflight_max = world.config.limits.max_inflight;
-  present.queue_qos0 = world.config.mqtt.queue_qos0;
-  present.disk_low = world.disk_low;
-  const Session* session = world.state.find_session(client_id);
-  present.queued_max = session == nullptr ? world.config.limits.max_queued_messages
-                                          : queue_limits(world.config.limits, *session).messages;
+  present.inflight_max = context.policy.config.limits.max_inflight;
+  present.queue_qos0 = context.policy.config.mqtt.queue_qos0;
+  present.disk_low = context.backpressure.disk_low;
+  const Session* session = context.state.find_session(client_id);
+  present.queued_max = session == nullptr
+                           ? context.policy.config.limits.max_queued_messages
+                           : queue_limits(context.policy.config.limits, *session).messages;
   present.session_id = session == nullptr ? SessionId::none : session->id;
-  present.cursor = world.history.walk(client_id, present.session_id);
-  present.visits = world.notes.visits.of(client_id);
-  for (const Problem& problem : world.notes.problems.list())
-    if (problem.who == client_id ||
-        (problem.kind == ProblemKind::near_miss && problem.other == client_id))
-      present.problems.push_back(problem);
+  present.cursor = context.telemetry.history.walk(client_id, present.session_id);
+  present.visits = context.telemetry.notes.visits.of(client_id);
+  for (const Problem& problem : context.telemetry.notes.problems.list())
+    if (problem.subject == client_id) present.problems.push_back(problem);
   if (session == nullptr) return present;
 
-  if (const Connection* connection = world.connections.of(session->id))
+  if (const Connection* connection = context.clients.connections.of(session->id))
     present.inflight_max = inflight_max(*connection);
-  present.session = inspect_session(world, client_id);
-  present.client = inspect_client(world, client_id);
+  present.shared = shared_with(context.state, *session);
+  present.session = inspect_session(context, client_id);
+  present.client = inspect_client(context, client_id);
   const std::size_t inflight = session->outgoing.inflight_count();
   present.inflight = peek_queue(*session, 0, std::min(inflight, kInflightShown));
   if (session->outgoing.queued_count() > 0) {
     present.oldest = peek_queue(*session, inflight, 1).front();
     present.oldest_on_disk = session->outgoing[inflight].on_disk();
   }
-  QueueReport queue = inspect_queue(world, *session, now);
+  QueueReport queue = inspect_queue(context, *session, now);
   if (queue.percent >= QueueLevels::kPercent.front()) present.queue = std::move(queue);
-  const Connection* connection = world.connections.of(session->id);
+  const Connection* connection = context.clients.connections.of(session->id);
   if (!topic.empty())
-    present.may_receive = is_granted(world, *session, connection, Action::receive, topic);
+    present.may_receive = is_granted(context, *session, connection, Action::receive, topic);
   if (connection != nullptr) {
     present.blocked_topic = blocked_topic(*connection);
-    present.held_by = full_receivers(world, present.blocked_topic);
+    present.held_by = full_receivers(context, present.blocked_topic);
     present.receive_maximum = connection->receive_maximum;
     present.outstanding = connection->outstanding;
   }
@@ -189,36 +211,40 @@ std::vector<HistoryRow> add_visits(std::vector<HistoryRow> rows, std::vector<His
 std::string detail_of(const HistoryRow& row) {
   const auto reason = static_cast<mqtt::ReasonCode>(row.detail);
   switch (row.what) {
-    case Happening::opened:
-    case Happening::resumed:
+    case HistoryKind::opened:
+    case HistoryKind::resumed:
       return row.text.empty() ? "" : "from " + row.text;
-    case Happening::suspended:
+    case HistoryKind::suspended:
       return row.text;
-    case Happening::refused:
+    case HistoryKind::refused:
       return std::string(name(reason)) + (row.text.empty() ? "" : ": " + row.text);
-    case Happening::subscribed:
-    case Happening::unsubscribed:
+    case HistoryKind::subscribed:
+    case HistoryKind::unsubscribed:
       return row.text +
              (reason == mqtt::ReasonCode::success ? "" : ": " + std::string(name(reason)));
-    case Happening::publish_in:
-    case Happening::publish_out:
+    case HistoryKind::publish_in:
+    case HistoryKind::publish_out:
       return row.detail != 0 ? "again, with DUP" : "";
-    case Happening::queued:
+    case HistoryKind::queued:
       return std::string(sentence_of(static_cast<Wait>(row.detail)));
-    case Happening::passed_over:
+    case HistoryKind::passed_over:
       return "QoS 0, and the client was not connected; mqtt.queue_qos0 is off";
-    case Happening::dropped:
+    case HistoryKind::dropped:
       return std::string(name(static_cast<DropReason>(row.detail))) +
              (row.number == 0 ? "" : ", and " + std::to_string(row.number) + " more");
-    case Happening::discarded:
+    case HistoryKind::discarded:
       return "expired, dropped from a full queue, purged, or given to another of its group";
-    case Happening::answered:
+    case HistoryKind::repeated:
+      return "not taken again: it had come by another path";
+    case HistoryKind::returned:
+      return "not taken: it was here before, and came back over a ring of bridges";
+    case HistoryKind::answered:
       return reason == mqtt::ReasonCode::success
                  ? "acknowledged although it was dropped: MQTT 3 has no other answer"
                  : std::string(name(reason));
-    case Happening::puback_in:
-    case Happening::pubrec_in:
-    case Happening::pubcomp_in:
+    case HistoryKind::puback_in:
+    case HistoryKind::pubrec_in:
+    case HistoryKind::pubcomp_in:
       return reason == mqtt::ReasonCode::success ? "" : std::string(name(reason));
     default:
       return {};

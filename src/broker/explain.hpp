@@ -17,7 +17,14 @@
 
 namespace tandemq {
 
-// Where a client and what is on its way to it stand.
+// A shared subscription, and the other clients of its group.
+struct SharedWith {
+  std::string filter;
+  std::vector<std::string> clients;  // At most ten.
+  std::size_t count = 0;             // Of all.
+};
+
+// The state of a client, and of the messages on their way to it.
 struct Present {
   std::string client_id;
   Instant now;
@@ -34,32 +41,35 @@ struct Present {
   std::vector<Problem> problems;     // With this client.
   std::vector<std::string> held_by;  // Clients whose full queues keep it from publishing.
   std::string blocked_topic;         // Of the message that waits for them.
+  std::vector<SharedWith> shared;    // With at least one other client.
+  std::string similar;               // A client whose id is nearly the same; of an unknown one.
   bool queue_qos0 = false;
   bool disk_low = false;
   std::optional<bool> may_receive;  // The topic that was asked for; nothing: none was.
   std::vector<HistoryRow> visits;   // When it came, went and was refused; oldest first.
-  HistoryCursor cursor;             // To go on with History::page().
+  HistoryCursor cursor;             // For the next History::page().
   Lsn next_lsn = 0;
   SessionId session_id{};
 };
 
 // `topic` empty: none in particular.
-Present present_of(const World& world, const std::string& client_id, const std::string& topic,
-                   Instant now);
+Present present_of(const BrokerContext& context, const std::string& client_id,
+                   const std::string& topic, Instant now);
 
-// Both, oldest first: what is in both is one row, which has its lsn from the log. `ring` comes
-// newest first, as History gives it. Acknowledgements get the topic of what they acknowledge.
+// Merges both, oldest first. An event that is in both gives one row, with the lsn of the log.
+// `ring` is newest first, as History returns it. Acknowledgements get the topic of what they
+// acknowledge.
 std::vector<HistoryRow> merge(std::vector<HistoryRow> ring, const std::deque<HistoryRow>& log);
 
-// Puts the visits among the rows, in the place of rows that say the same.
+// Merges the visits into the rows. A visit that is already there gives no second row.
 std::vector<HistoryRow> add_visits(std::vector<HistoryRow> rows, std::vector<HistoryRow> visits);
 
 // Whether a row about messages is about this topic; all others are about every topic.
 bool concerns(const HistoryRow& row, std::string_view topic);
 
-// What the row's number, detail and text say beyond its columns; empty if nothing.
+// The row's number, detail and text in words, as far as its columns lack them; may be empty.
 std::string detail_of(const HistoryRow& row);
-bool is_about_message(Happening what);  // Its text is a topic.
+bool is_about_message(HistoryKind what);  // Its text is a topic.
 
 // What follows: sentences. `show` makes a time readable.
 using ShowTime = std::string (*)(std::int64_t ms);
@@ -76,6 +86,7 @@ std::vector<std::string> conclude_topic(const Present& present, const std::strin
                                         const std::vector<NearFilter>& near = {});
 // The last message of the topic is older than all subscriptions that match, so it is not sent.
 std::optional<std::string> came_too_early(const std::vector<HistoryRow>& rows,
+                                          const std::string& topic,
                                           const std::vector<SubscriptionReport>& matching,
                                           Instant published_at, ShowTime show);
 

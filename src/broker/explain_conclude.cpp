@@ -16,7 +16,7 @@ std::string are(std::uint64_t count) {
   return count == 1 ? " is" : " are";
 }
 
-const HistoryRow* last_of(const std::vector<HistoryRow>& rows, Happening what) {
+const HistoryRow* last_of(const std::vector<HistoryRow>& rows, HistoryKind what) {
   const auto found = std::find_if(rows.rbegin(), rows.rend(),
                                   [&](const HistoryRow& row) { return row.what == what; });
   return found == rows.rend() ? nullptr : &*found;
@@ -28,7 +28,7 @@ std::string topic_of(const DeliveryReport& delivery, const std::vector<HistoryRo
   for (auto row = rows.rbegin(); row != rows.rend(); ++row) {
     const bool same = delivery.id != MessageId::none
                           ? row->message == delivery.id && is_about_message(row->what)
-                          : row->what == Happening::publish_out && delivery.packet_id != 0 &&
+                          : row->what == HistoryKind::publish_out && delivery.packet_id != 0 &&
                                 row->number == delivery.packet_id;
     if (same && !row->text.empty()) return row->text;
   }
@@ -41,42 +41,66 @@ std::string quoted_topic(const DeliveryReport& delivery, const std::vector<Histo
 }
 
 std::string presence(const Present& present, const std::vector<HistoryRow>& rows, ShowTime show) {
-  const std::string who = "The client '" + present.client_id + "' ";
+  const std::string client = "The client '" + present.client_id + "' ";
   if (!present.session && rows.empty())
-    return who +
-           "has no session, and neither the log nor the events mention it: it was never "
-           "here, or it is long ago." +
+    return client +
+           "has no session, and neither the log nor the events have it: it has never connected, or "
+           "it was long ago." +
+           (present.similar.empty() ? "" : " Did you mean '" + present.similar + "'?") +
            (present.client_id.find('/') == std::string::npos
                 ? ""
                 : " For a topic: 'tandemqctl explain --topic=" + present.client_id + "'.");
   if (!present.session) {
-    const HistoryRow* ended = last_of(rows, Happening::ended);
-    const HistoryRow* refused = last_of(rows, Happening::refused);
+    const HistoryRow* ended = last_of(rows, HistoryKind::ended);
+    const HistoryRow* refused = last_of(rows, HistoryKind::refused);
     if (refused != nullptr && (ended == nullptr || refused->at > ended->at))
-      return who + "has no session: its CONNECT was refused at " + show(refused->at.ms) + ", " +
+      return client + "has no session: its CONNECT was refused at " + show(refused->at.ms) + ", " +
              detail_of(*refused) + ".";
-    if (ended == nullptr) return who + "has no session: nothing is kept for it.";
-    const HistoryRow* left = last_of(rows, Happening::suspended);
+    if (ended == nullptr) return client + "has no session: nothing is kept for it.";
+    const HistoryRow* left = last_of(rows, HistoryKind::suspended);
     if (left != nullptr && left->at == ended->at)
-      return who + "left at " + show(ended->at.ms) + " (" + left->text +
+      return client + "left at " + show(ended->at.ms) + " (" + left->text +
              "), and its session ended with the connection, because it asks for a new one each "
              "time (Clean Session, or Session Expiry 0): nothing is kept while it is away.";
-    return who + "has no session: it ended at " + show(ended->at.ms) +
+    return client + "has no session: it ended at " + show(ended->at.ms) +
            "; what is published now is not kept for it.";
   }
   if (present.client)
-    return who + "is connected since " + show(present.client->connected_at.ms) + " from " +
+    return client + "is connected since " + show(present.client->connected_at.ms) + " from " +
            present.client->address + " (MQTT " + std::string(present.client->protocol) + ").";
   const Instant expires = present.session->expires_at;
-  return who + "is away since " + show(present.session->suspended_at.ms) +
+  return client + "is away since " + show(present.session->suspended_at.ms) +
          "; its session waits for it" +
          (expires.is_never() ? "." : " until " + show(expires.ms) + ".");
+}
+
+// Of a client that is back: why it has missed messages.
+std::optional<std::string> not_kept(const Present& present, const std::vector<HistoryRow>& rows,
+                                    ShowTime show) {
+  if (!present.client || present.client->session_expiry_s > 0) return std::nullopt;
+  const HistoryRow* const ended = last_of(rows, HistoryKind::ended);
+  if (ended == nullptr || present.session->subscriptions == 0) return std::nullopt;
+  if (ended->at >= present.client->connected_at) return std::nullopt;  // It was not away.
+  return "It was away from " + show(ended->at.ms) + " to " + show(present.client->connected_at.ms) +
+         ". Messages published meanwhile were not kept, because it asks for a new session each "
+         "time (Clean Session, or Session Expiry 0). Switch that off in the device if it needs "
+         "them.";
+}
+
+// "a, b and 3 more"
+std::string listed(const SharedWith& shared) {
+  constexpr std::size_t kNamed = 3;
+  std::string text;
+  for (std::size_t i = 0; i < std::min(shared.clients.size(), kNamed); ++i)
+    text += (i == 0 ? "'" : ", '") + shared.clients[i] + "'";
+  return shared.count > kNamed ? text + " and " + std::to_string(shared.count - kNamed) + " more"
+                               : text;
 }
 
 std::string inflight_sentence(const DeliveryReport& delivery, const std::vector<HistoryRow>& rows,
                               bool away, ShowTime show) {
   const bool released = delivery.phase == DeliveryPhase::released;
-  const Happening since = released ? Happening::pubrec_in : Happening::publish_out;
+  const HistoryKind since = released ? HistoryKind::pubrec_in : HistoryKind::publish_out;
   const auto sent = std::find_if(rows.rbegin(), rows.rend(), [&](const HistoryRow& row) {
     return row.what == since && row.number == delivery.packet_id;
   });
@@ -110,7 +134,7 @@ std::string queue_sentence(const Present& present, const std::vector<HistoryRow>
   const DeliveryReport& oldest = *present.oldest;
   const std::size_t count = present.session->queued_count;
   const auto queued = std::find_if(rows.rbegin(), rows.rend(), [&](const HistoryRow& row) {
-    return row.what == Happening::queued && row.message == oldest.id &&
+    return row.what == HistoryKind::queued && row.message == oldest.id &&
            row.message != MessageId::none;
   });
   std::string text = count_of(count, "message") + (count == 1 ? " waits" : " wait");
@@ -162,8 +186,8 @@ void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
   std::array<Instant, drops.size()> last{};
   std::uint64_t passed_over = 0;
   for (const HistoryRow& row : rows) {
-    if (row.what == Happening::passed_over) ++passed_over;
-    if (row.what != Happening::dropped || row.detail >= drops.size()) continue;
+    if (row.what == HistoryKind::passed_over) ++passed_over;
+    if (row.what != HistoryKind::dropped || row.detail >= drops.size()) continue;
     drops[row.detail] += 1 + static_cast<std::uint64_t>(row.number);
     last[row.detail] = row.at;
   }
@@ -188,12 +212,13 @@ void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
 std::vector<std::string> conclude(const Present& present, const std::vector<HistoryRow>& rows,
                                   ShowTime show) {
   std::vector<std::string> sentences{presence(present, rows, show)};
-  for (const Problem& problem : present.problems)
+  for (const Problem& problem : present.problems) {
+    if (problem.kind == ProblemKind::held_up && !problem.over) continue;  // See held_by.
     sentences.push_back((problem.over ? "Problem until " : "Problem since ") +
                         show(problem.over ? problem.last.ms : problem.since.ms) + ", " +
-                        count_of(problem.count, "time") + ": " +
-                        (problem.who == present.client_id ? "" : "'" + problem.who + "': ") +
-                        finding_of(problem) + " " + remedy_of(problem));
+                        count_of(problem.count, "time") + ": " + finding_of(problem) + " " +
+                        remedy_of(problem));
+  }
   if (!present.held_by.empty())
     sentences.push_back(
         "It waits with a message for '" + present.blocked_topic + "', because the queue of '" +
@@ -206,6 +231,14 @@ std::vector<std::string> conclude(const Present& present, const std::vector<Hist
   const SessionReport& session = *present.session;
   if (session.subscriptions == 0)
     sentences.push_back("It has no subscriptions: nothing is sent to it.");
+  if (auto lost = not_kept(present, rows, show)) sentences.push_back(std::move(*lost));
+  for (const SharedWith& shared : present.shared)
+    sentences.push_back(
+        "It gets only a part of '" +
+        shared.filter.substr(shared.filter.find('/', std::string_view("$share/").size()) + 1) +
+        "': it shares this subscription ('" + shared.filter + "') with " + listed(shared) +
+        ", and each message goes to one of them. If it "
+        "should get all, give it a subscription of its own.");
   if (session.inflight_count > 0) {
     sentences.push_back(count_of(session.inflight_count, "message") + are(session.inflight_count) +
                         " in flight.");
@@ -221,14 +254,14 @@ std::vector<std::string> conclude(const Present& present, const std::vector<Hist
   if (present.disk_low)
     sentences.push_back("The disk of the broker is nearly full: nothing new is stored.");
   if (session.inflight_count == 0 && !present.oldest)
-    sentences.push_back("Nothing is in flight to it and nothing waits.");
+    sentences.push_back("No message is in flight to it, and none waits for it.");
   return sentences;
 }
 
 std::vector<std::string> conclude_topic(const Present& present, const std::string& topic,
                                         const std::vector<SubscriptionReport>& matching,
                                         const std::vector<NearFilter>& near) {
-  if (!present.session) return {};
+  if (!present.session || present.session->subscriptions == 0) return {};
   if (matching.empty()) {
     std::vector<std::string> none{"None of its " +
                                   count_of(present.session->subscriptions, "subscription") +
@@ -245,8 +278,6 @@ std::vector<std::string> conclude_topic(const Present& present, const std::strin
     std::string text = "'" + one.filter + "' (QoS " + std::to_string(one.options.qos) +
                        ") matches '" + topic + "'";
     if (one.options.no_local) text += "; No Local: not what the client itself publishes";
-    if (one.filter.starts_with("$share/"))
-      text += "; it is shared: each message goes to one client of the group";
     if (!one.granted) text += "; the ACL does not grant it any more: it gives nothing";
     sentences.push_back(text + ".");
   }
@@ -258,21 +289,22 @@ std::vector<std::string> conclude_topic(const Present& present, const std::strin
 }
 
 std::optional<std::string> came_too_early(const std::vector<HistoryRow>& rows,
+                                          const std::string& topic,
                                           const std::vector<SubscriptionReport>& matching,
                                           Instant published_at, ShowTime show) {
   if (published_at.ms == 0 || matching.empty()) return std::nullopt;
   Instant first = Instant::never();  // Subscription; its row names the filter.
   for (const SubscriptionReport& one : matching) {
     const auto row = std::find_if(rows.begin(), rows.end(), [&](const HistoryRow& candidate) {
-      return candidate.what == Happening::subscribed && candidate.text == one.filter;
+      return candidate.what == HistoryKind::subscribed && candidate.text == one.filter;
     });
     if (row == rows.end()) return std::nullopt;  // It is older than what is remembered.
     first = std::min(first, row->at);
   }
   if (published_at >= first) return std::nullopt;
-  return "The last message of the topic came at " + show(published_at.ms) +
+  return "The last message of '" + topic + "' came at " + show(published_at.ms) +
          ", before the client subscribed at " + show(first.ms) +
-         ": it would only get it if it had been retained.";
+         ". Publish it with the retain flag, so that later subscribers get it.";
 }
 
 }  // namespace tandemq

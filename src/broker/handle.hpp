@@ -1,10 +1,10 @@
-// Handle: which rule a packet goes to, in which phase of its connection.
+// Handle: passes a packet to its rule, by its type and the phase of its connection.
 #pragma once
 
-#include "broker/turn.hpp"
+#include "broker/step.hpp"
 
 namespace tandemq {
 
-void handle(Turn& turn, Connection& connection, mqtt::Packet&& packet);
+void handle(Step& step, Connection& connection, mqtt::Packet&& packet);
 
 }  // namespace tandemq

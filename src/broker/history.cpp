@@ -18,61 +18,61 @@ Lsn whole_lsn(std::uint32_t low, Lsn near) {
 
 }  // namespace
 
-std::string_view name(Happening what) {
+std::string_view name(HistoryKind what) {
   switch (what) {
-    case Happening::opened:
+    case HistoryKind::opened:
       return "session opened";
-    case Happening::resumed:
+    case HistoryKind::resumed:
       return "session resumed";
-    case Happening::refused:
+    case HistoryKind::refused:
       return "CONNECT refused";
-    case Happening::suspended:
+    case HistoryKind::suspended:
       return "disconnected";
-    case Happening::ended:
+    case HistoryKind::ended:
       return "session ended";
-    case Happening::subscribed:
+    case HistoryKind::subscribed:
       return "SUBSCRIBE";
-    case Happening::unsubscribed:
+    case HistoryKind::unsubscribed:
       return "UNSUBSCRIBE";
-    case Happening::publish_in:
+    case HistoryKind::publish_in:
       return "PUBLISH in";
-    case Happening::answered:
+    case HistoryKind::answered:
       return "answer";
-    case Happening::pubrel_in:
+    case HistoryKind::pubrel_in:
       return "PUBREL in";
-    case Happening::publish_out:
+    case HistoryKind::publish_out:
       return "PUBLISH out";
-    case Happening::pubrel_out:
+    case HistoryKind::pubrel_out:
       return "PUBREL out";
-    case Happening::puback_in:
+    case HistoryKind::puback_in:
       return "PUBACK in";
-    case Happening::pubrec_in:
+    case HistoryKind::pubrec_in:
       return "PUBREC in";
-    case Happening::pubcomp_in:
+    case HistoryKind::pubcomp_in:
       return "PUBCOMP in";
-    case Happening::acknowledged:
+    case HistoryKind::acknowledged:
       return "acknowledged";
-    case Happening::queued:
+    case HistoryKind::queued:
       return "queued";
-    case Happening::passed_over:
+    case HistoryKind::passed_over:
       return "not queued";
-    case Happening::discarded:
+    case HistoryKind::discarded:
       return "discarded";
-    case Happening::dropped:
+    case HistoryKind::dropped:
       return "dropped";
+    case HistoryKind::repeated:
+      return "repeated";
+    case HistoryKind::returned:
+      return "returned";
   }
   return "unknown";
 }
 
-void History::keep_at_most(std::size_t events_max) {
-  const std::uint64_t places = std::bit_ceil(std::max<std::uint64_t>(events_max, 1));
-  if (events_ && places == mask_ + 1 && on_ == (events_max > 0)) return;
-  on_ = events_max > 0;
-  mask_ = places - 1;
-  text_mask_ = places * kTextShare - 1;
-  appended_ = texts_size_ = 0;
-  events_ = std::make_unique<HistoryEvent[]>(places);
-  texts_ = std::make_unique<char[]>(places * kTextShare + kTextMax);
+History::History(std::size_t events_max)
+    : mask_(std::bit_ceil(events_max) - 1),
+      text_mask_((mask_ + 1) * kTextShare - 1),
+      texts_(std::make_unique_for_overwrite<char[]>(text_mask_ + 1 + kTextMax)) {
+  events_.reserve(mask_ + 1);
 }
 
 HistoryText History::put_text(std::string_view text) {
@@ -84,7 +84,7 @@ HistoryText History::put_text(std::string_view text) {
 }
 
 std::uint64_t History::size() const {
-  return on_ ? std::min(appended_, mask_ + 1) : 0;
+  return std::min(appended_, mask_ + 1);
 }
 
 std::string_view History::text_at(HistoryText place) const {
@@ -105,8 +105,9 @@ std::vector<History::TopicRow> History::page_topic(std::uint64_t& before, std::s
   before = std::min(before, appended_);
   for (; visits > 0 && before > oldest; --visits) {
     const HistoryEvent& event = events_[--before & mask_];
-    const bool is_asked = event.what == Happening::publish_in ||
-                          event.what == Happening::publish_out || event.what == Happening::dropped;
+    const bool is_asked = event.what == HistoryKind::publish_in ||
+                          event.what == HistoryKind::publish_out ||
+                          event.what == HistoryKind::dropped;
     if (is_asked && text_at(event.text) == topic.substr(0, kTextMax))
       rows.push_back({{event.at, 0, event.what, event.message, event.number, event.detail,
                        event.qos, std::string(topic)},
@@ -125,15 +126,15 @@ std::vector<HistoryRow> History::page(HistoryCursor& cursor, std::size_t visits,
     const std::string_view text = text_at(event.text);
     cursor.oldest = event.at;
     // They name the client; all others its session.
-    const bool names = event.what == Happening::ended || event.what == Happening::refused;
+    const bool names = event.what == HistoryKind::ended || event.what == HistoryKind::refused;
     if (names && text == std::string_view(cursor.client_id).substr(0, kTextMax)) {
-      if (event.what == Happening::ended) cursor.session = event.session;
+      if (event.what == HistoryKind::ended) cursor.session = event.session;
     } else if (names || event.session == SessionId::none || event.session != cursor.session) {
       continue;
     }
     rows.push_back({event.at, whole_lsn(event.lsn, next_lsn), event.what, event.message,
                     event.number, event.detail, event.qos, std::string(names ? "" : text)});
-    if (event.what == Happening::opened) cursor.session = SessionId::none;
+    if (event.what == HistoryKind::opened) cursor.session = SessionId::none;
   }
   cursor.done = cursor.before <= oldest;
   return rows;

@@ -1,12 +1,12 @@
-// History: what has happened to each client lately, for `tandemqctl explain`: protocol events of
-// fixed size in a ring, and their texts (topic, filter, address) in a ring of bytes, so that an
-// event costs a few stores and no allocation. It is always on, and never grows.
+// History: recent events of all clients, for `tandemqctl explain`: protocol events of fixed size in
+// a ring, and their texts (topic, filter, address) in a ring of bytes, so that an event costs a few
+// stores and no allocation. It is always on, and never grows.
 //
 // An event names a session by its id, which is used again after the session has ended: `ended`
-// says whose it was and `opened` where it began, so a walk back in time always knows. What is
-// answered in the same step, as usual, is one event: a publish_in was acknowledged with success
-// unless an `answered` follows, a pubrec_in was answered by PUBREL, a pubrel_in by PUBCOMP.
-// Owned by the broker's World; core thread.
+// names the client and `opened` marks the beginning, so a walk back in time always knows the
+// client. What is answered in the same step, as usual, is one event: a publish_in was acknowledged
+// with success unless an `answered` follows, a pubrec_in was answered by PUBREL, a pubrel_in by
+// PUBCOMP. Owned by the broker's BrokerContext; core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -24,12 +24,12 @@
 namespace tandemq {
 
 // The text of the event, and what its detail is.
-enum class Happening : std::uint8_t {
+enum class HistoryKind : std::uint8_t {
   opened,        // A new session. Address.
   resumed,       // The client is back. Address.
   refused,       // CONNECT was refused; no session. Client id; ReasonCode.
   suspended,     // The connection ended, the session waits. Why.
-  ended,         // The session is gone. Client id.
+  ended,         // The session has ended. Client id.
   subscribed,    // Filter; ReasonCode of SUBACK.
   unsubscribed,  // Filter; ReasonCode of UNSUBACK.
   publish_in,    // Topic; 1 with DUP.
@@ -41,14 +41,16 @@ enum class Happening : std::uint8_t {
   puback_in,     // ReasonCode.
   pubrec_in,     // ReasonCode.
   pubcomp_in,    // ReasonCode.
-  acknowledged,  // By one of these; the log does not say which. Only in the log.
+  acknowledged,  // By one of these; the log does not have which. Only in the log.
   queued,        // Topic; Wait.
   passed_over,   // QoS 0 for a client that is away. Topic.
-  discarded,     // It left the queue; the log does not say why. Only in the log.
+  discarded,     // It left the queue; the log does not have the reason. Only in the log.
   dropped,       // Topic; DropReason.
+  repeated,      // A bridge sent a message that was received by another path before. Topic.
+  returned,      // A bridge sent back a message that this site has sent to another one. Topic.
 };
 
-std::string_view name(Happening what);
+std::string_view name(HistoryKind what);
 
 // Why a message was not sent at once.
 enum class Wait : std::uint8_t {
@@ -68,17 +70,17 @@ struct HistoryEvent {
   std::uint32_t lsn = 0;  // Of the record it belongs to or, if there is none, of the next one.
   SessionId session{};
   std::uint32_t number = 0;  // Packet id; of `dropped` how many like it followed.
-  Happening what{};
+  HistoryKind what{};
   std::uint8_t detail = 0;
   mqtt::QoS qos{};
 };
 static_assert(sizeof(HistoryEvent) <= 40);
 
-// An event for somebody else: with its text, and independent of the ring.
+// An event as a value: with its text, and independent of the ring.
 struct HistoryRow {
   Instant at;
   Lsn lsn = 0;  // 0: it is not in the log.
-  Happening what{};
+  HistoryKind what{};
   MessageId message{};
   std::uint32_t number = 0;
   std::uint8_t detail = 0;
@@ -86,7 +88,7 @@ struct HistoryRow {
   std::string text;
 };
 
-// Where a walk from the newest event to the oldest has come.
+// The place of a walk from the newest event to the oldest.
 struct HistoryCursor {
   std::string client_id;
   SessionId session{};       // The client's at this point in time; none: it had no session.
@@ -97,14 +99,18 @@ struct HistoryCursor {
 
 class History {
  public:
-  static constexpr std::size_t kTextMax = 255;  // Of one text; what is longer is cut.
+  static constexpr std::size_t kEventsMax = 65'536;  // With their texts 3.5 MB.
+  static constexpr std::size_t kTextMax = 255;       // Of one text; what is longer is cut.
 
-  explicit History(std::size_t events_max) { keep_at_most(events_max); }
+  // `events_max` is rounded up to a power of two. Memory grows with the first events.
+  explicit History(std::size_t events_max = kEventsMax);
 
   // The next event, to be filled in; it takes the place of the oldest.
-  HistoryEvent& append() { return events_[appended_++ & mask_]; }
+  HistoryEvent& append() {
+    if (appended_ <= mask_) events_.emplace_back();
+    return events_[appended_++ & mask_];
+  }
   HistoryText put_text(std::string_view text);
-  void keep_at_most(std::size_t events_max);  // 0: none. Forgets what it held if that changes it.
   // The event appended last.
   [[nodiscard]] HistoryEvent& last() { return events_[(appended_ - 1) & mask_]; }
   [[nodiscard]] bool empty() const { return size() == 0; }
@@ -130,11 +136,10 @@ class History {
   [[nodiscard]] std::uint64_t size() const;
   [[nodiscard]] std::string_view text_at(HistoryText place) const;
 
-  bool on_ = false;
-  std::uint64_t mask_ = 0;  // Without events_max there is one place, which nobody reads.
+  std::uint64_t mask_;
   std::uint64_t appended_ = 0;
-  std::unique_ptr<HistoryEvent[]> events_;
-  std::uint64_t text_mask_ = 0;
+  std::vector<HistoryEvent> events_;
+  std::uint64_t text_mask_;
   std::uint64_t texts_size_ = 0;   // Of all texts ever.
   std::unique_ptr<char[]> texts_;  // With room behind it, so that a text is never in two parts.
 };

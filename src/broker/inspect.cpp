@@ -21,7 +21,7 @@ std::string_view protocol_of(mqtt::Version version) {
   return "5.0";
 }
 
-ClientReport report_client(const World& world, const Session& session,
+ClientReport report_client(const BrokerContext& context, const Session& session,
                            const Connection& connection) {
   ClientReport report;
   report.client_id = session.client_id;
@@ -38,7 +38,7 @@ ClientReport report_client(const World& world, const Session& session,
   report.queued_count = session.outgoing.queued_count();
   report.queued_bytes = session.outgoing.queued_bytes();
   report.subscriptions = session.filters.size();
-  report.ack = world.ack.of_client(report.listener, connection.user_name);
+  report.ack = context.policy.ack.of_client(report.listener, connection.user_name);
   report.received_count = connection.received_count;
   report.sent_count = connection.sent_count;
   report.held = connection.held;
@@ -46,8 +46,8 @@ ClientReport report_client(const World& world, const Session& session,
     report.throttled_count = connection.pauses->count;
     report.throttled_ms = connection.pauses->ms;
   }
-  const auto will = world.state.wills().find(session.client_id);
-  if (connection.will_set && will != world.state.wills().end())
+  const auto will = context.state.wills().find(session.client_id);
+  if (connection.will_set && will != context.state.wills().end())
     report.will_topic = will->second.will.message->topic;
   return report;
 }
@@ -72,27 +72,27 @@ SessionReport report_session(const Session& session) {
 
 // Calls visit(session) -> rows that it added, for one page.
 template <class Visit>
-void walk_sessions(const World& world, SessionCursor& cursor, Visit visit) {
-  const std::size_t end = world.state.session_slots();
+void walk_sessions(const BrokerContext& context, SessionCursor& cursor, Visit visit) {
+  const std::size_t end = context.state.session_slots();
   std::size_t rows = 0;
   for (std::size_t visits = 0; visits < kPageVisits && rows < kPageRows; ++visits) {
     if (cursor.next >= end) break;
-    const Session* session = world.state.session(static_cast<SessionId>(cursor.next++));
+    const Session* session = context.state.session(static_cast<SessionId>(cursor.next++));
     if (session != nullptr) rows += visit(*session);
   }
   cursor.done = cursor.next >= end;
 }
 
 // True if all filters of the session fitted into the page.
-bool append_filters(const World& world, const Session& session, std::string& after,
+bool append_filters(const BrokerContext& context, const Session& session, std::string& after,
                     std::vector<SubscriptionReport>& out) {
-  const Connection* connection = world.connections.of(session.id);
+  const Connection* connection = context.clients.connections.of(session.id);
   for (auto filter = session.filters.upper_bound(after); filter != session.filters.end();
        ++filter) {
     if (out.size() >= kPageRows) return false;
-    const Subscription* subscription = world.state.subscriptions().find(*filter, session.id);
+    const Subscription* subscription = context.state.subscriptions().find(*filter, session.id);
     out.push_back({session.client_id, *filter, subscription->identifier, subscription->options,
-                   is_granted(world, session, connection, Action::subscribe, *filter)});
+                   is_granted(context, session, connection, Action::subscribe, *filter)});
     after = *filter;
   }
   after.clear();
@@ -101,13 +101,13 @@ bool append_filters(const World& world, const Session& session, std::string& aft
 
 }  // namespace
 
-StatusReport inspect_status(const World& world, Instant now) {
-  const State& state = world.state;
+StatusReport inspect_status(const BrokerContext& context, Instant now) {
+  const State& state = context.state;
   StatusReport report;
-  report.node_id = world.config.node_id;
-  report.uptime_ms = ms_between(world.started_at, now);
-  report.connections = world.connections.size();
-  report.connections_max = world.limits.of(0).max_connections;
+  report.node_id = context.policy.config.node_id;
+  report.uptime_ms = ms_between(context.telemetry.started_at, now);
+  report.connections = context.clients.connections.size();
+  report.connections_max = context.policy.limits.of(0).max_connections;
   report.sessions = state.session_count();
   report.subscriptions = state.subscriptions().size();
   report.filters = state.subscriptions().counts().filters;
@@ -115,99 +115,105 @@ StatusReport inspect_status(const World& world, Instant now) {
   report.retained_count = state.retained_topics().size();
   report.retained_bytes = state.retained_bytes();
   report.wills = state.wills().size();
-  report.problems = world.notes.problems.open_counts();
-  report.problems_seen = world.notes.problems.seen_counts();
+  report.problems = context.telemetry.notes.problems.open_counts();
+  report.problems_seen = context.telemetry.notes.problems.seen_counts();
   report.messages_stored = state.message_count();
   report.queued_count = state.queued_count();
   report.deepest_queue = state.deepest_queue();
   report.inflight_count = state.inflight_count();
-  report.publishers_blocked = world.blocked.size();
-  report.level = world.level;
-  for (const ListenerConfig& listener : world.config.listeners)
+  report.publishers_blocked = context.backpressure.blocked.size();
+  report.level = context.policy.level;
+  for (const ListenerConfig& listener : context.policy.config.listeners)
     if (listener.ack)
       report.ack_rules.push_back(std::string(name(*listener.ack)) + " listener " + listener.url);
-  for (const AckRule& rule : world.config.acks) report.ack_rules.push_back(text_of(rule));
-  report.queue_full = world.config.limits.queue_full;
-  for (const QueueFullRule& rule : world.config.queue_full_rules)
+  for (const AckRule& rule : context.policy.config.acks) report.ack_rules.push_back(text_of(rule));
+  report.queue_full = context.policy.config.limits.queue_full;
+  for (const QueueFullRule& rule : context.policy.config.queue_full_rules)
     report.queue_full_rules.push_back(text_of(rule));
-  report.queue_levels = world.queue_levels.counts();
-  report.fullest_queues = list_fullest_queues(world, now, kFullestQueues);
-  report.dropped = world.drops.total();
+  report.queue_levels = context.telemetry.queue_levels.counts();
+  report.fullest_queues = list_fullest_queues(context, now, kFullestQueues);
+  report.dropped = context.telemetry.drops.total();
   for (std::size_t i = 0; i < report.drops.size(); ++i)
-    report.drops[i] = world.drops.count(static_cast<DropReason>(i));
-  report.counters = world.counters;
-  report.logins_waiting = world.logins.waiting();
-  report.login_wait_ms = world.logins.wait_ms(now);
-  report.logins_known = world.known_logins.right_count();
-  if (const RepeatedLogin* worst = world.logins.repeated.worst(now)) report.repeated_login = *worst;
-  report.limit_hits = world.limit_hits.counts();
-  report.pressure = world.overload.pressure();
-  report.publishers_held = world.held.size();
-  report.memory_max_bytes = world.overload.max_bytes();
+    report.drops[i] = context.telemetry.drops.count(static_cast<DropReason>(i));
+  report.counters = context.telemetry.counters;
+  report.logins_waiting = context.logins.waiting();
+  report.login_wait_ms = context.logins.wait_ms(now);
+  report.logins_known = context.logins.known.right_count();
+  if (const RepeatedLogin* worst = context.logins.repeated.worst(now))
+    report.repeated_login = *worst;
+  report.limit_hits = context.telemetry.limit_hits.counts();
+  report.pressure = context.backpressure.memory.pressure();
+  report.publishers_held = context.backpressure.held.size();
+  report.memory_max_bytes = context.backpressure.memory.max_bytes();
   return report;
 }
 
-std::vector<ClientReport> list_clients(const World& world, SessionCursor& cursor) {
+std::vector<ClientReport> list_clients(const BrokerContext& context, SessionCursor& cursor) {
   std::vector<ClientReport> clients;
-  walk_sessions(world, cursor, [&](const Session& session) -> std::size_t {
-    const Connection* connection = world.connections.of(session.id);
+  walk_sessions(context, cursor, [&](const Session& session) -> std::size_t {
+    const Connection* connection = context.clients.connections.of(session.id);
     if (connection == nullptr) return 0;
-    clients.push_back(report_client(world, session, *connection));
+    clients.push_back(report_client(context, session, *connection));
     return 1;
   });
   return clients;
 }
 
-std::vector<SessionReport> list_sessions(const World& world, SessionCursor& cursor) {
+std::vector<SessionReport> list_sessions(const BrokerContext& context, SessionCursor& cursor) {
   std::vector<SessionReport> sessions;
-  walk_sessions(world, cursor, [&](const Session& session) -> std::size_t {
+  walk_sessions(context, cursor, [&](const Session& session) -> std::size_t {
     sessions.push_back(report_session(session));
     return 1;
   });
   return sessions;
 }
 
-std::optional<ClientReport> inspect_client(const World& world, std::string_view client_id) {
-  const Session* session = world.state.find_session(client_id);
-  const Connection* connection = session == nullptr ? nullptr : world.connections.of(session->id);
+std::optional<ClientReport> inspect_client(const BrokerContext& context,
+                                           std::string_view client_id) {
+  const Session* session = context.state.find_session(client_id);
+  const Connection* connection =
+      session == nullptr ? nullptr : context.clients.connections.of(session->id);
   if (connection == nullptr) return std::nullopt;
-  return report_client(world, *session, *connection);
+  return report_client(context, *session, *connection);
 }
 
-std::optional<SessionReport> inspect_session(const World& world, std::string_view client_id) {
-  const Session* session = world.state.find_session(client_id);
+std::optional<SessionReport> inspect_session(const BrokerContext& context,
+                                             std::string_view client_id) {
+  const Session* session = context.state.find_session(client_id);
   if (session == nullptr) return std::nullopt;
   return report_session(*session);
 }
 
-std::vector<SubscriptionReport> list_subscriptions(const World& world, SubscriptionCursor& cursor) {
+std::vector<SubscriptionReport> list_subscriptions(const BrokerContext& context,
+                                                   SubscriptionCursor& cursor) {
   std::vector<SubscriptionReport> subscriptions;
-  walk_sessions(world, cursor.session, [&](const Session& session) {
+  walk_sessions(context, cursor.session, [&](const Session& session) {
     const std::size_t before = subscriptions.size();
-    const bool whole = append_filters(world, session, cursor.after, subscriptions);
+    const bool whole = append_filters(context, session, cursor.after, subscriptions);
     if (!whole) --cursor.session.next;  // The next page begins within it.
     return subscriptions.size() - before + (whole ? 0 : kPageRows);
   });
   return subscriptions;
 }
 
-std::vector<SubscriptionReport> list_subscriptions_of(const World& world,
+std::vector<SubscriptionReport> list_subscriptions_of(const BrokerContext& context,
                                                       std::string_view client_id,
                                                       SubscriptionCursor& cursor) {
   std::vector<SubscriptionReport> subscriptions;
-  const Session* session = world.state.find_session(client_id);
+  const Session* session = context.state.find_session(client_id);
   cursor.session.done =
-      session == nullptr || append_filters(world, *session, cursor.after, subscriptions);
+      session == nullptr || append_filters(context, *session, cursor.after, subscriptions);
   return subscriptions;
 }
 
-std::vector<MessageRef> list_retained(const World& world, std::string_view filter,
+std::vector<MessageRef> list_retained(const BrokerContext& context, std::string_view filter,
                                       TopicCursor& cursor) {
   std::vector<TopicTree::Found> found;
-  world.state.retained_topics().match(filter, cursor, kPageRows, found);
+  context.state.retained_topics().match(filter, cursor, kPageRows, found);
   std::vector<MessageRef> messages;
   messages.reserve(found.size());
-  for (const TopicTree::Found& topic : found) messages.push_back(world.state.retained(topic.value));
+  for (const TopicTree::Found& topic : found)
+    messages.push_back(context.state.retained(topic.value));
   return messages;
 }
 
@@ -225,8 +231,9 @@ std::vector<DeliveryReport> peek_queue(const Session& session, std::size_t skip,
   return deliveries;
 }
 
-std::vector<Drop> list_drops(const World& world, std::string_view client_id, std::uint64_t& since) {
-  const std::deque<Drop>& latest = world.drops.latest();
+std::vector<Drop> list_drops(const BrokerContext& context, std::string_view client_id,
+                             std::uint64_t& since) {
+  const std::deque<Drop>& latest = context.telemetry.drops.latest();
   std::vector<Drop> drops;
   auto drop = std::partition_point(latest.begin(), latest.end(),
                                    [&](const Drop& d) { return d.sequence < since; });

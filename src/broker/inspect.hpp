@@ -1,11 +1,11 @@
 // Inspect: what an operator may see of a running broker, as plain values that another thread can
-// turn into text. Nothing here changes anything. Whatever may be long comes in pages: a page looks
-// at a bounded number of things, so that a million sessions do not hold up the core thread.
+// turn into text. Nothing here changes anything. Long lists come in pages. A page looks at a
+// bounded number of items, so that a million sessions do not hold up the core thread.
 #pragma once
 
+#include "broker/context.hpp"
 #include "broker/counters.hpp"
 #include "broker/drops.hpp"
-#include "broker/turn.hpp"
 
 #include <array>
 #include <cstddef>
@@ -53,11 +53,11 @@ struct StatusReport {
   std::array<std::uint64_t, kLimits> limit_hits{};
   Pressure pressure{};  // Of the memory.
   std::size_t publishers_held = 0;
-  Problems::Counts problems{};       // By kind: those that go on,
+  Problems::Counts problems{};       // By kind: open ones,
   Problems::Counts problems_seen{};  // and what was seen since the start.
   std::uint64_t memory_max_bytes = 0;
 };
-StatusReport inspect_status(const World& world, Instant now);
+StatusReport inspect_status(const BrokerContext& context, Instant now);
 
 // A client that is connected.
 struct ClientReport {
@@ -70,7 +70,7 @@ struct ClientReport {
   Instant received_at;  // The last packet of it.
   std::uint16_t keep_alive_s = 0;
   std::uint32_t session_expiry_s = 0;
-  bool blocked = false;  // It waits for room in the queue of somebody else.
+  bool blocked = false;  // It waits for room in the queue of another client.
   std::size_t inflight_count = 0;
   std::size_t queued_count = 0;
   std::uint64_t queued_bytes = 0;
@@ -93,7 +93,7 @@ struct SessionReport {
   std::uint32_t expiry_s = 0;
   Instant opened_at;
   Instant suspended_at;  // Never while it is connected.
-  Instant expires_at;    // Never, or when it ends if nobody comes back.
+  Instant expires_at;    // When it expires unless its client reconnects; never: it does not expire.
   std::size_t inflight_count = 0;
   std::size_t queued_count = 0;
   std::uint64_t queued_bytes = 0;
@@ -101,15 +101,17 @@ struct SessionReport {
   std::size_t incoming_count = 0;  // QoS 2 messages taken and not released.
 };
 
-// Where a walk over the sessions has come; session ids are walked in their order.
+// The place of a walk over the sessions, in the order of their ids.
 struct SessionCursor {
   std::uint32_t next = 0;
   bool done = false;
 };
-std::vector<ClientReport> list_clients(const World& world, SessionCursor& cursor);
-std::vector<SessionReport> list_sessions(const World& world, SessionCursor& cursor);
-std::optional<ClientReport> inspect_client(const World& world, std::string_view client_id);
-std::optional<SessionReport> inspect_session(const World& world, std::string_view client_id);
+std::vector<ClientReport> list_clients(const BrokerContext& context, SessionCursor& cursor);
+std::vector<SessionReport> list_sessions(const BrokerContext& context, SessionCursor& cursor);
+std::optional<ClientReport> inspect_client(const BrokerContext& context,
+                                           std::string_view client_id);
+std::optional<SessionReport> inspect_session(const BrokerContext& context,
+                                             std::string_view client_id);
 
 struct SubscriptionReport {
   std::string client_id;
@@ -122,14 +124,15 @@ struct SubscriptionCursor {
   SessionCursor session;
   std::string after;  // Within the session: the filter that was the last.
 };
-std::vector<SubscriptionReport> list_subscriptions(const World& world, SubscriptionCursor& cursor);
+std::vector<SubscriptionReport> list_subscriptions(const BrokerContext& context,
+                                                   SubscriptionCursor& cursor);
 // Those of one client; `cursor.after` moves, and `cursor.session.done` when it has no more.
-std::vector<SubscriptionReport> list_subscriptions_of(const World& world,
+std::vector<SubscriptionReport> list_subscriptions_of(const BrokerContext& context,
                                                       std::string_view client_id,
                                                       SubscriptionCursor& cursor);
 
 // The retained messages that the filter matches, in the order of their topics.
-std::vector<MessageRef> list_retained(const World& world, std::string_view filter,
+std::vector<MessageRef> list_retained(const BrokerContext& context, std::string_view filter,
                                       TopicCursor& cursor);
 
 // One delivery that a session waits for or has in flight.
@@ -146,6 +149,7 @@ std::vector<DeliveryReport> peek_queue(const Session& session, std::size_t skip,
 
 // The records of dropped messages from `since` on, at most a page; `since` moves behind them.
 // `client_id` empty: of all.
-std::vector<Drop> list_drops(const World& world, std::string_view client_id, std::uint64_t& since);
+std::vector<Drop> list_drops(const BrokerContext& context, std::string_view client_id,
+                             std::uint64_t& since);
 
 }  // namespace tandemq

@@ -42,13 +42,13 @@ std::string_view key(Limit limit) {
   return kLimitRows[static_cast<std::size_t>(limit)].key;
 }
 
-void LimitHits::note(Limit limit, std::string_view who) {
+void LimitHits::note(Limit limit, std::string_view subject) {
   for (Hit& hit : recent_)
-    if (hit.limit == limit && hit.who == who) {
+    if (hit.limit == limit && hit.subject == subject) {
       ++hit.count;
       return;
     }
-  if (recent_.size() < kRecentMax) recent_.push_back({limit, std::string(who), 1});
+  if (recent_.size() < kRecentMax) recent_.push_back({limit, std::string(subject), 1});
 }
 
 }  // namespace tandemq

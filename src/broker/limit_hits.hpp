@@ -1,6 +1,6 @@
-// LimitHits: how often each limit was reached, and by whom last, for the metrics and the log. What
-// a limit does to messages in a queue or an outbox is counted by Drops instead.
-// Owned by the broker's World; core thread.
+// LimitHits: how often each limit was reached, and the last client, for the metrics and the log.
+// What a limit does to messages in a queue or an outbox is counted by Drops instead.
+// Owned by the broker's BrokerContext; core thread.
 #pragma once
 
 #include <array>
@@ -29,7 +29,7 @@ enum class Limit : std::uint8_t {
   sessions_max,
   sessions_per_user,
   wills_bytes_max,
-  memory_publishers,  // Held, see Overload.
+  memory_publishers,  // Held, see MemoryPressure.
   memory_connections,
   count,
 };
@@ -43,15 +43,15 @@ class LimitHits {
  public:
   struct Hit {
     Limit limit{};
-    std::string who;
+    std::string subject;
     std::uint64_t count = 0;
   };
   static constexpr std::size_t kRecentMax = 32;
 
-  void add(Limit limit, std::string_view who) {
+  void add(Limit limit, std::string_view subject) {
     ++counts_[static_cast<std::size_t>(limit)];
-    who_[static_cast<std::size_t>(limit)] = who;
-    note(limit, who);
+    subjects_[static_cast<std::size_t>(limit)] = subject;
+    note(limit, subject);
   }
   // Since the last call, the first kRecentMax that differ.
   [[nodiscard]] std::vector<Hit> take_recent() { return std::exchange(recent_, {}); }
@@ -60,14 +60,14 @@ class LimitHits {
     return counts_[static_cast<std::size_t>(limit)];
   }
   [[nodiscard]] const std::string& last(Limit limit) const {
-    return who_[static_cast<std::size_t>(limit)];
+    return subjects_[static_cast<std::size_t>(limit)];
   }
 
  private:
-  void note(Limit limit, std::string_view who);
+  void note(Limit limit, std::string_view subject);
 
   std::array<std::uint64_t, kLimits> counts_{};
-  std::array<std::string, kLimits> who_;
+  std::array<std::string, kLimits> subjects_;
   std::vector<Hit> recent_;
 };
 

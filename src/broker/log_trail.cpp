@@ -21,7 +21,7 @@ std::string topic_before(const OpenedRecord& record, std::size_t i, MessageId id
 }  // namespace
 
 // One overload a kind of mutation; `m` is of the client's session.
-struct LogTrail::Step {
+struct LogTrail::OnMutation {
   LogTrail& trail;
   const OpenedRecord& record;
   std::size_t i;
@@ -32,42 +32,42 @@ struct LogTrail::Step {
     trail.begin(ours ? m.session : SessionId::none);
     if (!ours) return;
     trail.whole_ = true;
-    trail.add(record, Happening::opened).at = m.at;
+    trail.add(record, HistoryKind::opened).at = m.at;
   }
   void operator()(const SessionResumed& m) const {
-    if (is_ours(m.session)) trail.add(record, Happening::resumed).at = m.at;
+    if (is_ours(m.session)) trail.add(record, HistoryKind::resumed).at = m.at;
   }
   void operator()(const SessionSuspended& m) const {
-    if (is_ours(m.session)) trail.add(record, Happening::suspended).at = m.at;
+    if (is_ours(m.session)) trail.add(record, HistoryKind::suspended).at = m.at;
   }
   void operator()(const SessionEnded& m) const {
     if (!is_ours(m.session)) return;
     const bool assumed = trail.assumed_;
-    trail.add(record, Happening::ended);
-    if (assumed) return trail.begin(SessionId::none);  // It was somebody else's.
+    trail.add(record, HistoryKind::ended);
+    if (assumed) return trail.begin(SessionId::none);  // It belonged to another client.
     trail.session_ = SessionId::none;
   }
   void operator()(const Subscribed& m) const {
-    if (is_ours(m.session)) trail.add(record, Happening::subscribed).text = m.filter;
+    if (is_ours(m.session)) trail.add(record, HistoryKind::subscribed).text = m.filter;
   }
   void operator()(const Unsubscribed& m) const {
-    if (is_ours(m.session)) trail.add(record, Happening::unsubscribed).text = m.filter;
+    if (is_ours(m.session)) trail.add(record, HistoryKind::unsubscribed).text = m.filter;
   }
   void operator()(const Queued& m) const {
     if (!is_ours(m.session)) return;
     Underway underway{m.message, topic_before(record, i, m.message), m.qos, true, false,
                       m.sequence};
-    const bool nothing_before = m.sequence == 0;  // Sequences begin anew with an empty queue.
+    const bool nothing_before = m.sequence == 0;  // Sequences start again with an empty queue.
     if (nothing_before) trail.inflight_.clear();
     if (nothing_before || m.packet_id != 0) {
       trail.queue_.clear();
       trail.whole_ = true;
     }
     if (m.packet_id != 0) {
-      trail.add(record, Happening::publish_out, m.packet_id, underway);
+      trail.add(record, HistoryKind::publish_out, m.packet_id, underway);
       trail.inflight_[m.packet_id] = std::move(underway);
     } else {
-      trail.add(record, Happening::queued, 0, underway);
+      trail.add(record, HistoryKind::queued, 0, underway);
       trail.rows_.back().detail = static_cast<std::uint8_t>(Wait::unsaid);
       trail.queue_[m.sequence] = std::move(underway);
     }
@@ -77,7 +77,7 @@ struct LogTrail::Step {
     Underway underway;
     if (trail.whole_ && !trail.queue_.empty())
       underway = std::move(trail.queue_.extract(trail.queue_.begin()).mapped());
-    trail.add(record, Happening::publish_out, m.packet_id, underway);
+    trail.add(record, HistoryKind::publish_out, m.packet_id, underway);
     if (m.packet_id != 0) trail.inflight_[m.packet_id] = std::move(underway);
   }
   void operator()(const Released& m) const {
@@ -85,30 +85,30 @@ struct LogTrail::Step {
     Underway& underway = trail.inflight_[m.packet_id];
     underway.released = true;
     underway.qos = mqtt::QoS::exactly_once;
-    trail.add(record, Happening::pubrec_in, m.packet_id, underway);
+    trail.add(record, HistoryKind::pubrec_in, m.packet_id, underway);
   }
   void operator()(const Acknowledged& m) const {
     if (!is_ours(m.session)) return;
     auto found = trail.inflight_.extract(m.packet_id);
     const Underway underway = found.empty() ? Underway{} : std::move(found.mapped());
     const bool qos1 = underway.known && underway.qos == mqtt::QoS::at_least_once;
-    const Happening what = underway.released ? Happening::pubcomp_in
-                           : qos1            ? Happening::puback_in
-                                             : Happening::acknowledged;
+    const HistoryKind what = underway.released ? HistoryKind::pubcomp_in
+                             : qos1            ? HistoryKind::puback_in
+                                               : HistoryKind::acknowledged;
     trail.add(record, what, m.packet_id, underway);
   }
   void operator()(const Discarded& m) const {
     if (is_ours(m.session))
-      trail.add(record, Happening::discarded, 0, trail.take_sequence(m.sequence));
+      trail.add(record, HistoryKind::discarded, 0, trail.take_sequence(m.sequence));
   }
   void operator()(const IncomingTaken& m) const {
     if (!is_ours(m.session)) return;
-    HistoryRow& row = trail.add(record, Happening::publish_in);
+    HistoryRow& row = trail.add(record, HistoryKind::publish_in);
     row.number = m.packet_id;
     row.qos = mqtt::QoS::exactly_once;
   }
   void operator()(const IncomingReleased& m) const {
-    if (is_ours(m.session)) trail.add(record, Happening::pubrel_in).number = m.packet_id;
+    if (is_ours(m.session)) trail.add(record, HistoryKind::pubrel_in).number = m.packet_id;
   }
   template <class Other>
   void operator()(const Other&) const {}  // Of no session.
@@ -120,10 +120,10 @@ struct LogTrail::Step {
 
 void LogTrail::take(const OpenedRecord& record) {
   for (std::size_t i = 0; i < record.mutations.size(); ++i)
-    std::visit(Step{*this, record, i}, record.mutations[i]);
+    std::visit(OnMutation{*this, record, i}, record.mutations[i]);
 }
 
-HistoryRow& LogTrail::add(const OpenedRecord& record, Happening what) {
+HistoryRow& LogTrail::add(const OpenedRecord& record, HistoryKind what) {
   if (rows_.size() >= rows_max_) rows_.pop_front();
   HistoryRow& row = rows_.emplace_back();
   row.at = record.at;
@@ -132,7 +132,7 @@ HistoryRow& LogTrail::add(const OpenedRecord& record, Happening what) {
   return row;
 }
 
-void LogTrail::add(const OpenedRecord& record, Happening what, std::uint16_t packet_id,
+void LogTrail::add(const OpenedRecord& record, HistoryKind what, std::uint16_t packet_id,
                    const Underway& underway) {
   HistoryRow& row = add(record, what);
   row.number = packet_id;

@@ -1,6 +1,6 @@
-// LogTrail: what the log says of one client, as rows of its history. It is fed records in order,
-// beginning anywhere; what was queued before that it does not know, and then it does not guess.
-// Owned by one question; the thread that reads the log for it.
+// LogTrail: what the log says of one client, as rows of its history. It gets records in order, from
+// any point on. It does not know what was queued before, and does not guess. Owned by one question;
+// the thread that reads the log for it.
 #pragma once
 
 #include "broker/history.hpp"
@@ -24,7 +24,7 @@ class LogTrail {
   [[nodiscard]] const std::deque<HistoryRow>& rows() const { return rows_; }  // Oldest first.
 
  private:
-  struct Step;
+  struct OnMutation;
   // A message on its way to the client.
   struct Underway {
     MessageId message{};
@@ -35,8 +35,8 @@ class LogTrail {
     std::uint64_t sequence = 0;
   };
 
-  HistoryRow& add(const OpenedRecord& record, Happening what);
-  void add(const OpenedRecord& record, Happening what, std::uint16_t packet_id,
+  HistoryRow& add(const OpenedRecord& record, HistoryKind what);
+  void add(const OpenedRecord& record, HistoryKind what, std::uint16_t packet_id,
            const Underway& underway);
   void begin(SessionId session);
   Underway take_sequence(std::uint64_t sequence);

@@ -1,6 +1,11 @@
 #include "broker/logins.hpp"
 
+#include "broker/audit.hpp"
+#include "broker/connect.hpp"
+#include "broker/leave.hpp"
+
 #include <algorithm>
+#include <string>
 #include <utility>
 
 namespace tandemq {
@@ -57,6 +62,278 @@ std::size_t Logins::waiting() const {
 std::int64_t Logins::wait_ms(Instant now) const {
   const Instant oldest = std::min(hashes.waiting.oldest(), remote.waiting.oldest());
   return oldest.is_never() ? 0 : ms_between(oldest, now);
+}
+
+namespace {
+
+using mqtt::ReasonCode;
+
+constexpr std::int64_t kWaitMaxS = 25;  // Less than the patience of most clients, 30 s.
+
+LoginBrake::Rules brake_rules(const Step& step) {
+  const AuthConfig& auth = step.context.policy.config.auth;
+  return {auth.failures_max, auth.failure_pause_max_s};
+}
+
+Login decide(const Step& step, const Connection& connection) {
+  const mqtt::Connect& packet = *connection.connect;
+  LoginRequestView request;
+  request.client_id = connection.client_id;
+  request.user_name = packet.user_name;
+  request.password = packet.password;
+  if (const auto& certified = connection.origin->certificate_user)
+    request.certificate_user = *certified;
+  request.listener_is_loopback = connection.origin->loopback;
+  request.now = step.now.plus_ms(-step.context.logins.clock_ahead_ms);
+  request.address = connection.origin->address;
+  request.listener = connection.origin->listener.text();
+  request.foreign_page = connection.origin->foreign_page;
+  request.listener_number = connection.origin->listener_number;
+  return step.context.policy.access->decide_login(request);
+}
+
+// `user` is the one whose password is tried; empty: that of a token, which cannot be guessed.
+LoginBrake::Guess guess_of(Step& step, const Connection& connection, std::string_view user) {
+  const mqtt::Connect* packet = connection.connect.get();
+  // An id that the broker assigns differs each time.
+  const std::string& client = packet == nullptr ? connection.client_id : packet->client_id;
+  const Session* session = step.state.find_session(connection.client_id);
+  const LoginDigest digest = step.context.logins.known.digest_of({"guess", client, user});
+  return {network_of(connection.origin->address), std::string(digest.begin(), digest.end()),
+          session != nullptr && (user.empty() || session->user_name == user)};
+}
+
+// The connection, if it still waits for its login.
+Connection* waiting_connection(const Step& step, ConnectionId id) {
+  Connection* connection = step.context.clients.connections.find(id);
+  const bool waits = connection != nullptr && connection->phase == ConnectionPhase::verifying;
+  return waits ? connection : nullptr;
+}
+
+// The same wrong login again is not a new guess. Reports it, so that the operator finds the device.
+void note_repeated(Step& step, const Connection& connection, const LoginDigest& digest) {
+  ++step.context.telemetry.counters.logins_repeated;
+  AuditEvent event = audit_event(step, connection, AuditEvent::What::login_repeated);
+  event.count = step.context.logins.repeated.add(
+      {digest, event.client_id, event.user_name, event.address, 0, step.now});
+  std::uint64_t reported = 10;
+  while (reported < event.count) reported *= 10;
+  if (event.count != reported) return;
+  event.why = "client '" + event.client_id + "' from " + event.address +
+              " keeps trying the same wrong password of user '" + event.user_name + "', " +
+              std::to_string(event.count) + " times so far";
+  step.context.telemetry.audit.report(std::move(event));
+}
+
+// True: the login needed no check, and is answered.
+bool answer_at_once(Step& step, Connection& connection, const Login& login) {
+  BrokerContext& context = step.context;
+  if (login.kind == Login::Kind::granted) {
+    connection.user_name = login.user;
+    accept(step, connection, {});
+  } else if (login.kind == Login::Kind::not_authorized) {
+    refuse(step, connection, ReasonCode::not_authorized, login.reason);
+  } else if (login.kind == Login::Kind::bad_credentials) {
+    ++context.telemetry.counters.logins_failed;  // Not a guess: it had no secret.
+    refuse(step, connection, ReasonCode::bad_user_name_or_password, login.reason);
+  } else {
+    if (!login.check->result_lasts()) return false;
+    const LoginDigest digest = login.check->digest(context.logins.known);
+    const LoginMemory::Verdict verdict = context.logins.known.find(digest);
+    if (verdict == LoginMemory::Verdict::unknown) return false;
+    if (verdict == LoginMemory::Verdict::right) {
+      ++context.telemetry.counters.logins_remembered;
+      connection.user_name = *connection.connect->user_name;
+      accept(step, connection, {});
+    } else {
+      ++context.telemetry.counters.logins_failed;
+      note_repeated(step, connection, digest);
+      refuse(step, connection, ReasonCode::bad_user_name_or_password, kWrongPassword);
+    }
+  }
+  return true;
+}
+
+LoginDesk& desk_of(BrokerContext& context, const Login& login) {
+  return login.check->remote() != nullptr ? context.logins.remote : context.logins.hashes;
+}
+
+void refuse_busy(Step& step, Connection& connection) {
+  ++step.context.telemetry.counters.logins_busy;
+  refuse(step, connection, ReasonCode::server_busy,
+         "too many logins wait to be checked, try again later");
+}
+
+void let_wait(Step& step, Connection& connection, const Login& login) {
+  if (connection.waits_since.is_never()) connection.waits_since = step.now;
+  const Session* session = step.state.find_session(connection.client_id);
+  const bool known = session != nullptr && !session->filters.empty();
+  LoginQueue& queue = desk_of(step.context, login).waiting;
+  if (!queue.put({connection.id, connection.waits_since}, network_of(connection.origin->address),
+                 known))
+    refuse_busy(step, connection);
+}
+
+// Begins the next check. Settings and known logins may have changed while it waited.
+void begin_check(Step& step, Connection& connection) {
+  BrokerContext& context = step.context;
+  Login login = decide(step, connection);
+  if (answer_at_once(step, connection, login)) return;
+  LoginDesk& desk = desk_of(context, login);
+  if (desk.checks.size() >= desk.checks_max) return let_wait(step, connection, login);
+  LoginCheck check{
+      connection.id, login.check->digest(context.logins.known), {}, context.policy.access, {}};
+  LoginCheck* same = login.check->result_lasts() ? desk.find(check.digest) : nullptr;
+  if (same != nullptr) return same->same.push_back(connection.id);
+  if (context.logins.known.find(check.digest) == LoginMemory::Verdict::unknown) {
+    check.pass = admit_guess(step, connection, connection.connect->user_name.value_or(""));
+    if (!check.pass) return;
+  }
+  ++context.telemetry.counters.logins_checked;
+  desk.checks.push_back(std::move(check));
+  step.effects.checks.emplace_back(connection.id,
+                                   std::make_unique<PasswordCheck>(std::move(*login.check)));
+}
+
+void begin_checks(Step& step) {
+  for (LoginDesk* desk : {&step.context.logins.hashes, &step.context.logins.remote}) {
+    while (desk->checks.size() < desk->checks_max) {
+      const auto next = desk->waiting.take_next();
+      if (!next) break;
+      if (Connection* connection = waiting_connection(step, *next)) begin_check(step, *connection);
+    }
+  }
+}
+
+// Returns how long the answer has to wait, in milliseconds. `connection` is null if it was closed.
+std::int64_t count_wrong_guess(Step& step, const LoginBrake::Pass& pass,
+                               const Connection* connection) {
+  const std::int64_t pause_ms = step.context.logins.brake.wrong(pass, brake_rules(step), step.now);
+  if (pause_ms == 0) return 0;
+  AuditEvent event;
+  if (connection != nullptr) event = audit_event(step, *connection, AuditEvent::What::login_paused);
+  event.what = AuditEvent::What::login_paused;
+  event.at = step.now;
+  if (connection == nullptr) event.address = pass.network;
+  event.why = "too many different wrong logins from " + pass.network +
+              ": the answer to this one waits for " + std::to_string((pause_ms + 999) / 1'000) +
+              " s";
+  step.context.telemetry.audit.report(std::move(event));
+  return pause_ms;
+}
+
+// Remembers the result. Returns how long a refusal has to wait.
+std::int64_t settle(Step& step, const LoginCheck& check, const CheckResult& result,
+                    const Connection* connection) {
+  BrokerContext& context = step.context;
+  const bool is_new = !result.unavailable && context.logins.known.put(check.digest, result.granted);
+  if (!result.granted && !result.unavailable) ++context.telemetry.counters.logins_failed;
+  if (check.pass && is_new) {
+    if (!result.granted) return count_wrong_guess(step, *check.pass, connection);
+    context.logins.brake.right(*check.pass);
+  } else if (check.pass) {
+    context.logins.brake.withdraw(*check.pass);
+  }
+  if (!result.granted && !result.unavailable && connection != nullptr)
+    note_repeated(step, *connection, check.digest);
+  return 0;
+}
+
+ReasonCode wrong_code(const Connection& connection) {
+  return connection.login_details().auth_method.empty()
+             ? ReasonCode::bad_user_name_or_password
+             : ReasonCode::not_authorized;  // [MQTT-4.12.0-4]
+}
+
+// Refuses after a pause. So a client that guesses one password after the other takes one place at a
+// time, and leaves the others to its neighbours.
+void refuse_in(Step& step, Connection& connection, std::int64_t pause_ms, const std::string& why) {
+  if (pause_ms == 0 || connection.phase == ConnectionPhase::ready)
+    return refuse(step, connection, wrong_code(connection), why);
+  connection.phase = ConnectionPhase::verifying;
+  connection.waits_since = Instant::never();
+  connection.refused = true;
+  step.context.deadlines.timers.set(step.now.plus_ms(pause_ms),
+                                    {Due::Kind::refusal, number(connection.id), why});
+}
+
+void answer_checked(Step& step, Connection& connection, CheckResult&& result,
+                    std::int64_t pause_ms) {
+  if (result.unavailable)
+    return refuse(step, connection, ReasonCode::server_unavailable, result.reason);
+  if (!result.granted) return refuse_in(step, connection, pause_ms, result.reason);
+  connection.user_name = std::move(result.user);
+  if (!result.roles.empty() || !result.expires_at.is_never())
+    connection.login = std::make_unique<LoginDetails>(
+        LoginDetails{std::move(result.roles),
+                     {},
+                     result.expires_at.plus_ms(step.context.logins.clock_ahead_ms)});
+  audit_unknown_roles(step, connection);
+  accept(step, connection, {});
+}
+
+}  // namespace
+
+void log_in(Step& step, Connection& connection) {
+  const Login login = decide(step, connection);
+  if (answer_at_once(step, connection, login)) return;
+  let_wait(step, connection, login);
+  begin_checks(step);
+}
+
+void login_checked(Step& step, PasswordChecked&& checked) {
+  Logins& logins = step.context.logins;
+  auto check = logins.hashes.take(checked.connection);
+  if (!check) check = logins.remote.take(checked.connection);
+  if (!check) return;
+  Connection* connection = waiting_connection(step, checked.connection);
+  const std::int64_t pause_ms = settle(step, *check, checked.result, connection);
+  // After a reload the result may be wrong by now.
+  if (connection != nullptr && check->access != step.context.policy.access) {
+    log_in(step, *connection);
+  } else if (connection != nullptr) {
+    answer_checked(step, *connection, std::move(checked.result), pause_ms);
+  }
+  for (const ConnectionId id : check->same)
+    if (Connection* other = waiting_connection(step, id)) log_in(step, *other);
+  begin_checks(step);
+}
+
+void check_login_wait(Step& step, Connection& connection, const Due& due) {
+  if (connection.waits_since.is_never()) return;
+  const Instant until = connection.waits_since.plus_s(kWaitMaxS);
+  if (until > step.now) return step.context.deadlines.timers.set(until, due);
+  refuse_busy(step, connection);
+}
+
+void refuse_late(Step& step, Connection& connection, const Due& due) {
+  if (connection.phase == ConnectionPhase::verifying)
+    refuse(step, connection, wrong_code(connection), due.name.text());
+}
+
+std::optional<LoginBrake::Pass> admit_guess(Step& step, Connection& connection,
+                                            std::string_view user) {
+  auto pass = step.context.logins.brake.admit(guess_of(step, connection, user), brake_rules(step),
+                                              step.now);
+  if (pass) return pass;
+  ++step.context.telemetry.counters.logins_paused;
+  refuse(step, connection, ReasonCode::connection_rate_exceeded,
+         "too many different wrong logins came from this address, try again later");
+  return std::nullopt;
+}
+
+// Each user name makes up for one wrong guess, once.
+void scram_succeeded(Step& step, const LoginBrake::Pass& pass, std::string_view user) {
+  LoginMemory& memory = step.context.logins.known;
+  if (memory.put(memory.digest_of({"scram", user}), true))
+    return step.context.logins.brake.right(pass);
+  step.context.logins.brake.withdraw(pass);
+}
+
+void scram_failed(Step& step, Connection& connection, const std::optional<LoginBrake::Pass>& pass) {
+  ++step.context.telemetry.counters.logins_failed;
+  refuse_in(step, connection, pass ? count_wrong_guess(step, *pass, &connection) : 0,
+            "authentication has failed");
 }
 
 }  // namespace tandemq

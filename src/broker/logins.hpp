@@ -1,6 +1,7 @@
-// Logins: what the rules of log_in.cpp remember between steps: the logins that wait for a check,
-// those that are being checked, and the wrong ones that are tried again and again.
-// Pure. Owned by the broker's World; core thread.
+// Logins: the credentials in a CONNECT or an AUTH. A login that was checked before
+// (access/login_memory.hpp) is answered at once. All others wait for their check in a fair order
+// (access/login_queue.hpp), and new guesses go through the brake (access/login_brake.hpp).
+// Owned by BrokerContext; core thread.
 #pragma once
 
 #include "access/login_brake.hpp"
@@ -14,11 +15,16 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
 
 class Access;
+class Step;
+struct Connection;
+struct Due;
+struct PasswordChecked;
 
 // Under way to a password worker or to auth.http_url.
 struct LoginCheck {
@@ -63,14 +69,35 @@ class RepeatedLogins {
   std::vector<RepeatedLogin> logins_;
 };
 
+// What is remembered between steps.
 struct Logins {
-  LoginDesk hashes;  // Passwords and tokens.
-  LoginDesk remote;  // Those that auth.http_url decides.
+  LoginDesk hashes;   // Passwords and tokens.
+  LoginDesk remote;   // Those that auth.http_url decides.
+  LoginMemory known;  // Those that were checked before.
+  LoginBrake brake;
   RepeatedLogins repeated;
+  std::int64_t clock_ahead_ms = 0;  // Step::now before the wall clock, by which tokens expire.
 
-  void remove(ConnectionId connection);  // It is gone, and waits no more.
+  void remove(ConnectionId connection);  // It was closed.
   [[nodiscard]] std::size_t waiting() const;
   [[nodiscard]] std::int64_t wait_ms(Instant now) const;  // Of the one that waits longest.
 };
+
+// The CONNECT waits in connection.connect.
+void log_in(Step& step, Connection& connection);
+// The result of a check. If the connection was closed meanwhile, the result still helps the next
+// try.
+void login_checked(Step& step, PasswordChecked&& checked);
+// Timers: it may have waited too long for a check; the answer to a wrong guess is due.
+void check_login_wait(Step& step, Connection& connection, const Due& due);
+void refuse_late(Step& step, Connection& connection, const Due& due);
+
+// Whether the password of `user` may be tried. None: no, and the connection was refused.
+std::optional<LoginBrake::Pass> admit_guess(Step& step, Connection& connection,
+                                            std::string_view user);
+// For SCRAM, whose exchange checks itself.
+void scram_succeeded(Step& step, const LoginBrake::Pass& pass, std::string_view user);
+// Without a pass nothing was guessed.
+void scram_failed(Step& step, Connection& connection, const std::optional<LoginBrake::Pass>& pass);
 
 }  // namespace tandemq

@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kFiltersToldMax = 1'000;
+constexpr std::size_t kFiltersSentMax = 1'000;
 
 }  // namespace
 
@@ -19,11 +19,11 @@ bool asks_for_identity(const mqtt::Connect& packet) {
   });
 }
 
-void announce_identity(const Turn& turn, const Connection& connection, mqtt::Properties& connack) {
-  connack.add_user(mqtt::kIdentityProperty, turn.world.config.cluster_id);
+void announce_identity(const Step& step, const Connection& connection, mqtt::Properties& connack) {
+  connack.add_user(mqtt::kIdentityProperty, step.context.policy.config.cluster_id);
   std::size_t count = 0;
-  for (const std::string& filter : turn.state.session(connection.session)->filters) {
-    if (++count > kFiltersToldMax) return;
+  for (const std::string& filter : step.state.session(connection.session)->filters) {
+    if (++count > kFiltersSentMax) return;
     connack.add_user(mqtt::kFilterProperty, filter);
   }
 }

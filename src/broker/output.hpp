@@ -1,5 +1,5 @@
-// Outputs: what a step of the broker wants done outside. The gate holds them until their record is
-// committed; then they go to the sink (net thread, admin server) that owns the connection, which
+// Outputs: what a step of the broker sends to connections. The gate holds them until their record
+// is committed; then they go to the sink (net thread, admin server) that owns the connection, which
 // carries them out in order. Plain values; move only.
 #pragma once
 
@@ -31,24 +31,25 @@ struct Deliver {
   std::vector<std::uint32_t> subscription_ids;
 };
 
-// From now on the connection speaks this version with these limits of the client; comes before its
-// first AUTH or CONNACK.
+// The version and limits of the client, which apply to all further packets. Precedes its first AUTH
+// or CONNACK.
 struct Accepted {
   mqtt::Version version{};
   std::uint16_t topic_alias_max = 0;  // Ours towards the client.
-  bool logged_in = true;              // False: the login goes on, by AUTH.
+  bool logged_in = true;              // False: the login continues with AUTH.
 };
 
 // Any packet that is neither a forwarded message nor an Ack.
 using OtherPacket = std::unique_ptr<mqtt::Packet>;
 
-// Stop or go on reading from the connection: its publisher waits for room in a queue.
+// Stop or resume reading from the connection, for example while its publisher waits for room in a
+// queue.
 struct ReadFrom {
   bool enabled = true;
 };
 
-// Answer with the event SentAll when everything put out before is with the kernel: the broker asks
-// before it goes on with a long answer (retained messages).
+// Answer with the event SentAll when everything put out before is with the kernel: the broker waits
+// for this before it continues a long answer (retained messages).
 struct NotifyWhenSent {};
 
 // Send what was put out before, then close.

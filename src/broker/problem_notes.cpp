@@ -31,8 +31,8 @@ std::string_view port_of(std::string_view url) {
 }
 
 // Where clients that speak this find a port.
-std::string port_for(const World& world, bool tls, bool websocket) {
-  for (const ListenerConfig& one : world.config.listeners)
+std::string port_for(const BrokerContext& context, bool tls, bool websocket) {
+  for (const ListenerConfig& one : context.policy.config.listeners)
     if (one.tls.has_value() == tls && one.websocket.has_value() == websocket &&
         one.unix_path.empty())
       return "port " + std::to_string(one.port);
@@ -40,19 +40,20 @@ std::string port_for(const World& world, bool tls, bool websocket) {
   return "a port for it: this broker has none yet, and needs a 'listener = " + scheme + "://...'";
 }
 
-// The three are one to the client, so that nobody can try out which users exist.
-std::string login_detail(const Turn& turn, const Connection& connection, std::string_view why) {
+// The client gets the same answer for all three, so that it cannot find out which users exist.
+std::string login_detail(const Step& step, const Connection& connection, std::string_view why) {
   const auto& user = connection.connect->user_name;
   if (!user || why != kWrongPassword) return std::string(why);
-  const PasswordFile* file = turn.world.access->passwords(connection.origin->listener_number);
+  const PasswordFile* file =
+      step.context.policy.access->passwords(connection.origin->listener_number);
   const bool unknown = file != nullptr && file->find(*user) == nullptr;
   return unknown ? "the user '" + *user + "' does not exist"
                  : "the password of user '" + *user + "' is wrong";
 }
 
-void note_refused_connect(Turn& turn, const Connection& connection, ReasonCode reason,
+void note_refused_connect(Step& step, const Connection& connection, ReasonCode reason,
                           std::string_view why) {
-  Problems& problems = turn.world.notes.problems;
+  Problems& problems = step.context.telemetry.notes.problems;
   const std::string& address = connection.origin->address;
   Sighting seen{ProblemKind::refused, client_or_host(connection), address, why};
   const bool logs_in = connection.connect != nullptr;
@@ -60,20 +61,20 @@ void note_refused_connect(Turn& turn, const Connection& connection, ReasonCode r
   if (logs_in &&
       (reason == ReasonCode::bad_user_name_or_password || reason == ReasonCode::not_authorized)) {
     seen.kind = ProblemKind::wrong_login;
-    detail = login_detail(turn, connection, why);
+    detail = login_detail(step, connection, why);
     seen.detail = detail;
   } else if (reason == ReasonCode::connection_rate_exceeded && logs_in) {
     const Problem* culprit = problems.worst_at(ProblemKind::wrong_login, host_of(address));
     seen.kind = ProblemKind::login_wait;
-    seen.who = host_of(address);
-    if (culprit != nullptr) detail = culprit->who;
+    seen.subject = host_of(address);
+    if (culprit != nullptr) detail = culprit->subject;
     seen.other = culprit == nullptr ? std::string_view("one of its clients") : detail;
-    return problems.see(seen, turn.now);
+    return problems.see(seen, step.now);
   } else if (reason == ReasonCode::quota_exceeded ||
              reason == ReasonCode::connection_rate_exceeded) {
     seen.kind = ProblemKind::connection_limit;
   }
-  problems.see(seen, turn.now);
+  problems.see(seen, step.now);
 }
 
 bool breaks_rule(ReasonCode reason) {
@@ -94,80 +95,88 @@ bool breaks_rule(ReasonCode reason) {
 
 }  // namespace
 
-void note_refusal(Turn& turn, const Connection& connection, ReasonCode reason,
+void note_refusal(Step& step, const Connection& connection, ReasonCode reason,
                   std::string_view why) {
   if (connection.origin->admin) return;
   if (connection.phase != ConnectionPhase::ready)
-    return note_refused_connect(turn, connection, reason, why);
+    return note_refused_connect(step, connection, reason, why);
   if (breaks_rule(reason))
-    turn.world.notes.problems.see(
-        {ProblemKind::bad_packet, connection.client_id, connection.origin->address, why}, turn.now);
+    step.context.telemetry.notes.problems.see(
+        {ProblemKind::bad_packet, connection.client_id, connection.origin->address, why}, step.now);
 }
 
-void note_loss(Turn& turn, const Connection& connection, std::string_view why) {
+void note_loss(Step& step, const Connection& connection, std::string_view why) {
   if (connection.origin->admin) return;
-  turn.world.notes.problems.see(
-      {ProblemKind::reconnects, connection.client_id, connection.origin->address, why}, turn.now);
+  step.context.telemetry.notes.problems.see(
+      {ProblemKind::reconnects, connection.client_id, connection.origin->address, why}, step.now);
 }
 
-bool note_takeover(Turn& turn, const Connection& earlier, const Connection& next) {
+bool note_takeover(Step& step, const Connection& earlier, const Connection& next) {
   const std::string_view was = host_of(earlier.origin->address);
   const std::string_view is = host_of(next.origin->address);
-  const bool fights = ms_between(earlier.opened_at, turn.now) < kShortLifeMs;
-  Problems& problems = turn.world.notes.problems;
+  const bool fights = ms_between(earlier.opened_at, step.now) < kShortLifeMs;
+  Problems& problems = step.context.telemetry.notes.problems;
   if (was != is || fights) {
     problems.see({ProblemKind::shared_client_id,
                   next.client_id,
                   next.origin->address,
                   {},
                   was == is ? std::string_view("a second program there") : was},
-                 turn.now);
+                 step.now);
     return false;
   }
-  problems.see({ProblemKind::half_open, next.client_id, next.origin->address}, turn.now);
+  problems.see({ProblemKind::half_open, next.client_id, next.origin->address}, step.now);
   return true;
 }
 
-void note_silence(Turn& turn, const Connection& connection, std::int64_t silent_ms) {
+void note_silence(Step& step, const Connection& connection, std::int64_t silent_ms) {
   const std::string promised = std::to_string(connection.keep_alive_s);
-  const std::string silent = std::to_string(silent_ms / kSecondMs);
-  turn.world.notes.problems.see(
+  const std::string silent =
+      std::to_string(silent_ms / kSecondMs) + " s" +
+      (connection.will_set ? "" : "; it has no will, so no other client was notified");
+  step.context.telemetry.notes.problems.see(
       {ProblemKind::silent, connection.client_id, connection.origin->address, promised, silent},
-      turn.now);
+      step.now);
 }
 
-void note_denied(Turn& turn, std::string_view client_id, std::string_view action,
+void note_denied(Step& step, std::string_view client_id, std::string_view action,
                  std::string_view topic) {
-  turn.world.notes.problems.see({ProblemKind::denied, client_id, {}, topic, action}, turn.now);
+  step.context.telemetry.notes.problems.see({ProblemKind::denied, client_id, {}, topic, action},
+                                            step.now);
 }
 
-void note_language(Turn& turn, const Connection& connection, Speaks speaks) {
+void note_language(Step& step, const Connection& connection, Speaks speaks) {
   const Origin& origin = *connection.origin;
   const bool tls = speaks == Speaks::tls;
-  const std::string right = port_for(turn.world, tls, !tls);
-  turn.world.notes.problems.see(
+  const std::string right = port_for(step.context, tls, !tls);
+  step.context.telemetry.notes.problems.see(
       {tls ? ProblemKind::tls_on_plain_port : ProblemKind::http_on_mqtt_port,
        host_of(origin.address), origin.address, port_of(origin.listener.text()), right},
-      turn.now);
+      step.now);
 }
 
-void note_turned_away(Turn& turn, const TurnedAway& event) {
+void note_turned_away(Step& step, const TurnedAway& event) {
   using Why = TurnedAway::Why;
   Sighting seen{ProblemKind::tls_failed, host_of(event.address), event.address,
                 port_of(event.listener), event.text};
   const bool no_tls = event.why == Why::no_tls;
   const std::string right =
-      no_tls || event.why == Why::no_websocket ? port_for(turn.world, false, false) : "";
+      no_tls || event.why == Why::no_websocket ? port_for(step.context, false, false) : "";
   if (!right.empty()) seen.other = right;
   if (no_tls) seen.kind = ProblemKind::plain_on_tls_port;
   if (event.why == Why::no_websocket) seen.kind = ProblemKind::mqtt_on_http_port;
   if (event.why == Why::distrusted) seen.kind = ProblemKind::distrusted;
   if (event.why == Why::client_certificate) seen.kind = ProblemKind::client_certificate;
   if (event.why == Why::tls_mismatch) seen.kind = ProblemKind::tls_mismatch;
-  turn.world.notes.problems.see(seen, turn.now);
+  step.context.telemetry.notes.problems.see(seen, step.now);
 }
 
-void note_echo(Turn& turn, Connection& connection, const Message& message) {
+void note_ring(Step& step, const Connection& connection, std::string_view topic) {
+  step.context.telemetry.notes.problems.see(
+      {ProblemKind::ring, connection.client_id, connection.origin->address, topic}, step.now);
+}
+
+void note_echo(Step& step, Connection& connection, const Message& message) {
   if (!connection.echo) connection.echo = std::make_unique<Echo>();
   Echo& echo = *connection.echo;
   const std::uint32_t digest = table_hash(ByteView(message.payload).substr(0, kComparedBytes));
@@ -176,16 +185,17 @@ void note_echo(Turn& turn, Connection& connection, const Message& message) {
   } else {
     echo.digests[echo.next++ % echo.digests.size()] = digest;
   }
-  const std::int64_t ms = ms_between(echo.since, turn.now);
+  const std::int64_t ms = ms_between(echo.since, step.now);
   if (ms < kSecondMs) return;
   const std::uint64_t rate = echo.count * kSecondMs / static_cast<std::uint64_t>(ms);
   if (rate >= Echo::kLoopRate) {
     const std::string text = std::to_string(rate);
-    turn.world.notes.problems.see({ProblemKind::loop, connection.client_id,
-                                   connection.origin->address, message.topic, text, echo.count},
-                                  turn.now);
+    step.context.telemetry.notes.problems.see(
+        {ProblemKind::loop, connection.client_id, connection.origin->address, message.topic, text,
+         echo.count},
+        step.now);
   }
-  echo.since = turn.now;
+  echo.since = step.now;
   echo.count = 0;
 }
 

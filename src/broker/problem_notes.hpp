@@ -3,26 +3,30 @@
 // messages back, and for a topic without subscribers.
 #pragma once
 
-#include "broker/turn.hpp"
+#include "broker/step.hpp"
 
 #include <string_view>
 
 namespace tandemq {
 
 // A connection was refused, or ended by the broker. Its phase is still the one it had.
-void note_refusal(Turn& turn, const Connection& connection, mqtt::ReasonCode reason,
+void note_refusal(Step& step, const Connection& connection, mqtt::ReasonCode reason,
                   std::string_view why);
 // A connection of a client that was accepted ended without DISCONNECT.
-void note_loss(Turn& turn, const Connection& connection, std::string_view why);
+void note_loss(Step& step, const Connection& connection, std::string_view why);
 // Another connection takes the client id over. True: the client itself is back.
-bool note_takeover(Turn& turn, const Connection& earlier, const Connection& next);
-void note_silence(Turn& turn, const Connection& connection, std::int64_t silent_ms);
-void note_denied(Turn& turn, std::string_view client_id, std::string_view action,
+bool note_takeover(Step& step, const Connection& earlier, const Connection& next);
+void note_silence(Step& step, const Connection& connection, std::int64_t silent_ms);
+// An action without a right.
+inline constexpr std::string_view kSubscribeTo = "subscribe to";
+void note_denied(Step& step, std::string_view client_id, std::string_view action,
                  std::string_view topic);
 // The first bytes of the connection are not MQTT.
-void note_language(Turn& turn, const Connection& connection, Speaks speaks);
-void note_turned_away(Turn& turn, const TurnedAway& event);
+void note_language(Step& step, const Connection& connection, Speaks speaks);
+void note_turned_away(Step& step, const TurnedAway& event);
+// A bridge without MQTT 5 sends back what went to another one.
+void note_ring(Step& step, const Connection& connection, std::string_view topic);
 // The publisher of the message receives it, too. Finds programs that publish what they receive.
-void note_echo(Turn& turn, Connection& connection, const Message& message);
+void note_echo(Step& step, Connection& connection, const Message& message);
 
 }  // namespace tandemq

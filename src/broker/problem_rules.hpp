@@ -9,13 +9,20 @@
 
 namespace tandemq {
 
-// The worst first. `who` of a problem is a client id unless another subject is named.
+// The worst first. The subject is a client id unless another one is named.
 enum class ProblemKind : std::uint8_t {
-  no_standby,   // The other node of the pair.
-  slow_commit,  // A node.
-  queue_full,   // The client that does not fetch its messages.
-  bridge_down,  // The client id of a bridge of this broker.
+  no_primary,           // A node that does not lead and sees no other one that does.
+  disk_full,            // A node.
+  certificate_expired,  // A listener.
+  no_standby,           // The other node of the pair.
+  two_sites,            // A node that leads at another site.
+  slow_commit,          // A node.
+  queue_full,           // The client that does not fetch its messages.
+  bridge_down,          // The client id of a bridge of this broker.
+  follower_away,        // A follower at another site, or follower.listen.
+  follower_behind,      // The same.
   loop,
+  ring,  // The client id of a bridge.
   shared_client_id,
   login_wait,  // An address whose clients wait because of another one's wrong passwords.
   wrong_login,
@@ -39,8 +46,12 @@ enum class ProblemKind : std::uint8_t {
   limit,  // A client, a user or an address.
   unconfirmed,
   slow_reader,
+  too_large,
   queue_filling,
-  near_miss,  // A topic.
+  connections_filling,  // A node.
+  certificate_ends,     // A listener.
+  near_miss,            // The client that should get a topic.
+  held_up,              // A publisher that waits for a full queue, or is refused because of it.
   count,
 };
 inline constexpr std::size_t kProblemKinds = static_cast<std::size_t>(ProblemKind::count);
@@ -51,11 +62,14 @@ struct ProblemRule {
   std::uint32_t times = 1;        // It is a problem when it was seen this often
   std::int64_t within_s = 60;     // in this time.
   std::int64_t over_after_s = 0;  // It is over when it was not seen for this long.
-  // {who}, {address}, {detail} and {other} stand for the fields of a Problem.
+  // {subject}, {address}, {detail} and {other} stand for the fields of a Problem, {action} for the
+  // first word of `other`.
   std::string_view finding;
   std::string_view remedy;
   // The log gets one line a minute in place of one for each connection of the client.
   bool hides_connections = false;
+  // Another problem is its cause, so it is not logged, and listed only on request.
+  bool is_effect = false;
 };
 
 const ProblemRule& rule_of(ProblemKind kind);

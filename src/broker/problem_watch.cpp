@@ -49,15 +49,15 @@ std::string sentence_of(const std::set<std::string>& publishers) {
          (others == 0 ? "" : " and " + std::to_string(others) + " more") + " cannot publish";
 }
 
-std::string limit_text(const World& world, Limit limit) {
+std::string limit_text(const BrokerContext& context, Limit limit) {
   std::string text(key(limit));
   const ConfigOption* option = find_option(text);
-  const std::string value = option == nullptr ? "0" : value_of(world.config, *option);
+  const std::string value = option == nullptr ? "0" : value_of(context.policy.config, *option);
   return value == "0" ? text : text + " = " + value;  // 0: the listener has one of its own.
 }
 
-void look_at_limits(World& world, Instant now) {
-  for (const LimitHits::Hit& hit : world.limit_hits.take_recent()) {
+void look_at_limits(BrokerContext& context, Instant now) {
+  for (const LimitHits::Hit& hit : context.telemetry.limit_hits.take_recent()) {
     switch (hit.limit) {
       case Limit::max_connections:  // note_refusal() knows more.
       case Limit::connections_per_address:
@@ -75,11 +75,24 @@ void look_at_limits(World& world, Instant now) {
     }
     const bool slows = hit.limit == Limit::message_rate || hit.limit == Limit::byte_rate ||
                        hit.limit == Limit::memory_publishers;
-    const std::string text = limit_text(world, hit.limit);
-    world.notes.problems.see(
-        {slows ? ProblemKind::too_fast : ProblemKind::limit, hit.who, {}, text, {}, hit.count},
+    const std::string text = limit_text(context, hit.limit);
+    context.telemetry.notes.problems.see(
+        {slows ? ProblemKind::too_fast : ProblemKind::limit, hit.subject, {}, text, {}, hit.count},
         now);
   }
+}
+
+// Before the limit is reached.
+void look_at_connections(BrokerContext& context, Instant now) {
+  constexpr std::uint64_t kManyPercent = 85;  // As in the doctor and the alerts.
+  const std::uint64_t used = context.clients.admission.clients();
+  const std::uint64_t most = context.policy.limits.of(0).max_connections;
+  if (most == 0 || used * 100 < most * kManyPercent) return;
+  const std::string connected = std::to_string(used);
+  const std::string possible = std::to_string(most);
+  context.telemetry.notes.problems.see(
+      {ProblemKind::connections_filling, context.policy.config.node_id, {}, connected, possible, 0},
+      now);
 }
 
 }  // namespace
@@ -90,85 +103,95 @@ std::string_view blocked_topic(const Connection& connection) {
   return publish == nullptr ? std::string_view() : std::string_view(publish->topic);
 }
 
-std::vector<std::string> full_receivers(const World& world, std::string_view topic) {
+std::vector<std::string> full_receivers(const BrokerContext& context, std::string_view topic) {
   std::vector<std::string> clients;
   if (topic.empty() || !is_valid_name(topic)) return clients;
   Matches matches;
-  world.state.subscriptions().match(topic, matches);
+  context.state.subscriptions().match(topic, matches);
   for (const Subscription& one : matches.direct) {
-    const Session* session = world.state.session(one.session);
-    if (session->outgoing.queued_count() > 0 && is_full(world, *session, 1))
+    const Session* session = context.state.session(one.session);
+    if (session->outgoing.queued_count() > 0 && is_full(context, *session, 1))
       clients.push_back(session->client_id);
   }
   return clients;
 }
 
-void ProblemWatch::look(World& world, Instant now) {
-  look_at_limits(world, now);
+void ProblemWatch::look(BrokerContext& context, Instant now) {
+  look_at_limits(context, now);
+  look_at_connections(context, now);
   HeldUp held_up;
-  look_at_drops(world, held_up, now);
-  look_at_queues(world, held_up, now);
-  look_at_sessions(world, now);
-  look_at_topics(world, now);
+  look_at_drops(context, held_up, now);
+  look_at_queues(context, held_up, now);
+  look_at_sessions(context, now);
+  look_at_topics(context, now);
 }
 
-void ProblemWatch::look_at_queues(World& world, HeldUp& held_up, Instant now) {
-  for (std::size_t i = 0; i < std::min(world.blocked.size(), kBlockedMax); ++i) {
-    const Connection* publisher = world.connections.find(world.blocked[i]);
+void ProblemWatch::hold_up(BrokerContext& context, HeldUp& held_up, const std::string& publisher,
+                           std::string_view topic, Instant now) {
+  for (const std::string& receiver : full_receivers(context, topic)) {
+    if (receiver == publisher) continue;
+    held_up[receiver].insert(publisher);
+    context.telemetry.notes.problems.see({ProblemKind::held_up, publisher, {}, topic, receiver},
+                                         now);
+  }
+}
+
+void ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up, Instant now) {
+  for (std::size_t i = 0; i < std::min(context.backpressure.blocked.size(), kBlockedMax); ++i) {
+    const Connection* publisher = context.clients.connections.find(context.backpressure.blocked[i]);
     if (publisher == nullptr) continue;
-    for (const std::string& receiver : full_receivers(world, blocked_topic(*publisher)))
-      held_up[receiver].insert(publisher->client_id);
+    hold_up(context, held_up, publisher->client_id, blocked_topic(*publisher), now);
   }
   std::size_t count = 0;
-  for (const auto& [id, level] : world.queue_levels.sessions()) {
+  for (const auto& [id, level] : context.telemetry.queue_levels.sessions()) {
     if (level < kFillingLevel) continue;
     if (++count > kQueuesMax) return;
-    const QueueReport report = inspect_queue(world, *world.state.session(id), now);
+    const QueueReport report = inspect_queue(context, *context.state.session(id), now);
     std::string text = report.away_since.is_never()
                            ? "connected, but too slow"
                            : "away for " + age_of(ms_between(report.away_since, now));
     text += ", " + std::to_string(report.messages) + " messages wait";
     if (report.percent < kFullPercent) text += " (" + std::to_string(report.percent) + " %)";
     const std::string harm = sentence_of(held_up[report.client_id]);
-    if (report.percent >= kFullPercent)
-      text += harm.empty() ? std::string(loss_of(report.policy)) : harm;
-    world.notes.problems.see(
-        {report.percent >= kFullPercent ? ProblemKind::queue_full : ProblemKind::queue_filling,
-         report.client_id,
-         {},
-         text,
-         {},
-         0},
-        now);
+    const bool full = report.percent >= kFullPercent;
+    if (full) text += harm.empty() ? std::string(loss_of(report.policy)) : harm;
+    Problems& problems = context.telemetry.notes.problems;
+    if (full) problems.end(ProblemKind::queue_filling, report.client_id);
+    // A queue at its limit may have room for a moment.
+    if (!full && problems.goes_on(ProblemKind::queue_full, report.client_id)) continue;
+    const ProblemKind kind = full ? ProblemKind::queue_full : ProblemKind::queue_filling;
+    problems.see({kind, report.client_id, {}, text, {}, 0}, now);
   }
 }
 
-// What became of single messages stands in Drops; here it counts who can do something about it.
-void ProblemWatch::look_at_drops(World& world, HeldUp& held_up, Instant now) {
-  const std::deque<Drop>& drops = world.drops.latest();
+// Drops has the single messages. Here the problem is reported for the client that can solve it.
+void ProblemWatch::look_at_drops(BrokerContext& context, HeldUp& held_up, Instant now) {
+  const std::deque<Drop>& drops = context.telemetry.drops.latest();
   const auto first = std::lower_bound(
       drops.begin(), drops.end(), next_drop_,
       [](const Drop& drop, std::uint64_t sequence) { return drop.sequence < sequence; });
-  Problems& problems = world.notes.problems;
+  Problems& problems = context.telemetry.notes.problems;
   std::size_t asked = 0;
   for (auto drop = first; drop != drops.end(); ++drop) {
     next_drop_ = drop->sequence + 1;
     if (drop->reason == DropReason::outbox_full)
       problems.see({ProblemKind::slow_reader, drop->client_id, {}, drop->topic, {}, drop->count},
                    now);
+    if (drop->reason == DropReason::packet_too_large)
+      problems.see({ProblemKind::too_large, drop->client_id, {}, drop->topic, {}, drop->count},
+                   now);
     if (drop->reason == DropReason::refused && !is_valid_name(drop->topic))
       problems.see({ProblemKind::bad_topic, drop->client_id, {}, drop->topic, {}, drop->count},
                    now);
-    const Session* session = world.state.find_session(drop->client_id);
+    const Session* session = context.state.find_session(drop->client_id);
     // Of a publisher that was refused; a receiver that is full has no other one.
     if (drop->reason == DropReason::queue_full && asked++ < kBlockedMax)
-      for (const std::string& receiver : full_receivers(world, drop->topic))
-        if (receiver != drop->client_id && (session == nullptr || !is_full(world, *session, 1)))
-          held_up[receiver].insert(drop->client_id);
+      if (session == nullptr || !is_full(context, *session, 1))
+        hold_up(context, held_up, drop->client_id, drop->topic, now);
     if (drop->reason != DropReason::not_authorized) continue;
-    const bool sent =
-        session != nullptr && !is_granted(world, *session, world.connections.of(session->id),
-                                          Action::publish, drop->topic);
+    const bool sent = session != nullptr &&
+                      !is_granted(context, *session, context.clients.connections.of(session->id),
+                                  Action::publish, drop->topic);
     problems.see({ProblemKind::denied,
                   drop->client_id,
                   {},
@@ -180,12 +203,12 @@ void ProblemWatch::look_at_drops(World& world, HeldUp& held_up, Instant now) {
 }
 
 // A client that is connected and has not confirmed its oldest message for a while.
-void ProblemWatch::look_at_sessions(World& world, Instant now) {
-  const std::size_t end = world.state.session_slots();
+void ProblemWatch::look_at_sessions(BrokerContext& context, Instant now) {
+  const std::size_t end = context.state.session_slots();
   if (next_session_ >= end) next_session_ = 0;
   for (std::size_t visits = 0; visits < kSessionsMax && next_session_ < end; ++visits) {
     const auto id = static_cast<SessionId>(next_session_++);
-    const Session* session = world.state.session(id);
+    const Session* session = context.state.session(id);
     const bool waits = session != nullptr && session->connected() &&
                        session->outgoing.inflight_count() > 0 &&
                        session->outgoing.queued_count() > 0;
@@ -201,8 +224,8 @@ void ProblemWatch::look_at_sessions(World& world, Instant now) {
     if (ms < kUnconfirmedS * kMsPerS) continue;
     const std::string since = age_of(ms);
     const std::string count = std::to_string(session->outgoing.size());
-    world.notes.problems.see({ProblemKind::unconfirmed, session->client_id, {}, since, count, 0},
-                             now);
+    context.telemetry.notes.problems.see(
+        {ProblemKind::unconfirmed, session->client_id, {}, since, count, 0}, now);
   }
 }
 
@@ -213,15 +236,15 @@ bool ProblemWatch::gets(const Session& session, std::string_view topic) {
   });
 }
 
-void ProblemWatch::look_at_topics(World& world, Instant now) {
+void ProblemWatch::look_at_topics(BrokerContext& context, Instant now) {
   if (topics_.empty()) {
-    topics_ = world.unmatched.take(now);
+    topics_ = context.telemetry.unmatched.take(now);
     topic_session_ = 0;
   }
-  const std::size_t end = world.state.session_slots();
+  const std::size_t end = context.state.session_slots();
   for (std::size_t compared = 0; !topics_.empty() && compared < kComparedMax;) {
     if (topic_session_ >= end) return topics_.clear();
-    const Session* session = world.state.session(static_cast<SessionId>(topic_session_++));
+    const Session* session = context.state.session(static_cast<SessionId>(topic_session_++));
     ++compared;
     if (session == nullptr) continue;
     for (const std::string& filter : session->filters) {
@@ -234,8 +257,8 @@ void ProblemWatch::look_at_topics(World& world, Instant now) {
         if (miss == NearMiss::none || miss == NearMiss::level) continue;  // Levels may be meant.
         if (gets(*session, topic)) continue;
         const std::string text = filter + "' " + std::string(sentence_of(miss));
-        world.notes.problems.see({ProblemKind::near_miss, topic, {}, text, session->client_id},
-                                 now);
+        context.telemetry.notes.problems.see(
+            {ProblemKind::near_miss, session->client_id, {}, topic, text}, now);
       }
     }
   }

@@ -1,13 +1,12 @@
 // ProblemWatch: the problems that no single packet shows: full queues and the publishers that wait
 // for them, messages that were dropped, limits, clients that confirm nothing, topics that nearly
-// match a subscription. It looks at the World about every half a second, a bounded part of it each
-// time, so that messages pay nothing.
-// Owned by the node; core thread.
+// match a subscription. It looks at the BrokerContext about every half a second, a bounded part of
+// it each time, so that messages pay nothing. Owned by the node; core thread.
 #pragma once
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "broker/turn.hpp"
+#include "broker/context.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -22,15 +21,18 @@ class ProblemWatch {
  public:
   static constexpr std::int64_t kUnconfirmedS = 60;
 
-  void look(World& world, Instant now);
+  void look(BrokerContext& context, Instant now);
 
  private:
   using HeldUp = std::map<std::string, std::set<std::string>>;  // Publishers, by full receiver.
-  void look_at_queues(World& world, HeldUp& held_up, Instant now);
-  void look_at_drops(World& world, HeldUp& held_up, Instant now);
-  void look_at_sessions(World& world, Instant now);
+  // The publisher cannot publish to the topic now, because of full receivers.
+  static void hold_up(BrokerContext& context, HeldUp& held_up, const std::string& publisher,
+                      std::string_view topic, Instant now);
+  void look_at_queues(BrokerContext& context, HeldUp& held_up, Instant now);
+  void look_at_drops(BrokerContext& context, HeldUp& held_up, Instant now);
+  void look_at_sessions(BrokerContext& context, Instant now);
   static bool gets(const Session& session, std::string_view topic);
-  void look_at_topics(World& world, Instant now);
+  void look_at_topics(BrokerContext& context, Instant now);
 
   std::uint64_t next_drop_ = 1;  // Its sequence.
   struct Front {
@@ -44,7 +46,7 @@ class ProblemWatch {
 };
 
 // The clients whose full queues keep this publisher waiting, or from which its message was dropped.
-std::vector<std::string> full_receivers(const World& world, std::string_view topic);
+std::vector<std::string> full_receivers(const BrokerContext& context, std::string_view topic);
 // The topic of the message with which a publisher waits; empty: it does not.
 std::string_view blocked_topic(const Connection& connection);
 

@@ -16,10 +16,12 @@ std::string_view cut(std::string_view text) {
 
 // Puts the fields of the problem in the places that the rule names.
 std::string fill(std::string_view words, const Problem& problem) {
-  const std::pair<std::string_view, const std::string&> fields[] = {{"{who}", problem.who},
+  const std::string action = problem.other.substr(0, problem.other.find(' '));
+  const std::pair<std::string_view, const std::string&> fields[] = {{"{subject}", problem.subject},
                                                                     {"{address}", problem.address},
                                                                     {"{detail}", problem.detail},
-                                                                    {"{other}", problem.other}};
+                                                                    {"{other}", problem.other},
+                                                                    {"{action}", action}};
   std::string text;
   while (!words.empty()) {
     const auto field = std::find_if(std::begin(fields), std::end(fields),
@@ -37,7 +39,8 @@ std::string fill(std::string_view words, const Problem& problem) {
 
 void write(const Problem& problem, Writer& writer) {
   writer.varint_bytes(rule_of(problem.kind).name);
-  for (const std::string* text : {&problem.who, &problem.address, &problem.detail, &problem.other})
+  for (const std::string* text :
+       {&problem.subject, &problem.address, &problem.detail, &problem.other})
     writer.varint_bytes(*text);
   writer.u64(static_cast<std::uint64_t>(problem.since.ms));
   writer.u64(static_cast<std::uint64_t>(problem.last.ms));
@@ -48,7 +51,7 @@ void write(const Problem& problem, Writer& writer) {
 Problem read_problem(Reader& reader) {
   Problem problem;
   problem.kind = problem_kind_of(reader.varint_bytes());
-  for (std::string* text : {&problem.who, &problem.address, &problem.detail, &problem.other})
+  for (std::string* text : {&problem.subject, &problem.address, &problem.detail, &problem.other})
     *text = cut(reader.varint_bytes());
   problem.since.ms = static_cast<std::int64_t>(reader.u64());
   problem.last.ms = static_cast<std::int64_t>(reader.u64());
@@ -68,18 +71,36 @@ std::string remedy_of(const Problem& problem) {
   return fill(rule_of(problem.kind).remedy, problem);
 }
 
+std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all) {
+  constexpr std::size_t kMost = 3;
+  std::vector<Problem> first;
+  std::map<std::pair<ProblemKind, bool>, std::vector<std::size_t>> places;  // In `first`.
+  for (const Problem& one : all) {
+    if (rule_of(one.kind).is_effect) continue;
+    if (one.over && one.kind == ProblemKind::queue_filling) continue;  // It is full now, or empty.
+    std::vector<std::size_t>& known = places[{one.kind, one.over}];
+    if (known.size() == kMost) {
+      ++first[known.back()].others;
+    } else {
+      known.push_back(first.size());
+      first.push_back(one);
+    }
+  }
+  return first;
+}
+
 void Problems::see(const Sighting& seen, Instant now) {
   const ProblemRule& rule = rule_of(seen.kind);
   const auto kind = static_cast<std::size_t>(seen.kind);
   seen_[kind] += seen.count;
   Rows& rows = rows_[kind];
-  const std::string_view who = cut(seen.who);
-  auto found = rows.find(who);
+  const std::string_view subject = cut(seen.subject);
+  auto found = rows.find(subject);
   if (found == rows.end()) {
     make_room(rows, false);
-    found = rows.emplace(who, Row{}).first;
+    found = rows.emplace(subject, Row{}).first;
     found->second.problem.kind = seen.kind;
-    found->second.problem.who = who;
+    found->second.problem.subject = subject;
     found->second.window = now;
   }
   Row& row = found->second;
@@ -110,6 +131,20 @@ void Problems::see(const Sighting& seen, Instant now) {
   if (problem.begun) touch(row);
 }
 
+bool Problems::goes_on(ProblemKind kind, std::string_view subject) const {
+  const Rows& rows = rows_[static_cast<std::size_t>(kind)];
+  const auto found = rows.find(cut(subject));
+  return found != rows.end() && found->second.problem.begun && !found->second.problem.over;
+}
+
+void Problems::end(ProblemKind kind, std::string_view subject) {
+  Rows& rows = rows_[static_cast<std::size_t>(kind)];
+  const auto found = rows.find(cut(subject));
+  if (found == rows.end() || !found->second.problem.begun || found->second.problem.over) return;
+  found->second.problem.over = true;
+  touch(found->second);
+}
+
 // For one more row that has begun, or for one more candidate.
 void Problems::make_room(Rows& rows, bool begun) {
   const auto is_other = [begun](const auto& one) { return one.second.problem.begun != begun; };
@@ -117,7 +152,7 @@ void Problems::make_room(Rows& rows, bool begun) {
   if (rows.size() < most) return;
   const auto others = static_cast<std::size_t>(std::count_if(rows.begin(), rows.end(), is_other));
   if (rows.size() - others < most) return;
-  // Candidates begin anew all together, so that a storm of them costs nothing each.
+  // Candidates are cleared all at once, so that a storm of them stays cheap.
   if (!begun) {
     std::erase_if(rows, [&](const auto& one) { return !is_other(one); });
     return;
@@ -133,7 +168,7 @@ void Problems::make_room(Rows& rows, bool begun) {
 std::vector<Problems::News> Problems::look(Instant now) {
   std::vector<News> news;
   for (Rows& rows : rows_) {
-    for (auto& [who, row] : rows) {
+    for (auto& [subject, row] : rows) {
       Problem& problem = row.problem;
       if (!problem.begun || problem.over) continue;
       const bool hides = rule_of(problem.kind).hides_connections;
@@ -141,7 +176,9 @@ std::vector<Problems::News> Problems::look(Instant now) {
         problem.over = true;
         row.window = now;
         touch(row);
-        news.push_back({Change::ended, problem});
+        if (!rule_of(problem.kind).is_effect) news.push_back({Change::ended, problem});
+      } else if (rule_of(problem.kind).is_effect) {
+        continue;
       } else if (row.reported.ms == 0) {
         news.push_back({Change::began, problem});
         row.reported = now;
@@ -168,9 +205,9 @@ bool Problems::hides_connections(std::string_view client_id) const {
 std::vector<Problem> Problems::list() const {
   std::vector<Problem> all;
   for (const Rows& rows : rows_)
-    for (const auto& [who, row] : rows)
+    for (const auto& [subject, row] : rows)
       if (row.problem.begun) all.push_back(row.problem);
-  // Of those that go on the worst kind is first, of all others the last one that was seen.
+  // First open problems, the worst kind first; then closed ones, the latest first.
   std::stable_sort(all.begin(), all.end(), [](const Problem& a, const Problem& b) {
     if (a.over != b.over) return b.over;
     if (!a.over && a.kind != b.kind) return a.kind < b.kind;
@@ -181,7 +218,7 @@ std::vector<Problem> Problems::list() const {
 
 const Problem* Problems::worst_at(ProblemKind kind, std::string_view host) const {
   const Problem* worst = nullptr;
-  for (const auto& [who, row] : rows_[static_cast<std::size_t>(kind)])
+  for (const auto& [subject, row] : rows_[static_cast<std::size_t>(kind)])
     if (row.problem.address == host && (worst == nullptr || row.problem.count > worst->count))
       worst = &row.problem;
   return worst;
@@ -201,7 +238,7 @@ std::string Problems::take_unshared(std::size_t bytes_max) {
   if (shared_ == changes_) return bytes;
   std::vector<const Row*> changed;
   for (const Rows& rows : rows_)
-    for (const auto& [who, row] : rows)
+    for (const auto& [subject, row] : rows)
       if (row.changed > shared_) changed.push_back(&row);
   std::sort(changed.begin(), changed.end(),
             [](const Row* a, const Row* b) { return a->changed < b->changed; });
@@ -222,8 +259,8 @@ void Problems::learn(ByteView bytes) {
     if (!reader.ok()) return;
     if (problem.kind == ProblemKind::count) continue;  // Of a newer version.
     Rows& rows = rows_[static_cast<std::size_t>(problem.kind)];
-    if (!rows.contains(problem.who)) make_room(rows, true);
-    Row& row = rows[problem.who];
+    if (!rows.contains(problem.subject)) make_room(rows, true);
+    Row& row = rows[problem.subject];
     row.reported = row.window = problem.last;
     row.problem = std::move(problem);
     touch(row);

@@ -1,9 +1,8 @@
 // Problems: what is wrong with clients, addresses and topics, one row for each kind and culprit.
-// broker/problem_rules.hpp says what is a problem and in which words. Messages never push a row
-// out: each kind has its own room, and the row that was quiet longest makes place for a new one.
-// The standby gets copies, since a failover is when people look. At most about 5 MB, usually
-// some kilobytes.
-// Owned by the broker's World, before that by the node; core thread.
+// broker/problem_rules.hpp says what is a problem and in which words. Each kind has its own space,
+// and a new row replaces the one that was seen least recently, so messages push out no row. The
+// standby gets copies, since a failover is when people look. At most about 5 MB, usually some
+// kilobytes. Owned by the broker's BrokerContext, before that by the node; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -23,7 +22,7 @@ namespace tandemq {
 // Seen once, or `count` times. Texts are cut to Problems::kTextMax.
 struct Sighting {
   ProblemKind kind{};
-  std::string_view who;        // See ProblemKind.
+  std::string_view subject;    // See ProblemKind.
   std::string_view address{};  // Of the client, with its port.
   std::string_view detail{};
   std::string_view other{};
@@ -32,7 +31,7 @@ struct Sighting {
 
 struct Problem {
   ProblemKind kind{};
-  std::string who;
+  std::string subject;
   std::string address;  // Without its port.
   std::string detail;
   std::string other;
@@ -41,10 +40,16 @@ struct Problem {
   std::uint64_t count = 0;
   bool begun = false;  // It was seen as often as its rule asks.
   bool over = false;
+  std::uint64_t others = 0;  // See first_of_each_kind().
 };
 
 std::string finding_of(const Problem& problem);
 std::string remedy_of(const Problem& problem);
+
+// One cause often has many culprits: all devices that lack a certificate, for example. So that they
+// do not hide other problems, only three of each kind are left; the last one counts the others.
+// Effects of other problems are left out.
+std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all);
 
 class Problems {
  public:
@@ -64,13 +69,17 @@ class Problems {
   // reported once a minute if it hides lines of the log.
   std::vector<News> look(Instant now);
 
+  // Whether it was seen and is not over.
+  [[nodiscard]] bool goes_on(ProblemKind kind, std::string_view subject) const;
+  // The problem has become another one. Its end is not logged.
+  void end(ProblemKind kind, std::string_view subject);
   // Whether the log need not have a line for each connection of the client.
   [[nodiscard]] bool hides_connections(std::string_view client_id) const;
-  // Those that have begun, the worst first: what goes on before what is over.
+  // All problems: open ones before those that are over, the worst first.
   [[nodiscard]] std::vector<Problem> list() const;
   // The one that was seen most often at this address, without its port; null: none.
   [[nodiscard]] const Problem* worst_at(ProblemKind kind, std::string_view host) const;
-  // By kind: those that go on, and sightings since the start.
+  // By kind: open problems, and sightings since the start.
   using Counts = std::array<std::uint64_t, kProblemKinds>;
   [[nodiscard]] Counts open_counts() const;
   [[nodiscard]] const Counts& seen_counts() const { return seen_; }
@@ -89,7 +98,7 @@ class Problems {
     Instant reported;           // In the log.
     std::uint64_t changed = 0;  // See changes_.
   };
-  using Rows = std::map<std::string, Row, std::less<>>;  // By `who`.
+  using Rows = std::map<std::string, Row, std::less<>>;  // By subject.
 
   void make_room(Rows& rows, bool begun);
   void touch(Row& row) { row.changed = ++changes_; }

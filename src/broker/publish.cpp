@@ -1,12 +1,13 @@
 #include "broker/publish.hpp"
 
 #include "base/utf8.hpp"
-#include "broker/audit_event.hpp"
+#include "broker/audit.hpp"
 #include "broker/block.hpp"
 #include "broker/deliver.hpp"
 #include "broker/leave.hpp"
 #include "broker/retain.hpp"
 #include "broker/route.hpp"
+#include "broker/site.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -19,16 +20,17 @@ using mqtt::PropertyId;
 using mqtt::QoS;
 using mqtt::ReasonCode;
 
-// A reason against a PUBLISH.
+// Why a PUBLISH is refused.
 struct Objection {
   ReasonCode reason = ReasonCode::success;
   std::string_view why;
   DropReason drop = DropReason::refused;
   bool ends_connection = false;  // Of 5.0.
-  Limit limit = Limit::count;    // That was reached; count: none.
+  Limit limit = Limit::count;    // The limit that was reached; `count`: none.
 };
 
-// Puts the topic in its place [MQTT-3.3.2-8] to [MQTT-3.3.2-12]; success if there is one.
+// Replaces a Topic Alias by its topic [MQTT-3.3.2-8] to [MQTT-3.3.2-12]; success if the packet has
+// a topic now.
 ReasonCode resolve_alias(Connection& connection, mqtt::Publish& packet) {
   if (packet.properties.empty()) return ReasonCode::success;
   const auto alias = packet.properties.number(PropertyId::topic_alias);
@@ -44,9 +46,9 @@ ReasonCode resolve_alias(Connection& connection, mqtt::Publish& packet) {
   return ReasonCode::success;
 }
 
-Objection protocol_objection(const Turn& turn, const Connection& connection,
+Objection protocol_objection(const Step& step, const Connection& connection,
                              const mqtt::Publish& packet) {
-  const MqttConfig& mqtt = turn.world.config.mqtt;
+  const MqttConfig& mqtt = step.context.policy.config.mqtt;
   const bool has_properties = !packet.properties.empty();
   if (has_properties && packet.properties.number(PropertyId::subscription_identifier))
     return {ReasonCode::protocol_error, "a client must not send a Subscription Identifier",
@@ -59,15 +61,15 @@ Objection protocol_objection(const Turn& turn, const Connection& connection,
             true};
   if (packet.qos == QoS::exactly_once && connection.is_v5() &&
       connection.incoming >= receive_maximum(connection) &&  // [MQTT-3.3.4-7]
-      !turn.state.session(connection.session)->has_incoming(packet.packet_id))
+      !step.state.session(connection.session)->has_incoming(packet.packet_id))
     return {ReasonCode::receive_maximum_exceeded, "more QoS 2 messages open than allowed",
             DropReason::refused, true, Limit::receive_maximum};
   return {};
 }
 
-Objection message_objection(const Turn& turn, const Connection& connection,
+Objection message_objection(const Step& step, const Connection& connection,
                             const mqtt::Publish& packet) {
-  const Config& config = turn.world.config;
+  const Config& config = step.context.policy.config;
   if (packet.too_large)
     return {ReasonCode::packet_too_large, packet.payload, DropReason::too_large, false,
             Limit::max_packet_size};
@@ -82,7 +84,8 @@ Objection message_objection(const Turn& turn, const Connection& connection,
             "the topic has a control character (mqtt.allow_control_characters)"};
   if (is_reserved(packet.topic))
     return {ReasonCode::not_authorized, kReservedWhy, DropReason::reserved_topic};
-  if (turn.world.access->has_rules() && !may(turn, connection, Action::publish, packet.topic))
+  if (step.context.policy.access->has_rules() &&
+      !may(step, connection, Action::publish, packet.topic))
     return {ReasonCode::not_authorized, "no right to publish to this topic",
             DropReason::not_authorized};
   const bool claims_text = !packet.properties.empty() &&
@@ -91,154 +94,164 @@ Objection message_objection(const Turn& turn, const Connection& connection,
     return {ReasonCode::payload_format_invalid, "the payload is not the UTF-8 it claims to be"};
   if (!packet.retain || packet.payload.empty()) return {};
   const Limit limit =
-      retain_obstacle(turn.world, packet.topic, packet.topic.size() + packet.payload.size());
+      retain_obstacle(step.context, packet.topic, packet.topic.size() + packet.payload.size());
   if (limit != Limit::count)
     return {ReasonCode::quota_exceeded, full_text(limit), DropReason::queue_full, false, limit};
   return {};
 }
 
-void answer(Turn& turn, Connection& connection, const mqtt::Publish& packet, CommitLevel level,
+void answer(Step& step, Connection& connection, const mqtt::Publish& packet, CommitLevel level,
             ReasonCode reason, std::string_view why) {
   if (packet.qos == QoS::at_most_once) return;
   const bool qos2 = packet.qos == QoS::exactly_once;
   if (reason != ReasonCode::success)
-    turn.happens(Happening::answered, connection.session, reason, packet.packet_id, {});
+    step.record_event(HistoryKind::answered, connection.session, reason, packet.packet_id, {});
   if (qos2 && !mqtt::is_error(reason) &&
-      !turn.state.session(connection.session)->has_incoming(packet.packet_id)) {
-    turn.apply(IncomingTaken{connection.session, packet.packet_id});
+      !step.state.session(connection.session)->has_incoming(packet.packet_id)) {
+    step.apply(IncomingTaken{connection.session, packet.packet_id});
     ++connection.incoming;
     ++connection.received_qos2;
   }
   const auto type = qos2 ? mqtt::PacketType::pubrec : mqtt::PacketType::puback;
-  if (!mqtt::is_error(reason)) ++turn.world.counters.acknowledged[index(level)];
-  turn.send_at(level, connection,
-               mqtt::Ack{type, packet.packet_id, reason, turn.reason_string(connection, why)});
+  if (!mqtt::is_error(reason)) ++step.context.telemetry.counters.acknowledged[index(level)];
+  step.send_at(level, connection,
+               mqtt::Ack{type, packet.packet_id, reason, step.reason_string(connection, why)});
 }
 
 // MQTT 3 has no answer that refuses a message: it is acknowledged, or the connection ends
 // [MQTT311-3.3.5-2]. After that the client sends it again, and nothing behind it gets through. So
 // what would be refused each time is acknowledged and dropped. A quota may have room later: there
 // an acknowledgement would lose a message.
-bool is_acknowledged(const Turn& turn, const Connection& connection, const Objection& objection) {
+bool is_acknowledged(const Step& step, const Connection& connection, const Objection& objection) {
   return !connection.is_v5() && objection.reason != ReasonCode::quota_exceeded &&
-         turn.world.config.mqtt.refused_publish == "acknowledge";
+         step.context.policy.config.mqtt.refused_publish == "acknowledge";
 }
 
-void reject(Turn& turn, Connection& connection, const mqtt::Publish& packet,
+void reject(Step& step, Connection& connection, const mqtt::Publish& packet,
             const Objection& objection) {
   Message message;
   message.topic = packet.topic;
   message.payload = packet.payload;
   if (objection.limit != Limit::count)
-    turn.world.limit_hits.add(objection.limit, connection.client_id);
-  turn.drop(objection.drop, connection.client_id,
+    step.context.telemetry.limit_hits.add(objection.limit, connection.client_id);
+  step.drop(objection.drop, connection.client_id,
             std::make_shared<const Message>(std::move(message)));
   if (!connection.is_v5() && packet.qos == QoS::at_most_once) return;
-  if (is_acknowledged(turn, connection, objection)) {
-    audit_refused(turn, connection, packet.topic, objection.reason, objection.why);
-    turn.happens(Happening::answered, connection.session, ReasonCode::success, packet.packet_id,
-                 {});
-    return answer(turn, connection, packet, connection.ack, ReasonCode::success, {});
+  if (is_acknowledged(step, connection, objection)) {
+    audit_refused(step, connection, packet.topic, objection.reason, objection.why);
+    step.record_event(HistoryKind::answered, connection.session, ReasonCode::success,
+                      packet.packet_id, {});
+    return answer(step, connection, packet, connection.ack, ReasonCode::success, {});
   }
   if (objection.ends_connection || !connection.is_v5())
-    return refuse(turn, connection, objection.reason, objection.why);
-  answer(turn, connection, packet, connection.ack, objection.reason, objection.why);
+    return refuse(step, connection, objection.reason, objection.why);
+  answer(step, connection, packet, connection.ack, objection.reason, objection.why);
 }
 
-// Takes topic and payload out of the packet: on the way of each message nothing is copied.
-std::shared_ptr<Message> message_from(const Turn& turn, const Connection& connection,
+// Moves topic and payload out of the packet, so that nothing is copied.
+std::shared_ptr<Message> message_from(const Step& step, const Connection& connection,
                                       mqtt::Publish& packet) {
   auto made = std::make_shared<Message>();
   Message& message = *made;
   message.qos = packet.qos;
   message.retain = packet.retain;
-  message.published_at = turn.now;
+  message.published_at = step.now;
   message.topic = std::move(packet.topic);
   message.payload = std::move(packet.payload);
   if (packet.retain) message.publisher = connection.client_id;
   if (packet.properties.empty()) return made;
   if (const auto expiry_s = packet.properties.number(PropertyId::message_expiry_interval))
-    message.expires_at = turn.now.plus_s(*expiry_s);
-  message.forwarded = forwarded_properties(packet.properties);
+    message.expires_at = step.now.plus_s(*expiry_s);
+  message.forwarded =
+      forwarded_properties(connection.bridge ? without_via(packet.properties) : packet.properties);
   return made;
 }
 
-void count(Turn& turn, Connection& connection, const Message& message, std::uint16_t packet_id) {
+void count(Step& step, Connection& connection, const Message& message, std::uint16_t packet_id) {
   ++connection.received_count;
-  ++turn.world.counters.messages_received[static_cast<std::size_t>(message.qos)];
-  turn.world.counters.bytes_received += message.payload.size();
+  ++step.context.telemetry.counters.messages_received[static_cast<std::size_t>(message.qos)];
+  step.context.telemetry.counters.bytes_received += message.payload.size();
   connection.received_bytes += message.payload.size();
-  if (turn.world.trace.active())
-    turn.trace(connection, message.topic,
+  if (step.context.telemetry.trace.active())
+    step.trace(connection, message.topic,
                "PUBLISH in qos=" + std::to_string(static_cast<int>(message.qos)) + " id=" +
                    std::to_string(packet_id) + " bytes=" + std::to_string(message.payload.size()));
 }
 
-// There is no room for it, in the queue of a receiver or on the disk.
-void refuse_or_block(Turn& turn, Connection& connection, mqtt::Publish packet, Routed routed) {
+// The message has no room in the queue of a receiver or on the disk.
+void refuse_or_block(Step& step, Connection& connection, mqtt::Publish packet, Routed routed) {
   if (routed == Routed::disk_full && (connection.is_v5() || packet.qos == QoS::at_most_once))
-    return reject(turn, connection, packet,
+    return reject(step, connection, packet,
                   {ReasonCode::quota_exceeded, kDiskFull, DropReason::disk_full});
-  const bool told =
-      connection.is_v5() && turn.world.queue_full.of_topic(packet.topic) == QueueFull::reject;
-  if (!told || routed == Routed::disk_full) return block(turn, connection, std::move(packet));
-  reject(turn, connection, packet,
+  const QueueFull policy = step.context.policy.queue_full.of_topic(packet.topic);
+  const bool gets_error = connection.is_v5() && policy == QueueFull::reject;
+  if (!gets_error || routed == Routed::disk_full) return block(step, connection, std::move(packet));
+  reject(step, connection, packet,
          {ReasonCode::quota_exceeded, "the queue of a receiver is full", DropReason::queue_full});
 }
 
 }  // namespace
 
-void publish(Turn& turn, Connection& connection, mqtt::Publish&& packet) {
+void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
   const ReasonCode alias = resolve_alias(connection, packet);
   if (alias != ReasonCode::success)
-    return refuse(turn, connection, alias, "a Topic Alias that is 0, too high or not yet known");
-  const Objection protocol = protocol_objection(turn, connection, packet);
-  if (protocol.reason != ReasonCode::success) return reject(turn, connection, packet, protocol);
+    return refuse(step, connection, alias, "a Topic Alias that is 0, too high or not yet known");
+  const Objection protocol = protocol_objection(step, connection, packet);
+  if (protocol.reason != ReasonCode::success) return reject(step, connection, packet, protocol);
 
-  // [MQTT-4.3.3-10]: taken before, perhaps in a record on its way. Without DUP it is another
-  // message [MQTT-3.3.1-1]: the client has lost its session state and uses the same packet ids
-  // again.
+  // [MQTT-4.3.3-10]: received before, perhaps in a record that is not committed yet. Without DUP it
+  // is another message [MQTT-3.3.1-1]: the client has lost its session state and uses the same
+  // packet ids again.
   if (packet.qos == QoS::exactly_once && packet.dup &&
-      turn.state.session(connection.session)->has_incoming(packet.packet_id)) {
-    turn.wait_for_log(connection);
-    turn.send_at(turn.world.ack.of_topic(packet.topic, connection.ack), connection,
+      step.state.session(connection.session)->has_incoming(packet.packet_id)) {
+    step.wait_for_log(connection);
+    step.send_at(step.context.policy.ack.of_topic(packet.topic, connection.ack), connection,
                  mqtt::Ack{mqtt::PacketType::pubrec, packet.packet_id, {}, {}});
     return;
   }
-  const Objection objection = message_objection(turn, connection, packet);
-  if (objection.reason != ReasonCode::success) return reject(turn, connection, packet, objection);
+  const Objection objection = message_objection(step, connection, packet);
+  if (objection.reason != ReasonCode::success) return reject(step, connection, packet, objection);
 
   const bool may_wait = packet.qos != QoS::at_most_once;
-  const CommitLevel level = turn.world.ack.of_topic(packet.topic, connection.ack);
-  Publication publication{message_from(turn, connection, packet), connection.session, may_wait};
+  const CommitLevel level = step.context.policy.ack.of_topic(packet.topic, connection.ack);
+  Arrival arrival;
+  if (connection.bridge) arrival = arrive(step, connection, packet);
+  if (arrival.repeated) {
+    step.wait_for_log();  // The first one may be in a record that is not committed yet.
+    return answer(step, connection, packet, level, ReasonCode::success, {});
+  }
+  Publication publication{message_from(step, connection, packet), connection.session, may_wait};
+  publication.message->via = std::move(arrival.via);
+  publication.site_digest = arrival.digest;
   publication.packet_id = packet.packet_id;
   publication.dup = packet.dup;
-  count(turn, connection, *publication.message, packet.packet_id);
-  const Routed routed = route(turn, publication);
+  count(step, connection, *publication.message, packet.packet_id);
+  const Routed routed = route(step, publication);
   if (routed == Routed::queue_full || routed == Routed::disk_full) {
     packet.topic = std::move(publication.message->topic);
     packet.payload = std::move(publication.message->payload);
-    return refuse_or_block(turn, connection, std::move(packet), routed);
+    return refuse_or_block(step, connection, std::move(packet), routed);
   }
-  // A PUBREC says it too late to matter, and its receivers may come before the PUBREL.
-  const bool nobody =
+  // Not in a PUBREC: subscribers may still come before the PUBREL.
+  const bool is_unmatched =
       routed == Routed::no_subscribers && connection.is_v5() && packet.qos == QoS::at_least_once;
-  answer(turn, connection, packet, level,
-         nobody ? ReasonCode::no_matching_subscribers : ReasonCode::success, {});
+  answer(step, connection, packet, level,
+         is_unmatched ? ReasonCode::no_matching_subscribers : ReasonCode::success, {});
 }
 
-void pubrel(Turn& turn, Connection& connection, const mqtt::Ack& packet) {
-  // An unknown packet id was released before, by a PUBREL whose PUBCOMP got lost: success again,
-  // as the field does, and not 0x92.
-  if (turn.state.session(connection.session)->has_incoming(packet.packet_id)) {
-    turn.apply(IncomingReleased{connection.session, packet.packet_id});
+void pubrel(Step& step, Connection& connection, const mqtt::Ack& packet) {
+  // An unknown packet id was released before, by a PUBREL whose PUBCOMP was lost. The answer is
+  // success again, as of other brokers, and not 0x92.
+  if (step.state.session(connection.session)->has_incoming(packet.packet_id)) {
+    step.apply(IncomingReleased{connection.session, packet.packet_id});
     if (connection.incoming > 0) --connection.incoming;  // It may be an earlier connection's.
   }
-  turn.happens(Happening::pubrel_in, connection.session, packet.reason, packet.packet_id, {});
-  turn.wait_for_log(connection);
-  // The id is free from now on: a node that did not know that would take what comes next under it
-  // for a repetition.
-  turn.send_at(std::max(connection.ack, turn.world.level), connection,
+  step.record_event(HistoryKind::pubrel_in, connection.session, packet.reason, packet.packet_id,
+                    {});
+  step.wait_for_log(connection);
+  // The id is free from now on. A node without this record would mistake the next message with this
+  // id for a repetition.
+  step.send_at(std::max(connection.ack, step.context.policy.level), connection,
                mqtt::Ack{mqtt::PacketType::pubcomp, packet.packet_id, {}, {}});
 }
 

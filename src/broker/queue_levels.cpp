@@ -1,6 +1,6 @@
 #include "broker/queue_levels.hpp"
 
-#include "broker/turn.hpp"
+#include "broker/context.hpp"
 #include "config/queue_full_rule.hpp"
 
 #include <algorithm>
@@ -80,11 +80,12 @@ void QueueLevels::forget(SessionId session) {
   if (const auto found = levels_.find(session); found != levels_.end()) lower(found, 0);
 }
 
-std::vector<SessionId> QueueLevels::look(const World& world) {
+std::vector<SessionId> QueueLevels::look(const BrokerContext& context) {
   auto entry = levels_.lower_bound(next_);
   for (std::size_t visits = 0; visits < kVisits && entry != levels_.end(); ++visits) {
     const auto here = entry++;
-    const unsigned percent = fill_of(*world.state.session(here->first), world.config.limits, 0, 0);
+    const unsigned percent =
+        fill_of(*context.state.session(here->first), context.policy.config.limits, 0, 0);
     const std::size_t level = level_of(percent + kFallen);
     if (level < here->second) lower(here, level);
   }
@@ -95,17 +96,18 @@ std::vector<SessionId> QueueLevels::look(const World& world) {
   return std::exchange(risen_, {});
 }
 
-QueueReport inspect_queue(const World& world, const Session& session, Instant now) {
+QueueReport inspect_queue(const BrokerContext& context, const Session& session, Instant now) {
   const Outgoing& queue = session.outgoing;
   QueueReport report;
   report.client_id = session.client_id;
-  report.percent = fill_of(session, world.config.limits, 0, 0);
+  report.percent = fill_of(session, context.policy.config.limits, 0, 0);
   report.messages = queue.queued_count();
   report.bytes = queue.queued_bytes();
   report.away_since = session.suspended_at;
-  report.policy = world.config.limits.queue_full;
+  report.policy = context.policy.config.limits.queue_full;
+  report.has_rules = !context.policy.config.queue_full_rules.empty();
   if (report.messages == 0) return report;
-  // What is in the queue has come since its oldest message was published.
+  // The queue has grown since its oldest message was published.
   const MessageRef& oldest = queue[queue.inflight_count()].message();
   const Instant since = oldest ? oldest->published_at : session.suspended_at;
   const std::int64_t took_ms = since.is_never() ? 0 : ms_between(since, now);
@@ -116,19 +118,20 @@ QueueReport inspect_queue(const World& world, const Session& session, Instant no
   return report;
 }
 
-std::vector<QueueReport> list_fullest_queues(const World& world, Instant now, std::size_t count) {
+std::vector<QueueReport> list_fullest_queues(const BrokerContext& context, Instant now,
+                                             std::size_t count) {
   std::vector<std::pair<unsigned, const Session*>> all;
-  for (const auto& [id, level] : world.queue_levels.sessions()) {
+  for (const auto& [id, level] : context.telemetry.queue_levels.sessions()) {
     if (all.size() == kVisits) break;
-    const Session* session = world.state.session(id);
-    all.emplace_back(fill_of(*session, world.config.limits, 0, 0), session);
+    const Session* session = context.state.session(id);
+    all.emplace_back(fill_of(*session, context.policy.config.limits, 0, 0), session);
   }
   const auto end = all.begin() + static_cast<std::ptrdiff_t>(std::min(count, all.size()));
   std::partial_sort(all.begin(), end, all.end(),
                     [](const auto& a, const auto& b) { return a.first > b.first; });
   std::vector<QueueReport> fullest;
   for (auto one = all.begin(); one != end; ++one)
-    fullest.push_back(inspect_queue(world, *one->second, now));
+    fullest.push_back(inspect_queue(context, *one->second, now));
   return fullest;
 }
 
@@ -146,7 +149,8 @@ std::string sentence_of(const QueueReport& report, std::string (*show)(std::int6
   }
   if (report.full_in_ms > 0) text += " and is full in about " + about(report.full_in_ms);
   return text.append("; ").append(what_follows(report.policy)) +
-         " (limits.queue_full = " + std::string(name(report.policy)) + ")";
+         " (limits.queue_full = " + std::string(name(report.policy)) + ")" +
+         (report.has_rules ? ", except for topics with a rule of their own (queue_full)" : "");
 }
 
 }  // namespace tandemq

@@ -1,12 +1,12 @@
 // QueueLevels: the sessions whose queue is at least half full, and how far each has risen, for the
 // warnings in the log, the metrics and the doctor. A queue that is less than half full costs two
 // comparisons a message and is not known here.
-// Owned by the broker's World; core thread.
+// Owned by the broker's BrokerContext; core thread.
 #pragma once
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "config/config.hpp"
+#include "config/limits_config.hpp"
 #include "session/session.hpp"
 
 #include <array>
@@ -18,7 +18,7 @@
 
 namespace tandemq {
 
-struct World;
+struct BrokerContext;
 
 // What may wait for a session.
 struct QueueLimits {
@@ -46,7 +46,7 @@ class QueueLevels {
 
   // To be called about every half a second. Forgets queues that have fallen well below their level,
   // and returns the sessions that have risen to another one since the last call.
-  std::vector<SessionId> look(const World& world);
+  std::vector<SessionId> look(const BrokerContext& context);
 
   // Sessions at or above each of kPercent.
   [[nodiscard]] const std::array<std::size_t, kPercent.size()>& counts() const { return counts_; }
@@ -60,7 +60,7 @@ class QueueLevels {
   std::map<SessionId, std::size_t> levels_;
   std::array<std::size_t, kPercent.size()> counts_{};
   std::vector<SessionId> risen_;
-  SessionId next_{};  // Where look() goes on.
+  SessionId next_{};  // Where look() continues.
 };
 
 // How full the queue of a session is, and since when.
@@ -71,12 +71,14 @@ struct QueueReport {
   std::uint64_t bytes = 0;
   Instant away_since = Instant::never();  // Never: the client is connected.
   std::uint64_t per_hour = 0;             // Messages by which it has grown; 0: not known.
-  std::int64_t full_in_ms = 0;            // If it goes on like this; 0: not known, or full.
+  std::int64_t full_in_ms = 0;            // At this rate; 0: not known, or full.
   QueueFull policy{};                     // limits.queue_full
+  bool has_rules = false;                 // Some topics have another one (queue_full).
 };
-QueueReport inspect_queue(const World& world, const Session& session, Instant now);
+QueueReport inspect_queue(const BrokerContext& context, const Session& session, Instant now);
 // The fullest ones of those that are at least half full, the fullest first.
-std::vector<QueueReport> list_fullest_queues(const World& world, Instant now, std::size_t count);
+std::vector<QueueReport> list_fullest_queues(const BrokerContext& context, Instant now,
+                                             std::size_t count);
 // "the queue of 'c' is 80 % full (...); ..."; `show` makes a time readable.
 std::string sentence_of(const QueueReport& report, std::string (*show)(std::int64_t ms));
 

@@ -1,8 +1,8 @@
-// Queue room: what leaves a full queue so that one more message can be queued. The work for one
+// Queue room: removes messages from a full queue, so that one more can be queued. The work for one
 // message is bounded, however long the queue is and however large the message.
 #pragma once
 
-#include "broker/turn.hpp"
+#include "broker/step.hpp"
 
 #include <cstddef>
 
@@ -11,12 +11,12 @@ namespace tandemq {
 inline constexpr std::size_t kRemovedMax = 2'000;  // For one message, from all queues together.
 
 // Removes a queued delivery, which is counted as dropped.
-void discard(Turn& turn, const Session& session, const Delivery& delivery, DropReason reason);
+void discard(Step& step, const Session& session, const Delivery& delivery, DropReason reason);
 
-// Expired messages leave first, wherever they stand in the queue; then, if `drops_oldest`, the
-// oldest ones, as far as `removals` goes, which is what is left of kRemovedMax. False: there is no
-// room for a message of this size.
-bool make_room(Turn& turn, const Session& session, std::size_t message_size, bool drops_oldest,
+// Removes expired messages first, anywhere in the queue. Then, if `drops_oldest`, removes the
+// oldest ones, at most `removals`, which is what is left of kRemovedMax. Returns whether a message
+// of this size fits.
+bool make_room(Step& step, const Session& session, std::size_t message_size, bool drops_oldest,
                std::size_t& removals);
 
 }  // namespace tandemq

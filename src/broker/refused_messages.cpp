@@ -7,14 +7,14 @@
 namespace tandemq {
 namespace {
 
-void queue(Turn& turn, const Session& session, const Delivery& delivery) {
+void queue(Step& step, const Session& session, const Delivery& delivery) {
   Queued queued;
   queued.session = session.id;
   queued.sequence = session.outgoing.next_sequence();
   queued.message = delivery.message_id();
   queued.qos = delivery.qos;
   queued.retain = delivery.retain;
-  turn.apply(queued);
+  step.apply(queued);
 }
 
 }  // namespace
@@ -23,28 +23,28 @@ std::string refused_session_of(std::string_view bridge) {
   return std::string(bridge) + "/refused";
 }
 
-void keep_refused(Turn& turn, const Session& bridge, const Delivery& delivery) {
+void keep_refused(Step& step, const Session& bridge, const Delivery& delivery) {
   if (delivery.message_id() == MessageId::none) return;  // PUBREC has given it away.
   const std::string client_id = refused_session_of(bridge.client_id);
-  if (turn.state.find_session(client_id) == nullptr) prepare_session(turn, client_id, {});
-  const Session& kept = *turn.state.find_session(client_id);
+  if (step.state.find_session(client_id) == nullptr) prepare_session(step, client_id, {});
+  const Session& kept = *step.state.find_session(client_id);
   if (kept.outgoing.size() >= kRefusedMax)
-    discard(turn, kept, kept.outgoing[0], DropReason::refused);
-  queue(turn, kept, delivery);
+    discard(step, kept, kept.outgoing[0], DropReason::refused);
+  queue(step, kept, delivery);
 }
 
-std::size_t retry_refused(Turn& turn, const std::string& bridge) {
-  const Session* const kept = turn.state.find_session(refused_session_of(bridge));
-  const Session* const session = turn.state.find_session(bridge);
+std::size_t retry_refused(Step& step, const std::string& bridge) {
+  const Session* const kept = step.state.find_session(refused_session_of(bridge));
+  const Session* const session = step.state.find_session(bridge);
   if (kept == nullptr || session == nullptr) return 0;
   std::size_t moved = 0;
   for (; moved < kOperatePage && kept->outgoing.size() > 0; ++moved) {
     const Delivery& oldest = kept->outgoing[0];
-    queue(turn, *session, oldest);
-    turn.apply(Discarded{kept->id, oldest.sequence});
+    queue(step, *session, oldest);
+    step.apply(Discarded{kept->id, oldest.sequence});
   }
-  if (Connection* const connection = turn.world.connections.of(session->id))
-    pump(turn, *connection);
+  if (Connection* const connection = step.context.clients.connections.of(session->id))
+    pump(step, *connection);
   return moved;
 }
 

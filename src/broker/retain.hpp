@@ -2,26 +2,26 @@
 // a million topics neither holds up the core nor overruns the subscriber's outbox.
 #pragma once
 
-#include "broker/turn.hpp"
+#include "broker/step.hpp"
 
 namespace tandemq {
 
 // Which limit a message of this size under this topic would break if it were retained; count: none.
-Limit retain_obstacle(const World& world, std::string_view topic, std::size_t size);
+Limit retain_obstacle(const BrokerContext& context, std::string_view topic, std::size_t size);
 std::string_view full_text(Limit limit);  // A Reason String for that.
 
-// Begins to send what matches; goes on with continue_retained().
-void add_retained(Turn& turn, Connection& connection, std::string_view filter,
+// Begins to send the messages that match. continue_retained() sends the rest.
+void add_retained(Step& step, Connection& connection, std::string_view filter,
                   const Subscription& subscription);
-// The next page of each walk, if the pages before have been taken.
-void continue_retained(Turn& turn, Connection& connection);
+// Sends the next page, if the client has received the one before.
+void continue_retained(Step& step, Connection& connection);
 // The connection ends before all are sent: the next one of a lasting session continues there.
-void suspend_retained(Turn& turn, Connection& connection);
-void resume_retained(Turn& turn, Connection& connection);
-void forget_retained(Turn& turn, SessionId session);  // It ends.
-// The subscription ends, or is made anew [MQTT-3.10.4-2].
+void suspend_retained(Step& step, Connection& connection);
+void resume_retained(Step& step, Connection& connection);
+void forget_retained(Step& step, SessionId session);  // It ends.
+// The subscription ends, or is replaced [MQTT-3.10.4-2].
 void end_retained(Connection& connection, std::string_view filter);
-// A retained message whose time has come.
-void expire_retained(Turn& turn, std::string_view topic);
+// Deletes a retained message that has expired.
+void expire_retained(Step& step, std::string_view topic);
 
 }  // namespace tandemq

@@ -1,10 +1,11 @@
 #include "broker/route.hpp"
 
-#include "broker/audit_event.hpp"
+#include "broker/audit.hpp"
 #include "broker/deliver.hpp"
 #include "broker/problem_notes.hpp"
 #include "broker/queue_room.hpp"
 #include "broker/share.hpp"
+#include "broker/site.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -13,40 +14,40 @@
 namespace tandemq {
 namespace {
 
-// Who gets it by subscription and may read it.
-void choose_targets(Turn& turn, const Publication& publication) {
-  World& world = turn.world;
+// Chooses the sessions whose subscriptions match.
+void choose_targets(Step& step, const Publication& publication) {
+  BrokerContext& context = step.context;
   const Message& message = *publication.message;
   const auto qos = static_cast<std::uint8_t>(message.qos);
-  world.targets.clear();
-  turn.state.subscriptions().match(message.topic, world.matches);
-  for (const Subscription& subscription : world.matches.direct) {
+  context.routing.targets.clear();
+  step.state.subscriptions().match(message.topic, context.routing.matches);
+  for (const Subscription& subscription : context.routing.matches.direct) {
     const bool own = subscription.session == publication.publisher;
     if (own && subscription.options.no_local) continue;
-    world.targets.add(subscription, qos);
+    context.routing.targets.add(subscription, qos);
     if (!own) continue;
-    if (Connection* connection = world.connections.of(subscription.session))
-      note_echo(turn, *connection, message);
+    if (Connection* connection = context.clients.connections.of(subscription.session))
+      note_echo(step, *connection, message);
   }
-  for (const Matches::Group& group : world.matches.groups) {
+  for (const Matches::Group& group : context.routing.matches.groups) {
     const SharedChoice choice =
-        choose_member(turn, group.key, *group.members, {&message, message.size(), message.qos});
+        choose_member(step, group.key, *group.members, {&message, message.size(), message.qos});
     const Subscription& taker = choice ? *choice.member : group.members->front();
-    Target& target = world.targets.add_shared(taker, qos, group.key);
+    Target& target = context.routing.targets.add_shared(taker, qos, group.key);
     target.revoked = !choice;
     target.granted = choice && choice.taking != Taking::denied;
   }
-  for (Target& target : world.targets.list()) {
-    target.who = turn.state.session(target.session);
-    target.connection = world.connections.of(target.session);
+  for (Target& target : context.routing.targets.list()) {
+    target.session = step.state.session(target.session_id);
+    target.connection = context.clients.connections.of(target.session_id);
   }
 }
 
-// Makes of the target what those of its subscriptions do that the rules in force grant.
-void narrow(Turn& turn, const Publication& publication, Target& target) {
-  if (target.share != 0) return;  // choose_member() has asked.
-  const Session& session = *target.who;
-  const Revoked::Filters* revoked = turn.world.revoked.of(turn, session);
+// Limits the target to those of its subscriptions that the rules in force grant.
+void narrow(Step& step, const Publication& publication, Target& target) {
+  if (target.share != 0) return;  // choose_member() has checked it.
+  const Session& session = *target.session;
+  const DeniedSubscriptions::Filters* revoked = step.context.policy.denied.of(step, session);
   if (revoked == nullptr) return;
   const Message& message = *publication.message;
   const auto concerns = [&](const std::string& filter) {
@@ -57,7 +58,7 @@ void narrow(Turn& turn, const Publication& publication, Target& target) {
   left.revoked = true;
   for (const std::string& filter : session.filters) {
     if (!concerns(filter) || std::binary_search(revoked->begin(), revoked->end(), filter)) continue;
-    const Subscription& subscription = *turn.state.subscriptions().find(filter, session.id);
+    const Subscription& subscription = *step.state.subscriptions().find(filter, session.id);
     if (subscription.options.no_local && session.id == publication.publisher) continue;
     left.revoked = false;
     left.join(subscription, static_cast<std::uint8_t>(message.qos));
@@ -68,139 +69,151 @@ void narrow(Turn& turn, const Publication& publication, Target& target) {
   target.subscription_ids = std::move(left.subscription_ids);
 }
 
-void drop_unreadable(Turn& turn, const Publication& publication) {
-  if (!turn.world.access->has_rules()) return;
+void drop_unreadable(Step& step, const Publication& publication) {
+  if (!step.context.policy.access->has_rules()) return;
   const Message& message = *publication.message;
-  auto& targets = turn.world.targets.list();
+  auto& targets = step.context.routing.targets.list();
   MessageRef copy;  // The message itself gets its id and times later.
-  for (Target& target : targets) narrow(turn, publication, target);
+  for (Target& target : targets) narrow(step, publication, target);
   std::erase_if(targets, [&](const Target& target) {
-    const Session& session = *target.who;
-    if (!target.revoked && (target.granted || is_granted(turn.world, session, target.connection,
+    const Session& session = *target.session;
+    if (!target.revoked && (target.granted || is_granted(step.context, session, target.connection,
                                                          Action::receive, message.topic)))
       return false;
-    if (!target.revoked) audit_receive_denied(turn, session, message.topic);
+    if (!target.revoked) audit_receive_denied(step, session, message.topic);
     if (!copy) copy = std::make_shared<Message>(message);
-    turn.drop(DropReason::not_authorized, session.client_id, copy);
+    step.drop(DropReason::not_authorized, session.client_id, copy);
     return true;
   });
 }
 
 // [MQTT-3.1.2-24]. Decided before the message has an id: the log must not hold it for them.
-void drop_too_large(Turn& turn, const Publication& publication) {
+void drop_too_large(Step& step, const Publication& publication) {
   const Message& message = *publication.message;
   MessageRef copy;
-  std::erase_if(turn.world.targets.list(), [&](const Target& target) {
+  std::erase_if(step.context.routing.targets.list(), [&](const Target& target) {
     if (target.connection == nullptr ||
         fits(*target.connection, message, static_cast<mqtt::QoS>(target.qos),
              target.subscription_ids))
       return false;
     if (!copy) copy = std::make_shared<Message>(message);
-    turn.drop(DropReason::packet_too_large, target.who->client_id, copy);
+    step.drop(DropReason::packet_too_large, target.session->client_id, copy);
     return true;
   });
 }
 
-// QoS 0 for somebody who is away is kept only if the operator wants it.
-bool must_store(const World& world, const Target& target) {
-  return target.who->durable && (target.qos > 0 || world.config.mqtt.queue_qos0);
+// QoS 0 is queued for an absent client only if mqtt.queue_qos0 is set.
+bool must_store(const BrokerContext& context, const Target& target) {
+  return target.session->durable && (target.qos > 0 || context.policy.config.mqtt.queue_qos0);
 }
 
-// Then there is neither a queue nor the log that it could go to.
-bool is_only_forwarded(const World& world, const Message& message) {
-  return message.qos == mqtt::QoS::at_most_once && !message.retain && !world.config.mqtt.queue_qos0;
+// Whether the message can go neither to a queue nor to the log.
+bool is_only_forwarded(const BrokerContext& context, const Message& message) {
+  return message.qos == mqtt::QoS::at_most_once && !message.retain &&
+         !context.policy.config.mqtt.queue_qos0;
 }
 
-bool takes_queue_room(const World& world, const Target& target) {
-  if (sends_at_once(*target.who, target.connection, static_cast<mqtt::QoS>(target.qos)))
+bool takes_queue_room(const BrokerContext& context, const Target& target) {
+  if (sends_at_once(*target.session, target.connection, static_cast<mqtt::QoS>(target.qos)))
     return false;
-  return target.qos > 0 || must_store(world, target);
+  return target.qos > 0 || must_store(context, target);
 }
 
 // Makes room in full queues, and marks the targets that have none; true if there are any.
-bool mark_full(Turn& turn, const Message& message) {
-  World& world = turn.world;
+bool mark_full(Step& step, const Message& message) {
+  BrokerContext& context = step.context;
   bool any = false;
-  if (is_only_forwarded(world, message)) return any;
+  if (is_only_forwarded(context, message)) return any;
   std::size_t removals = kRemovedMax;
-  for (Target& target : world.targets.list()) {
-    const Session& session = *target.who;
-    if (!takes_queue_room(world, target)) continue;
-    world.queue_levels.note(session, world.config.limits, message.size());
-    if (!is_full(world, session, message.size())) continue;
+  for (Target& target : context.routing.targets.list()) {
+    const Session& session = *target.session;
+    if (!takes_queue_room(context, target)) continue;
+    context.telemetry.queue_levels.note(session, context.policy.config.limits, message.size());
+    if (!is_full(context, session, message.size())) continue;
     // A site that cannot be reached must not stop the clients of this one.
-    const bool drops_oldest =
-        session.bridge || world.queue_full.of_topic(message.topic) == QueueFull::drop_oldest;
-    target.full = !make_room(turn, session, message.size(), drops_oldest, removals);
+    const bool drops_oldest = session.bridge || context.policy.queue_full.of_topic(message.topic) ==
+                                                    QueueFull::drop_oldest;
+    target.full = !make_room(step, session, message.size(), drops_oldest, removals);
     any = any || target.full;
   }
   return any;
 }
 
-bool needs_log(Turn& turn, const Message& message) {
-  if (is_only_forwarded(turn.world, message)) return false;
+bool needs_log(Step& step, const Message& message) {
+  if (is_only_forwarded(step.context, message)) return false;
   if (message.retain && !message.payload.empty()) return true;
-  const auto& targets = turn.world.targets.list();
+  const auto& targets = step.context.routing.targets.list();
   return std::any_of(targets.begin(), targets.end(), [&](const Target& target) {
     const bool away = target.connection == nullptr;
-    return !target.full && (target.qos > 0 || away) && must_store(turn.world, target);
+    return !target.full && (target.qos > 0 || away) && must_store(step.context, target);
   });
 }
 
 // [MQTT-3.3.1-5] to [MQTT-3.3.1-8]: kept, replaced, or removed by an empty one.
-void keep_retained(Turn& turn, const Message& message) {
+void keep_retained(Step& step, const Message& message) {
   if (!message.payload.empty()) {
-    turn.apply(RetainedSet{message.id});
-    turn.watch(message.expires_at, {Due::Kind::retained, 0, message.topic});
-  } else if (turn.state.retained_topics().find(message.topic)) {
-    turn.apply(RetainedCleared{message.topic});
+    step.apply(RetainedSet{message.id});
+    step.watch(message.expires_at, {Due::Kind::retained, 0, message.topic});
+  } else if (step.state.retained_topics().find(message.topic)) {
+    step.apply(RetainedCleared{message.topic});
   }
 }
 
-void assign_targets(Turn& turn, const MessageRef& message, const Publication& publication) {
-  turn.begin_routing(*message, publication.publisher, publication.packet_id, publication.dup);
-  for (Target& target : turn.world.targets.list()) {
+void assign_targets(Step& step, const MessageRef& message, const Publication& publication) {
+  step.begin_routing(*message, publication.publisher, publication.packet_id, publication.dup);
+  for (Target& target : step.context.routing.targets.list()) {
     if (target.full) {
-      turn.drop(DropReason::queue_full, target.who->client_id, message);
+      step.drop(DropReason::queue_full, target.session->client_id, message);
       continue;
     }
     // [MQTT-3.3.1-12] without Retain As Published the flag is cleared.
     const bool retain = target.retain_as_published && message->retain;
-    assign(turn, *target.who, target.connection, message,
+    assign(step, *target.session, target.connection, message,
            {static_cast<mqtt::QoS>(target.qos), retain, target.share,
             std::move(target.subscription_ids)});
   }
-  turn.end_routing();
+  step.end_routing();
+}
+
+// If not, another path may bring the message later, when there is room.
+bool reaches_any(BrokerContext& context) {
+  const auto& targets = context.routing.targets.list();
+  return std::any_of(targets.begin(), targets.end(),
+                     [](const Target& target) { return !target.full; });
 }
 
 }  // namespace
 
-Routed route(Turn& turn, Publication& publication) {
-  choose_targets(turn, publication);
+Routed route(Step& step, Publication& publication) {
+  choose_targets(step, publication);
   Message& taken = *publication.message;
-  drop_unreadable(turn, publication);
-  const bool matched = !turn.world.targets.list().empty();
+  drop_unreadable(step, publication);
+  const bool matched = !step.context.routing.targets.list().empty();
   if (publication.publisher != SessionId::none &&
-      (!matched || turn.world.unmatched.samples(turn.now)))
-    turn.world.unmatched.note(taken.topic);
-  if (turn.world.topic_meter.active(turn.now))
-    turn.world.topic_meter.add(taken.topic, taken.payload.size(), turn.world.targets.list().size(),
-                               turn.now);
-  drop_too_large(turn, publication);
-  // First, for to make room in a queue costs messages.
-  if (turn.world.disk_low && publication.yields && needs_log(turn, taken)) return Routed::disk_full;
-  const bool full = mark_full(turn, taken);
+      (!matched || step.context.telemetry.unmatched.samples(step.now)))
+    step.context.telemetry.unmatched.note(taken.topic);
+  if (step.context.telemetry.topic_meter.active(step.now))
+    step.context.telemetry.topic_meter.add(taken.topic, taken.payload.size(),
+                                           step.context.routing.targets.list().size(), step.now);
+  drop_too_large(step, publication);
+  // Before mark_full(), which may drop messages to make room.
+  if (step.context.backpressure.disk_low && publication.yields && needs_log(step, taken))
+    return Routed::disk_full;
+  const bool full = mark_full(step, taken);
   if (full && publication.may_wait) {
-    const QueueFull policy = turn.world.queue_full.of_topic(taken.topic);
+    const QueueFull policy = step.context.policy.queue_full.of_topic(taken.topic);
     if (policy == QueueFull::reject || policy == QueueFull::block) return Routed::queue_full;
   }
 
-  const bool logged = needs_log(turn, taken);
-  if (logged) taken.id = turn.state.next_message_id();
+  const bool logged = needs_log(step, taken);
+  if (logged) taken.id = step.state.next_message_id();
   const MessageRef message = std::move(publication.message);
-  if (message->id != MessageId::none) turn.apply(MessageStored{message});
-  if (message->retain) keep_retained(turn, *message);
-  assign_targets(turn, message, publication);
+  if (message->id != MessageId::none) step.apply(MessageStored{message});
+  if (message->retain) keep_retained(step, *message);
+  if (publication.site_digest && (message->retain || reaches_any(step.context)))
+    take_site_message(step, *publication.site_digest, logged);
+  if (!step.context.sites.own.empty()) note_departure(step, *message, publication.publisher);
+  assign_targets(step, message, publication);
   return full ? Routed::partly_dropped : matched ? Routed::delivered : Routed::no_subscribers;
 }
 

@@ -1,21 +1,23 @@
-// Route: from a message to those who get it: subscribers, shared groups, the retained message of
-// its topic. One decision for the whole message, so that a publisher gets one true answer.
+// Route: from a message to its receivers: subscribers, shared groups, the retained message of its
+// topic. One decision for the whole message, so that a publisher gets one true answer.
 #pragma once
 
-#include "broker/turn.hpp"
+#include "broker/step.hpp"
 
 #include <memory>
+#include <optional>
 
 namespace tandemq {
 
 // A message on its way in, before it is known whether the log must hold it.
 struct Publication {
-  std::shared_ptr<Message> message;       // Without id; nobody else has it yet.
+  std::shared_ptr<Message> message;       // Without id; the only reference.
   SessionId publisher = SessionId::none;  // For No Local [MQTT-3.8.3-3].
-  bool may_wait = false;  // The publisher can be told that a queue is full, or be made to wait.
-  bool yields = true;     // Is not taken while the disk is nearly full. A will was taken before.
-  std::uint16_t packet_id = 0;  // As the publisher sent it.
-  bool dup = false;             // The same.
+  bool may_wait = false;  // The publisher can get an error for a full queue, or wait.
+  bool yields = true;     // Refused while the disk is nearly full. Not a will: it was accepted.
+  std::uint16_t packet_id = 0;              // As the publisher sent it.
+  bool dup = false;                         // The same.
+  std::optional<SiteDigest> site_digest{};  // Of one from another site, see broker/site.hpp.
 };
 
 enum class Routed : std::uint8_t {
@@ -27,6 +29,6 @@ enum class Routed : std::uint8_t {
 };
 
 // Takes the message out of the publication, unless it returns queue_full or disk_full.
-Routed route(Turn& turn, Publication& publication);
+Routed route(Step& step, Publication& publication);
 
 }  // namespace tandemq

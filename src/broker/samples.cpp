@@ -8,7 +8,7 @@ namespace tandemq {
 namespace {
 
 constexpr double kNsPerMs = 1e6;
-constexpr double kMsPerS = 1'000;
+constexpr double kMsPerSecond = 1'000;
 constexpr std::size_t kSampleBytes = 8 + 4 * Samples::kNames.size();
 // The highest of several counts, of the others the average.
 constexpr std::array<bool, Samples::kNames.size()> kTakesHighest = {
@@ -46,7 +46,7 @@ bool Samples::is_due(Instant now) const {
 }
 
 void Samples::take(Figures figures, Instant now) {
-  const double seconds = static_cast<double>(ms_between(taken_at_, now)) / kMsPerS;
+  const double seconds = static_cast<double>(ms_between(taken_at_, now)) / kMsPerSecond;
   taken_at_ = now;
   const std::optional<Figures> before = std::exchange(before_, std::move(figures));
   if (!before || seconds <= 0) return;

@@ -1,7 +1,7 @@
 // Samples: the figures of a node every ten seconds for 24 hours, for the chart of the web console
 // and `tandemqctl history`. The primary takes them; its standby gets them over the link, so the
 // chart goes on after a failover. At most 0.5 MB. Pure: the figures come in. Owned by the broker's
-// World, before that by the node; core thread.
+// BrokerContext, before that by the node; core thread.
 #pragma once
 
 #include "base/histogram.hpp"

@@ -4,7 +4,6 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -12,15 +11,22 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kHeadBytes = 32;  // Of a PUBLISH, without its topic.
-// Members that are asked when one session leaves, or in one turn for what others must not get. Then
-// messages that no member takes stay where they are, and others get the first that does. About 50
-// ms.
+// Members that are checked when one session leaves, or in one step for messages that their
+// receivers must not get: about 50 ms. Beyond this, a message goes to the first member that can
+// take it, or stays.
 constexpr std::size_t kAskedMax = 500'000;
+// A page of messages that change hands takes about a millisecond. Its unit is what it takes to drop
+// a message.
+constexpr std::size_t kPageWork = 1'000;
+constexpr std::size_t kMoveWork = 4;         // Of one message,
+constexpr std::size_t kAskedInWork = 8;      // and of this number of members that are checked.
+constexpr std::size_t kMoveWorkMax = 1'000;  // A page is enough for one message.
 
 // A member of a shared group that the rules in force do not let in any more.
-bool is_revoked(Turn& turn, const Subscription& member) {
-  const State& state = turn.state;
-  const Revoked::Filters* revoked = turn.world.revoked.of(turn, *state.session(member.session));
+bool is_revoked(Step& step, const Subscription& member) {
+  const State& state = step.state;
+  const DeniedSubscriptions::Filters* revoked =
+      step.context.policy.denied.of(step, *state.session(member.session));
   return revoked != nullptr &&
          std::any_of(revoked->begin(), revoked->end(), [&](const std::string& filter) {
            return is_shared(filter) &&
@@ -39,25 +45,26 @@ mqtt::QoS qos_for(const Subscription& member, mqtt::QoS of_message) {  // [MQTT-
       std::min<std::uint8_t>(member.options.qos, static_cast<std::uint8_t>(of_message)));
 }
 
-Taking taking_of(const Turn& turn, const Subscription& member, const Connection* connection,
+Taking taking_of(const Step& step, const Subscription& member, const Connection* connection,
                  const SharedOffer& offer) {
-  const World& world = turn.world;
-  const Session& session = *turn.state.session(member.session);
+  const BrokerContext& context = step.context;
+  const Session& session = *step.state.session(member.session);
   const mqtt::QoS qos = qos_for(member, offer.qos);
   if (offer.message == nullptr) {
     if (connection != nullptr && offer.size + kHeadBytes > connection->packet_size_max)
       return Taking::too_large;
     if (!session.durable) return Taking::unkept;  // Only a queue in the log can refer to it.
   } else {
-    if (world.access->has_rules() &&
-        !is_granted(world, session, connection, Action::receive, offer.message->topic))
+    if (context.policy.access->has_rules() &&
+        !is_granted(context, session, connection, Action::receive, offer.message->topic))
       return Taking::denied;
     if (connection != nullptr && !fits(*connection, *offer.message, qos, ids_of(member)))
       return Taking::too_large;
   }
   if (sends_at_once(session, connection, qos)) return Taking::at_once;
-  if (qos == mqtt::QoS::at_most_once && !world.config.mqtt.queue_qos0) return Taking::unkept;
-  if (is_full(world, session, offer.size)) return Taking::full;
+  if (qos == mqtt::QoS::at_most_once && !context.policy.config.mqtt.queue_qos0)
+    return Taking::unkept;
+  if (is_full(context, session, offer.size)) return Taking::full;
   return connection != nullptr ? Taking::behind : Taking::away;
 }
 
@@ -82,26 +89,18 @@ Move move_of(const Delivery& delivery) {
           delivery.size(),    delivery.sequence,     delivery.qos};
 }
 
-std::vector<Move> movable(const Session& session) {
-  std::vector<Move> moves;
-  const Outgoing& outgoing = session.outgoing;
-  for (std::size_t i = 0; i < outgoing.size(); ++i)
-    if (is_movable(outgoing[i])) moves.push_back(move_of(outgoing[i]));
-  return moves;
-}
-
 // A message that waited for a session that is not durable may not be in the log: it never was, or
-// everybody else has acknowledged it.
-MessageRef store(Turn& turn, const MessageRef& message) {
-  if (turn.state.holds(message->id)) return message;
+// all other receivers have acknowledged it.
+MessageRef store(Step& step, const MessageRef& message) {
+  if (step.state.holds(message->id)) return message;
   auto stored = std::make_shared<Message>(*message);
-  stored->id = turn.state.next_message_id();
-  turn.apply(MessageStored{stored});
+  stored->id = step.state.next_message_id();
+  step.apply(MessageStored{stored});
   return stored;
 }
 
 // A body that is on disk stays there: the heir's queue refers to it.
-void queue_on_disk(Turn& turn, const Session& heir, const Move& move, mqtt::QoS qos,
+void queue_on_disk(Step& step, const Session& heir, const Move& move, mqtt::QoS qos,
                    SubscriptionIds ids) {
   Queued queued;
   queued.session = heir.id;
@@ -110,39 +109,40 @@ void queue_on_disk(Turn& turn, const Session& heir, const Move& move, mqtt::QoS 
   queued.qos = qos;
   queued.share = move.share;
   queued.subscription_ids = std::move(ids);
-  turn.apply(std::move(queued));
-  if (Connection* connection = turn.world.connections.of(heir.id)) pump(turn, *connection);
+  step.apply(std::move(queued));
+  if (Connection* connection = step.context.clients.connections.of(heir.id))
+    pump(step, *connection);
 }
 
-void give(Turn& turn, const SharedChoice& heir, const Move& move) {
-  const Session& session = *turn.state.session(heir.member->session);
+void give(Step& step, const SharedChoice& heir, const Move& move) {
+  const Session& session = *step.state.session(heir.member->session);
   const mqtt::QoS qos = qos_for(*heir.member, move.qos);
   const bool waits = qos != mqtt::QoS::at_most_once || heir.taking != Taking::at_once;
   const bool logged = session.durable && waits;
   SubscriptionIds ids = ids_of(*heir.member);
-  const MessageRef message = logged && move.message ? store(turn, move.message) : move.message;
+  const MessageRef message = logged && move.message ? store(step, move.message) : move.message;
   if (message) {
-    assign(turn, session, message, {qos, false, move.share, std::move(ids)});
+    assign(step, session, message, {qos, false, move.share, std::move(ids)});
   } else {
-    queue_on_disk(turn, session, move, qos, std::move(ids));
+    queue_on_disk(step, session, move, qos, std::move(ids));
   }
 }
 
 }  // namespace
 
-SharedChoice choose_member(Turn& turn, std::uint64_t share,
+SharedChoice choose_member(Step& step, std::uint64_t share,
                            const std::vector<Subscription>& members, const SharedOffer& offer,
                            SessionId except) {
-  std::uint32_t& cursor = turn.world.share_cursors[share];
+  std::uint32_t& cursor = step.context.routing.share_cursors[share];
   const std::size_t begin = cursor;
   SharedChoice best;
   for (std::size_t tried = 0; tried < members.size(); ++tried) {
     const std::size_t place = (begin + tried) % members.size();
     const Subscription& member = members[place];
-    const Connection* connection = turn.world.connections.of(member.session);
+    const Connection* connection = step.context.clients.connections.of(member.session);
     const bool can_be_better = !best || connection != nullptr || best.taking > Taking::away;
-    if (!can_be_better || member.session == except || is_revoked(turn, member)) continue;
-    const Taking taking = taking_of(turn, member, connection, offer);
+    if (!can_be_better || member.session == except || is_revoked(step, member)) continue;
+    const Taking taking = taking_of(step, member, connection, offer);
     if (best && taking >= best.taking) continue;
     best = {&member, taking};
     cursor = static_cast<std::uint32_t>((place + 1) % members.size());
@@ -151,39 +151,72 @@ SharedChoice choose_member(Turn& turn, std::uint64_t share,
   return best;
 }
 
-void hand_over_shared(Turn& turn, SessionId id, Leaving leaving) {
-  const bool returns = leaving == Leaving::for_a_while;
-  std::set<std::uint64_t> without_heir;  // Groups. Looking again for each message takes too long.
+SharedHandOver hand_over_of(const Session& session, Leaving leaving) {
+  return {leaving, 0, session.outgoing.next_sequence(), 0, {}};
+}
+
+bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std::size_t& work) {
+  const bool returns = all.leaving == Leaving::for_a_while;
   const Taking worst = returns ? Taking::behind : Taking::away;
-  std::size_t asked = 0;
-  for (const Move& move : movable(*turn.state.session(id))) {
-    const auto* members = turn.state.subscriptions().shared_members(move.share);
-    if (members == nullptr || without_heir.contains(move.share)) continue;
-    const Taking enough = asked > kAskedMax ? worst : Taking::at_once;
-    const SharedChoice heir = choose_member(turn, move.share, *members,
-                                            {move.message.get(), move.size, move.qos, enough}, id);
-    asked += members->size();
+  const Outgoing& outgoing = session.outgoing;
+  for (std::size_t i = outgoing.first_from(all.next); i < outgoing.size(); ++i) {
+    const Delivery& delivery = outgoing[i];
+    all.next = delivery.sequence;
+    if (all.next >= all.end) break;
+    const auto* members =
+        is_movable(delivery) ? step.state.subscriptions().shared_members(delivery.share) : nullptr;
+    if (members == nullptr || all.without_heir.contains(delivery.share)) continue;
+    const std::size_t cost = kMoveWork + members->size() / kAskedInWork;
+    if (work < std::min(cost, kMoveWorkMax)) return false;
+    work -= std::min(cost, work);
+    const Move move = move_of(delivery);
+    const Taking enough = all.asked > kAskedMax ? worst : Taking::at_once;
+    const SharedChoice heir = choose_member(
+        step, move.share, *members, {move.message.get(), move.size, move.qos, enough}, session.id);
+    all.asked += members->size();
     if (!heir || heir.taking > worst) {
       // A session that returns gets them then. If it has ended, another message may still fit.
-      if (returns || !heir || heir.taking == Taking::unkept || asked > kAskedMax)
-        without_heir.insert(move.share);
+      if (returns || !heir || heir.taking == Taking::unkept || all.asked > kAskedMax)
+        all.without_heir.insert(move.share);
       continue;
     }
-    give(turn, heir, move);
-    turn.apply(Discarded{id, move.sequence});
+    give(step, heir, move);
+    step.apply(Discarded{session.id, move.sequence});
+    --i;  // The next one is in its place.
+  }
+  all.next = all.end;
+  return true;
+}
+
+void hand_over_shared(Step& step, const Session& session) {
+  SharedHandOver all = hand_over_of(session, Leaving::for_a_while);
+  std::size_t work = kPageWork;
+  if (!hand_over_page(step, session, all, work))
+    step.context.ongoing.leaving.waiting.insert_or_assign(session.id, std::move(all));
+}
+
+void continue_hand_overs(Step& step) {
+  auto& waiting = step.context.ongoing.leaving.waiting;
+  std::size_t work = kPageWork;
+  while (!waiting.empty() && work > 0) {
+    const auto first = waiting.begin();
+    const Session& session = *step.state.session(first->first);
+    // What is left is for the client itself if it is back.
+    if (!session.connected() && !hand_over_page(step, session, first->second, work)) return;
+    waiting.erase(first);
   }
 }
 
-bool pass_on(Turn& turn, SessionId id, const Delivery& delivery) {
+bool pass_on(Step& step, SessionId id, const Delivery& delivery) {
   if (!is_movable(delivery)) return false;
-  const auto* members = turn.state.subscriptions().shared_members(delivery.share);
-  if (members == nullptr || turn.members_asked > kAskedMax) return false;
-  turn.members_asked += members->size();
+  const auto* members = step.state.subscriptions().shared_members(delivery.share);
+  if (members == nullptr || step.members_asked > kAskedMax) return false;
+  step.members_asked += members->size();
   const Move move = move_of(delivery);
   const SharedChoice heir =
-      choose_member(turn, move.share, *members, {move.message.get(), move.size, move.qos}, id);
+      choose_member(step, move.share, *members, {move.message.get(), move.size, move.qos}, id);
   if (!heir || heir.taking > Taking::away) return false;
-  give(turn, heir, move);
+  give(step, heir, move);
   return true;
 }
 

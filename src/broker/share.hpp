@@ -2,13 +2,19 @@
 // not taken goes to another.
 #pragma once
 
-#include "broker/turn.hpp"
+#include "base/ids.hpp"
+#include "mqtt/packet.hpp"
+#include "session/session.hpp"
+#include "topic/subscription.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <vector>
 
 namespace tandemq {
+
+class Step;
 
 // What a member would do with a message; the first is the best.
 enum class Taking : std::uint8_t {
@@ -25,11 +31,11 @@ struct SharedOffer {
   const Message* message;  // Null while it is on disk only: then its topic is not known.
   std::size_t size;
   mqtt::QoS qos;
-  Taking enough = Taking::at_once;  // A member that does this is taken, and no other one is asked.
+  Taking enough = Taking::at_once;  // A member that does this is chosen at once.
 };
 
 struct SharedChoice {
-  const Subscription* member = nullptr;  // Null: there is nobody to choose from.
+  const Subscription* member = nullptr;  // Null: the group has no member that can take it.
   Taking taking{};
 
   explicit operator bool() const { return member != nullptr; }
@@ -37,7 +43,7 @@ struct SharedChoice {
 
 // The member that takes the message best; of several the next one in turn. Not `except`, nor those
 // whose subscription is revoked.
-SharedChoice choose_member(Turn& turn, std::uint64_t share,
+SharedChoice choose_member(Step& step, std::uint64_t share,
                            const std::vector<Subscription>& members, const SharedOffer& offer,
                            SessionId except = SessionId::none);
 
@@ -48,12 +54,26 @@ enum class Leaving : std::uint8_t {
                 // [MQTT-4.8.2-5].
 };
 
-// Moves the session's unacknowledged messages of shared groups to other members.
-void hand_over_shared(Turn& turn, SessionId session, Leaving leaving);
+// How far the messages of shared groups of a session were given to other members.
+struct SharedHandOver {
+  Leaving leaving{};
+  std::uint64_t next = 0;                // The next delivery, by sequence.
+  std::uint64_t end = 0;                 // Later deliveries stay.
+  std::size_t asked = 0;                 // Members, so far.
+  std::set<std::uint64_t> without_heir;  // Groups. Looking again for each message takes too long.
+};
+
+// Moves the unacknowledged messages of shared groups of a session that waits to other members. What
+// is too much for this step follows page by page, unless the client is back before.
+void hand_over_shared(Step& step, const Session& session);
+void continue_hand_overs(Step& step);  // Once a tick.
+// The same for any session that leaves, as far as `work` allows, which falls. True: that was all.
+SharedHandOver hand_over_of(const Session& session, Leaving leaving);
+bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std::size_t& work);
 
 // Gives a message that the session's client must not get to another member of the group. False: no
-// member can take it. The delivery stays where it is. Rights may be known only now: the topic of a
-// message on disk is not known when it changes hands.
-bool pass_on(Turn& turn, SessionId session, const Delivery& delivery);
+// member can take it. The delivery itself stays. Rights are checked here because the topic of a
+// message on disk is not known when it is handed over.
+bool pass_on(Step& step, SessionId session, const Delivery& delivery);
 
 }  // namespace tandemq

@@ -1,7 +1,8 @@
 #include "broker/subscribe.hpp"
 
 #include "base/utf8.hpp"
-#include "broker/audit_event.hpp"
+#include "broker/audit.hpp"
+#include "broker/block.hpp"
 #include "broker/leave.hpp"
 #include "broker/problem_notes.hpp"
 #include "broker/retain.hpp"
@@ -9,7 +10,6 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <map>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -22,6 +22,7 @@ using mqtt::ReasonCode;
 
 // Of limits.subscriptions_max a longer filter uses up more than one.
 constexpr std::size_t kUsualFilterBytes = 128;
+constexpr std::size_t kPageFilters = 250;  // About a millisecond.
 
 // The filter that topics are matched with; empty if the whole is not well-formed.
 std::string_view inner_filter(std::string_view filter) {
@@ -30,16 +31,16 @@ std::string_view inner_filter(std::string_view filter) {
   return shared ? shared->filter : std::string_view{};
 }
 
-// [MQTT-4.7.1-1, -2], [MQTT-4.7.3-1], [MQTT-4.8.2-1, -2]: whatever the server's limits.
+// [MQTT-4.7.1-1, -2], [MQTT-4.7.3-1], [MQTT-4.8.2-1, -2]: independent of the server's limits.
 bool is_well_formed(std::string_view filter) {
   const std::string_view inner = inner_filter(filter);
   return !inner.empty() && is_valid_filter(inner, {UINT32_MAX, UINT16_MAX});
 }
 
 // A filter that is not well-formed is an error of the client, in each version of MQTT.
-bool ends_connection(Turn& turn, Connection& connection, std::string_view filter) {
+bool ends_connection(Step& step, Connection& connection, std::string_view filter) {
   if (is_well_formed(filter)) return false;
-  refuse(turn, connection,
+  refuse(step, connection,
          is_shared(filter) ? ReasonCode::protocol_error : ReasonCode::malformed_packet,
          "the topic filter '" + std::string(filter) + "' is not valid");
   return true;
@@ -52,17 +53,13 @@ struct Obstacle {
   std::string_view why;
 };
 
-Obstacle obstacle(const Turn& turn, const Connection& connection,
+Obstacle obstacle(const Step& step, const Connection& connection,
                   const mqtt::SubscribeEntry& entry) {
-  const MqttConfig& mqtt = turn.world.config.mqtt;
+  const MqttConfig& mqtt = step.context.policy.config.mqtt;
   const LimitsConfig& limits = *connection.limits;
-  LimitHits& hits = turn.world.limit_hits;
-  const Session& session = *turn.state.session(connection.session);
+  LimitHits& hits = step.context.telemetry.limit_hits;
+  const Session& session = *step.state.session(connection.session);
   const std::string_view inner = inner_filter(entry.filter);
-  if (is_shared(entry.filter) && !mqtt.shared_available)
-    return {ReasonCode::shared_subscriptions_not_supported, "mqtt.shared_available is off"};
-  if (has_wildcard(inner) && !mqtt.wildcard_available)
-    return {ReasonCode::wildcard_subscriptions_not_supported, "mqtt.wildcard_available is off"};
   if (!is_valid_filter(inner, {limits.topic_levels_max, UINT16_MAX})) {
     hits.add(Limit::topic_levels_max, connection.client_id);
     return {ReasonCode::topic_filter_invalid, "more levels than limits.topic_levels_max"};
@@ -70,9 +67,10 @@ Obstacle obstacle(const Turn& turn, const Connection& connection,
   if (!mqtt.allow_control_characters && has_control_character(entry.filter))
     return {ReasonCode::topic_filter_invalid,
             "the filter has a control character (mqtt.allow_control_characters)"};
-  if (!may(turn, connection, Action::subscribe, entry.filter))
+  if (!may(step, connection, Action::subscribe, entry.filter))
     return {ReasonCode::not_authorized, "no right to subscribe to this filter"};
-  if (turn.world.disk_low && session.durable && !session.filters.contains(entry.filter))
+  if (step.context.backpressure.disk_low && session.durable &&
+      !session.filters.contains(entry.filter))
     return {ReasonCode::quota_exceeded, kDiskFull};
   const std::size_t count =
       std::max(session.filters.size(), session.filter_bytes / kUsualFilterBytes);
@@ -108,85 +106,125 @@ bool wants_retained(const Subscription& subscription, std::string_view filter, b
   return false;
 }
 
+void subscribe_to(Step& step, Connection& connection, Subscribing& all,
+                  const mqtt::SubscribeEntry& entry) {
+  const auto [reason, text] = obstacle(step, connection, entry);
+  if (step.context.telemetry.trace.active())
+    step.trace(connection, {}, "SUBSCRIBE " + entry.filter + ": " + std::string(name(reason)));
+  step.record_event(HistoryKind::subscribed, connection.session, reason, entry.filter);
+  if (reason != ReasonCode::success) {
+    if (all.why.empty()) all.why = text;
+    if (reason == ReasonCode::not_authorized)
+      note_denied(step, connection.client_id, kSubscribeTo, entry.filter);
+    return all.ack.reasons.push_back(reason);
+  }
+  const Subscription subscription = subscription_of(connection, entry, all.identifier);
+  const bool is_new = step.state.subscriptions().find(entry.filter, connection.session) == nullptr;
+  step.apply(Subscribed{connection.session, entry.filter, encode_options(subscription.options),
+                        all.identifier});
+  // [MQTT-3.8.4-3]: retained messages are sent again. If the client has asked for those of new
+  // subscriptions only, the rest of them must not be lost.
+  if (subscription.options.retain_handling != RetainHandling::send_if_new)
+    end_retained(connection, entry.filter);
+  all.ack.reasons.push_back(static_cast<ReasonCode>(subscription.options.qos));
+  if (wants_retained(subscription, entry.filter, is_new))
+    all.retained.insert_or_assign(entry.filter, subscription);
+}
+
+void unsubscribe_from(Step& step, Connection& connection, Subscribing& all,
+                      const std::string& filter) {
+  const bool there = step.state.session(connection.session)->filters.contains(filter);
+  if (there) {
+    step.apply(Unsubscribed{connection.session, filter});
+    end_retained(connection, filter);
+    step.context.backpressure.room_made =
+        true;  // A publisher need not wait for this receiver any more.
+  }
+  const ReasonCode reason = there ? ReasonCode::success : ReasonCode::no_subscription_existed;
+  step.record_event(HistoryKind::unsubscribed, connection.session, reason, filter);
+  all.ack.reasons.push_back(reason);
+  if (step.context.telemetry.trace.active()) step.trace(connection, {}, "UNSUBSCRIBE " + filter);
+}
+
+// The next page; true when all is done.
+bool process_page(Step& step, Connection& connection, Subscribing& all) {
+  std::size_t left = kPageFilters;
+  for (; all.next < all.entries.size() + all.filters.size(); ++all.next, --left) {
+    if (left == 0) return false;
+    if (all.filters.empty()) {
+      subscribe_to(step, connection, all, all.entries[all.next]);
+    } else {
+      unsubscribe_from(step, connection, all, all.filters[all.next]);
+    }
+  }
+  if (!std::exchange(all.answered, true)) {
+    all.ack.properties = step.reason_string(connection, all.why, all.ack.reasons.size());
+    step.wait_for_log(connection);
+    step.send_packet(connection, std::move(all.ack));
+  }
+  for (; !all.retained.empty(); all.retained.erase(all.retained.begin()), --left) {
+    if (left == 0) return false;
+    const auto& [filter, subscription] = *all.retained.begin();
+    send_sys(step, connection, filter, subscription);
+    add_retained(step, connection, filter, subscription);
+  }
+  continue_retained(step, connection);
+  return true;
+}
+
+void begin(Step& step, Connection& connection, Subscribing all) {
+  if (process_page(step, connection, all)) return;
+  connection.subscribing = true;
+  step.context.ongoing.subscribing.insert_or_assign(connection.id, std::move(all));
+}
+
 }  // namespace
 
-void resume_bridge(Turn& turn, const Connection& connection) {
+void resume_bridge(Step& step, const Connection& connection) {
   // A copy: a mutation may move what the State holds.
-  const auto filters = turn.state.session(connection.session)->filters;
+  const auto filters = step.state.session(connection.session)->filters;
   for (const std::string& filter : filters) {
-    Subscription subscription = *turn.state.subscriptions().find(filter, connection.session);
+    Subscription subscription = *step.state.subscriptions().find(filter, connection.session);
     SubscriptionOptions& options = subscription.options;
     if (is_shared(filter) || (options.no_local && options.retain_as_published)) continue;
     options.no_local = options.retain_as_published = true;
-    turn.apply(
+    step.apply(
         Subscribed{connection.session, filter, encode_options(options), subscription.identifier});
   }
 }
 
-void subscribe(Turn& turn, Connection& connection, mqtt::Subscribe packet) {
+void subscribe(Step& step, Connection& connection, mqtt::Subscribe packet) {
   const std::uint32_t identifier =
       packet.properties.number(PropertyId::subscription_identifier).value_or(0);
-  if (identifier != 0 && !turn.world.config.mqtt.subscription_id_available)
-    return refuse(turn, connection, ReasonCode::subscription_identifiers_not_supported,
-                  "mqtt.subscription_id_available is off");
   for (const mqtt::SubscribeEntry& entry : packet.entries)
-    if (ends_connection(turn, connection, entry.filter)) return;
+    if (ends_connection(step, connection, entry.filter)) return;
 
-  mqtt::SubscriptionAck ack{mqtt::PacketType::suback, packet.packet_id, {}, {}};
-  std::map<std::string_view, Subscription> retained;  // A filter may come more than once.
-  std::string_view why;                               // Of the first that is refused.
-  for (const mqtt::SubscribeEntry& entry : packet.entries) {
-    const auto [reason, text] = obstacle(turn, connection, entry);
-    if (turn.world.trace.active())
-      turn.trace(connection, {}, "SUBSCRIBE " + entry.filter + ": " + std::string(name(reason)));
-    turn.happens(Happening::subscribed, connection.session, reason, entry.filter);
-    if (reason != ReasonCode::success) {
-      if (why.empty()) why = text;
-      if (reason == ReasonCode::not_authorized)
-        note_denied(turn, connection.client_id, "subscribe to", entry.filter);
-      ack.reasons.push_back(reason);
-      continue;
-    }
-    const Subscription subscription = subscription_of(connection, entry, identifier);
-    const bool is_new =
-        turn.state.subscriptions().find(entry.filter, connection.session) == nullptr;
-    turn.apply(Subscribed{connection.session, entry.filter, encode_options(subscription.options),
-                          identifier});
-    // [MQTT-3.8.4-3]: retained messages are sent anew. If the client has asked for those of new
-    // subscriptions only, the rest of them must not be lost.
-    if (subscription.options.retain_handling != RetainHandling::send_if_new)
-      end_retained(connection, entry.filter);
-    ack.reasons.push_back(static_cast<ReasonCode>(subscription.options.qos));
-    if (wants_retained(subscription, entry.filter, is_new))
-      retained.insert_or_assign(entry.filter, subscription);
-  }
-  ack.properties = turn.reason_string(connection, why, ack.reasons.size());
-  turn.send_packet(connection, std::move(ack));
-  for (const auto& [filter, subscription] : retained) {
-    send_sys(turn, connection, filter, subscription);
-    add_retained(turn, connection, filter, subscription);
-  }
-  continue_retained(turn, connection);
+  Subscribing all;
+  all.entries = std::move(packet.entries);
+  all.identifier = identifier;
+  all.ack = {mqtt::PacketType::suback, packet.packet_id, {}, {}};
+  begin(step, connection, std::move(all));
 }
 
-void unsubscribe(Turn& turn, Connection& connection, const mqtt::Unsubscribe& packet) {
+void unsubscribe(Step& step, Connection& connection, mqtt::Unsubscribe packet) {
   for (const std::string& filter : packet.filters)
-    if (ends_connection(turn, connection, filter)) return;
-  mqtt::SubscriptionAck ack{mqtt::PacketType::unsuback, packet.packet_id, {}, {}};
-  for (const std::string& filter : packet.filters) {
-    const bool there = turn.state.session(connection.session)->filters.contains(filter);
-    if (there) {
-      turn.apply(Unsubscribed{connection.session, filter});
-      end_retained(connection, filter);
-      turn.world.room_made = true;  // A publisher need not wait for this receiver any more.
-    }
-    const ReasonCode reason = there ? ReasonCode::success : ReasonCode::no_subscription_existed;
-    turn.happens(Happening::unsubscribed, connection.session, reason, filter);
-    ack.reasons.push_back(reason);
-    if (turn.world.trace.active()) turn.trace(connection, {}, "UNSUBSCRIBE " + filter);
-  }
-  turn.wait_for_log(connection);
-  turn.send_packet(connection, std::move(ack));
+    if (ends_connection(step, connection, filter)) return;
+  Subscribing all;
+  all.filters = std::move(packet.filters);
+  all.ack = {mqtt::PacketType::unsuback, packet.packet_id, {}, {}};
+  begin(step, connection, std::move(all));
+}
+
+void continue_subscribing(Step& step) {
+  if (step.context.ongoing.subscribing.empty()) return;
+  const auto first = step.context.ongoing.subscribing.begin();
+  Connection* const connection = step.context.clients.connections.find(first->first);
+  const bool is_there = connection != nullptr && connection->phase == ConnectionPhase::ready;
+  if (is_there && !process_page(step, *connection, first->second)) return;
+  step.context.ongoing.subscribing.erase(first);
+  if (!is_there) return;
+  connection->subscribing = false;
+  unblock(step, *connection);
 }
 
 }  // namespace tandemq

@@ -20,7 +20,7 @@ void TargetList::clear() {
 
 Target& TargetList::append(SessionId session) {
   Target& target = list_.emplace_back();
-  target.session = session;
+  target.session_id = session;
   return target;
 }
 

@@ -1,6 +1,6 @@
-// Targets: who gets a message, one entry a session however many of its subscriptions match
+// Targets: the receivers of a message, one entry a session however many of its subscriptions match
 // [MQTT-3.3.4-2]. Reused from message to message.
-// Owned by the broker's World; core thread.
+// Owned by the broker's BrokerContext; core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -16,9 +16,9 @@ struct Connection;
 struct Session;
 
 struct Target {
-  SessionId session{};
-  const Session* who = nullptr;      // The session itself,
-  Connection* connection = nullptr;  // and where it is served; null: it is away. By route().
+  SessionId session_id{};
+  const Session* session = nullptr;  // Set by route(), as is the next one.
+  Connection* connection = nullptr;  // Null: the client is away.
   std::uint8_t qos = 0;  // The highest of its subscriptions, at most that of the message.
   bool retain_as_published = false;
   bool full = false;        // Its queue has no room.

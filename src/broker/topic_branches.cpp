@@ -47,18 +47,18 @@ void add_retained(const TopicTree& tree, std::string_view start, std::size_t lim
 
 }  // namespace
 
-std::vector<TopicBranch> list_branches(const World& world, std::string_view branch,
+std::vector<TopicBranch> list_branches(const BrokerContext& context, std::string_view branch,
                                        std::size_t limit) {
   const std::string start = branch.empty() ? "" : std::string(branch) + "/";
   Branches branches;
-  for (const auto& [topic, count] : world.topic_meter.counts()) {
+  for (const auto& [topic, count] : context.telemetry.topic_meter.counts()) {
     if (topic.empty() || !topic.starts_with(start)) continue;
     TopicBranch& one = obtain(branches, next_level(topic, start.size()), topic);
     one.messages += count.messages_in;
     one.bytes += count.payload_in;
     one.last = std::max(one.last, count.last);
   }
-  add_retained(world.state.retained_topics(), start, branches.size() + limit, branches);
+  add_retained(context.state.retained_topics(), start, branches.size() + limit, branches);
   std::vector<TopicBranch> list;
   for (auto& [level, one] : branches) {
     if (list.size() == limit) break;

@@ -1,6 +1,5 @@
-// TopicMeter: messages and bytes by topic, while somebody looks and for a minute after it, so that
-// who looks again finds them; otherwise a message costs two comparisons. Owned by the broker's
-// World; core thread.
+// TopicMeter: messages and bytes by topic, counted while an operator looks and for a minute longer;
+// otherwise a message costs two comparisons. Owned by the broker's BrokerContext; core thread.
 #pragma once
 
 #include "base/time.hpp"

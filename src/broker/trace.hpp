@@ -1,6 +1,6 @@
 // Trace: protocol events as they happen, for `tandemqctl trace`. Each watch names a client, a topic
 // filter or an address; while there is none, a step pays one comparison.
-// Owned by the broker's World; core thread.
+// Owned by the broker's BrokerContext; core thread.
 #pragma once
 
 #include "base/time.hpp"

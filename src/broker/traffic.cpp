@@ -6,12 +6,12 @@
 
 namespace tandemq {
 
-std::vector<TrafficReport> list_traffic(const World& world, SessionCursor& cursor) {
+std::vector<TrafficReport> list_traffic(const BrokerContext& context, SessionCursor& cursor) {
   std::vector<TrafficReport> reports;
-  const std::size_t end = world.state.session_slots();
+  const std::size_t end = context.state.session_slots();
   for (std::size_t visits = 0; visits < kPageVisits && cursor.next < end; ++visits) {
     const auto id = static_cast<SessionId>(cursor.next++);
-    const Connection* connection = world.connections.of(id);
+    const Connection* connection = context.clients.connections.of(id);
     if (connection == nullptr || connection->origin->admin) continue;
     reports.push_back({connection->client_id, connection->origin->address, connection->opened_at,
                        connection->received_count, connection->sent_count,

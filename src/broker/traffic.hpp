@@ -1,6 +1,6 @@
-// Traffic: which clients and topics make how much of it, for `tandemqctl clients top`. Clients are
-// counted always, by their connections. Topics are counted only while somebody looks.
-// Owned by the broker's World; core thread. The reports are plain values.
+// Traffic: how much each client and topic sends and receives, for `tandemqctl clients top`. Clients
+// are counted always, by their connections. Topics are counted only while an operator looks. Owned
+// by the broker's BrokerContext; core thread. The reports are plain values.
 #pragma once
 
 #include "base/time.hpp"
@@ -14,7 +14,7 @@
 
 namespace tandemq {
 
-// Counts since `since`: of a connection, or of a topic since somebody looks.
+// Counts since `since`: of a connection, or of a topic since the counting began.
 struct TrafficReport {
   std::string name;  // Client id or topic.
   std::string address;
@@ -25,7 +25,7 @@ struct TrafficReport {
   std::uint64_t qos2 = 0;   // Of messages_in.
 };
 
-std::vector<TrafficReport> list_traffic(const World& world, SessionCursor& cursor);
+std::vector<TrafficReport> list_traffic(const BrokerContext& context, SessionCursor& cursor);
 
 // What has changed between two looks, as rates, the busiest first.
 struct TrafficRate {

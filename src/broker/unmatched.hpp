@@ -1,7 +1,7 @@
 // Unmatched: topics of messages that no subscription matched, for a look whether one nearly did;
 // and some of the others, because the client that should get them may not be the one that does.
-// Costs a hash for such a message, and a comparison for any other. Owned by the broker's World;
-// core thread.
+// Costs a hash for such a message, and a comparison for any other. Owned by the broker's
+// BrokerContext; core thread.
 #pragma once
 
 #include "base/checksum.hpp"

@@ -1,5 +1,6 @@
 #include "broker/visits.hpp"
 
+#include <iterator>
 #include <utility>
 
 namespace tandemq {
@@ -18,20 +19,21 @@ Visits::Client& Visits::obtain(std::string_view client_id) {
   auto found = clients_.find(std::string(key));
   if (found == clients_.end()) {
     if (clients_.size() >= kClientsMax) {
-      const auto quietest = by_change_.begin();
-      clients_.erase(std::string(quietest->second));
-      by_change_.erase(quietest);
+      const std::string quietest = *by_change_.front().id;
+      by_change_.pop_front();
+      clients_.erase(quietest);
     }
-    found = clients_.emplace(key, Client{}).first;
+    found = clients_.try_emplace(std::string(key)).first;
+    found->second.id = &found->first;
   } else {
-    by_change_.erase(found->second.changed);
+    by_change_.erase(by_change_.iterator_to(found->second));
   }
   found->second.changed = ++changes_;
-  by_change_.emplace(changes_, found->first);
+  by_change_.push_back(found->second);
   return found->second;
 }
 
-void Visits::add(std::string_view client_id, Instant at, Happening what, std::uint8_t detail,
+void Visits::add(std::string_view client_id, Instant at, HistoryKind what, std::uint8_t detail,
                  std::string_view text) {
   std::string& events = obtain(client_id).events;
   const std::string_view kept = text.substr(0, kTextMax);
@@ -55,7 +57,7 @@ std::vector<HistoryRow> Visits::of(std::string_view client_id) const {
   while (reader.size() > 0) {
     HistoryRow row;
     row.at.ms = static_cast<std::int64_t>(reader.u64());
-    row.what = static_cast<Happening>(reader.u8());
+    row.what = static_cast<HistoryKind>(reader.u8());
     row.detail = reader.u8();
     row.text = reader.bytes(reader.u8());
     if (!reader.ok()) break;  // What a standby was sent may be anything.
@@ -64,14 +66,22 @@ std::vector<HistoryRow> Visits::of(std::string_view client_id) const {
   return rows;
 }
 
+std::vector<std::string> Visits::client_ids() const {
+  std::vector<std::string> ids;
+  ids.reserve(clients_.size());
+  for (const auto& [id, client] : clients_) ids.push_back(id);
+  return ids;
+}
+
 std::string Visits::take_unshared(std::size_t bytes_max) {
   std::string bytes;
   Writer writer(bytes);
-  for (auto next = by_change_.upper_bound(shared_);
-       next != by_change_.end() && bytes.size() < bytes_max; ++next) {
-    writer.varint_bytes(next->second);
-    writer.varint_bytes(clients_.at(std::string(next->second)).events);
-    shared_ = next->first;
+  auto next = by_change_.end();
+  while (next != by_change_.begin() && std::prev(next)->changed > shared_) --next;
+  for (; next != by_change_.end() && bytes.size() < bytes_max; ++next) {
+    writer.varint_bytes(*next->id);
+    writer.varint_bytes(next->events);
+    shared_ = next->changed;
   }
   return bytes;
 }

@@ -1,7 +1,7 @@
 // Visits: when each client came, went and was refused lately, for `tandemqctl explain`. Messages
 // leave no trace here and cannot push anything out, and neither can another client. The client that
 // was quiet longest makes place for a new one. At most about 10 MB, 0.5 MB for 1,000 clients.
-// Owned by the broker's World, before that by the node; core thread.
+// Owned by the broker's BrokerContext, before that by the node; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -10,11 +10,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
+
+#include <boost/intrusive/list.hpp>
 
 namespace tandemq {
 
@@ -25,11 +26,12 @@ class Visits {
   static constexpr std::size_t kTextMax = 120;
 
   // `what` is opened, resumed, refused, suspended or ended; `text` is an address or a reason.
-  void add(std::string_view client_id, Instant at, Happening what, std::uint8_t detail,
+  void add(std::string_view client_id, Instant at, HistoryKind what, std::uint8_t detail,
            std::string_view text);
   // Oldest first.
   [[nodiscard]] std::vector<HistoryRow> of(std::string_view client_id) const;
   [[nodiscard]] std::size_t size() const { return clients_.size(); }
+  [[nodiscard]] std::vector<std::string> client_ids() const;  // In no order.
 
   // ---- For the standby.
   void share_all() { shared_ = 0; }
@@ -38,14 +40,15 @@ class Visits {
   void learn(ByteView clients);
 
  private:
-  struct Client {
-    std::string events;  // Each: u64 at | u8 what | u8 detail | u8 size | text.
-    std::uint64_t changed = 0;
+  struct Client : boost::intrusive::list_base_hook<> {
+    const std::string* id = nullptr;  // Its key in clients_.
+    std::string events;               // Each: u64 at | u8 what | u8 detail | u8 size | text.
+    std::uint64_t changed = 0;        // The number of its last change.
   };
   Client& obtain(std::string_view client_id);
 
   std::unordered_map<std::string, Client> clients_;
-  std::map<std::uint64_t, std::string_view> by_change_;  // Names the keys of clients_.
+  boost::intrusive::list<Client> by_change_;  // The quietest first.
   std::uint64_t changes_ = 0;
   std::uint64_t shared_ = 0;  // Changes up to here.
 };

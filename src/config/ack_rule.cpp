@@ -1,5 +1,6 @@
 #include "config/ack_rule.hpp"
 
+#include "config/config.hpp"
 #include "config/rule_text.hpp"
 #include "config/sync_policy.hpp"
 
@@ -56,7 +57,7 @@ std::string text_of(const AckRule& rule) {
 
 bool is_relaxed(const Config& config) {
   const auto sync = parse_sync_policy(config.store.sync);
-  return config.replication.peer.empty() && sync && sync->mode != SyncPolicy::Mode::commit;
+  return !is_linked(config) && sync && sync->mode != SyncPolicy::Mode::commit;
 }
 
 CommitLevel node_level(const Config& config) {

@@ -4,12 +4,15 @@
 
 #include "base/commit_level.hpp"
 #include "base/result.hpp"
-#include "config/config.hpp"
+#include "config/replication_config.hpp"
+#include "config/rules_config.hpp"
 
 #include <string>
 #include <string_view>
 
 namespace tandemq {
+
+struct Config;
 
 // memory, local, standby or standby_flushed; those of a node only: async, received.
 std::string_view name(CommitLevel level);

@@ -1,7 +1,8 @@
 #include "config/admin_address.hpp"
 
+#include "config/config.hpp"
+#include "config/host_port.hpp"
 #include "config/listener_parameters.hpp"
-#include "config/listener_url.hpp"
 
 #include <algorithm>
 #include <string>

@@ -3,12 +3,14 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
+#include "config/listener_config.hpp"
 
 #include <string_view>
 #include <vector>
 
 namespace tandemq {
+
+struct Config;
 
 // As a listener, whose scheme is "http" or "https". The error quotes the text.
 Result<ListenerConfig> parse_admin_address(std::string_view text);

@@ -58,7 +58,7 @@ class Checker {
   }
 
   void check_names() {
-    if (config_.data_dir.empty()) error("data.dir is empty, it has to name a folder");
+    if (config_.data_dir.empty()) error("data.dir is empty: set a folder");
     const std::string& id = config_.node_id;
     const bool sound =
         id.size() <= kNodeIdSizeMax && std::all_of(id.begin(), id.end(), [](char c) {
@@ -79,8 +79,8 @@ class Checker {
     if (!value.empty() && !address) error("admin.http = " + address.error().text);
     if (address && !is_loopback(address->host) && config_.admin_http_token_file.empty())
       error("admin.http = '" + value +
-            "': HOST has to be a loopback address, such as 127.0.0.1, because whoever reaches it "
-            "can read all of it; or set admin.http_token_file");
+            "': HOST has to be a loopback address, such as 127.0.0.1, because any client that "
+            "reaches it can read all of it; or set admin.http_token_file");
     const std::string& to = config_.audit.to;
     if (to != "none" && to != "stderr" && to != "journal" && !to.starts_with('/'))
       error("audit.to = '" + to +
@@ -90,7 +90,7 @@ class Checker {
   void check_topics() {
     const std::string& prefix = config_.mqtt.dead_letter_topic;
     if (prefix.find_first_of("+#") != std::string::npos)
-      error("mqtt.dead_letter_topic = '" + prefix + "': a topic holds neither + nor #");
+      error("mqtt.dead_letter_topic = '" + prefix + "': a topic cannot contain + or #");
     if (prefix.starts_with('$'))
       error("mqtt.dead_letter_topic = '" + prefix + "': topics that begin with $ are the server's");
     if (prefix.size() > kDeadLetterTopicSizeMax)
@@ -128,7 +128,7 @@ class Checker {
                  !asks(listener);
         });
     if (open != listeners.end())
-      warning("auth.anonymous = true: anyone who reaches '" + open->url + "' can connect");
+      warning("auth.anonymous = true: any client that reaches '" + open->url + "' can connect");
     check_tokens();
     if (!auth.jwt_keys.empty() || !auth.http_url.empty()) return;
     const auto is_closed = [&](const ListenerConfig& listener) {
@@ -143,20 +143,22 @@ class Checker {
     const bool all =
         anonymous == "false" && std::all_of(listeners.begin(), listeners.end(), is_closed);
     warning("auth.anonymous = " + anonymous +
-            " and no auth.password_file or auth.jwt_keys: nobody can connect" +
+            " and no auth.password_file or auth.jwt_keys: no client can connect" +
             (all ? "" : " to '" + closed->url + "'"));
   }
 
   void check_tokens() {
     const AuthConfig& auth = config_.auth;
     if (auth.jwt_user_claim.empty())
-      error("auth.jwt_user_claim is empty, it has to name a claim, such as sub");
+      error("auth.jwt_user_claim is empty: set the name of a claim, such as sub");
     if (auth.jwt_keys.empty() && !(auth.jwt_issuer.empty() && auth.jwt_audience.empty()))
       warning("auth.jwt_issuer and auth.jwt_audience are not used without auth.jwt_keys");
     if (auth.jwt_keys.empty() && !auth.jwt_roles_claim.empty())
       warning("auth.jwt_roles_claim is not used without auth.jwt_keys");
     if (auth.acl_file.empty() && !auth.jwt_roles_claim.empty())
-      warning("auth.jwt_roles_claim is not used without auth.acl_file: everyone may do everything");
+      warning(
+          "auth.jwt_roles_claim is not used without auth.acl_file: every client may publish and "
+          "subscribe to everything");
   }
 
   void check_sizes() {
@@ -179,11 +181,6 @@ class Checker {
       error("store.floor_bytes (" + shown("store.floor_bytes") +
             ") is more than store.low_bytes (" + shown("store.low_bytes") +
             "): the node would not start where it still served");
-    if (store.in_memory)
-      warning("store.in_memory = true: every session and message is gone when the process ends");
-    if (store.in_memory && !store.archive_dir.empty())
-      warning(
-          "store.archive_dir is not used with store.in_memory = true: there is nothing to keep");
   }
 
   void check_replication() {
@@ -191,21 +188,38 @@ class Checker {
     check_address("replication.listen", replication.listen, 0);
     check_address("replication.peer", replication.peer, 1);
     check_tls();
+    check_follower();
+    if (!config_.follower.of.empty()) return;
     if (replication.listen.empty() && replication.peer.empty()) return;
     if (replication.listen.empty())
-      error("replication.peer is set and replication.listen is not: both nodes have both");
+      error("replication.peer is set and replication.listen is not: both nodes need both");
     if (replication.peer.empty())
-      error("replication.listen is set and replication.peer is not: both nodes have both");
+      error("replication.listen is set and replication.peer is not: both nodes need both");
     if (replication.secret_file.empty())
       error(
           "replication.secret_file is empty: make a secret with 'openssl rand -hex 32 > FILE', "
           "copy "
           "it to both nodes and set replication.secret_file = FILE on both. It is needed with "
           "replication.tls.* too, because any certificate of the same authority would be accepted");
-    if (config_.store.in_memory)
+  }
+
+  void check_follower() {
+    const FollowerConfig& follower = config_.follower;
+    check_address("follower.listen", follower.listen, 0);
+    for (const std::string& address : follower.of) check_address("follower.of", address, 1);
+    if (!follower.of.empty() && !config_.replication.peer.empty())
       error(
-          "store.in_memory = true cannot be replicated: remove it, or replication.listen and "
-          "replication.peer");
+          "follower.of and replication.peer are set: a node follows another site or belongs to a "
+          "pair, not both. Remove one of them");
+    if (!follower.listen.empty() && !is_linked(config_))
+      warning(
+          "follower.listen is not used without replication.peer: a broker that runs alone has no "
+          "followers");
+    if (follower.of.empty()) return;
+    if (config_.replication.secret_file.empty())
+      error(
+          "follower.of is set and replication.secret_file is empty: copy the file of the pair to "
+          "this machine and set replication.secret_file = FILE");
   }
 
   void check_failover() {
@@ -257,14 +271,14 @@ class Checker {
     check_address("heartbeat.peer", failover.heartbeat_peer, 1);
     if (failover.heartbeat_listen.empty() && failover.heartbeat_peer.empty()) return;
     if (failover.heartbeat_listen.empty())
-      error("heartbeat.peer is set and heartbeat.listen is not: both nodes have both");
+      error("heartbeat.peer is set and heartbeat.listen is not: both nodes need both");
     if (failover.heartbeat_peer.empty())
-      error("heartbeat.listen is set and heartbeat.peer is not: both nodes have both");
+      error("heartbeat.listen is set and heartbeat.peer is not: both nodes need both");
     if (failover.heartbeat_listen == failover.heartbeat_peer)
       error("heartbeat.peer = '" + failover.heartbeat_peer +
             "': this is the address of this node, expected that of the other one");
     if (config_.replication.peer.empty())
-      error("heartbeat.peer is set and replication.peer is not: there is nobody to hear");
+      error("heartbeat.peer is set and replication.peer is not: there is no other node");
   }
 
   void check_address(std::string_view key, const std::string& value, std::uint16_t port_min) {

@@ -2,12 +2,13 @@
 // options or about the form of a text. Pure; whether files exist is asked in config/files.hpp.
 #pragma once
 
-#include "config/config.hpp"
 #include "config/finding.hpp"
 
 #include <vector>
 
 namespace tandemq {
+
+struct Config;
 
 std::vector<Finding> check_config(const Config& config);
 

@@ -34,4 +34,11 @@ Result<std::vector<std::string>> parse_command(const std::string& text) {
   return words;
 }
 
+Result<std::vector<std::string>> parse_command(std::string_view key, const std::string& text) {
+  if (text.empty()) return std::vector<std::string>();
+  auto words = parse_command(text);
+  if (!words) return failure(std::string(key) + ": " + words.error().text);
+  return words;
+}
+
 }  // namespace tandemq

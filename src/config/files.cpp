@@ -1,6 +1,7 @@
 #include "config/files.hpp"
 
 #include "config/admin_address.hpp"
+#include "config/config.hpp"
 #include "config/listener_tls.hpp"
 
 #include <algorithm>
@@ -18,20 +19,6 @@
 
 namespace tandemq {
 namespace {
-
-// No configuration, password or ACL file is near it; a device or a log given by mistake is not
-// read to its end.
-constexpr std::size_t kFileSizeMax = 64 * 1'024 * 1'024;
-// Random ones cannot be guessed; the words of a person are at least not tried in an afternoon.
-constexpr std::size_t kSecretSizeMin = 16;
-
-std::string take_line(std::string_view& text) {
-  const std::size_t size = std::min(text.find('\n'), text.size());
-  std::string line(text.substr(0, size));
-  text.remove_prefix(std::min(size + 1, text.size()));
-  if (line.ends_with('\r')) line.pop_back();
-  return line;
-}
 
 // The settings of the files that a pattern of the shell matches, in the order of their names.
 Result<SettingList> read_matching(const std::string& pattern) {
@@ -53,61 +40,6 @@ Result<SettingList> read_matching(const std::string& pattern) {
 }
 
 }  // namespace
-
-Result<std::string> read_text_file(const std::string& path) {
-  const auto unreadable = [&](const std::string& why) {
-    return failure("'" + path + "' cannot be read: " + why);
-  };
-  std::error_code error;
-  if (std::filesystem::is_directory(path, error)) return unreadable("it is a folder");
-  errno = 0;
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return unreadable(std::generic_category().message(errno));
-  std::string text;
-  std::string part(64 * 1'024, '\0');
-  while (file) {
-    file.read(part.data(), static_cast<std::streamsize>(part.size()));
-    text.append(part, 0, static_cast<std::size_t>(file.gcount()));
-    if (text.size() > kFileSizeMax) return unreadable("it is larger than 64 MB");
-  }
-  if (!file.eof()) return unreadable(std::generic_category().message(errno));
-  return text;
-}
-
-std::string secret_remedy(const std::string& path, bool denied) {
-  return denied ? "; give it to the user of tandemqd: 'chown tandemq " + path + "'"
-                : "; make it with 'openssl rand -hex 32 > " + path + "' and copy it to both nodes";
-}
-
-Result<std::vector<std::string>> read_secrets(const std::string& path) {
-  const auto text = read_text_file(path);
-  if (!text) {
-    const bool denied = ::access(path.c_str(), R_OK) != 0 && errno == EACCES;
-    return failure(text.error().text + secret_remedy(path, denied));
-  }
-  std::string_view rest = *text;
-  std::vector<std::string> secrets = {take_line(rest)};
-  if (std::string old = take_line(rest); !old.empty()) secrets.push_back(std::move(old));
-  for (std::size_t i = 0; i < secrets.size(); ++i)
-    if (secrets[i].size() < kSecretSizeMin)
-      return failure("line " + std::to_string(i + 1) + " of '" + path + "' has " +
-                     std::to_string(secrets[i].size()) + " bytes, a secret has 16 or more" +
-                     secret_remedy(path, false));
-  return secrets;
-}
-
-Result<std::string> read_secret(const std::string& path) {
-  auto secrets = read_secrets(path);
-  if (!secrets) return tl::unexpected(std::move(secrets.error()));
-  return secrets->front();
-}
-
-Result<std::string> read_first_line(const std::string& path) {
-  const auto text = read_text_file(path);
-  if (!text) return tl::unexpected(text.error());
-  std::string_view rest = *text;
-  return take_line(rest);
-}
 
 std::string node_id_of_host() {
   std::array<char, kNodeIdSizeMax + 1> name{};

@@ -1,31 +1,18 @@
 // files: reads the configuration file, and asks whether the files that a configuration names can be
-// read. Beside tls_files and listener_tls the only unit of this floor that touches the disk.
+// read.
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
 #include "config/finding.hpp"
 #include "config/load.hpp"
 #include "config/pushed_settings.hpp"
 #include "config/settings.hpp"
+#include "config/text_files.hpp"
 
 #include <string>
 #include <vector>
 
 namespace tandemq {
-
-Result<std::string> read_text_file(const std::string& path);
-
-// The first line of replication.secret_file, without its end. The error names the file and says how
-// to make one.
-Result<std::string> read_secret(const std::string& path);
-// The same; then the old one, if the second line has it: while both nodes get a new secret, either
-// will do.
-Result<std::vector<std::string>> read_secrets(const std::string& path);
-// What the error proposes; `denied`: the file is there, but this user must not read it.
-std::string secret_remedy(const std::string& path, bool denied);
-// The first line, of any length.
-Result<std::string> read_first_line(const std::string& path);
 
 // The name of the host up to its first dot, as a node.id.
 std::string node_id_of_host();

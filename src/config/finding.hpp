@@ -1,5 +1,5 @@
 // Finding: one thing that is wrong, or doubtful, in what an operator wrote. Findings are collected,
-// so that one run tells all of them; an error forbids a start, a warning does not.
+// so that one run shows all of them; an error forbids a start, a warning does not.
 // Owner: none, plain values.
 #pragma once
 
@@ -13,7 +13,8 @@ struct Finding {
   enum class Weight : std::uint8_t { warning, error };
 
   Weight weight = Weight::error;
-  std::string text;  // A whole sentence: where, what, which value, what is allowed.
+  std::string text;            // A whole sentence: where, what, which value, what is allowed.
+  bool former_option = false;  // It is about an option that older versions had.
 };
 
 bool any_error(const std::vector<Finding>& findings);

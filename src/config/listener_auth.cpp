@@ -1,5 +1,7 @@
 #include "config/listener_auth.hpp"
 
+#include "config/config.hpp"
+
 #include <algorithm>
 
 namespace tandemq {

@@ -2,12 +2,15 @@
 // those of the node. Pure.
 #pragma once
 
-#include "config/config.hpp"
+#include "config/auth_config.hpp"
 
 #include <string>
 #include <vector>
 
 namespace tandemq {
+
+struct Config;
+struct ListenerConfig;
 
 // The node's AuthConfig with the values of the listener in their place.
 AuthConfig auth_of(const Config& config, const ListenerConfig& listener);

@@ -1,14 +1,16 @@
-// ListenerLimits: the limits of each listener, those of the node with its own in their place. Who
-// keeps the number of a connection's listener finds them without a search. Plain values.
+// ListenerLimits: the limits of each listener, those of the node with its own in their place. The
+// number of a connection's listener finds them without a search. Plain values.
 #pragma once
 
-#include "config/config.hpp"
+#include "config/limits_config.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
 namespace tandemq {
+
+struct Config;
 
 class ListenerLimits {
  public:

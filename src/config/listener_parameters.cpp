@@ -2,6 +2,7 @@
 
 #include "base/utf8.hpp"
 #include "config/ack_rule.hpp"
+#include "config/listener_config.hpp"
 #include "config/listener_url.hpp"
 #include "config/options.hpp"
 

@@ -3,12 +3,13 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
 
 #include <string>
 #include <string_view>
 
 namespace tandemq {
+
+struct ListenerConfig;
 
 // "?key=value&key=value", or nothing. The scheme of the listener is known. The error is a clause.
 Result<void> take_listener_parameters(std::string_view query, ListenerConfig& listener);

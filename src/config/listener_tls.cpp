@@ -1,6 +1,7 @@
 #include "config/listener_tls.hpp"
 
-#include "config/files.hpp"
+#include "config/listener_config.hpp"
+#include "config/text_files.hpp"
 #include "config/tls_chain.hpp"
 #include "config/tls_files.hpp"
 
@@ -97,7 +98,7 @@ Result<void> fill(ListenerContext& made, const ListenerConfig& listener) {
   if (tls.client_certificate == ClientCertificate::none) return {};
   const TlsFile ca = file("ca", tls.ca);
   if (auto used = use_authorities(context, ca); !used) return used;
-  // Tells the client which certificate to show.
+  // So that the client knows which certificate to show.
   SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(ca.path.c_str()));
   const bool required = tls.client_certificate == ClientCertificate::required;
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
@@ -116,6 +117,7 @@ Result<ListenerContext> make_listener_context(const ListenerConfig& listener) {
   made.certificate = listener.tls->cert;
   made.key = listener.tls->key;
   made.expires_at_s = expiry_s(certificate);
+  made.validity_s = validity_s(certificate);
   if (const std::string why = objection_to_dates(certificate); !why.empty())
     made.warning = option_of_tls(listener) + " = '" + listener.url + "': the certificate in " +
                    listener.tls->cert + " " + why;

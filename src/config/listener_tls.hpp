@@ -4,7 +4,6 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
 #include "config/ocsp_staple.hpp"
 #include "config/psk_keys.hpp"
 
@@ -18,11 +17,14 @@
 
 namespace tandemq {
 
+struct ListenerConfig;
+
 struct ListenerContext {
   std::shared_ptr<SSL_CTX> context;
   std::string certificate;        // Its file; empty: it has shared keys only,
   std::string key;                // and that of its key.
   std::int64_t expires_at_s = 0;  // As Unix time.
+  std::int64_t validity_s = 0;    // From its first to its last moment.
   std::string warning;            // The certificate is not valid now; empty: it is.
   std::optional<OcspStaple> staple{};
   PskKeys psk{};

@@ -5,6 +5,7 @@
 #include "config/listener_url.hpp"
 #include "config/options.hpp"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <string_view>
@@ -57,6 +58,17 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
   }
 }
 
+constexpr std::uint32_t kFarTimeout_ms = 10'000;  // A long line may be slow, and lose packets.
+
+// A follower gets the settings of the pair at the other site. These are true at that site only.
+void fit_follower(Config& config) {
+  if (config.follower.of.empty()) return;
+  config.replication.timeout_ms = std::max(config.replication.timeout_ms, kFarTimeout_ms);
+  config.failover = {};
+  config.failover.policy = FailoverPolicy::manual;
+  config.witness = {};
+}
+
 }  // namespace
 
 LoadedConfig make_config(const SettingList& file, const SettingList& command_line,
@@ -72,6 +84,7 @@ LoadedConfig make_config(const SettingList& file, const SettingList& command_lin
     ENSURE(listener.has_value(), "the default listener is a listener");
     loaded.config.listeners.push_back(std::move(*listener));
   }
+  fit_follower(loaded.config);
   const std::vector<Finding> found = check_config(loaded.config);
   loaded.findings.insert(loaded.findings.end(), found.begin(), found.end());
   return loaded;

@@ -1,6 +1,6 @@
 #include "config/ocsp_staple.hpp"
 
-#include "config/files.hpp"
+#include "config/text_files.hpp"
 
 #include <array>
 #include <ctime>

@@ -1,6 +1,6 @@
 // ocsp_staple: an answer of an authority's OCSP responder (RFC 6960), which a listener shows to the
-// clients that ask for it, so that they need not ask themselves. Read from a file in DER; who keeps
-// it fresh is not ours. Plain functions; any thread.
+// clients that ask for it, so that they need not ask themselves. Read from a file in DER, which
+// another program keeps fresh. Plain functions; any thread.
 #pragma once
 
 #include "base/result.hpp"

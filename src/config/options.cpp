@@ -168,7 +168,7 @@ struct Allowed {
     return "a number " + bounds;
   }
   std::string operator()(std::string*) const {
-    return range.words.empty() ? "a text in UTF-8" : "one of " + joined(range.words);
+    return range.words.empty() ? "text in UTF-8" : "one of " + joined(range.words);
   }
   template <Words Enum>
   std::string operator()(Enum*) const {
@@ -184,7 +184,7 @@ struct Allowed {
   std::string operator()(std::vector<QueueFullRule>*) const {
     return "POLICY topic FILTER, repeatable";
   }
-  std::string operator()(std::vector<std::string>*) const { return "a text in UTF-8, repeatable"; }
+  std::string operator()(std::vector<std::string>*) const { return "text in UTF-8, repeatable"; }
 };
 
 // Rows point into a Config that may be written; this one is only read.

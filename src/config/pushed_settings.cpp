@@ -124,9 +124,7 @@ PushedFiles without_replaced(PushedFiles kept, const Config& own, const ReadFile
   return kept;
 }
 
-}  // namespace
-
-Result<PushedFiles> pushed_files(const Config& config, const ReadFile& read) {
+Result<PushedFiles> files_of(const Config& config, const ReadFile& read, bool for_pair) {
   PushedFiles files;
   Values values;
   std::optional<Error> error;
@@ -139,7 +137,7 @@ Result<PushedFiles> pushed_files(const Config& config, const ReadFile& read) {
     return name;
   };
   for (const ConfigOption& option : config_options()) {
-    if (!is_shared(option)) continue;
+    if (!is_shared(option) || (!for_pair && is_of_pair(option.key))) continue;
     std::vector<std::string>& all = values[std::string(option.key)];
     for (const std::string& value : values_of(config, option))
       all.push_back(with_files(option, value, take));
@@ -156,6 +154,17 @@ Result<PushedFiles> pushed_files(const Config& config, const ReadFile& read) {
   if (values_in(files, kPushedSettings) != values)
     return failure("a shared setting has a value that cannot stand in a configuration file");
   return files;
+}
+
+}  // namespace
+
+Result<PushedFiles> pushed_files(const Config& config, const ReadFile& read) {
+  return files_of(config, read, true);
+}
+
+Result<PushedFiles> followers_files(Config config, const ReadFile& read) {
+  config.failover.vip_address.clear();  // A listener there belongs to this site.
+  return files_of(config, read, false);
 }
 
 PushedFiles kept_of(const PushedFiles& pushed, const Config& own, const ReadFile& read) {

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
 #include "config/settings.hpp"
 
 #include <functional>
@@ -16,6 +15,8 @@
 
 namespace tandemq {
 
+struct Config;
+
 inline constexpr const char* kPushedSettings = "settings";
 inline constexpr const char* kPushedReplaced = "replaced";  // Key and checksum of the own value.
 
@@ -24,6 +25,8 @@ using ReadFile = std::function<Result<std::string>(const std::string& path)>;
 
 // The settings that both nodes should have alike. The error names what cannot be copied.
 Result<PushedFiles> pushed_files(const Config& config, const ReadFile& read);
+// Those of them that a follower at another site has, too.
+Result<PushedFiles> followers_files(Config config, const ReadFile& read);
 
 // What a node with the settings `own` keeps of `pushed`.
 PushedFiles kept_of(const PushedFiles& pushed, const Config& own, const ReadFile& read);
@@ -31,7 +34,7 @@ PushedFiles kept_of(const PushedFiles& pushed, const Config& own, const ReadFile
 // Without the settings whose own value has changed since.
 PushedFiles still_in_force(PushedFiles kept, const Config& own, const ReadFile& read);
 // The same, but with all that name a file. They are in force again when the own file is the one
-// that they replaced: it lacks what has changed since, such as a user who was deleted.
+// that they replaced: it lacks what has changed since, such as the deletion of a user.
 PushedFiles still_kept(PushedFiles kept, const Config& own, const ReadFile& read);
 
 // For make_config(). `folder` holds the files.

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
+#include "config/rules_config.hpp"
 
 #include <array>
 #include <string>

@@ -1,6 +1,6 @@
 #include "config/service_url.hpp"
 
-#include "config/listener_url.hpp"
+#include "config/host_port.hpp"
 
 #include <algorithm>
 #include <string_view>

@@ -1,5 +1,6 @@
 #include "config/settings.hpp"
 
+#include "config/former_options.hpp"
 #include "config/options.hpp"
 
 #include <algorithm>
@@ -22,6 +23,8 @@ constexpr std::string_view kMosquittoKeys[] = {
 po::options_description known_options(const std::vector<CommandSwitch>& switches) {
   po::options_description known;
   for (const ConfigOption& option : config_options())
+    known.add_options()(std::string(option.key).c_str(), po::value<std::string>());
+  for (const FormerOption& option : former_options())
     known.add_options()(std::string(option.key).c_str(), po::value<std::string>());
   for (const CommandSwitch& extra : switches) {
     const std::string name(extra.name);
@@ -60,7 +63,7 @@ std::string_view without_comment(std::string_view line) {
   return line;
 }
 
-// Boost's reader of files tells no line numbers and stops at the first error, so it is given one
+// Boost's reader of files gives no line numbers and stops at the first error, so it is given one
 // line at a time, below the section that the line is in.
 class LineParser {
  public:
@@ -97,7 +100,9 @@ class LineParser {
     try {
       const auto parsed = po::parse_config_file(stream, po::options_description(), true);
       for (const po::option& option : parsed.options) {
-        if (find_option(option.string_key) == nullptr)
+        if (const FormerOption* former = find_former_option(option.string_key))
+          list_.findings.push_back(warning_about(*former, place()));
+        else if (find_option(option.string_key) == nullptr)
           complain(unknown_key(option.string_key));
         else
           list_.settings.push_back({option.string_key, value, place()});
@@ -134,6 +139,8 @@ void take_word(const po::option& option, const std::vector<CommandSwitch>& switc
     list.findings.push_back(error_at(
         kCommandLine,
         "'" + value + "' is not an option" + (value == "-c" ? "; write --config=FILE" : "")));
+  else if (const FormerOption* former = find_former_option(option.string_key))
+    list.findings.push_back(warning_about(*former, kCommandLine));
   else if (option.unregistered)
     list.findings.push_back(error_at(kCommandLine, unknown_key(option.string_key)));
   else if (is_switch)

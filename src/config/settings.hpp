@@ -30,7 +30,8 @@ struct SettingList {
 
   std::vector<Setting> settings;       // Keys of the configuration, in the order of the source.
   std::vector<Setting> switches_used;  // On a command line only.
-  std::vector<Finding> findings;       // Unknown keys, and what is no pair of key and value.
+  // Unknown keys, options of older versions, and what is no pair of key and value.
+  std::vector<Finding> findings;
 };
 
 // The settings of the files that the pattern of an `include` line matches, in their order.

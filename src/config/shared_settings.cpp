@@ -17,16 +17,11 @@ namespace {
 
 // All options of these groups, and these options.
 constexpr std::array<std::string_view, 4> kGroups = {"auth.", "bridge.", "limits.", "mqtt."};
-constexpr std::array<std::string_view, 10> kKeys = {"ack",
-                                                    "queue_full",
-                                                    "replication.mode",
-                                                    "replication.timeout_ms",
-                                                    "failover.policy",
-                                                    "heartbeat.timeout_ms",
-                                                    "failover.gateway",
-                                                    "heartbeat.interval_ms",
-                                                    "vip.address",
-                                                    "witness.etcd"};
+constexpr std::array<std::string_view, 2> kKeys = {"ack", "queue_full"};
+constexpr std::array<std::string_view, 9> kPairKeys = {
+    "replication.mode",     "replication.timeout_ms", "failover.policy",
+    "heartbeat.timeout_ms", "failover.gateway",       "heartbeat.interval_ms",
+    "vip.address",          "witness.etcd",           "follower.listen"};
 constexpr std::array<std::string_view, 5> kFiles = {"auth.password_file", "auth.acl_file",
                                                     "auth.jwt_keys", "auth.http_ca", "bridge.file"};
 
@@ -70,8 +65,13 @@ std::string alternative_names(X509* certificate) {
 
 }  // namespace
 
+bool is_of_pair(std::string_view key) {
+  return std::find(kPairKeys.begin(), kPairKeys.end(), key) != kPairKeys.end();
+}
+
 bool is_shared(const ConfigOption& option) {
-  return std::find(kKeys.begin(), kKeys.end(), option.key) != kKeys.end() ||
+  return is_of_pair(option.key) ||
+         std::find(kKeys.begin(), kKeys.end(), option.key) != kKeys.end() ||
          std::any_of(kGroups.begin(), kGroups.end(),
                      [&](std::string_view group) { return option.key.starts_with(group); });
 }

@@ -1,6 +1,6 @@
 #include "config/tls_chain.hpp"
 
-#include "config/files.hpp"
+#include "config/text_files.hpp"
 
 #include <algorithm>
 #include <array>

@@ -21,13 +21,13 @@ struct TlsFile {
   std::string path;
 };
 
-// For a daemon, which has nobody to ask: a key that wants a pass phrase is an error.
+// For a daemon, which has no terminal: a key that wants a pass phrase is an error.
 void refuse_pass_phrases(SSL_CTX* context);
 // The chain of a certificate, and its key.
 Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key);
-// Who signs the certificates of the other side.
+// They sign the certificates of the other side.
 Result<void> use_authorities(SSL_CTX* context, const TlsFile& ca);
-// Which of those are not good any more; who has signed a client has to have its list there.
+// Which of those are revoked. The authority of each client has to have its list there.
 Result<void> use_revocations(SSL_CTX* context, const TlsFile& crl);
 
 // What TLS 1.3 takes for an external pre-shared key, with the hash SHA-256. Null: OpenSSL has no
@@ -37,5 +37,7 @@ ssl_session_st* make_psk_session(SSL* connection, std::string_view key);
 // Why the certificate is not valid now: "has expired (Jan  1 00:00:00 2026 GMT)". Empty: it is.
 std::string objection_to_dates(const X509* certificate);
 std::int64_t expiry_s(const X509* certificate);  // As Unix time.
+// From its first to its last moment.
+std::int64_t validity_s(const X509* certificate);
 
 }  // namespace tandemq

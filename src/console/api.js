@@ -5,6 +5,7 @@ import { signal } from '@preact/signals';
 const KEY = 'tandemq';
 export const commands = signal([]);
 export const primary = signal('');  // And its term: what another one was asked is asked again.
+export const refused = signal('');  // Why there is no session.
 export const session = signal(JSON.parse(sessionStorage.getItem(KEY)));
 export const mayChange = () => session.value?.role === 'operator';
 
@@ -23,16 +24,19 @@ async function send(path, body, abort) {
   });
   if (response.ok) return response;
   const said = await response.json().catch(() => null);
-  if (response.status === 401) setSession(null);
   const error = new Error(said?.error?.text ?? `The node answered with status ${response.status}.`);
+  if (response.status === 401) {
+    setSession(null);
+    refused.value = error.message;
+  }
   error.status = response.status;
   throw error;
 }
 
 export const logIn = async (code) => setSession(await (await send('login', { code })).json());
 
-export async function getCommands() {
-  const all = await (await send('commands')).json();
+export async function getCommands(abort) {
+  const all = await (await send('commands', null, abort)).json();
   commands.value = all.filter((command) => mayChange() || command.viewer);
 }
 
@@ -51,6 +55,12 @@ export async function read(name, args, take, abort) {
     if (done) return;
   }
 }
+
+// Resolves at once, or when somebody looks at the page again.
+export const whenVisible = () => new Promise((resolve) => {
+  if (!document.hidden) resolve();
+  else document.addEventListener('visibilitychange', resolve, { once: true });
+});
 
 export async function ask(name, args = {}, abort) {
   const all = [];

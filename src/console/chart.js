@@ -11,6 +11,7 @@ const GAP_S = 300;  // A longer silence is a gap in the line.
 const DAY_S = 86_400;
 const SHORTEST_S = 300;  // The chart of a new broker.
 const POINTS = 720;
+const PER_MINUTE = 6;  // As the broker takes them.
 const COLOURS = ['--first', '--second'];
 
 // Each line with its unit, which makes a sentence of its last value, or of the sum of all.
@@ -77,10 +78,15 @@ function Chart({ lines, samples }) {
     <div ref=${box} aria-hidden="true" /></figure>`;
 }
 
-export async function getDay(abort) {
-  const rows = await ask('history', { minutes: DAY_S / 60, rows: POINTS }, abort);
-  return rows.map((row, at) => ({ ...row,
-    dropped: row.dropped_s * (row.at - (rows[at - 1]?.at ?? row.at)) / 1000 }));
+// With what has come since the newest of `known`.
+export async function getDay(known, abort) {
+  const since = known.at(-1)?.at ?? 0;
+  const minutes = Math.min(Math.ceil((Date.now() - since) / 60_000), DAY_S / 60);
+  const rows = await ask('history', { minutes, rows: Math.min(minutes * PER_MINUTE, POINTS) }, abort);
+  const fresh = rows.filter((row) => row.at > since);
+  const first = Date.now() - DAY_S * 1000;
+  return [...known.filter((row) => row.at > first), ...fresh.map((row, at) => ({ ...row,
+    dropped: row.dropped_s * (row.at - (fresh[at - 1] ?? known.at(-1) ?? row).at) / 1000 }))];
 }
 
 export const Day = ({ samples }) => samples.length > 0 && html`<div class="day">

@@ -3,16 +3,17 @@
 import { signal } from '@preact/signals';
 import { html } from 'htm/preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { ask, commands, mayChange, primary, read } from './api.js';
+import { ask, commands, mayChange, primary, read, whenVisible } from './api.js';
 import { cell, harmless, sentence } from './words.js';
 
 const ROWS_MAX = 100;
 const AGAIN_MS = 5000;
+const ONCE = ['find'];  // It looks at all names.
 const NAME_MAX = 100;  // Characters: a topic may have 65,535.
 const CELL_MAX = 1000;
 
 const LISTS = [
-  ['Problems', 'problems'], ['Clients', 'clients list'], ['Queues', 'queue list'],
+  ['Problems', 'problems'], ['Doctor', 'findings'], ['Clients', 'clients list'], ['Queues', 'queue list'],
   ['Drops', 'drops'], ['Load', 'clients top', { limit: 50 }], ['Topics', 'topics list'],
   ['Events', 'events'], ['Bridges', 'bridge list'], ['Settings', 'config show'],
 ];
@@ -23,14 +24,17 @@ const SUBJECTS = {
       ['Subscriptions', 'subscriptions list', (client) => ({ client })],
       ['What waits', 'queue peek', (client) => ({ client })],
       ['Live', 'trace start', (value) => ({ subject: 'client', value })]],
-    acts: [['Disconnect', 'clients kick'], ['Discard what waits', 'queue purge'],
-      ['Delete session', 'sessions delete']],
+    known: ['sessions show', (client) => ({ client })],
+    acts: [['Disconnect', 'clients kick', 'client', ({ connected }) => connected],
+      ['Discard what waits', 'queue purge', 'client', ({ queued }) => queued > 0],
+      ['Delete session', 'sessions delete', 'client']],
   },
   topic: {
     shows: [['Below it', 'topics list', (branch) => ({ branch })],
       ['Who publishes it, who gets it', 'explain', (topic) => ({ topic })],
       ['Retained message', 'retained get', (topic) => ({ topic })],
       ['Live', 'subscribe', (topic) => ({ filter: [topic] })]],
+    known: ['retained list', (filter) => ({ filter, limit: 1 })],
     acts: [['Delete retained message', 'retained delete', 'filter']],
   },
 };
@@ -102,6 +106,7 @@ function useAnswer(command, args) {
     const take = (rows) => setAnswer(({ rows: old }) => (
       { rows: [...rows.reverse(), ...(old ?? [])].slice(0, ROWS_MAX) }));
     const load = async () => {
+      await whenVisible();
       try {
         if (command.answer === 'live') await read(command.name, args, take, abort.signal);
         else setAnswer({ rows: await ask(command.name, args, abort.signal) });
@@ -111,7 +116,7 @@ function useAnswer(command, args) {
           setAnswer((old) => ({ ...old, error: error.message }));
         }
       }
-      if (!abort.signal.aborted) timer = setTimeout(load, AGAIN_MS);
+      if (!abort.signal.aborted && !ONCE.includes(command.name)) timer = setTimeout(load, AGAIN_MS);
     };
     load();
     return () => { clearTimeout(timer); abort.abort(); };
@@ -132,12 +137,25 @@ function content(row, { key }, text) {
   return html`<a href=${linkTo(SUBJECTS_OF[key], row[key])}>${short}</a>`;
 }
 
+const valueOf = (row, key) => key.split('.').reduce((part, name) => part?.[name], row);
+
+// The largest number first, or the first name; the other way round after a second click.
+function inOrder(rows, { key, isTurned }) {
+  const sign = isTurned ? -1 : 1;
+  return [...rows].sort((one, other) => {
+    const [a, b] = [one, other].map((row) => valueOf(row, key));
+    if (a == null || b == null) return (a == null) - (b == null);
+    return sign * (typeof a === 'string' ? a.localeCompare(b, 'en', { numeric: true }) : b - a);
+  });
+}
+
 // Sentences stand above the table, and what happened last is its first row. A column without a
 // value is left out.
-function Table({ command, rows }) {
+function Table({ command, rows, order, sort }) {
   const sentences = rows.filter((row) => row.sentence);
-  const others = rows.filter((row) => !row.sentence);
+  let others = rows.filter((row) => !row.sentence);
   if (others.length > 1 && others[0].at < others.at(-1).at) others.reverse();
+  if (order) others = inOrder(others, order);
   const texts = others.map((row) => command.columns.map((column) => cell(row, column)));
   const columns = command.columns.map((column, at) => (
     { ...column, at, kind: [NUMBERS.includes(column.show) && 'number', column.minor > 1 && 'minor']
@@ -154,18 +172,32 @@ function Table({ command, rows }) {
     ? html`<dl>${columns.map((column) => html`<dt>${column.title}</dt>
         <dd>${content(others[0], column, texts[0][column.at])}</dd>`)}</dl>`
     : html`<div class="table"><table>
-        <thead><tr>${columns.map(({ kind, title }) => html`
-          <th scope="col" class=${kind}>${title}</th>`)}</tr></thead>
+        <thead><tr>${columns.map(({ key, kind, title }) => html`
+          <th scope="col" class=${kind} aria-sort=${sortOf(order, key)}>
+            ${sort?.may(key) ? html`<button onClick=${() => sort.by(key)}>${title}</button>` : title}
+          </th>`)}</tr></thead>
         <tbody>${others.map(line)}</tbody></table></div>`)}`;
 }
 
-function Answer({ command, args }) {
-  const { rows, error } = useAnswer(command, args);
+const sortOf = (order, key) => (order?.key !== key ? null : order.isTurned ? 'ascending' : 'descending');
+
+// Of a list that is not complete only the broker knows the largest.
+function Answer({ command, args, sorts, take }) {
+  const [order, setOrder] = useState(null);
+  const orders = command.arguments.find((one) => one.name === 'sort')?.allowed ?? [];
+  const byBroker = orders.includes(order?.key) ? { sort: order.key } : {};
+  const { rows, error } = useAnswer(command, { ...args, ...byBroker });
+  useEffect(() => { if (rows) take?.(rows); }, [rows]);
+  const isWhole = rows?.length < ROWS_MAX;
+  const sort = sorts && {
+    may: (key) => isWhole || orders.includes(key),
+    by: (key) => setOrder({ key, isTurned: isWhole && order?.key === key && !order.isTurned }),
+  };
   return html`
     ${error && html`<p class="error" role="status">${error}</p>`}
     ${!rows && !error && command.answer === 'live' && html`<p class="soft">Waits for the next.</p>`}
     ${rows?.length === 0 && html`<p class="sentence">Nothing.</p>`}
-    ${rows && html`<${Table} command=${command} rows=${rows} />`}
+    ${rows && html`<${Table} command=${command} rows=${rows} order=${order} sort=${sort} />`}
     ${rows?.length === ROWS_MAX && html`<p>These are ${ROWS_MAX}. Filter to see others.</p>`}`;
 }
 
@@ -223,21 +255,40 @@ export function List({ name, preset = {} }) {
         ${fields.map((argument) => html`<${Field} argument=${argument} />`)}
         <button>${waits ? 'Run' : 'Show'}</button>
       </form></details>`}
-    ${shown && html`<${Answer} key=${JSON.stringify(shown)} command=${command} args=${shown} />`}
+    ${shown && html`<${Answer} key=${JSON.stringify(shown)} command=${command} args=${shown}
+      sorts=${command.answer === 'rows'} />`}
   </section>`;
 }
 
+// What can be done with a client or a topic that the broker knows.
+function Acts({ kind, name }) {
+  const { known: [command, args], acts } = SUBJECTS[kind];
+  const { rows, error } = useAnswer(find(command), args(name));
+  return rows?.length > 0 && !error && acts.map(([label, act, key, makesSense = () => true]) => makesSense(rows[0])
+    && html`<${Act} label=${label} name=${act} args=${{ [key]: name }} />`);
+}
+
 function Subject({ kind, name }) {
-  const { shows, acts } = SUBJECTS[kind];
+  const { shows } = SUBJECTS[kind];
   const title = kind === 'client' ? 'Client' : 'Topic';
   return html`<section>
     <header><h2>${title} <b>${harmless(name)}</b></h2>
-      ${acts.map(([label, act, key = kind]) => html`
-        <${Act} label=${label} name=${act} args=${{ [key]: name }} />`)}
+      ${mayChange() && html`<${Acts} kind=${kind} name=${name} />`}
     </header>
     ${shows.filter(([, show]) => find(show)).map(([heading, show, args]) => html`
       <h3>${heading} <code>${commandLine(find(show), args(name))}</code></h3>
       <div class="part" tabindex="0"><${Answer} command=${find(show)} args=${args(name)} /></div>`)}
+  </section>`;
+}
+
+// Clients and topics with this text in their names; the page of the only one opens by itself.
+function Found({ text }) {
+  const open = ([row, ...others]) => {
+    const kind = others.length === 0 && ['client', 'topic'].find((one) => row?.[one]);
+    if (kind) location.replace(linkTo(kind, row[kind]));
+  };
+  return html`<section><header><h2>Names with <b>${harmless(text)}</b></h2></header>
+    <${Answer} command=${find('find')} args=${{ text, limit: ROWS_MAX }} sorts take=${open} />
   </section>`;
 }
 
@@ -250,7 +301,7 @@ export function Lists() {
   const go = (event) => { location.hash = linkTo(event.target.value); };
   const search = (event) => {
     event.preventDefault();
-    location.hash = linkTo('client', event.target.elements.id.value.trim());
+    location.hash = linkTo('find', event.target.elements.text.value.trim());
   };
   return html`<nav aria-label="Lists">
       ${lists.map(([label, list]) => html`<a href=${linkTo(list)}
@@ -259,10 +310,12 @@ export function Lists() {
         <option value="">More</option>
         ${others.map((one) => html`<option>${one.name}</option>`)}</select>
       <form role="search" onSubmit=${search}>
-        <input name="id" type="search" placeholder="Find a client" aria-label="Client id" required />
+        <input name="text" type="search" placeholder="Find clients and topics" required
+          aria-label="A part of the name of a client or a topic" />
       </form>
     </nav>
-    ${subject ? html`<${Subject} key=${place.value.join('/')} kind=${name} name=${subject} />`
+    ${subject && name === 'find' ? html`<${Found} key=${subject} text=${subject} />`
+    : subject ? html`<${Subject} key=${place.value.join('/')} kind=${name} name=${subject} />`
     : current && html`<${List} key=${current} name=${current}
         preset=${lists.find(([, list]) => list === current)?.[2]} />`}`;
 }

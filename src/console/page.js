@@ -2,49 +2,78 @@
 import { signal } from '@preact/signals';
 import { html } from 'htm/preact';
 import { render } from 'preact';
-import { ask, commands, getCommands, logIn, primary, session, setSession } from './api.js';
+import {
+  ask, commands, getCommands, logIn, primary, read, refused, session, whenVisible,
+} from './api.js';
 import { judge } from './judge.js';
 import { Day, getDay } from './chart.js';
 import { Act, Lists, Question, look, place } from './lists.js';
 import { bytes, count, duration, moment } from './words.js';
 
-const EACH_MS = 1000;
+const EACH_MS = 1000;  // The node sends its status so often.
 const DRAW_EACH_MS = 20_000;
-const PATIENCE_MS = 1000;  // A dead node does not say that it is dead.
+const PATIENCE_MS = 2000;  // A dead machine does not say that it is dead.
 const SLOW_MS = 5000;
 const SOON_MS = 200;
 
 const status = signal(null);
 const answeredAt = signal(0);
 const now = signal(Date.now());
-const refused = signal('');
 let drawnAt = 0;
-const day = signal([]);  // Samples of 10 seconds, the newest last.
+const day = signal([]);  // Samples, the newest last.
 
-// Nothing waits for it, for the node may die meanwhile.
+// What changes slowly. Nothing waits for it, for the node may die meanwhile.
 async function draw() {
-  if (Date.now() - drawnAt < DRAW_EACH_MS) return;
+  if (place.value[1] || Date.now() - drawnAt < DRAW_EACH_MS) return;
   drawnAt = Date.now();
-  day.value = await getDay(AbortSignal.timeout(SLOW_MS)).catch(() => day.value);
+  const abort = AbortSignal.timeout(SLOW_MS);
+  day.value = await getDay(day.value, abort).catch(() => day.value);
+  const [all] = await ask('status', {}, abort).catch(() => []);
+  if (all) status.value = { ...all, ...status.value, uptime_ms: all.uptime_ms };
 }
 
-async function askAgain() {
-  let pauseMs = EACH_MS;
-  if (session.value) {
-    try {
-      if (!commands.value.length) await getCommands();
-      const [next] = await ask('status', {}, AbortSignal.timeout(PATIENCE_MS));
-      answeredAt.value = Date.now();
-      status.value = next;
-      primary.value = `${next.node} ${next.term}`;
-      draw();
-    } catch (error) {
-      if (error.status === 401) refused.value = error.message;
-      pauseMs = SOON_MS;  // judge() says since when.
-    }
+function take(next) {
+  answeredAt.value = now.value = Date.now();
+  const isSame = `${next.node} ${next.term}` === primary.value;
+  status.value = isSame ? { ...status.value, ...next } : next;
+  primary.value = `${next.node} ${next.term}`;
+  if (!isSame) drawnAt = 0;
+  draw();
+}
+
+// One answer that does not end, with the status of each second: it ends when the node does.
+async function watch() {
+  if (document.hidden) {
+    await whenVisible();
+    answeredAt.value = now.value = Date.now();  // Nothing was asked meanwhile.
   }
-  now.value = Date.now();
-  setTimeout(askAgain, pauseMs);
+  if (session.value) {
+    const abort = new AbortController();
+    const stop = () => abort.abort();
+    let timer = setTimeout(stop, PATIENCE_MS);
+    const hide = () => document.hidden && stop();
+    document.addEventListener('visibilitychange', hide);
+    try {
+      if (!commands.value.length) await getCommands(abort.signal);
+      await read('watch', {}, (rows) => {
+        clearTimeout(timer);
+        timer = setTimeout(stop, PATIENCE_MS);
+        if (session.value) take(rows.at(-1));
+        else stop();
+      }, abort.signal);
+    } catch {
+      // The next try follows.
+    }
+    clearTimeout(timer);
+    document.removeEventListener('visibilitychange', hide);
+  }
+  setTimeout(watch, SOON_MS);  // judge() says since when no node answers.
+}
+
+// A page that nobody sees asks for nothing, so its title must not say that all is well.
+function tick() {
+  if (document.hidden) document.title = 'tandemq';
+  else now.value = Date.now();
 }
 
 // A link of 'tandemqctl console' ends with #CODE; the places of the page begin with #/.
@@ -87,8 +116,8 @@ function Facts() {
   const differ = peer?.different_settings;
   const [leader, follower] = role === 'primary' ? [node, peer?.node] : [peer?.node, node];
   const facts = [
-    leader && [`${leader} serves`, role === 'primary' ? `for ${duration(servesMs)}` : 'clients',
-      [`version ${version}`, vip?.address].filter(Boolean).join(', ')],
+    leader && [`${leader} serves`, role === 'primary' && servesMs ? `for ${duration(servesMs)}` : 'clients',
+      [version && `version ${version}`, vip?.address].filter(Boolean).join(', ')],
     peer && (peer.connected
       ? [`${follower} follows`, peer.in_sync ? 'in sync' : replication.phase,
         `${count(replication.lag_records)} records behind`]
@@ -115,4 +144,5 @@ function Page() {
 addEventListener('hashchange', enter);
 await enter();
 render(html`<${Page} />`, document.body);
-askAgain();
+watch();
+setInterval(tick, EACH_MS);

@@ -24,7 +24,7 @@ class Gate {
   void release(const Committed& committed, std::vector<Outputs>& out);
 
   [[nodiscard]] std::size_t held_count() const;  // Batches.
-  // The first record that somebody waits for at this level; UINT64_MAX: nobody does.
+  // The first record on which an output waits at this level; UINT64_MAX: nobody does.
   [[nodiscard]] Lsn awaited(CommitLevel level) const;
   [[nodiscard]] const Committed& released() const { return released_; }
 

@@ -9,7 +9,6 @@ namespace tandemq {
 namespace {
 
 constexpr std::int64_t kRideMs = 10;
-constexpr std::size_t kNotedMax = 4'096;    // Notes for tables that there are not.
 constexpr std::size_t kRideBytes = 65'536;  // A draft of this size is worth a record of its own.
 
 // The next batch will want about as much room as this one had.
@@ -24,9 +23,11 @@ Outputs take_all(Outputs& outputs) {
 
 Primary::Primary(State& state, const Config& config, std::shared_ptr<const Access> access,
                  Term term, const Position& last, Lsn tables_at)
-    : broker_(state, config, std::move(access)), term_(term), position_(last) {
+    : broker_(state, config, std::move(access)),
+      materialiser_(state, tables_at),
+      term_(term),
+      position_(last) {
   ENSURE(last.term < term, "a term has one primary, once");
-  if (!config.store.in_memory) materialiser_.emplace(state, tables_at);
   effects_.next_lsn = position_.lsn + 1;
   gate_.release(position_.lsn, ready_);  // What stands behind it was committed before.
   effects_.released = gate_.released();
@@ -35,7 +36,7 @@ Primary::Primary(State& state, const Config& config, std::shared_ptr<const Acces
 void Primary::start(Instant now) {
   const TermStart begin{term_, position_.lsn + 1};
   effects_.record.add(begin);
-  broker_.world().state.apply(begin);
+  broker_.context().state.apply(begin);
   broker_.start(now, effects_);
 }
 
@@ -50,21 +51,20 @@ void Primary::tick(Instant now) {
 
 Instant Primary::next_due() const {
   if (rests_) return Instant::never();
-  const Instant due = std::min(broker_.next_due(), draft_until_);
-  return materialiser_ ? std::min(due, materialiser_->next_due(position_.lsn)) : due;
+  return std::min({broker_.next_due(), draft_until_, materialiser_.next_due(position_.lsn)});
 }
 
 std::optional<Record> Primary::seal(Instant now, bool at_once) {
   if (!rests_) broker_.retry_blocked(now, effects_);
-  ++broker_.world().counters.batches;
+  ++broker_.context().telemetry.counters.batches;
   Outputs& free = effects_.at(CommitLevel::memory);
   if (!free.empty()) ready_.push_back(take_all(free));
   if (rests_) {
-    effects_.record = {};  // Of whoever says goodbye; the State ends with this life.
+    effects_.record = {};  // Of clients that disconnect now; this State ends with the role.
     hold_outputs();
     return std::nullopt;
   }
-  const bool round = materialiser_ && materialiser_->due(position_.lsn, now);
+  const bool round = materialiser_.due(position_.lsn, now);
   if (!effects_.record.empty() && draft_until_.is_never()) draft_until_ = now.plus_ms(kRideMs);
   const bool rides = !at_once && !round && effects_.output_count() == 0 && now < draft_until_ &&
                      effects_.record.size() < kRideBytes;
@@ -76,9 +76,7 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
     draft_until_ = Instant::never();
   }
   hold_outputs();
-  if (round) materialiser_->collect(position_, now);
-  State& state = broker_.world().state;
-  if (!materialiser_ && state.marks().noted() > kNotedMax) state.forget_marks();
+  if (round) materialiser_.collect(position_, now);
   return record;
 }
 
@@ -105,14 +103,14 @@ void Primary::committed(const Committed& committed) {
 // What waits at the node's level is nothing of its own.
 Awaited Primary::awaited() const {
   const auto awaited = [this](CommitLevel level) {
-    return level == broker_.world().level ? UINT64_MAX : gate_.awaited(level);
+    return level == broker_.context().policy.level ? UINT64_MAX : gate_.awaited(level);
   };
   return {awaited(CommitLevel::local), awaited(CommitLevel::written),
           awaited(CommitLevel::flushed)};
 }
 
 Lsn Primary::settled() const {
-  return gate_.released().at(broker_.world().level);
+  return gate_.released().at(broker_.context().policy.level);
 }
 
 std::vector<Outputs> Primary::take_outputs() {
@@ -120,17 +118,19 @@ std::vector<Outputs> Primary::take_outputs() {
 }
 
 std::optional<TableChanges> Primary::take_tables() {
-  auto changes = materialiser_ ? materialiser_->take(settled()) : std::nullopt;
+  auto changes = materialiser_.take(settled());
   if (changes) {
-    broker_.world().counters.table_rows += changes->puts.size() + changes->messages.size() +
-                                           changes->kept.size() + changes->deletes.size();
+    broker_.context().telemetry.counters.table_rows +=
+        changes->puts.size() + changes->messages.size() + changes->kept.size() +
+        changes->deletes.size();
   }
   return changes;
 }
 
 void Primary::tables_written() {
-  materialiser_->written();
-  broker_.world().state.keep_bodies_within(broker_.world().config.memory.bodies_max_bytes);
+  materialiser_.written();
+  broker_.context().state.keep_bodies_within(
+      broker_.context().policy.config.memory.bodies_max_bytes);
 }
 
 std::vector<LoginToCheck> Primary::take_login_checks() {
@@ -139,7 +139,7 @@ std::vector<LoginToCheck> Primary::take_login_checks() {
 
 std::optional<BodyRequest> Primary::take_body_request() {
   if (effects_.wanted.empty()) return std::nullopt;
-  return BodyRequest{broker_.world().next_fetch++, std::exchange(effects_.wanted, {})};
+  return BodyRequest{broker_.context().ongoing.next_fetch++, std::exchange(effects_.wanted, {})};
 }
 
 void Primary::bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,

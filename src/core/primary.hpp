@@ -1,12 +1,12 @@
 // Primary: the role of the node that serves clients. It takes events in batches, lets the broker
 // step over the State, seals what changed as one record, and lets outputs out when their record is
-// committed. It has no socket, clock, thread or disk: node/runner gives it events and time, carries
+// committed. It has no socket, clock, thread or disk: core/runner gives it events and time, carries
 // its records to the store and its outputs to the sinks.
 //
 // A batch: any number of step() and tick(), then seal() once; then whatever the take_ functions
 // give is carried out, records first. committed(), tables_written() and bodies_read() may come at
 // any time between batches.
-// Owner: node/runner; core thread.
+// Owner: core/runner; core thread.
 #pragma once
 
 #include "broker/broker.hpp"
@@ -28,7 +28,6 @@ struct BodyRequest {
 class Primary {
  public:
   // Goes on behind `last` in `term`, a new one; the tables hold the State as it was at `tables_at`.
-  // With store.in_memory there are no tables.
   Primary(State& state, const Config& config, std::shared_ptr<const Access> access, Term term,
           const Position& last, Lsn tables_at);
 
@@ -45,7 +44,7 @@ class Primary {
   // Nothing happens by itself, and nothing is sealed: another one may lead from here. Outputs
   // leave.
   void rest(bool rests) { rests_ = rests; }
-  // How durable the log is, as far as somebody may ask.
+  // How far the log is durable, at each level.
   void committed(const Committed& committed);
   // What may leave now, in order. The caller carries it out.
   std::vector<Outputs> take_outputs();
@@ -72,7 +71,7 @@ class Primary {
   Broker broker_;
   Effects effects_;
   Gate gate_;
-  std::optional<Materialiser> materialiser_;
+  Materialiser materialiser_;
   Term term_;
   Position position_;
   Instant draft_until_ = Instant::never();  // When what rides must be sealed.

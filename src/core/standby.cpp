@@ -1,5 +1,7 @@
 #include "core/standby.hpp"
 
+#include "config/config.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -22,7 +24,7 @@ Hello Standby::connected(Hello hello, Instant now) {
   hello.end = follower_.end();
   hello.tables_at = tables_at_;
   hello.history = state_.terms();
-  hello.wants_image = wants_image_;
+  hello.wants_snapshot = wants_snapshot_;
   phase_ = Phase::greeting;
   ping_ = 0;
   heard_at_ = now_ = now;
@@ -52,11 +54,12 @@ void Standby::take(Frame&& frame, Instant now) {
   } else if (std::holds_alternative<Outdated>(frame)) {
     in_sync_ = false;
     demands_.emplace_back(NoteOutdated{});
-  } else if (const auto* begin = std::get_if<ImageBegin>(&frame); begin && phase_ == Phase::image) {
-    demands_.emplace_back(StartImage{*begin});
-  } else if (auto* rows = std::get_if<ImageRows>(&frame); rows && phase_ == Phase::image) {
+  } else if (const auto* begin = std::get_if<SnapshotBegin>(&frame);
+             begin && phase_ == Phase::snapshot) {
+    demands_.emplace_back(StartSnapshot{*begin});
+  } else if (auto* rows = std::get_if<SnapshotRows>(&frame); rows && phase_ == Phase::snapshot) {
     demands_.emplace_back(std::move(*rows));
-  } else if (const auto* end = std::get_if<ImageEnd>(&frame); end && phase_ == Phase::image) {
+  } else if (const auto* end = std::get_if<SnapshotEnd>(&frame); end && phase_ == Phase::snapshot) {
     demands_.emplace_back(*end);
   } else {
     hang_up("the primary has sent a frame that does not belong here");
@@ -82,7 +85,7 @@ void Standby::on(Welcome&& welcome) {
   // Each time: it may not have been possible to write it down at the last one.
   term_seen_ = welcome.term;
   demands_.emplace_back(NoteTerm{welcome.term});
-  in_sync_ = false;  // It may have gone on alone; it says anew when it needs us.
+  in_sync_ = false;  // It may have gone on alone; it says so when it needs this node again.
   switch (welcome.way) {
     case Welcome::Way::stream:
       if (welcome.lsn != follower_.end().lsn + 1)
@@ -98,9 +101,9 @@ void Standby::on(Welcome&& welcome) {
       demands_.emplace_back(CutTail{welcome.lsn});
       phase_ = Phase::absent;
       break;
-    case Welcome::Way::image:
-      image_fork_ = welcome.lsn;
-      phase_ = Phase::image;
+    case Welcome::Way::snapshot:
+      snapshot_fork_ = welcome.lsn;
+      phase_ = Phase::snapshot;
       break;
   }
 }
@@ -113,7 +116,8 @@ void Standby::on(const Refused& refused) {
 
 void Standby::on(Records&& records) {
   if (phase_ != Phase::following) return hang_up("records without a welcome");
-  const auto taken = follower_.take(std::move(records));
+  primary_end_.lsn = std::max(primary_end_.lsn, records.committed);
+  const auto taken = follower_.receive(std::move(records));
   primary_end_.lsn = std::max(primary_end_.lsn, follower_.end().lsn);
   answers_ = answers_ || answers_at_once_;
   if (!taken) differ(taken.error().text);
@@ -121,9 +125,10 @@ void Standby::on(Records&& records) {
 
 void Standby::on(const Ping& ping) {
   ping_ = ping.number;
-  if (phase_ == Phase::image) return answer();
+  if (phase_ == Phase::snapshot) return answer();
   if (phase_ != Phase::following) return;
-  follower_.take(ping);
+  follower_.receive(ping);
+  primary_end_.lsn = std::max(primary_end_.lsn, ping.committed);
   answers_ = true;
   if (ping.in_sync && !in_sync_) demands_.emplace_back(NoteInSync{});
   in_sync_ = ping.in_sync;
@@ -161,9 +166,9 @@ void Standby::decline(const std::string& why) {
   frames_.emplace_back(HandOver{HandOver::Say::declined, follower_.end(), why});
 }
 
-// What is here cannot be trusted to be what the log says: all of it has to come anew.
+// What is here cannot be trusted to be what the log says: a full sync is needed.
 void Standby::differ(const std::string& why) {
-  wants_image_ = true;
+  wants_snapshot_ = true;
   in_sync_ = false;
   frames_.emplace_back(Differs{follower_.end().lsn, why});
   hang_up("this node differs from the primary: " + why, true);
@@ -198,8 +203,8 @@ void Standby::tables_written() {
   state_.keep_bodies_within(bodies_max_bytes_);
 }
 
-void Standby::image_taken(std::uint64_t rows) {
-  if (phase_ == Phase::image) frames_.emplace_back(ImageTaken{rows});
+void Standby::snapshot_taken(std::uint64_t rows) {
+  if (phase_ == Phase::snapshot) frames_.emplace_back(SnapshotTaken{rows});
 }
 
 void Standby::answer() {
@@ -214,7 +219,7 @@ std::vector<Record> Standby::take_records() {
 
 std::optional<TableChanges> Standby::take_tables() {
   // The State stands at the end of the log; a round of it waits until that is settled.
-  if (!wants_image_ && materialiser_.due(follower_.end().lsn, now_))
+  if (!wants_snapshot_ && materialiser_.due(follower_.end().lsn, now_))
     materialiser_.collect(follower_.end(), now_);
   auto changes = materialiser_.take(follower_.settled());
   if (changes) tables_at_ = changes->at.lsn;

@@ -1,11 +1,10 @@
 // Standby: the role of the node that follows. It keeps the same log as the primary and a State that
 // is warm, so that promotion scans and loads nothing; its tables lag as the primary's do, and never
 // run ahead of what is settled. It says hello, follows, and names what only the shell
-// (node/following) can do: cutting a tail, taking an image, writing a term down.
+// (pair/log_receiver) can do: cutting a tail, taking a snapshot, writing a term down.
 // Never serves a client, never leads. Pure; core thread.
 #pragma once
 
-#include "config/config.hpp"
 #include "core/materialiser.hpp"
 #include "replication/follower.hpp"
 #include "replication/standby_status.hpp"
@@ -17,17 +16,19 @@
 
 namespace tandemq {
 
+struct Config;
+
 // ---- What the shell has to do, in order.
 struct NoteTerm {  // Before anything is answered: node.state.
   Term term;
 };
 struct NoteOutdated {};  // The primary goes on alone: node.state.
 struct NoteInSync {};    // Everything that was ever committed is here.
-struct CutTail {         // Export what is behind, cut, recover, begin anew.
+struct CutTail {         // Export what follows, cut it off, recover, start again.
   Lsn lsn = 0;
 };
-struct StartImage {
-  ImageBegin begin;
+struct StartSnapshot {
+  SnapshotBegin begin;
 };
 // The primary seals nothing more, all of it is here: lead, or decline().
 struct TakeOver {
@@ -38,14 +39,14 @@ struct MoveRefused {  // The primary goes on, although it was asked.
 };
 struct HangUp {
   std::string why;
-  bool alarm = false;  // Somebody should know.
+  bool alarm = false;  // This belongs in the log.
 };
-using Demand = std::variant<NoteTerm, NoteOutdated, NoteInSync, CutTail, StartImage, ImageRows,
-                            ImageEnd, TakeOver, MoveRefused, HangUp>;
+using Demand = std::variant<NoteTerm, NoteOutdated, NoteInSync, CutTail, StartSnapshot,
+                            SnapshotRows, SnapshotEnd, TakeOver, MoveRefused, HangUp>;
 
 class Standby {
  public:
-  enum class Phase : std::uint8_t { absent, greeting, following, image };
+  enum class Phase : std::uint8_t { absent, greeting, following, snapshot };
 
   // The State is what the store holds at `end`, its tables at `tables_at`.
   Standby(State& state, const Config& config, const Position& end, Lsn tables_at, Term term_seen);
@@ -68,7 +69,7 @@ class Standby {
   // ---- The store.
   void local(Lsn written, Lsn flushed);
   void tables_written();
-  void image_taken(std::uint64_t rows);
+  void snapshot_taken(std::uint64_t rows);
 
   [[nodiscard]] std::vector<Record> take_records();
   [[nodiscard]] std::optional<TableChanges> take_tables();
@@ -76,20 +77,20 @@ class Standby {
   [[nodiscard]] std::vector<Demand> take_demands();
 
   [[nodiscard]] StandbyStatus status() const {
-    return {end(), phase_ == Phase::greeting, in_sync_, wants_image_, heard_at_};
+    return {end(), phase_ == Phase::greeting, in_sync_, wants_snapshot_, heard_at_};
   }
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] const Position& end() const { return follower_.end(); }
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] const Position& primary_end() const { return primary_end_; }
-  // What is behind it is not in the primary's log, of the last Welcome to an image.
-  [[nodiscard]] Lsn image_fork() const { return image_fork_; }
+  // What is behind it is not in the primary's log, of the last Welcome to a snapshot.
+  [[nodiscard]] Lsn snapshot_fork() const { return snapshot_fork_; }
   [[nodiscard]] Term term_seen() const { return term_seen_; }
   [[nodiscard]] Instant heard_at() const { return heard_at_; }  // The primary; zero: never.
   // The primary has said so, and may have gone on since if the link is lost.
   [[nodiscard]] bool in_sync() const { return in_sync_; }
   // What is here is not what the log says: it must not lead.
-  [[nodiscard]] bool differs() const { return wants_image_; }
+  [[nodiscard]] bool differs() const { return wants_snapshot_; }
   [[nodiscard]] bool wants_flush() const { return follower_.wants_flush(); }
   // Before a promotion, when the writer has finished: what is left to write to the tables, if
   // anything. Then tables_written().
@@ -118,13 +119,13 @@ class Standby {
   Term term_seen_;
   Term leader_;
   Position primary_end_;
-  Lsn image_fork_ = 0;
+  Lsn snapshot_fork_ = 0;
   Instant heard_at_;
   Instant now_;
   std::uint64_t ping_ = 0;  // The last one of this link.
   bool in_sync_ = false;
-  bool wants_image_ = false;  // What it has is not what the log says.
-  bool answers_ = false;      // Something has come since the last Durable.
+  bool wants_snapshot_ = false;  // What it has is not what the log says.
+  bool answers_ = false;         // Something has come since the last Durable.
   std::vector<Frame> frames_;
   std::vector<Demand> demands_;
 };

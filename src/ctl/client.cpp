@@ -22,12 +22,12 @@ std::string path_of(std::string_view command) {
 }
 
 CommandFailure no_broker(const std::string& socket_path) {
-  std::string text = "cannot talk to a broker on '" + socket_path + "'";
+  std::string text = "cannot connect to a broker on '" + socket_path + "'";
   if (access(socket_path.c_str(), W_OK) != 0) {
     text += std::string(": ") + std::strerror(errno);
     if (errno == EACCES) text += ". Run as root, or as a member of the group of the socket";
   } else {
-    text += ": nobody answers there";
+    text += ": no broker answers there";
   }
   text +=
       ". Is tandemqd running? --socket=PATH or TANDEMQ_SOCKET names another socket, as "
@@ -63,7 +63,7 @@ bool pass_lines(std::string& text, const AdminClient::LineReader& read_line) {
 
 tl::expected<void, CommandFailure> AdminClient::run(std::string_view command, const Json& arguments,
                                                     bool live, const LineReader& read_line) const {
-  constexpr int kDone = 200;
+  constexpr int kHttpOk = 200;
   httplib::Client client(socket_path_, kAnyPort);
   client.set_address_family(AF_UNIX);
   if (live) {
@@ -86,12 +86,12 @@ tl::expected<void, CommandFailure> AdminClient::run(std::string_view command, co
   };
   request.content_receiver = [&](const char* data, std::size_t size, std::uint64_t, std::uint64_t) {
     text.append(data, size);
-    if (status == kDone) stopped = !pass_lines(text, read_line);
+    if (status == kHttpOk) stopped = !pass_lines(text, read_line);
     return !stopped;
   };
   const httplib::Result result = client.send(request);
   if (stopped) return {};
-  if (status != 0 && status != kDone) return tl::unexpected(failure_of(status, text));
+  if (status != 0 && status != kHttpOk) return tl::unexpected(failure_of(status, text));
   if (result) return {};
   if (status == 0) return tl::unexpected(no_broker(socket_path_));
   return tl::unexpected(CommandFailure{CommandFailure::Kind::refused,

@@ -15,7 +15,7 @@ namespace tandemq {
 
 struct CommandFailure {
   enum class Kind : std::uint8_t {
-    no_broker,  // Nobody answers on the socket.
+    no_broker,  // No process answers on the socket.
     refused,    // The broker says no.
     usage,      // It does not know the command, or not these arguments: another version.
   };

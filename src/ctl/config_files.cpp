@@ -39,7 +39,7 @@ Result<void> write_beside(const ConfigFile& file) {
   const passwd* const user = ::getpwnam(kBrokerUser);
   if (user == nullptr)
     return failure(std::string("The user ") + kBrokerUser +
-                   " is missing: the package of tandemq makes it.");
+                   " is missing: the package of tandemq creates it.");
   return ::chown(beside.c_str(), user->pw_uid, user->pw_gid) == 0 ? Result<void>() : fail();
 }
 

@@ -14,7 +14,7 @@ struct ConfigFile {
   enum class Readers : std::uint8_t { broker, owner, all };
   std::string path;
   std::string content;
-  // Files of the broker belong to its user, the others to whoever writes them.
+  // Files of the broker belong to its user, the others to the user that writes them.
   Readers readers = Readers::broker;
 };
 

@@ -26,6 +26,7 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -77,7 +78,7 @@ std::vector<std::string> addresses_of(const std::string& host) {
   return all;
 }
 
-// Whether who dials the peer comes to where this node listens.
+// Whether replication.peer is an address of this node.
 bool is_self(const ReplicationConfig& config) {
   const auto peer = parse_host_port(config.peer);
   const auto listen = parse_host_port(config.listen);
@@ -141,6 +142,12 @@ void take_status(const Json& status, doctor::Facts& facts) {
   facts.repeated_client = text_of(repeated, "client");
   facts.repeated_user = text_of(repeated, "user");
   facts.repeated_address = text_of(repeated, "address");
+  for (const Json& one : status.value("followers", Json::array()))
+    facts.followers.push_back({text_of(one, "node"), one.value("connected", false),
+                               one.value("lag_records", std::uint64_t{0}),
+                               one.value("lag_ms", std::int64_t{0}),
+                               one.contains("leads_in_term")});
+  facts.other_site = text_of(part_of(status, "other_site"), "leads_too");
   facts.unreached_sites = status.value("unreached_sites", std::vector<std::string>());
   if (!facts.peer_connected) return;  // What it said before may be true no more.
   facts.peer_version = text_of(peer, "version");
@@ -150,11 +157,21 @@ void take_status(const Json& status, doctor::Facts& facts) {
   facts.different_settings = peer.value("different_settings", std::vector<std::string>());
 }
 
+// The broker that runs has ignored them. Only its file still names them.
+std::vector<Finding> former_options_in(const std::string& path) {
+  std::error_code error;
+  if (!fs::exists(path, error)) return {};
+  std::vector<Finding> findings = load_config(path, {}).findings;
+  std::erase_if(findings, [](const Finding& finding) { return !finding.former_option; });
+  return findings;
+}
+
 // The settings of the broker; or those of the file that is named, or of the usual one.
 void take_settings(const AdminClient& client, const std::string& file, doctor::Facts& facts) {
   if (file.empty() && facts.no_answer.empty()) {
     auto asked = ask_settings(client);
     if (asked) facts.config = std::move(asked->config);
+    facts.config_findings = former_options_in(kConfigFile);
     return;
   }
   std::error_code error;
@@ -328,12 +345,17 @@ int run_doctor(const std::string& socket, const Request& request, Instant now) {
   bool good = true;
   std::size_t shown = 0;
   std::size_t hidden = 0;
+  Json all = Json::array();
   for (const doctor::Verdict& verdict : diagnose(socket, request.arguments, now)) {
+    all.push_back(to_json(verdict));
     good = good && verdict.level != doctor::Verdict::Level::error;
     const bool is_shown = shows_all || verdict.level != doctor::Verdict::Level::ok;
     ++(is_shown ? shown : hidden);
     if (is_shown) std::cout << printer.take(json_text(to_json(verdict)), now);
   }
+  // Other users see less. Without a broker, or with an older one, they are not kept.
+  if (::geteuid() == 0 && !request.arguments.contains("config"))
+    static_cast<void>(AdminClient(socket).ask("findings take", Json{{"findings", json_text(all)}}));
   const std::string count = std::to_string(hidden);
   const std::string rest = shown == 0 ? "All " + count + " checks are in order. To list them, run"
                                       : count + " more checks are in order. To list them, run";

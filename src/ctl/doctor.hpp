@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "ctl/words.hpp"
+#include "ctl/command_line.hpp"
 #include "doctor/checks.hpp"
 
 #include <string>

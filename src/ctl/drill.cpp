@@ -1,6 +1,7 @@
 #include "ctl/drill.hpp"
 
-#include "config/listener_url.hpp"
+#include "config/config.hpp"
+#include "config/host_port.hpp"
 #include "config/vip_addresses.hpp"
 #include "ctl/network.hpp"
 
@@ -18,7 +19,7 @@ std::string reachable(const std::string& host) {
   return host == "::" ? "::1" : host;
 }
 
-// Only proxies may come there, or only who has its file.
+// Only proxies can connect there, or only users with the right to the file.
 bool is_closed_here(const ListenerConfig& listener) {
   return !listener.proxies.empty() || !listener.unix_path.empty();
 }
@@ -84,7 +85,7 @@ Result<void> may_drill(const Json& status) {
   if (text_of(status, "role") != "primary")
     return failure("This node is a standby: a drill begins on the one that leads, " + name + ".");
   if (!peer.value("connected", false))
-    return failure("No standby is connected, so nobody could take over: see 'tandemqctl doctor'.");
+    return failure("No standby is connected, so no node could take over: see 'tandemqctl doctor'.");
   if (!peer.value("in_sync", false))
     return failure("The standby " + name +
                    " is not in sync, so it could not take over: 'tandemqctl wait --in-sync' says "
@@ -140,7 +141,7 @@ DrillVerdict judge(const Drill& drill) {
 std::string after_failure(const std::string& began_as, const std::optional<Json>& status) {
   if (!status)
     return "This node does not answer. 'tandemqctl status' on the other one says whether it leads; "
-           "if it does, clients are served, and nothing is urgent.";
+           "if it does, clients are served.";
   const DrillLook look = drill_look_of(*status);
   const bool other_leads = text_of(part_of(*status, "peer"), "role") == "primary";
   if (look.leads)
@@ -151,7 +152,7 @@ std::string after_failure(const std::string& began_as, const std::optional<Json>
   if (other_leads)
     return "The node " + look.peer + " leads now and serves the clients; " + look.node +
            (look.in_sync ? " is in sync." : " is not in sync yet.") +
-           " To have it lead again: 'tandemqctl wait --in-sync --timeout=10m && tandemqctl "
+           " To make it lead again: 'tandemqctl wait --in-sync --timeout=10m && tandemqctl "
            "switchover' on either node.";
   return "This node does not lead, and does not see that the other one does: ask 'tandemqctl "
          "status' on both. If neither leads within a minute, 'tandemqctl promote' on the one with "
@@ -200,7 +201,7 @@ std::vector<Json> rows_of(const char* step, const DrillLook& before, const Drill
           drill_row(step, "its first record", move.lsn),
           drill_row(step, "records lost", lost_records(before, move)),
           drill_row(step, "move, ms", move.took_ms),
-          drill_row(step, "clients not served, ms", move.gap_ms ? Json(*move.gap_ms) : Json()),
+          drill_row(step, "time without service, ms", move.gap_ms ? Json(*move.gap_ms) : Json()),
           drill_row(step, "probes", move.probes),
           drill_row(step, "- answered", move.answered),
           drill_row(step, "in sync again after, ms", move.sync_ms)};

@@ -5,7 +5,6 @@
 
 #include "admin/json.hpp"
 #include "base/result.hpp"
-#include "config/config.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -13,6 +12,8 @@
 #include <vector>
 
 namespace tandemq {
+
+struct Config;
 
 // What a node says of the pair at one moment.
 struct DrillLook {
@@ -37,7 +38,7 @@ struct DrillMove {
   std::uint64_t term = 0;
   std::uint64_t lsn = 0;  // The first record of the new term.
   std::int64_t took_ms = 0;
-  std::optional<std::int64_t> gap_ms;  // None: nobody was served any more.
+  std::optional<std::int64_t> gap_ms;  // None: no client was served any more.
   std::uint64_t probes = 0;
   std::uint64_t answered = 0;  // Of them.
   std::int64_t sync_ms = 0;    // Until the pair was in sync again.
@@ -69,8 +70,8 @@ struct DrillVerdict {
 };
 DrillVerdict judge(const Drill& drill);
 
-// Who leads now, and what to do, after a drill that did not come to its end. Without a status the
-// node does not answer.
+// Which node leads now, and what to do, after a drill that failed. Without a status the node does
+// not answer.
 std::string after_failure(const std::string& began_as, const std::optional<Json>& status);
 
 struct DrillTarget {

@@ -195,7 +195,7 @@ std::optional<DrillLook> DrillRun::glance(const WantedState& wanted) const {
   return drill_look_of(*status);
 }
 
-// Whether somebody is served.
+// Whether a client is served.
 Result<bool> DrillRun::begin_probing() {
   prober_.emplace();
   if (auto started = prober_->start(targets_); !started) return tl::unexpected(started.error());

@@ -3,7 +3,7 @@
 // thread, which waits; the result is the exit status.
 #pragma once
 
-#include "ctl/words.hpp"
+#include "ctl/command_line.hpp"
 
 #include <string>
 

@@ -1,6 +1,7 @@
 #include "ctl/keepalived_choice.hpp"
 
-#include "config/listener_url.hpp"
+#include "config/config.hpp"
+#include "config/host_port.hpp"
 #include "config/vip_addresses.hpp"
 
 #include <algorithm>

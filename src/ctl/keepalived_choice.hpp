@@ -4,7 +4,6 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
 #include "ctl/network.hpp"
 #include "failover/keepalived_config.hpp"
 
@@ -13,6 +12,8 @@
 #include <vector>
 
 namespace tandemq {
+
+struct Config;
 
 // What the operator has said; empty or 0: nothing.
 struct KeepalivedWords {

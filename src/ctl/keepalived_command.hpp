@@ -2,7 +2,7 @@
 // returns the exit status.
 #pragma once
 
-#include "ctl/words.hpp"
+#include "ctl/command_line.hpp"
 
 #include <string>
 

@@ -3,7 +3,7 @@
 #include "base/version.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
-#include "config/listener_url.hpp"
+#include "config/host_port.hpp"
 #include "ctl/settings_source.hpp"
 #include "failover/gateway_probe.hpp"
 
@@ -31,7 +31,7 @@ namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-constexpr std::uint16_t kDiscardPort = 9;  // RFC 863: a datagram that nobody misses.
+constexpr std::uint16_t kDiscardPort = 9;  // RFC 863, discard: a datagram without an effect.
 constexpr milliseconds kNeighbourPatience{500};
 constexpr milliseconds kNeighbourLook{50};
 
@@ -106,6 +106,7 @@ void look_at_broker(const std::string& socket, const std::vector<std::uint16_t>&
   facts.sessions = status->value("sessions", std::uint64_t{0});
   facts.messages = part_of(*status, "retained").value("count", std::uint64_t{0});
   facts.peer = settings->config.replication.peer;
+  if (!settings->config.follower.of.empty()) facts.peer = settings->config.follower.of.front();
   for (const std::uint16_t port : ports)
     if (!listens(settings->config, port) && !is_port_free(port))
       facts.obstacles.push_back("another program has port " + std::to_string(port) +
@@ -118,10 +119,11 @@ Json to_json(const MachineFacts& facts) {
   Json addresses = Json::array();
   for (const NetworkAddress& one : facts.addresses)
     addresses.push_back({one.interface, one.address, one.prefix});
-  return {
-      {"node", facts.node},         {"version", facts.version},   {"clock_ms", facts.clock_ms},
-      {"addresses", addresses},     {"gateways", facts.gateways}, {"sessions", facts.sessions},
-      {"messages", facts.messages}, {"peer", facts.peer},         {"obstacles", facts.obstacles}};
+  return {{"node", facts.node},           {"version", facts.version},
+          {"clock_ms", facts.clock_ms},   {"addresses", addresses},
+          {"gateways", facts.gateways},   {"sessions", facts.sessions},
+          {"messages", facts.messages},   {"peer", facts.peer},
+          {"obstacles", facts.obstacles}, {"keepalived", facts.has_keepalived}};
 }
 
 Result<MachineFacts> machine_facts_of(const Json& object) {
@@ -137,6 +139,7 @@ Result<MachineFacts> machine_facts_of(const Json& object) {
     object.at("messages").get_to(facts.messages);
     object.at("peer").get_to(facts.peer);
     object.at("obstacles").get_to(facts.obstacles);
+    object.at("keepalived").get_to(facts.has_keepalived);
     return facts;
   } catch (const Json::exception& error) {
     return failure(std::string("The other machine has another version of tandemqctl: ") +
@@ -155,10 +158,7 @@ MachineFacts look_at_machine(const std::string& socket, const std::string& node,
   facts.gateways = default_gateways();
   std::erase_if(facts.gateways, [](const std::string& one) { return !answers(one); });
   std::error_code error;
-  if (!fs::exists("/usr/sbin/keepalived", error))
-    facts.obstacles.emplace_back(
-        "keepalived is missing: install it, such as with 'apt install "
-        "keepalived'.");
+  facts.has_keepalived = fs::exists("/usr/sbin/keepalived", error);
   look_at_broker(socket, ports, facts);
   return facts;
 }

@@ -17,10 +17,12 @@ struct MachineFacts {
   std::string version;  // Of tandemq.
   std::int64_t clock_ms = 0;
   std::vector<NetworkAddress> addresses;
-  std::vector<std::string> gateways;   // Of its default routes, those that answer a ping.
-  std::uint64_t sessions = 0;          // What its broker holds;
-  std::uint64_t messages = 0;          // the retained ones, too.
-  std::string peer;                    // replication.peer in force. Empty: it is in no pair.
+  std::vector<std::string> gateways;  // Of its default routes, those that answer a ping.
+  std::uint64_t sessions = 0;         // What its broker holds;
+  std::uint64_t messages = 0;         // the retained ones, too.
+  // replication.peer in force, or follower.of. Empty: it is in no pair.
+  std::string peer;
+  bool has_keepalived = true;
   std::vector<std::string> obstacles;  // Sentences: what has to be mended on this machine first.
 };
 

@@ -3,6 +3,7 @@
 // command line is wrong or no broker answers.
 #include "base/version.hpp"
 #include "ctl/client.hpp"
+#include "ctl/command_line.hpp"
 #include "ctl/completion.hpp"
 #include "ctl/doctor.hpp"
 #include "ctl/drill_command.hpp"
@@ -18,7 +19,6 @@
 #include "ctl/status_screen.hpp"
 #include "ctl/terminal.hpp"
 #include "ctl/transfer.hpp"
-#include "ctl/words.hpp"
 
 #include <chrono>
 #include <cstdio>

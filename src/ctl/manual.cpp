@@ -13,7 +13,8 @@ namespace {
 constexpr std::size_t kHelpColumns = 80;
 constexpr std::string_view kHead =
     "Usage: tandemqctl [--socket=PATH] [--json] COMMAND ...\n"
-    "Shows what a running tandemqd does, and operates it; restores its data.\n\n";
+    "Shows what a running tandemqd does, and operates it; restores its data.\n"
+    "If something does not work, begin with: tandemqctl problems\n\n";
 constexpr std::string_view kOptions =
     "\nOptions may stand anywhere:\n"
     "  --socket=PATH  the broker's admin.socket; otherwise $TANDEMQ_SOCKET, or\n"
@@ -36,7 +37,7 @@ constexpr std::string_view kManHead =
     "Talks to the broker over its admin socket, and prints tables for people or, with\n"
     ".BR \\-\\-json ,\n"
     "JSON for programs: one object, or for lists and streams one object a line. Times in JSON are\n"
-    "milliseconds since 1970 UTC. A payload that is no text stands in base64 under\n"
+    "milliseconds since 1970 UTC. A payload that is not text stands in base64 under\n"
     ".IR payload_base64 .\n"
     ".PP\n"
     "Who can write to the socket administers the broker; it belongs to the broker's user and "
@@ -95,9 +96,9 @@ struct Group {
 };
 constexpr Group kGroups[] = {
     {"What is wrong, and why",
-     " status problems explain doctor drops events history trace health console "},
+     " status problems explain doctor findings drops events history watch trace health console "},
     {"Clients, sessions and messages",
-     " clients sessions subscriptions topics queue retained publish subscribe bridge "},
+     " find clients sessions subscriptions topics queue retained publish subscribe bridge "},
     {"Users, rights and settings", " passwd acl tls config log "},
     {"The pair",
      " pair switchover promote demote restart verify drill wait fence witness diverged "

@@ -26,6 +26,8 @@
 namespace tandemq {
 namespace {
 
+constexpr std::uint64_t kReleaseEvery = 10'000;  // Lines.
+
 // The file as it is on the disk: of any size, and without a copy in memory.
 class MappedFile {
  public:
@@ -47,6 +49,10 @@ class MappedFile {
 
   [[nodiscard]] bool is_open() const { return is_open_; }
   [[nodiscard]] ByteView bytes() const { return {static_cast<const char*>(data_), size_}; }
+  // What was read leaves the memory of this process. It is read again if it is needed.
+  void release() const {
+    if (size_ > 0) ::madvise(data_, size_, MADV_DONTNEED);
+  }
 
  private:
   void* data_ = nullptr;
@@ -72,8 +78,14 @@ Result<std::vector<std::string>> read_db(const std::string& path, const Mosquitt
   if (!file.is_open())
     return failure("'" + path + "' cannot be read: " + std::strerror(errno) + ".");
   const bool is_sqlite = file.bytes().starts_with("SQLite format 3");
+  std::uint64_t lines = 0;
+  const auto take = [&](Line&& line) {
+    if (lines++ % kReleaseEvery == 0) file.release();
+    sinks.broker(std::move(line));
+  };
   auto report = is_sqlite ? read_mosquitto_sqlite(path, about, sinks)
-                          : read_mosquitto_db(file.bytes(), about, sinks);
+                          : read_mosquitto_db(file.bytes(), about,
+                                              {take, sinks.bridges, [&] { file.release(); }});
   if (report) return report;
   return failure("'" + path + "' cannot be imported: " + report.error().text);
 }
@@ -179,7 +191,7 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
     std::cerr << "The sessions of bridges are in " << target->bridges_path() << ".\n";
   std::cerr << summary_of(request, sender, about.now);
   if (target->is_offline())
-    std::cerr << "The data are in place. Start the broker now: systemctl start tandemq\n";
+    std::cerr << "The import is complete. Start the broker now: systemctl start tandemq\n";
   return sender.refused_count() == 0 ? kDone : kRefused;
 }
 

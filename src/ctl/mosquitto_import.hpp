@@ -3,7 +3,7 @@
 #pragma once
 
 #include "ctl/client.hpp"
-#include "ctl/words.hpp"
+#include "ctl/command_line.hpp"
 #include "transfer/mosquitto_db_lines.hpp"
 
 #include <string>

@@ -1,6 +1,6 @@
 #include "ctl/offline.hpp"
 
-#include "admin/moment.hpp"
+#include "admin/time_format.hpp"
 #include "base/ensure.hpp"
 #include "recovery/reports.hpp"
 

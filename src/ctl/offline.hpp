@@ -18,8 +18,8 @@ struct OfflineAnswer {
   std::vector<std::string> findings;  // Sentences: what is damaged.
 };
 
-// The command is one that can be done offline, the arguments are checked. `progress` is told now
-// and then how far it is.
+// The command is one that can be done offline, the arguments are checked. `progress` is called now
+// and then.
 Result<OfflineAnswer> answer_offline(const Command& command, const Json& arguments, Instant now,
                                      const std::function<void(const std::string&)>& progress);
 

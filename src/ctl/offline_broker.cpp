@@ -32,10 +32,16 @@ Result<NodeState> lone_node_state(const std::string& data_dir) {
   return node;
 }
 
+// No client waits for them. They are in the store, where the broker finds them.
+Config without_bodies(Config config) {
+  config.memory.bodies_max_bytes = 0;
+  return config;
+}
+
 }  // namespace
 
 OfflineBroker::OfflineBroker(const Config& config)
-    : config_(config),
+    : config_(without_bodies(config)),
       store_folder_(config.data_dir + "/store"),
       copy_folder_(config.data_dir + "/import.tmp") {}
 
@@ -47,8 +53,6 @@ OfflineBroker::~OfflineBroker() {
 }
 
 Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config) {
-  if (config.store.in_memory)
-    return failure("store.in_memory is on: start the broker before the import.");
   std::error_code error;
   fs::create_directories(config.data_dir, error);
   if (error) return failure(config.data_dir + " cannot be made: " + error.message() + ".");
@@ -120,8 +124,8 @@ Result<Json> OfflineBroker::import_lines(const Json& arguments) {
   std::error_code error;
   const auto space = fs::space(config_.data_dir, error);
   primary_->broker().set_disk_low(!error && space.available < config_.store.low_bytes);
-  Turn turn(primary_->broker().world(), now(), primary_->effects());
-  auto answer = desk_.take(turn, *page);
+  Step step(primary_->broker().context(), now(), primary_->effects());
+  auto answer = desk_.take(step, *page);
   commit();
   if (!answer) return tl::unexpected(std::move(answer.error()));
   return to_json(*page, std::move(*answer));

@@ -4,9 +4,11 @@
 #include "config/listener_url.hpp"
 #include "config/shared_settings.hpp"
 #include "config/vip_addresses.hpp"
+#include "ctl/add_follower.hpp"
 #include "ctl/doctor.hpp"
-#include "ctl/pair_certificate.hpp"
+#include "ctl/invitation.hpp"
 #include "ctl/pair_code.hpp"
+#include "ctl/pair_files.hpp"
 #include "ctl/pair_node.hpp"
 #include "ctl/pair_plan.hpp"
 #include "ctl/pair_wire.hpp"
@@ -16,80 +18,19 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <iostream>
 
-#include <openssl/rand.h>
 #include <unistd.h>
 
 namespace tandemq {
 namespace {
 
-using std::chrono::minutes;
 using std::chrono::seconds;
-using Clock = std::chrono::steady_clock;
 using Readers = ConfigFile::Readers;
 
 constexpr std::uint16_t kReplacePort = 7401;  // The broker has kPairPort.
-constexpr minutes kJoinPatience{30};
-constexpr seconds kStepPatience{120};  // To write the files, restart and be in sync.
 constexpr seconds kSyncPatience{60};
-constexpr int kWrongCodesMax = 3;
-constexpr std::string_view kRules =
-    "# Who may publish and subscribe, in the syntax of Mosquitto's ACL files. Every user may do\n"
-    "# everything until you replace this line.\n"
-    "pattern readwrite #\n";
-
-void say(const std::string& text) {
-  std::cout << text << std::endl;
-}
-
-int refuse(const std::vector<std::string>& objections) {
-  for (const std::string& one : objections) complain(kRefused, one);
-  return complain(kRefused, "Nothing was changed.");
-}
-
-Result<std::string> random_hex() {
-  constexpr std::size_t kSize = 32;
-  std::string bytes(kSize, '\0');
-  if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), kSize) != 1)
-    return failure("OpenSSL has no random bytes.");
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const char one : bytes) {
-    text += kDigits[static_cast<unsigned char>(one) >> 4U];
-    text += kDigits[static_cast<unsigned char>(one) & 0xFU];
-  }
-  return text + "\n";
-}
 
 // ---------------------------------------------------------------- files
-
-// What both nodes have, and is there already when a second node is replaced.
-Result<std::vector<ConfigFile>> common_files(const Config& config,
-                                             const std::vector<std::string>& names) {
-  std::vector<ConfigFile> files;
-  const auto keep = [&](const std::string& path, const Result<std::string>& fresh) {
-    const auto old = read_text_file(path);
-    files.push_back({path, old ? *old : fresh.value_or("")});
-    return old || fresh;
-  };
-  if (!keep(kPairSecret, random_hex()) || !keep(kPairToken, random_hex()))
-    return failure("OpenSSL has no random bytes.");
-  const auto made = make_pair_certificate(names);
-  if (!made) return tl::unexpected(made.error());
-  keep(kPairCert, made->certificate);
-  keep(kPairKey, made->key);
-  keep(kPairUsers, std::string());
-  keep(kPairRules, std::string(kRules));
-  for (const std::string& path : shared_files(config)) {
-    const auto is_it = [&](const ConfigFile& one) { return one.path == path; };
-    if (std::any_of(files.begin(), files.end(), is_it)) continue;
-    auto text = read_text_file(path);
-    if (!text) return tl::unexpected(text.error());
-    files.push_back({path, std::move(*text)});
-  }
-  return files;
-}
 
 std::vector<ConfigFile> with_own(std::vector<ConfigFile> files, const PairPlan::Node& node) {
   files.push_back({kPairConf, node.settings});
@@ -103,26 +44,6 @@ std::vector<ConfigFile> changed_ones(std::vector<ConfigFile> files) {
     const auto there = read_text_file(one.path);
     return there && *there == one.content;
   });
-  return files;
-}
-
-Json to_json(const std::vector<ConfigFile>& files) {
-  Json all = Json::array();
-  for (const ConfigFile& one : files)
-    all.push_back(
-        {{"path", one.path}, {"content", one.content}, {"for_all", one.readers == Readers::all}});
-  return all;
-}
-
-Result<std::vector<ConfigFile>> files_of(const Json& message) {
-  std::vector<ConfigFile> files;
-  for (const Json& one : part_of(message, "files")) {
-    const std::string path = text_of(one, "path");
-    const bool sound = path.starts_with("/etc/tandemq/") && path.find("/../") == std::string::npos;
-    if (!sound) return failure("'" + path + "' is not a file of tandemq.");
-    files.push_back({path, text_of(one, "content"),
-                     one.value("for_all", false) ? Readers::all : Readers::broker});
-  }
   return files;
 }
 
@@ -141,9 +62,9 @@ class Create {
 
  private:
   [[nodiscard]] MachineFacts look() const { return look_at_machine(socket_, node_, pair_ports()); }
-  Result<PairWire> await_join();
   Result<std::string> pair_up(PairWire& wire);
-  Result<std::string> form(PairWire& wire, const MachineFacts& first, const MachineFacts& second);
+  Result<std::string> form(PairWire& wire, PairNode& node, const MachineFacts& first,
+                           const MachineFacts& second);
   void push_settings() const;
 
   const std::string& socket_;
@@ -151,9 +72,6 @@ class Create {
   const std::string node_;
   const Config config_;
   const bool replaces_;  // The pair is there, and gets another second node.
-  std::string code_;
-  Clock::time_point end_ = Clock::now() + kJoinPatience;
-  int wrong_codes_ = 0;
 };
 
 int Create::run() {
@@ -164,65 +82,26 @@ int Create::run() {
     objections.push_back("Another machine has the address " + address + " already.");
   if (!objections.empty()) return refuse(objections);
 
-  std::array<std::uint8_t, kPairCodeSize> random{};
-  if (RAND_bytes(random.data(), static_cast<int>(random.size())) != 1)
-    return complain(kRefused, "OpenSSL has no random bytes.");
-  code_ = make_pair_code(random);
-  say("On the other machine, within 30 minutes:   tandemqctl pair join " +
-      address_beside(vip_, first) + (replaces_ ? ":" + std::to_string(kReplacePort) : "") + " " +
-      code_);
-  while (true) {
-    auto wire = await_join();
-    if (!wire) return refuse({wire.error().text});
-    const auto done = pair_up(*wire);
-    if (done) {
-      say(*done);
-      return kDone;
-    }
-    complain(kRefused, done.error().text);
-    if (is_interrupted()) return refuse({"Interrupted."});
-    say("Nothing was changed. When that is mended, run 'tandemqctl pair join' again; Ctrl-C ends "
-        "this.");
-  }
-}
-
-// A machine that knows the code.
-Result<PairWire> Create::await_join() {
-  const auto door = listen_for_join(replaces_ ? kReplacePort : kPairPort);
-  if (!door) return tl::unexpected(door.error());
-  while (true) {
-    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(end_ - Clock::now());
-    auto socket = accept_join(*door, left);
-    if (!socket) return tl::unexpected(socket.error());
-    auto wire = PairWire::open(std::move(*socket), PairWire::Side::create, code_);
-    if (wire) return wire;
-    complain(kRefused, "A machine tried to join: " + wire.error().text);
-    if (++wrong_codes_ == kWrongCodesMax)
-      return failure("Three machines did not know the code: begin anew.");
-  }
+  return invite(address_beside(vip_, first), replaces_ ? kReplacePort : kPairPort,
+                [this](PairWire& wire) { return pair_up(wire); });
 }
 
 Result<std::string> Create::pair_up(PairWire& wire) {
-  const auto hello = wire.receive(kStepPatience);
-  if (!hello) return tl::unexpected(hello.error());
-  const auto second = machine_facts_of(part_of(*hello, "facts"));
+  const auto second = receive_machine(wire);
   if (!second) return tl::unexpected(second.error());
   const MachineFacts first = look();  // Its clock, above all.
   const std::vector<std::string> objections =
-      pair_objections(vip_, first, *second, hello->value("discard", false));
-  if (objections.empty()) {
-    auto formed = form(wire, first, *second);
-    if (!formed) static_cast<void>(wire.send({{"failed", formed.error().text}}));
-    return formed;
-  }
-  static_cast<void>(wire.send({{"objections", objections}}));
-  std::string text;
-  for (const std::string& one : objections) text += (text.empty() ? "" : "\n") + one;
-  return failure(text);
+      pair_objections(vip_, first, second->facts, second->discard);
+  if (!objections.empty()) return turn_away(wire, objections);
+  PairNode node(socket_);
+  auto formed = form(wire, node, first, second->facts);
+  // Tell the other side before this one is undone, which takes seconds.
+  if (!formed) static_cast<void>(wire.send({{"failed", formed.error().text}}));
+  return formed;
 }
 
 // The second node comes first: as long as it fails, no client of this one notices anything.
-Result<std::string> Create::form(PairWire& wire, const MachineFacts& first,
+Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFacts& first,
                                  const MachineFacts& second) {
   const auto plan = pair_plan(vip_, first, second, config_);
   if (!plan) return tl::unexpected(plan.error());
@@ -237,7 +116,6 @@ Result<std::string> Create::form(PairWire& wire, const MachineFacts& first,
   if (!ready) return tl::unexpected(ready.error());
   if (!ready->value("ready", false)) return failure(second.node + ": " + text_of(*ready, "failed"));
 
-  PairNode node(socket_);
   PairPlan::Node own = plan->first;
   if (const auto before = read_text_file(kPairConf))
     own.settings =
@@ -245,7 +123,7 @@ Result<std::string> Create::form(PairWire& wire, const MachineFacts& first,
   const std::vector<ConfigFile> files = changed_ones(with_own(*common, own));
   Result<void> done = node.put(files);
   if (done && !files.empty()) done = node.restart(false);
-  if (done) done = node.await_pair(kSyncPatience);
+  if (done) done = node.await_pair(kSyncPatience, [&] { return wire.check_waiting(); });
   if (!done) return tl::unexpected(done.error());
   node.keep();
   push_settings();
@@ -283,13 +161,15 @@ int run_create(const std::string& socket, const Request& request) {
 
 // ---------------------------------------------------------------- join
 
-// Whether the other side has said that the pair is there; if it is lost, what this node says
-// counts.
+// Whether the other side has said that the nodes are in sync; if it is lost, what this node says
+// counts. A follower at another site may wait for hours.
 Result<std::string> await_end(PairWire& wire, PairNode& node) {
-  const auto end = wire.receive(kStepPatience);
+  auto end = wire.receive(kStepPatience);
+  while (end && end->contains("waits")) end = wire.receive(kStepPatience);
   if (end && end->contains("done")) return text_of(*end, "done");
   if (end) return failure(text_of(*end, "failed"));
-  if (auto synced = node.await_pair(seconds(1)); !synced) return tl::unexpected(end.error());
+  const auto synced = node.await_pair(seconds(1), [] { return Result<void>(); });
+  if (!synced) return tl::unexpected(end.error());
   return std::string("The nodes are in sync.");
 }
 
@@ -297,23 +177,25 @@ int run_join(const std::string& socket, const Request& request) {
   const auto code = read_pair_code(text_of(request.arguments, "code"));
   if (!code) return complain(kWrongUse, code.error().text);
   const std::string host = text_of(request.arguments, "host");
-  const auto with_port = parse_host_port(host);
-  const std::string peer = read_settings(kConfigFile, "").config.replication.peer;
+  const HostPort to = parse_host_port(host).value_or(HostPort{host, kPairPort});
+  const Config config = read_settings(kConfigFile, "").config;
+  const std::string peer =
+      config.follower.of.empty() ? config.replication.peer : config.follower.of.front();
   if (!peer.empty())
     return complain(kRefused, "This machine is a node of a pair already, with " + peer +
                                   ". To take it out, run 'tandemqctl pair leave'.");
   for (const NetworkAddress& own : network_addresses().value_or(std::vector<NetworkAddress>()))
-    if (same_address(own.address, with_port ? with_port->host : host))
+    if (same_address(own.address, to.host))
       return complain(kRefused, host + " is this machine. Type the command on the other one.");
-  auto connected = with_port ? connect_to_create(with_port->host, with_port->port)
-                             : connect_to_create(host, kPairPort);
+  auto connected = connect_to_create(to.host, to.port);
   if (!connected) return complain(kRefused, connected.error().text);
   auto wire = PairWire::open(std::move(*connected), PairWire::Side::join, *code);
   if (!wire) return refuse({wire.error().text});
   const MachineFacts facts =
       look_at_machine(socket, text_of(request.arguments, "node"), pair_ports());
-  if (auto sent = wire->send(
-          {{"facts", to_json(facts)}, {"discard", request.arguments.value("discard", false)}});
+  if (auto sent = wire->send({{"facts", to_json(facts)},
+                              {"host", to.host},
+                              {"discard", request.arguments.value("discard", false)}});
       !sent)
     return refuse({sent.error().text});
   const auto answer = wire->receive(kStepPatience);
@@ -325,8 +207,7 @@ int run_join(const std::string& socket, const Request& request) {
   PairNode node(socket);
   const auto files = files_of(*answer);
   Result<void> done = files ? node.put(*files) : tl::unexpected(files.error());
-  const std::string data_dir = load_config(kConfigFile, {}, "").config.data_dir;
-  if (done) done = node.remove(data_dir + "/" + kPushedFolder);  // Of an earlier pair.
+  if (done) done = node.remove(config.data_dir + "/" + kPushedFolder);  // Of an earlier pair.
   if (done) done = node.restart(true);
   if (!done) {
     static_cast<void>(wire->send({{"failed", done.error().text}}));
@@ -334,13 +215,28 @@ int run_join(const std::string& socket, const Request& request) {
   }
   static_cast<void>(wire->send({{"ready", true}}));
   const auto end = await_end(*wire, node);
-  if (!end) return refuse({end.error().text});
+  if (!end) {
+    static_cast<void>(wire->send({{"failed", end.error().text}}));  // Undoing this takes seconds.
+    return refuse({end.error().text});
+  }
   node.keep();
   say(*end);
   return kDone;
 }
 
 // ---------------------------------------------------------------- leave
+
+std::string farewell(bool follows, bool in_sync, const std::string& other) {
+  const std::string alone = "This machine is a broker of its own now, ";
+  if (follows)
+    return alone + (in_sync ? "without data. It no longer follows the pair of " + other + "."
+                            : "with all data.");
+  return alone + (in_sync ? "without data. " + other +
+                                " serves the clients, and runs alone until 'tandemqctl pair "
+                                "replace'."
+                          : "with all data. No machine has the virtual IP address any more: "
+                            "clients connect to the address of this machine.");
+}
 
 int run_leave(const std::string& socket) {
   const AdminClient client(socket);
@@ -365,11 +261,7 @@ int run_leave(const std::string& socket) {
   if (done) done = node.restart(in_sync);
   if (!done) return refuse({done.error().text});
   node.keep();
-  const std::string other = text_of(peer, "node");
-  say(in_sync ? "This machine is a broker of its own now, without data. " + other +
-                    " serves the clients, and runs alone until 'tandemqctl pair replace'."
-              : "This machine is a broker of its own now, with all data. Nobody has the virtual "
-                "address any more: clients connect to the address of this machine.");
+  say(farewell(status->contains("other_site"), in_sync, text_of(peer, "node")));
   return kDone;
 }
 
@@ -428,9 +320,10 @@ int run_pair(const std::string& socket, const Request& request, Instant now) {
   if (name == "pair plan") return run_plan(request);
   if (::geteuid() != 0) return complain(kRefused, "Run this as root: it writes to /etc/tandemq.");
   catch_interruptions();
-  const int status = name == "pair join"    ? run_join(socket, request)
-                     : name == "pair leave" ? run_leave(socket)
-                                            : run_create(socket, request);
+  const int status = name == "pair join"           ? run_join(socket, request)
+                     : name == "pair leave"        ? run_leave(socket)
+                     : name == "pair add-follower" ? run_add_follower(socket)
+                                                   : run_create(socket, request);
   if (status != kDone) return status;
   for (const doctor::Verdict& verdict : diagnose(socket, Json::object(), now))
     if (verdict.level != doctor::Verdict::Level::ok) complain(kDone, verdict.text);

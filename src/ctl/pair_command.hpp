@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "ctl/words.hpp"
+#include "ctl/command_line.hpp"
 
 #include <string>
 

@@ -79,12 +79,14 @@ void PairNode::put_data_back() {
   fs::remove(data_dir_ + kDataAside, ignored);
 }
 
-Result<void> PairNode::await_pair(std::chrono::milliseconds patience) {
+Result<void> PairNode::await_pair(std::chrono::milliseconds patience,
+                                  const std::function<Result<void>()>& check) {
   const AdminClient client(socket_);
   const Clock::time_point end = Clock::now() + patience;
   while (!is_interrupted()) {
     const auto status = client.ask("status", Json::object());
     if (status && is_ready(*status)) return {};
+    if (auto good = check(); !good) return good;
     if (Clock::now() >= end) {
       if (!status) return failure(status.error().text);
       if (meets(*status, {"", true}))

@@ -7,6 +7,7 @@
 #include "ctl/config_files.hpp"
 
 #include <chrono>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -23,8 +24,10 @@ class PairNode {
   Result<void> remove(const std::string& path) { return files_.remove(path); }
   // With the files as they are now. `empty`: its data are not those of the pair.
   Result<void> restart(bool empty);
-  // Until it is in sync, or leads a standby in sync and has the virtual address.
-  Result<void> await_pair(std::chrono::milliseconds patience);
+  // Until it is in sync, or leads a standby in sync and has the virtual address. An error of
+  // `check`, which is called ten times a second, ends it.
+  Result<void> await_pair(std::chrono::milliseconds patience,
+                          const std::function<Result<void>()>& check);
   void keep();
 
  private:

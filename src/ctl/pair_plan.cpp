@@ -23,11 +23,6 @@ constexpr std::uint16_t kMetrics = 9883;  // And the web console.
 constexpr std::int64_t kClocksApartMax_ms = 1'000;
 constexpr const char* kFolder = "/etc/tandemq/";
 
-std::string colon(const std::string& host, std::uint16_t port) {
-  const bool is_v6 = host.find(':') != std::string::npos;
-  return (is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
-}
-
 unsigned prefix_of(const std::string& vip) {
   const std::size_t slash = vip.find('/');
   return slash == std::string::npos ? 0 : static_cast<unsigned>(std::atoi(&vip[slash + 1]));
@@ -82,9 +77,10 @@ std::string line_of(std::string_view key, const std::string& value) {
 // What the pair needs and the settings of the first node do not have.
 std::string additions(const Config& config) {
   std::string text;
-  if (!is_open(config, false)) text += line_of("listener", "mqtt://" + colon("0.0.0.0", kClients));
+  if (!is_open(config, false))
+    text += line_of("listener", "mqtt://" + with_port("0.0.0.0", kClients));
   if (!is_open(config, true))
-    text += line_of("listener", "mqtts://" + colon("0.0.0.0", kSecureClients) +
+    text += line_of("listener", "mqtts://" + with_port("0.0.0.0", kSecureClients) +
                                     "?cert=" + kPairCert + "&key=" + kPairKey);
   const AuthConfig& auth = config.auth;
   if (auth.password_file.empty() && auth.jwt_keys.empty() && auth.http_url.empty())
@@ -93,23 +89,31 @@ std::string additions(const Config& config) {
   return text;
 }
 
-// Those of the first node that the second one has to have, too.
-std::string shared_lines(const Config& config) {
+template <class Wanted>
+std::string option_lines(const Config& config, Wanted wanted) {
   std::string text;
-  for (const ListenerConfig& listener : config.listeners)
-    if (!is_local(listener)) text += line_of("listener", listener.url);
   for (const ConfigOption& option : config_options()) {
-    const bool is_ours = option.key == "vip.address" || option.key == "failover.gateway";
-    if (!is_shared(option) || is_ours || value_of(config, option) == default_of(option)) continue;
+    if (!wanted(option) || value_of(config, option) == default_of(option)) continue;
     for (const std::string& value : values_of(config, option)) text += line_of(option.key, value);
   }
   return text;
 }
 
+// Those of the first node that the second one has to have, too.
+std::string shared_lines(const Config& config) {
+  std::string text;
+  for (const ListenerConfig& listener : config.listeners)
+    if (!is_local(listener)) text += line_of("listener", listener.url);
+  return text + option_lines(config, [](const ConfigOption& option) {
+           const bool is_ours = option.key == "vip.address" || option.key == "failover.gateway";
+           return option.key == "cluster.id" || (is_shared(option) && !is_ours);
+         });
+}
+
 constexpr std::array<std::string_view, 3> kAddressKeys = {"replication.", "heartbeat.",
                                                           "failover.gateway"};
-constexpr std::array<std::string_view, 4> kPairKeys = {"replication.", "heartbeat.", "failover.",
-                                                       "vip."};
+constexpr std::array<std::string_view, 5> kPairKeys = {"replication.", "heartbeat.", "failover.",
+                                                       "vip.", "follower."};
 
 // Those that begin with one of the keys, or all others.
 std::string lines_with(std::string_view text, bool wanted, std::span<const std::string_view> keys) {
@@ -130,20 +134,25 @@ struct Side {
   std::string second_path;
 };
 
+constexpr const char* kHeader =
+    "# Written by 'tandemqctl pair'. Put settings of your own into 90-local.conf, which wins.\n";
+
+// Of monitoring and the web console.
+std::string metrics_lines() {
+  return line_of("admin.http", "https://" + with_port("0.0.0.0", kMetrics) + "?cert=" + kPairCert +
+                                   "&key=" + kPairKey) +
+         line_of("admin.http_token_file", kPairToken);
+}
+
 std::string settings_of(const std::string& vip, const Side& own, const Side& other,
                         const std::string& gateway, const std::string& lines) {
-  std::string text =
-      "# Written by 'tandemqctl pair'. Put settings of your own into 90-local.conf, which wins.\n";
-  text += line_of("node.id", own.machine.node) + lines;
-  text += line_of("admin.http", "https://" + colon("0.0.0.0", kMetrics) + "?cert=" + kPairCert +
-                                    "&key=" + kPairKey);
-  text += line_of("admin.http_token_file", kPairToken);
-  text += line_of("replication.listen", colon(own.address, kPairPort));
-  text += line_of("replication.peer", colon(other.address, kPairPort));
+  std::string text = kHeader + line_of("node.id", own.machine.node) + lines + metrics_lines();
+  text += line_of("replication.listen", with_port(own.address, kPairPort));
+  text += line_of("replication.peer", with_port(other.address, kPairPort));
   text += line_of("replication.secret_file", kPairSecret);
   if (!own.second_path.empty()) {
-    text += line_of("heartbeat.listen", colon(own.second_path, kPairPort));
-    text += line_of("heartbeat.peer", colon(other.second_path, kPairPort));
+    text += line_of("heartbeat.listen", with_port(own.second_path, kPairPort));
+    text += line_of("heartbeat.peer", with_port(other.second_path, kPairPort));
   }
   if (!gateway.empty()) text += line_of("failover.gateway", gateway);
   text += line_of("vip.role_file", "/run/tandemq/role");
@@ -164,7 +173,7 @@ Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Si
                                const std::string& gateway, const std::string& lines) {
   Config config;
   config.node_id = own.machine.node;
-  config.replication.peer = colon(other.address, kPairPort);
+  config.replication.peer = with_port(other.address, kPairPort);
   config.failover.vip_address = vip;
   config.failover.vip_role_file = "/run/tandemq/role";
   config.failover.vip_claim_file = "/run/tandemq/claim";
@@ -177,7 +186,67 @@ Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Si
                         std::move(*keepalived)};
 }
 
+Result<void> check_places(const Config& config) {
+  for (const std::string& path : shared_files(config))
+    if (!path.starts_with(kFolder))
+      return failure("'" + path + "' is not below " + kFolder +
+                     ": move it there and change the setting, so that all machines have it in the "
+                     "same place.");
+  return {};
+}
+
+// What speaks against any machine that joins `first`.
+std::vector<std::string> joining_objections(const MachineFacts& first, const MachineFacts& second,
+                                            bool discard) {
+  std::vector<std::string> all;
+  if (first.node == second.node)
+    all.push_back("Both machines are called " + first.node +
+                  ": name the second one with 'pair join --node=NAME'.");
+  if (first.version != second.version)
+    all.push_back(first.node + " has tandemq " + first.version + ", " + second.node + " has " +
+                  second.version + ": install the same version on both.");
+  const std::int64_t apart_ms = std::abs(first.clock_ms - second.clock_ms);
+  if (apart_ms > kClocksApartMax_ms)
+    all.push_back("The clocks of the two machines are " + std::to_string(apart_ms / 1'000) +
+                  " s apart: set them with NTP, such as with 'apt install chrony'.");
+  if (!second.peer.empty())
+    all.push_back(second.node + " is a node of a pair already, with " + second.peer +
+                  ": run 'tandemqctl pair leave' there first.");
+  if (!discard && second.sessions + second.messages > 0)
+    all.push_back(second.node + " holds " + std::to_string(second.sessions) + " sessions and " +
+                  std::to_string(second.messages) +
+                  " retained messages, which the pair would replace by those of " + first.node +
+                  ": 'pair join --discard' deletes them.");
+  return all;
+}
+
+// Those that the first node has at every address. Other addresses do not exist at another site, so
+// if there are no others, they are opened at every address, too.
+std::string listeners_elsewhere(const Config& config) {
+  std::string everywhere;
+  std::string moved;
+  std::vector<std::uint16_t> ports;
+  for (const ListenerConfig& listener : config.listeners) {
+    if (is_local(listener)) continue;
+    if (is_shared(listener, Config{})) {
+      everywhere += line_of("listener", listener.url);
+    } else if (std::find(ports.begin(), ports.end(), listener.port) == ports.end()) {
+      std::string url = listener.url;
+      const bool is_v6 = listener.host.find(':') != std::string::npos;
+      url.replace(url.find(listener.host), listener.host.size(), is_v6 ? "::" : "0.0.0.0");
+      moved += line_of("listener", url);
+      ports.push_back(listener.port);
+    }
+  }
+  return everywhere.empty() ? moved : everywhere;
+}
+
 }  // namespace
+
+std::string with_port(const std::string& host, std::uint16_t port) {
+  const bool is_v6 = host.find(':') != std::string::npos;
+  return (is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+}
 
 std::vector<std::uint16_t> pair_ports() {
   return {kClients, kSecureClients, kMetrics, kPairPort};
@@ -192,6 +261,9 @@ std::vector<std::string> machine_objections(const std::string& vip, const Machin
   std::vector<std::string> all;
   for (const std::string& obstacle : machine.obstacles)
     all.push_back(machine.node + ": " + obstacle);
+  if (!machine.has_keepalived)
+    all.push_back(machine.node +
+                  ": keepalived is missing: install it, such as with 'apt install keepalived'.");
   const std::string address = without_prefix(vip);
   const NetworkAddress* const own = beside(vip, machine);
   const auto has = [&](const NetworkAddress& one) { return same_address(one.address, address); };
@@ -214,34 +286,27 @@ std::vector<std::string> pair_objections(const std::string& vip, const MachineFa
                                          const MachineFacts& second, bool discard) {
   std::vector<std::string> all = machine_objections(vip, first);
   for (std::string& one : machine_objections(vip, second)) all.push_back(std::move(one));
-  if (first.node == second.node)
-    all.push_back("Both machines are called " + first.node +
-                  ": name the second one with 'pair join --node=NAME'.");
-  if (first.version != second.version)
-    all.push_back(first.node + " has tandemq " + first.version + ", " + second.node + " has " +
-                  second.version + ": install the same version on both.");
-  const std::int64_t apart_ms = std::abs(first.clock_ms - second.clock_ms);
-  if (apart_ms > kClocksApartMax_ms)
-    all.push_back("The clocks of the two machines are " + std::to_string(apart_ms / 1'000) +
-                  " s apart: set them with NTP, such as with 'apt install chrony'.");
-  if (!second.peer.empty())
-    all.push_back(second.node + " is a node of a pair already, with " + second.peer +
-                  ": run 'tandemqctl pair leave' there first.");
-  if (!discard && second.sessions + second.messages > 0)
-    all.push_back(second.node + " holds " + std::to_string(second.sessions) + " sessions and " +
-                  std::to_string(second.messages) +
-                  " retained messages, which the pair would replace by those of " + first.node +
-                  ": 'pair join --discard' deletes them.");
+  for (std::string& one : joining_objections(first, second, discard)) all.push_back(std::move(one));
+  return all;
+}
+
+std::vector<std::string> follower_objections(const MachineFacts& first,
+                                             const std::string& other_node,
+                                             const MachineFacts& follower, bool discard) {
+  std::vector<std::string> all;
+  for (const std::string& obstacle : follower.obstacles)
+    all.push_back(follower.node + ": " + obstacle);
+  if (follower.node == other_node)
+    all.push_back("The other node of the pair is called " + other_node +
+                  ", too: name this machine with 'pair join --node=NAME'.");
+  for (std::string& one : joining_objections(first, follower, discard))
+    all.push_back(std::move(one));
   return all;
 }
 
 Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
                            const MachineFacts& second, const Config& first_config) {
-  for (const std::string& path : shared_files(first_config))
-    if (!path.starts_with(kFolder))
-      return failure("'" + path + "' is not below " + kFolder +
-                     ": move it there and change the setting, so that both machines have it in the "
-                     "same place.");
+  if (auto fit = check_places(first_config); !fit) return tl::unexpected(fit.error());
   const NetworkAddress* const own = beside(vip, first);
   const NetworkAddress* const other = beside(vip, second);
   if (own == nullptr || other == nullptr)
@@ -261,6 +326,37 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
   auto of_second = node_of(whole, b, a, gateway, shared_lines(first_config) + added);
   if (!of_second) return tl::unexpected(of_second.error());
   return PairPlan{address, std::move(*of_first), std::move(*of_second)};
+}
+
+std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,
+                                            const MachineFacts& first, const Config& config) {
+  std::vector<std::string> all = {with_port(host, port)};
+  const std::vector<std::string> virtual_ones = vip_addresses(config.failover.vip_address);
+  const auto is_host = [&](const std::string& one) {
+    return same_address(without_prefix(one), host);
+  };
+  const bool is_virtual = std::any_of(virtual_ones.begin(), virtual_ones.end(), is_host);
+  const bool is_own = std::any_of(first.addresses.begin(), first.addresses.end(),
+                                  [&](const NetworkAddress& one) { return is_host(one.address); });
+  const auto other = parse_host_port(config.replication.peer);
+  if (is_own && !is_virtual && other) all.push_back(with_port(other->host, port));
+  return all;
+}
+
+Result<std::string> follower_settings(const std::string& node,
+                                      const std::vector<std::string>& followed,
+                                      const Config& config) {
+  if (auto fit = check_places(config); !fit) return tl::unexpected(fit.error());
+  std::string text = kHeader + line_of("node.id", node) + listeners_elsewhere(config) +
+                     option_lines(config,
+                                  [](const ConfigOption& option) {
+                                    return option.key == "cluster.id" ||
+                                           option.key == "replication.encrypt" ||
+                                           (is_shared(option) && !is_of_pair(option.key));
+                                  }) +
+                     metrics_lines() + line_of("replication.secret_file", kPairSecret);
+  for (const std::string& address : followed) text += line_of("follower.of", address);
+  return text + line_of("follower.listen", with_port("0.0.0.0", kFollowerPort));
 }
 
 std::string with_addresses_of(const std::string& fresh, const std::string& before) {

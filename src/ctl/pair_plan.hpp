@@ -1,9 +1,9 @@
 // pair_plan: from two machines and a virtual address to the files that make them a pair. `pair
-// create` has them written on both; `pair plan` prints them, for Ansible and the like. Pure.
+// create` has them written on both; `pair plan` prints them, for Ansible and the like. Also the
+// settings of a follower at another site. Pure.
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
 #include "ctl/machine_facts.hpp"
 
 #include <cstdint>
@@ -12,7 +12,10 @@
 
 namespace tandemq {
 
+struct Config;
+
 inline constexpr std::uint16_t kPairPort = 7400;  // Of replication, and before it of `pair join`.
+inline constexpr std::uint16_t kFollowerPort = 7402;  // follower.listen
 inline constexpr const char* kPairConf = "/etc/tandemq/conf.d/50-pair.conf";
 inline constexpr const char* kPairSecret = "/etc/tandemq/pair/secret";
 inline constexpr const char* kPairToken = "/etc/tandemq/pair/metrics.token";
@@ -22,6 +25,8 @@ inline constexpr const char* kPairUsers = "/etc/tandemq/passwd";
 inline constexpr const char* kPairRules = "/etc/tandemq/acl";
 inline constexpr const char* kKeepalivedConf = "/etc/tandemq/keepalived.conf";
 
+// HOST:PORT, with an IPv6 address in brackets.
+std::string with_port(const std::string& host, std::uint16_t port);
 // The ports that a pair uses on each machine.
 std::vector<std::uint16_t> pair_ports();
 
@@ -49,9 +54,24 @@ std::vector<std::string> pair_objections(const std::string& vip, const MachineFa
 Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
                            const MachineFacts& second, const Config& first_config);
 
+// What speaks against a machine as a follower of the pair of `first` and `other_node`.
+std::vector<std::string> follower_objections(const MachineFacts& first,
+                                             const std::string& other_node,
+                                             const MachineFacts& follower, bool discard);
+// Where a follower finds the pair, HOST:PORT each. `host` is the address of the leading node
+// `first` that it has used. If only that node has it, the address of the other one is added.
+// `config`: the settings of `first`.
+std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,
+                                            const MachineFacts& first, const Config& config);
+// The kPairConf of a follower: listeners, users and limits as the pair has them. The error says
+// which setting does not fit.
+Result<std::string> follower_settings(const std::string& node,
+                                      const std::vector<std::string>& followed,
+                                      const Config& config);
+
 // The settings of a node that gets another second node: `before` with the addresses of `fresh`.
 std::string with_addresses_of(const std::string& fresh, const std::string& before);
-// Those of a node that makes a pair anew: `fresh`, and what `before` has besides.
+// Those of a node that becomes part of a new pair: `fresh`, and what `before` has besides.
 std::string with_rest_of(const std::string& before, const std::string& fresh);
 // Those of a node that is alone again: its listeners, users and metrics stay.
 std::string without_pair(const std::string& before);

@@ -25,6 +25,7 @@ using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
 constexpr milliseconds kHandshakePatience{10'000};
+constexpr milliseconds kLastWords{1'000};
 constexpr std::size_t kMessageSizeMax = 64 * 1'024 * 1'024;  // Users, rules and certificates.
 
 volatile std::sig_atomic_t interrupted = 0;
@@ -129,6 +130,14 @@ Result<Json> PairWire::receive(milliseconds patience) {
   }
 }
 
+Result<void> PairWire::check_waiting() {
+  pollfd one{socket_.number(), POLLIN, 0};
+  if (input_.empty() && SSL_pending(tls_.get()) == 0 && ::poll(&one, 1, 0) <= 0) return {};
+  const auto message = receive(kLastWords);
+  if (!message) return tl::unexpected(message.error());
+  return failure(text_of(*message, "failed"));
+}
+
 Result<Descriptor> listen_for_join(std::uint16_t port) {
   Descriptor socket(::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   sockaddr_in6 address{};
@@ -176,9 +185,10 @@ Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port
     if (error == 0) return socket;
     why = std::strerror(error);
   }
-  return failure("No connection to " + place + ": " + why +
-                 ". Is 'tandemqctl pair create' waiting there, and does a firewall let the port "
-                 "through?");
+  return failure(
+      "No connection to " + place + ": " + why +
+      ". Is the command that showed the code waiting there, and does a firewall let the port "
+      "through?");
 }
 
 }  // namespace tandemq

@@ -44,6 +44,8 @@ class PairWire {
 
   Result<void> send(const Json& message);
   Result<Json> receive(std::chrono::milliseconds patience);
+  // While the other side should only wait: an error if it has given up. Does not wait.
+  Result<void> check_waiting();
 
  private:
   PairWire(Descriptor socket, std::shared_ptr<SSL> tls)

@@ -1,7 +1,7 @@
-// Prober: asks addresses again and again whether they serve, as a client does that connects anew:
-// every 10 ms a connection to each, on which a plain listener has to answer CONNECT with CONNACK,
-// and another one has to accept. What has no answer within a second has none. A refusal is an
-// answer, but for "server unavailable".
+// Prober: connects to addresses again and again, as a client does: every 10 ms a connection to
+// each, on which a plain listener has to answer CONNECT with CONNACK, and another one has to
+// accept. What has no answer within a second has none. A refusal is an answer, but for "server
+// unavailable".
 // Owned by main, whose thread calls it; it works in a thread of its own.
 #pragma once
 

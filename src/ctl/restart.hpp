@@ -1,10 +1,11 @@
-// restart: what `tandemqctl restart` does next, from what the node says of itself. Pure;
-// restart_command does it.
+// restart: what `tandemqctl restart` does next, and whether the node is back, from what the node
+// says of itself. Pure; restart_command does it.
 #pragma once
 
 #include "admin/json.hpp"
 
 #include <cstdint>
+#include <string>
 
 namespace tandemq {
 
@@ -16,5 +17,18 @@ enum class RestartStep : std::uint8_t {
 };
 
 RestartStep restart_step(const Json& status);
+
+// After the restart: what is still missing.
+enum class RestartLack : std::uint8_t {
+  nothing,
+  answer,
+  other_node,  // It is not connected.
+  sync,
+};
+
+// `status`: null if the node does not answer.
+RestartLack restart_lack(const Json* status);
+// For the operator, with what to do; not of `nothing`.
+std::string sentence_of(RestartLack lack);
 
 }  // namespace tandemq

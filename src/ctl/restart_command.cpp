@@ -29,24 +29,23 @@ class RestartRun {
   RestartRun(const std::string& socket, milliseconds timeout)
       : client_(socket), timeout_(timeout) {}
 
-  // What was done.
+  // What was done. The error: the node was not restarted, or is not back as it should be.
   Result<std::string> run() {
     while (true) {
       const auto status = client_.ask("status", Json::object());
-      if (!status) return restart(false);
+      if (!status) return restart_silent();
       const RestartStep step = restart_step(*status);
       if (!checked_ && !check_config())
         return failure("Not restarted: the broker would not start with this configuration.");
       checked_ = true;
-      if (step == RestartStep::restart) return restart(status->contains("peer"));
+      if (step == RestartStep::restart) return restart();
       if (step == RestartStep::switchover) {
         moved_ = client_.ask("switchover", Json::object()).has_value() || moved_;
-      } else if (waited() >=
-                 (step == RestartStep::keep ? std::min(kAwayPatience, timeout_) : timeout_)) {
-        return std::string(
-            "not restarted: this node leads and the other one cannot take over. The old program "
+      } else if (waited() >= (step == RestartStep::keep ? away_patience() : timeout_)) {
+        return failure(
+            "Not restarted: this node leads and the other one cannot take over. The old program "
             "goes on. Run 'tandemqctl restart' again when 'tandemqctl status' shows the other node "
-            "in sync");
+            "in sync.");
       }
       if (step != RestartStep::switchover && !std::exchange(waits_, true))
         std::cerr << "Waiting for the other node, which cannot take over yet." << std::endl;
@@ -59,17 +58,32 @@ class RestartRun {
     return std::chrono::duration_cast<milliseconds>(Clock::now() - began_);
   }
 
-  Result<std::string> restart(bool in_pair) {
+  [[nodiscard]] milliseconds away_patience() const { return std::min(kAwayPatience, timeout_); }
+
+  // One that does not answer may have no admin.socket, so its answer is not waited for.
+  static Result<std::string> restart_silent() {
+    if (!systemctl({"is-active", "--quiet", kBrokerUnit}))
+      return failure("Not restarted: the broker does not run. To start it, run 'systemctl start " +
+                     std::string(kBrokerUnit) + "'.");
     if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
       return tl::unexpected(done.error());
-    const std::string what = moved_ ? "restarted, after the other node took over" : "restarted";
-    while (in_pair) {
+    return std::string("restarted");
+  }
+
+  Result<std::string> restart() {
+    if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
+      return tl::unexpected(done.error());
+    const milliseconds restarted_after = waited();
+    while (true) {
       const auto status = client_.ask("status", Json::object());
-      if (status && meets(*status, {"", true})) break;
-      if (waited() >= timeout_) return what + ", and not in sync yet: see 'tandemqctl status'";
+      const RestartLack lack = restart_lack(status ? &*status : nullptr);
+      if (lack == RestartLack::nothing)
+        return std::string(moved_ ? "restarted, after the other node took over" : "restarted");
+      const bool is_away = lack == RestartLack::other_node;
+      if (waited() >= (is_away ? restarted_after + away_patience() : timeout_))
+        return failure(sentence_of(lack));
       std::this_thread::sleep_for(kLookEvery);
     }
-    return what;
   }
 
   const AdminClient client_;

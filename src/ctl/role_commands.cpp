@@ -26,7 +26,7 @@ void print(const Request& request, const Json& record, Instant now) {
   std::cout << printer.take(json_text(record), now) << std::flush;
 }
 
-// What the last answer said, for who has waited in vain.
+// The last answer, shown after a timeout.
 std::string last_words(const tl::expected<Json, CommandFailure>& status) {
   if (!status) return status.error().text;
   const Json state = state_of(*status);

@@ -14,7 +14,7 @@ inline constexpr const char* kVipUnit = "tandemq-vip.service";
 inline constexpr const char* kBrokerUser = "tandemq";
 
 Result<void> systemctl(std::vector<std::string> words);  // Those behind systemctl.
-// Whether the broker would start: as its own user, who may not read all that root does.
+// Whether the broker would start: as its own user, which may read less than root.
 Result<void> check_config();
 
 }  // namespace tandemq

@@ -1,9 +1,10 @@
-// status: what tandemqctl ends with, and how it complains.
+// status: what tandemqctl ends with, and its sentences for the operator.
 #pragma once
 
 #include "ctl/client.hpp"
 
 #include <string>
+#include <vector>
 
 namespace tandemq {
 
@@ -11,8 +12,12 @@ inline constexpr int kDone = 0;
 inline constexpr int kRefused = 1;   // The broker says no, or something was not possible.
 inline constexpr int kWrongUse = 2;  // The command line is wrong, or no broker answers.
 
-// Says it on the standard error, and returns the status.
+// Writes a line to the standard output, at once.
+void say(const std::string& text);
+// Writes it to the standard error, and returns the status.
 int complain(int status, const std::string& text);
 int complain(const CommandFailure& failure);
+// For a command that has changed nothing: writes the reasons, and returns kRefused.
+int refuse(const std::vector<std::string>& reasons);
 
 }  // namespace tandemq

@@ -93,10 +93,56 @@ std::string takeover_of(const Json& status) {
                             : show_duration(ms));
 }
 
+// "b takes over if this node fails. If b fails, this node goes on alone: ..."
+std::string failover_text(const Json& status) {
+  const std::string forecast = text_at(status, "/failover/if_peer_dies");
+  if (!status.contains("peer") || forecast.empty()) return forecast;
+  const Json& peer = status["peer"];
+  std::string other = text_at(status, "/peer/node");
+  if (other.empty()) other = "the other node";
+  const std::string then = "f " + other + " fails, this node " + forecast;
+  if (text_at(status, "/role") != "primary") return "I" + then;
+  if (!peer.value("connected", false)) return other + " cannot take over now";
+  const bool ready = peer.value("in_sync", false) && !peer.contains("obstacle");
+  const bool manual = text_at(status, "/failover/policy") == "manual";
+  return other +
+         (!ready   ? " cannot take over now"
+          : manual ? " takes over after 'tandemqctl promote'"
+                   : " takes over if this node fails") +
+         (!ready || status.contains("vip") ? ""
+                                           : "; clients need the addresses of both nodes, because "
+                                             "vip.address is not set") +
+         ". I" + then;
+}
+
+// "far, 12 records (0.3 s) behind"
+std::string followers_of(const Json& status) {
+  std::string text;
+  for (const Json& one : status.value("followers", Json::array())) {
+    std::string lag = show_count(one.value("lag_records", std::uint64_t{0})) + " records";
+    const std::int64_t lag_ms = one.value("lag_ms", std::int64_t{0});
+    if (lag_ms > 0) lag += " (" + show_duration(lag_ms) + ")";
+    add(text, harmless(one.value("node", "")) + (one.contains("leads_in_term") ? " leads, too"
+                                                 : one.value("connected", false)
+                                                     ? ", " + lag + " behind"
+                                                     : " is away, " + lag + " behind"));
+  }
+  return text;
+}
+
+// A follower at another site that leads now.
+bool was_promoted(const Json& status) {
+  return status.contains("other_site") && !status["other_site"].value("followed", false);
+}
+
 // What is wrong with the node itself; the rows of `problems` tell the rest.
 std::string trouble_of(const Json& status) {
   std::string text;
-  if (status.contains("peer") && !status["peer"].value("connected", false)) {
+  if (status.contains(Json::json_pointer("/other_site/leads_too"))) {
+    add(text, "the other site leads, too");
+  } else if (was_promoted(status)) {
+    // The site that it has followed is gone.
+  } else if (status.contains("peer") && !status["peer"].value("connected", false)) {
     add(text, "the other node is not connected");
   } else if (status.contains("peer") && !status["peer"].value("in_sync", false)) {
     add(text, "the standby is not in sync");
@@ -145,15 +191,20 @@ void add_counts(Lines& lines, const Json& status) {
 std::string status_screen(const Json& status, const std::vector<Json>& problems,
                           const Screen& screen) {
   std::vector<const Json*> open;
-  for (const Json& one : problems)
-    if (one.contains("who") && !one.value("over", false)) open.push_back(&one);
+  std::size_t count = 0;
+  for (const Json& one : problems) {
+    if (!one.contains("who") || one.value("over", false)) continue;
+    open.push_back(&one);
+    count += 1 + one.value("others", std::size_t{0});
+  }
   std::string health = trouble_of(status);
-  add_count(health, open.size(), "problem", "problems");
+  add_count(health, count, "problem", "problems");
   Lines lines(screen);
   lines.add("role", role_of(status));
   lines.add("health", health.empty() ? "good" : health, health.empty() ? kGreenText : kRedText);
   lines.add("other node", peer_of(status));
-  lines.add("if it fails", text_at(status, "/failover/if_peer_dies"));
+  lines.add("followers", followers_of(status));
+  lines.add("failover", failover_text(status));
   lines.add("took over", takeover_of(status));
   lines.add("address", text_at(status, "/vip/address"));
   lines.add("node", text_at(status, "/node") + ", version " + text_at(status, "/version") +

@@ -6,8 +6,8 @@
 
 #include "base/time.hpp"
 #include "ctl/client.hpp"
+#include "ctl/command_line.hpp"
 #include "ctl/import_sender.hpp"
-#include "ctl/words.hpp"
 
 #include <chrono>
 #include <string>

@@ -52,7 +52,7 @@ Result<std::chrono::milliseconds> parse_duration(std::string_view text) {
     if (number <= kDurationMax_ms / one.ms) return std::chrono::milliseconds(number * one.ms);
   }
   return failure("'" + std::string(text) +
-                 "' is no time to wait: expected such as 500ms, 30s or 5m, a day at the most.");
+                 "' is not a duration: expected 500ms, 30s or 5m, for example, and at most a day.");
 }
 
 }  // namespace tandemq

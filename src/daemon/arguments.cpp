@@ -5,10 +5,10 @@
 #include "bridge/bridge_settings.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"
-#include "config/sample.hpp"
+#include "config/sample_config.hpp"
 #include "config/service_url.hpp"
 #include "failover/outside_command.hpp"
-#include "node/http_logins.hpp"
+#include "net/http_logins.hpp"
 
 #include <algorithm>
 #include <array>
@@ -123,7 +123,7 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv) {
   std::vector<Finding>& findings = arguments.command_line.findings;
   for (const Setting& used : arguments.command_line.switches_used) take_switch(used, arguments);
   // A configuration that is to be checked is judged as a whole, with what its file says.
-  if (findings.empty() || arguments.action == Asked::check_config) return arguments;
+  if (!any_error(findings) || arguments.action == Asked::check_config) return arguments;
   return failure(report_of(findings) + "Try: tandemqd --help\n");
 }
 

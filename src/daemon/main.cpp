@@ -1,14 +1,14 @@
-// tandemqd: reads what it was told, builds a node, runs it. Exit codes: 0 after a stop that was
+// tandemqd: reads the configuration, builds a node, runs it. Exit codes: 0 after a stop that was
 // asked for, 1 if it could not start or the answer is an error.
 #include "base/checksum.hpp"
 #include "config/files.hpp"
+#include "core/process_limits.hpp"
 #include "daemon/arguments.hpp"
 #include "failover/vip.hpp"
+#include "net/certificates.hpp"
 #include "net/entropy.hpp"
-#include "node/certificates.hpp"
 #include "node/log_format.hpp"
 #include "node/node.hpp"
-#include "node/process_limits.hpp"
 
 #include <csignal>
 #include <cstdio>
@@ -56,7 +56,7 @@ void raise_file_limit(std::uint32_t wanted, spdlog::logger& log) {
         wanted, files, most);
 }
 
-// A signal that comes between two lives waits for the next node; one that the last node was given
+// A signal that arrives between two roles waits for the next node; one that the last node was given
 // when it had stopped already is known here.
 class Signals {
  public:
@@ -117,14 +117,14 @@ int serve(const Arguments& arguments) {
   raise_file_limit(config.limits.max_connections, *log);
 
   failover::RoleCounts counts;
-  bool again = true;  // A node that has lost its role, or got other data, begins a new life.
+  bool again = true;  // After the loss of its role, or with other data, a new Node is built.
   std::optional<Signals> signals;
   while (again) {
     if (const auto room = check_disk_floor(config); !room) return fail(room.error().text);
     auto data = open_data(config, arguments.action == Arguments::Action::repair, *log,
                           [](const std::string& text) { Supervisor::tell_progress(text); });
     if (!data) return fail(data.error().text);
-    if (!signals) signals.emplace();  // Until then, who has nothing yet may just end.
+    if (!signals) signals.emplace();  // Before that, a signal may simply end the process.
     Node node(*settings, certificates, std::move(*data), load, counts, log);
     if (const auto started = node.start(); !started) return fail(started.error().text);
     again = node.run() && !signals->end_asked();

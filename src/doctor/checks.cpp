@@ -48,8 +48,8 @@ void check_configuration(const Facts& facts, Report& report) {
       report.warning(finding.text);
     }
   }
-  if (!facts.config) return report.error("no settings are known: name the file with --config");
-  if (facts.config_findings.empty()) report.ok("the settings fit together");
+  if (!facts.config) return report.error("no configuration file was found: name it with --config");
+  if (facts.config_findings.empty()) report.ok("the configuration is valid");
 }
 
 void check_data(const Facts& facts, Report& report) {
@@ -58,19 +58,21 @@ void check_data(const Facts& facts, Report& report) {
   const std::string& folder = facts.config->data_dir;
   if (!facts.data_dir_exists)
     return report.error("data.dir = " + folder +
-                        " does not exist or cannot be seen: make it and give it to the user of "
-                        "tandemqd, or run the doctor as root");
+                        " does not exist or cannot be read: create it for the user of tandemqd, or "
+                        "run doctor as root");
   const std::string room =
       "the disk of data.dir = " + folder + " has " + megabytes(facts.disk_free_bytes) + " free";
   if (facts.disk_free_bytes < store.floor_bytes)
-    return report.error(room + ", store.floor_bytes is " + megabytes(store.floor_bytes) +
-                        ": tandemqd does not start; make room (data.dir/quarantine, old backups)");
+    return report.error(
+        room + ", store.floor_bytes is " + megabytes(store.floor_bytes) +
+        ": tandemqd does not start; free some space (data.dir/quarantine, old backups)");
   if (facts.disk_free_bytes < store.low_bytes)
-    return report.error(room + ", store.low_bytes is " + megabytes(store.low_bytes) +
-                        ": nothing new is taken; make room (data.dir/quarantine, old backups)");
+    return report.error(
+        room + ", store.low_bytes is " + megabytes(store.low_bytes) +
+        ": new messages are refused; free some space (data.dir/quarantine, old backups)");
   if (facts.disk_free_bytes < 2 * store.low_bytes)
     return report.warning(room + ", and below " + megabytes(store.low_bytes) +
-                          " (store.low_bytes) nothing new is taken: make room");
+                          " (store.low_bytes) new messages are refused: free some space");
   report.ok(room);
 }
 
@@ -130,13 +132,14 @@ void check_memory(const Facts& facts, Report& report) {
   if (facts.memory_pressure.empty()) return;
   const std::string most = megabytes(facts.memory_max_bytes) + " (memory.max_bytes)";
   constexpr const char* kMore =
-      ": find who publishes so much ('tandemqctl clients list'), give the process more memory, or "
+      ": find the clients that publish most ('tandemqctl clients top'), give the process more "
+      "memory, or "
       "lower limits.max_queued_bytes and limits.message_rate";
   if (facts.memory_pressure == "connections")
-    return report.error("memory is near " + most + ": nobody is let in" + kMore);
+    return report.error("memory use is near " + most + ": new clients are refused" + kMore);
   if (facts.memory_pressure == "publishers")
-    return report.warning("memory is near " + most + ": the heaviest publishers are not read from" +
-                          kMore);
+    return report.warning("memory use is near " + most +
+                          ": the broker does not read from the clients that publish most" + kMore);
   report.ok("memory is well below " + most);
 }
 
@@ -145,15 +148,14 @@ void check_secret_file(const char* key, const std::string& path, const FileFacts
   if (path.empty()) return;
   const std::string named = std::string(key) + " = " + path;
   if (!file.unreadable.empty())
-    return report.warning(named + " cannot be looked at: " + file.unreadable +
-                          "; run the doctor as root");
+    return report.warning(named + " cannot be read: " + file.unreadable + "; run doctor as root");
   if (!file.exists)
     return report.error(named +
-                        " does not exist: copy it from the other node, or make one with "
-                        "'openssl rand -hex 32' for both");
+                        " does not exist: copy it from the other node, or make one for both with "
+                        "'openssl rand -hex 32'");
   if (file.readable_by_others)
-    return report.warning(named + " may be read by others than its owner: chmod 600 it");
-  report.ok(named + " is its owner's alone");
+    return report.warning(named + " can be read by other users: run 'chmod 600' on it");
+  report.ok(named + " can be read only by its owner");
 }
 
 void check_secrets(const Facts& facts, Report& report) {
@@ -173,7 +175,7 @@ void check_certificate(const CertificateFacts& facts, Report& report) {
   if (!facts.problem.empty())
     return report.error(facts.problem + "; tandemqd does not start with it");
   if (facts.key_readable_by_all)
-    report.warning(facts.key + " may be read by everybody on this machine: chmod 640 it");
+    report.warning(facts.key + " can be read by every user of this machine: run 'chmod 640' on it");
   for (const std::string& note : facts.notes) report.warning(note);
   if (facts.expires_in_s <= 0)
     return report.error(named + " has expired, so clients refuse it" + kRenew);
@@ -212,21 +214,23 @@ void check_bridges(const Facts& facts, Report& report) {
 }
 
 void check_peer(const Facts& facts, Report& report) {
-  if (!facts.config) return;
+  if (!facts.config || !facts.config->follower.of.empty()) return;
   const std::string& peer = facts.config->replication.peer;
   if (peer.empty())
-    return report.ok("no replication.peer is set: this node is alone, and nothing takes over");
+    return report.ok(
+        "this is a single node (replication.peer is not set): no other node can take over");
   if (facts.peer_is_self)
     return report.error("replication.peer = " + peer +
-                        " is this node itself: put the address of the other node there");
+                        " is the address of this node: set the address of the other one");
   if (!runs(facts)) return;
   if (facts.peer_connected) return report.ok("the other node at " + peer + " is connected");
   if (facts.phase == kNobodyLeads) return report.ok("the other node at " + peer + " answers");
   const bool told = !facts.peer_problem.empty();
-  report.error("the other node at " + peer + " is not connected" +
-               (told ? ": " + facts.peer_problem
-                     : std::string(": is tandemqd running there, and does its firewall let " +
-                                   peer + " through?")));
+  report.error(
+      "the other node at " + peer + " is not connected" +
+      (told ? ": " + facts.peer_problem
+            : std::string(": check that tandemqd is running there, and that its firewall allows " +
+                          peer)));
 }
 
 void check_pair(const Facts& facts, Report& report) {
@@ -234,27 +238,25 @@ void check_pair(const Facts& facts, Report& report) {
   if (!facts.waits.empty()) return report.error(facts.waits);
   if (facts.phase == kNobodyLeads)
     return report.error(
-        "neither node leads: look at 'tandemqctl status' on both, and 'tandemqctl promote' the one "
-        "that has more");
+        "neither node leads: compare 'tandemqctl status' on both, and run 'tandemqctl promote' on "
+        "the one with the higher log position");
   for (const auto& [node, obstacle] :
        {std::pair("this node", &facts.obstacle), std::pair("the other node", &facts.peer_obstacle)})
     if (!obstacle->empty())
       return report.error(std::string(node) + " could not take over: " + *obstacle);
   if (facts.failover_role == "stalled")
     return report.error(
-        "the standby is lost and acknowledgements are held: bring it back, or see 'tandemqctl "
-        "status' for what the primary waits for");
+        "the standby is lost, and clients wait for their acknowledgements: start it, or see "
+        "'tandemqctl status' for what the primary waits for");
   if (facts.outdated)
     return report.warning(
-        "the primary went on without this node, which would not take over: it is in sync again "
-        "when "
-        "it has caught up; keep both running");
+        "the primary went on without this node, so this node cannot take over until it is in sync "
+        "again; keep both running");
   if (!facts.in_sync)
     return report.warning(
-        "the standby is not in sync, so nobody could take over now: see 'tandemqctl status' for "
-        "how "
-        "far it is");
-  report.ok("both nodes have the same, and the standby could take over");
+        "the standby is not in sync, so it could not take over now: 'tandemqctl status' shows its "
+        "progress");
+  report.ok("both nodes have the same data, and the standby could take over");
 }
 
 void check_versions(const Facts& facts, Report& report) {
@@ -270,11 +272,11 @@ void check_clocks(const Facts& facts, Report& report) {
   const std::int64_t apart_ms = std::abs(*facts.clock_offset_ms);
   if (apart_ms < kClocksApart_ms)
     return report.ok("the clocks of both nodes are within a second of each other");
-  const std::string text = "the clock of the other node is " + std::to_string(apart_ms) + " ms " +
-                           (*facts.clock_offset_ms > 0 ? "ahead of" : "behind") +
-                           " the one here, so messages and sessions would expire at another time "
-                           "after a failover: have NTP (chrony) set both, then restart tandemqd "
-                           "where it was wrong";
+  const std::string text =
+      "the clock of the other node is " + std::to_string(apart_ms) + " ms " +
+      (*facts.clock_offset_ms > 0 ? "ahead of" : "behind") +
+      " the one here, so messages and sessions would expire at the wrong time after a failover: "
+      "set both with NTP (chrony), then restart tandemqd on the node whose clock was wrong";
   if (apart_ms < kClocksFarApart_ms) return report.warning(text);
   report.error(text);
 }
@@ -284,11 +286,11 @@ void check_witness(const Facts& facts, Report& report) {
   if (*facts.witness_answers && !facts.witness_trouble.empty())
     return report.error(facts.witness_trouble);
   if (*facts.witness_answers) return report.ok("the witness answers, and has a record");
-  report.error("the witness is of no use, so nobody takes over and nobody goes on alone: " +
+  report.error("the witness does not work, so after a failure neither node would serve clients: " +
                (facts.witness_trouble.empty() ? "it has not answered yet" : facts.witness_trouble));
 }
 
-// What nobody can promise with two nodes and nothing else.
+// What two nodes alone cannot guarantee.
 void check_policy(const Facts& facts, Report& report) {
   if (!has_peer(facts) || !facts.config->witness.etcd.empty()) return;
   switch (failover::settings_of(*facts.config).policy) {
@@ -303,22 +305,19 @@ void check_policy(const Facts& facts, Report& report) {
           "both lead until they meet again");
     case FailoverPolicy::fence:
       return report.ok(
-          "failover.policy fence: nobody takes over as long as failover.fence_command fails; try "
-          "it "
-          "before you need it");
+          "failover.policy fence: the standby takes over only if failover.fence_command succeeds; "
+          "test the command");
     case FailoverPolicy::manual:
       break;
   }
-  report.ok(
-      "failover.policy manual: nobody takes over by itself; somebody has to be there for "
-      "'tandemqctl promote'");
+  report.ok("failover.policy manual: the standby takes over only after 'tandemqctl promote'");
 }
 
 void check_wake(const Facts& facts, Report& report) {
   if (!has_peer(facts) || !facts.net_raw) return;
   if (*facts.net_raw) return report.ok("tandemqd has CAP_NET_RAW and can wake idle clients");
   report.warning(
-      "tandemqd has no CAP_NET_RAW: after a takeover an idle client comes back at its next "
+      "tandemqd has no CAP_NET_RAW: after a failover idle clients reconnect at their next "
       "keep-alive and not at once; add it to AmbientCapabilities and CapabilityBoundingSet of the "
       "service");
 }
@@ -328,18 +327,16 @@ void check_alike(const Facts& facts, Report& report) {
   std::string keys;
   for (const std::string& key : facts.different_settings) keys += (keys.empty() ? "" : ", ") + key;
   if (keys.empty()) return report.ok("both nodes have the same users, rules and limits");
-  report.warning(
-      "the other node has other values, or files with other content: " + keys +
-      ": clients would meet them after a failover; run 'tandemqctl pair push' on the node "
-      "whose values are right");
+  report.warning("these settings, or the files that they name, are different on the other node: " +
+                 keys + ": run 'tandemqctl pair push' on the node with the right ones");
 }
 
 void check_queues(const Facts& facts, Report& report) {
   if (!runs(facts) || !facts.leads) return;
   for (const std::string& queue : facts.full_queues)
     report.warning(queue +
-                   ": bring the client back, or end its session with 'tandemqctl sessions delete "
-                   "CLIENT'; limits.session_expiry_max_s ends forgotten sessions by itself");
+                   ": reconnect the client, or delete its session with 'tandemqctl sessions delete "
+                   "CLIENT'. limits.session_expiry_max_s deletes forgotten sessions");
   if (facts.full_queues.empty()) report.ok("no queue of a session is half full");
 }
 
@@ -347,16 +344,15 @@ void check_sessions(const Facts& facts, Report& report) {
   constexpr std::uint64_t kMany = 1'000;
   if (!runs(facts) || !facts.leads) return;
   if (facts.idle_sessions == 0)
-    return report.ok(std::string("each session has had its client within ") + kIdle);
-  std::string text = std::to_string(facts.idle_sessions) +
-                     " sessions have been without their client for " + kIdle + ", and " +
-                     std::to_string(facts.idle_messages) + " messages wait in them";
+    return report.ok(std::string("every session has been used within ") + kIdle);
+  std::string text = std::to_string(facts.idle_sessions) + " sessions have not been used for " +
+                     kIdle + ", and " + std::to_string(facts.idle_messages) +
+                     " messages wait in them";
   if (facts.idle_messages > 0) text += ", most for client '" + facts.idle_client + "'";
   if (facts.idle_messages == 0 && facts.idle_sessions < kMany) return report.ok(text);
-  report.warning(
-      text + ": 'tandemqctl sessions list --idle=" + kIdle +
-      "' lists them, 'tandemqctl sessions delete CLIENT' ends one; they end by themselves "
-      "after limits.session_expiry_v3_s or what their client has asked for");
+  report.warning(text + ": 'tandemqctl sessions list --idle=" + kIdle +
+                 "' lists them, 'tandemqctl sessions delete CLIENT' deletes one. They expire after "
+                 "limits.session_expiry_v3_s, or after the time that their client has asked for");
 }
 
 void check_problems(const Facts& facts, Report& report) {
@@ -381,11 +377,11 @@ void check_logins(const Facts& facts, Report& report) {
                    " times so far: give the device its new password, or set the old one again "
                    "with 'tandemqctl passwd set'");
   if (*facts.login_wait_ms >= kLongWaitMs)
-    return report.warning("logins wait " + std::to_string(*facts.login_wait_ms) +
-                          " ms for their password to be hashed: after a start of both nodes this "
-                          "ends by itself; otherwise look for wrong logins in the log, or give the "
-                          "machine more processors");
-  report.ok("logins do not wait for their check");
+    return report.warning(
+        "logins wait " + std::to_string(*facts.login_wait_ms) +
+        " ms for a password check: after a start of both nodes this is normal for a while; "
+        "otherwise look for wrong logins in the log, or add processors");
+  report.ok("logins are checked without delay");
 }
 
 // Behind a proxy on this machine every client looks local.
@@ -421,6 +417,7 @@ constexpr Check kChecks[] = {
     {"anonymous", check_anonymous},
     {"peer", check_peer},
     {"pair", check_pair},
+    {"followers", check_followers},
     {"alike", check_alike},
     {"versions", check_versions},
     {"clocks", check_clocks},

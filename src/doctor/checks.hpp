@@ -43,5 +43,7 @@ class Report {
 // Of the virtual address.
 void check_vip(const Facts& facts, Report& report);
 void check_keepalived(const Facts& facts, Report& report);
+// Of followers at other sites.
+void check_followers(const Facts& facts, Report& report);
 
 }  // namespace tandemq::doctor

@@ -99,6 +99,17 @@ struct Facts {
   std::string peer_obstacle;                    // As `obstacle`.
   std::vector<std::string> different_settings;  // Their keys.
 
+  // Followers at other sites, of a node that leads.
+  struct Follower {
+    std::string node;
+    bool connected = false;
+    std::uint64_t lag_records = 0;
+    std::int64_t lag_ms = 0;
+    bool leads = false;  // An operator has promoted it.
+  };
+  std::vector<Follower> followers;
+  std::string other_site;  // Of a follower that was promoted: this node leads there, too.
+
   // The other sites of bridges that the standby does not reach, a sentence each.
   std::vector<std::string> unreached_sites;
 

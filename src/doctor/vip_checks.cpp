@@ -9,7 +9,7 @@ namespace tandemq::doctor {
 namespace {
 
 constexpr const char* kRestart = "'systemctl restart keepalived'";
-constexpr const char* kPrint = "'tandemqctl keepalived-config' prints what it should say";
+constexpr const char* kPrint = "'tandemqctl keepalived-config' prints the right configuration";
 
 void check_folder(const char* key, const std::string& path, const FileFacts& folder,
                   Report& report) {
@@ -137,18 +137,18 @@ void check_vip(const Facts& facts, Report& report) {
   const bool is_used = !config.vip_role_file.empty() || !config.vip_command.empty();
   if (!is_used && config.vip_address.empty()) {
     if (!facts.config->replication.peer.empty())
-      report.ok("no vip.* is set: clients have to know the addresses of both nodes");
+      report.ok("there is no virtual IP address (vip.*): clients need the addresses of both nodes");
     return;
   }
   check_folder("vip.role_file", config.vip_role_file, facts.role_folder, report);
   check_folder("vip.claim_file", config.vip_claim_file, facts.claim_folder, report);
   if (!is_used)
-    return report.warning("vip.address = " + config.vip_address +
-                          " is set, and nothing moves it: set vip.role_file for keepalived, or "
-                          "vip.command");
+    return report.warning(
+        "vip.address = " + config.vip_address +
+        " is set, but nothing moves it: set vip.role_file for keepalived, or vip.command");
   if (config.vip_address.empty())
     return report.warning(
-        "vip.address is not set, so nobody sees whether the address is where it should be: set it");
+        "vip.address is not set, so the broker cannot check where the address is: set it");
   if (facts.vip_here && facts.no_answer.empty()) check_place(facts, report);
 }
 
@@ -161,11 +161,11 @@ void check_keepalived(const Facts& facts, Report& report) {
         "keepalived'");
   if (!facts.keepalived) {
     return report.warning(facts.keepalived_unreadable +
-                          ": run the doctor as root, or name the file with --keepalived-conf");
+                          ": run doctor as root, or name the file with --keepalived-conf");
   }
   check_file(facts.config->failover, {facts.keepalived_path, *facts.keepalived, report});
   if (report.count() == before)
-    report.ok("keepalived runs, and " + facts.keepalived_path + " does what tandemqd says");
+    report.ok("keepalived runs, and " + facts.keepalived_path + " follows tandemqd");
 }
 
 }  // namespace tandemq::doctor

@@ -12,7 +12,7 @@ namespace tandemq {
 
 class Committed {
  public:
-  // At every level. Implicit: one position says it all where nobody asks for less or more.
+  // At every level. Implicit: one position is enough where no message has a level of its own.
   Committed(Lsn lsn = 0) {  // NOLINT(google-explicit-constructor)
     up_to_.fill(lsn);
     up_to_[index(CommitLevel::memory)] = UINT64_MAX;
@@ -32,7 +32,7 @@ class Committed {
   std::array<Lsn, kCommitLevels> up_to_;
 };
 
-// The first record for which somebody waits at a level other than the node's; UINT64_MAX: nobody.
+// The first record on which an output waits at a level other than the node's; UINT64_MAX: nobody.
 struct Awaited {
   Lsn local = UINT64_MAX;
   Lsn written = UINT64_MAX;

@@ -6,6 +6,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint8_t kRetain = 0x04;  // Bits 0 and 1 hold the QoS.
+constexpr std::uint8_t kVia = 0x08;     // Message::via follows. Since format 2.
 
 }  // namespace
 
@@ -17,13 +18,14 @@ void write_message(Writer& writer, const Message& message) {
 void write_message(StagedWriter& writer, const Message& message) {
   writer.varint(number(message.id));
   writer.u8(static_cast<std::uint8_t>(static_cast<unsigned>(message.qos) |
-                                      (message.retain ? kRetain : 0U)));
+                                      (message.retain ? kRetain : 0U) | (message.via ? kVia : 0U)));
   write_instant(writer, message.published_at);
   write_instant(writer, message.expires_at);
   writer.varint_bytes(message.topic);
   writer.varint_bytes(message.payload);
   writer.varint_bytes(message.forwarded);
   writer.varint_bytes(message.publisher);
+  if (message.via) writer.varint_bytes(*message.via);
 }
 
 Message read_message(Reader& reader) {
@@ -38,6 +40,7 @@ Message read_message(Reader& reader) {
   message.payload = reader.varint_bytes();
   message.forwarded = reader.varint_bytes();
   message.publisher = reader.varint_bytes();
+  if ((flags & kVia) != 0) message.via = std::make_shared<const std::string>(reader.varint_bytes());
   return message;
 }
 

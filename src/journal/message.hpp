@@ -1,5 +1,5 @@
 // Message: an application message as it was published, stored once and shared by reference among
-// all who wait for it. Immutable; may be read by any thread that holds a reference.
+// all deliveries. Immutable; may be read by any thread that holds a reference.
 #pragma once
 
 #include "base/ids.hpp"
@@ -22,6 +22,8 @@ struct Message {
   std::string payload;
   std::string forwarded;  // mqtt::forwarded_properties() of the PUBLISH or the will.
   std::string publisher;  // Client id; only kept where it is needed later: retained messages.
+  // Of a message from another site: where it was before (mqtt/via.hpp). Null: it is from here.
+  std::shared_ptr<const std::string> via;
 
   [[nodiscard]] bool expired_at(Instant now) const { return expires_at <= now; }
   // What it takes of the limits that are counted in bytes.

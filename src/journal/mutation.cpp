@@ -104,6 +104,8 @@ template <class F, class M> void visit(F f, M& m) {
     f(m.client_id);
   } else if constexpr (std::is_same_v<T, TermStart>) {
     f(m.term.counter), f(m.term.node), f(m.first);
+  } else if constexpr (std::is_same_v<T, SiteMessageTaken>) {
+    f(m.high), f(m.low), f(m.at), f(m.forgotten);
   } else {  // Sent, Released, Acknowledged, IncomingTaken, IncomingReleased.
     f(m.session), f(m.packet_id);
   }

@@ -158,10 +158,19 @@ struct TermStart {
   Lsn first = 0;  // This record.
 };
 
-using Mutation = std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded,
-                              Subscribed, Unsubscribed, MessageStored, Queued, Sent, Released,
-                              Acknowledged, Discarded, IncomingTaken, IncomingReleased, RetainedSet,
-                              RetainedCleared, WillSet, WillScheduled, WillCleared, TermStart>;
+// A message of another site was taken. If it comes again by a second path, it is the same one.
+struct SiteMessageTaken {
+  std::uint64_t high = 0;  // Its digest, see session/site_messages.hpp.
+  std::uint64_t low = 0;
+  Instant at;
+  std::uint32_t forgotten = 0;  // Blocks of the oldest ones, that are forgotten with it.
+};
+
+using Mutation =
+    std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded, Subscribed,
+                 Unsubscribed, MessageStored, Queued, Sent, Released, Acknowledged, Discarded,
+                 IncomingTaken, IncomingReleased, RetainedSet, RetainedCleared, WillSet,
+                 WillScheduled, WillCleared, TermStart, SiteMessageTaken>;
 
 void write_mutation(Writer& writer, const Mutation& mutation);
 // A kind that is not known or fields that do not fit fail the reader.

@@ -61,9 +61,9 @@ Result<OpenedRecord> open_record(ByteView bytes) {
   record.previous_chain = reader.u64();
   record.at.ms = static_cast<std::int64_t>(reader.u64());
   if (!reader.ok()) return failure("shorter than its header");
-  if (format != kRecordFormat)
-    return failure("format " + std::to_string(format) + " is not known; " +
-                   std::to_string(kRecordFormat) + " is");
+  if (format == 0 || format > kRecordFormat)
+    return failure("format " + std::to_string(format) + " is not known, only those up to " +
+                   std::to_string(kRecordFormat));
   if (reader.size() < kChecksumSize) return failure("cut short");
   const std::size_t body_size = bytes.size() - kChecksumSize;
   record.position.chain = checksum(bytes.substr(0, body_size), record.previous_chain);

@@ -19,7 +19,8 @@
 
 namespace tandemq {
 
-inline constexpr std::uint8_t kRecordFormat = 1;
+// Format 2 has added Message::via and SiteMessageTaken. Records of format 1 are read, too.
+inline constexpr std::uint8_t kRecordFormat = 2;
 
 // Where a log stands after a record.
 struct Position {
@@ -41,7 +42,7 @@ class RecordDraft {
   [[nodiscard]] bool empty() const { return count_ == 0; }
   [[nodiscard]] std::uint64_t count() const { return count_; }
   [[nodiscard]] std::size_t size() const { return mutations_.size(); }
-  // Seals what was added behind `previous` and starts anew.
+  // Seals what was added after `previous`, and starts an empty record.
   Record seal(const Position& previous, Term term, Instant at);
 
  private:

@@ -1,6 +1,6 @@
 // Term: the reign of one primary. A term is durable before its first record, which is TermStart; so
-// a log says who wrote what. Raft's word; the node in it makes two claims of one number differ.
-// Plain values.
+// a log shows which node wrote what. Raft's word; the node in it makes two claims of one number
+// differ. Plain values.
 #pragma once
 
 #include <compare>

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -22,7 +23,8 @@ class InboundAliases {
 
  private:
   std::uint16_t maximum_;
-  std::vector<std::string> topics_;  // By alias - 1; grows as the client uses them.
+  // By alias - 1; grows as the client uses them. Null: it uses none.
+  std::unique_ptr<std::vector<std::string>> topics_;
 };
 
 // What we map for the client: the first topics seen keep their alias. Call it only for a packet

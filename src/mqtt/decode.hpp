@@ -15,8 +15,8 @@ namespace tandemq::mqtt {
 struct DecodeError {
   ReasonCode reason = ReasonCode::malformed_packet;
   std::string why;  // For the log and the Reason String.
-  // Of a CONNECT that failed behind its protocol level: the version in whose form a CONNACK can
-  // tell the client so. For a level that we do not know it is the nearest one that its sender
+  // Of a CONNECT that failed behind its protocol level: the version for the CONNACK that refuses
+  // it. For a level that we do not know it is the nearest one that its sender
   // may understand.
   std::optional<Version> connect_version;
 };

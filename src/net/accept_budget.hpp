@@ -1,6 +1,6 @@
 // AcceptBudget: how many connections may be accepted now, so that a storm of them leaves time for
-// those who are there. A bucket that fills at the rate and holds what comes in 100 ms, at least
-// one. Pure: time comes in as a value. Owned by Reception.
+// those that are open. A bucket that fills at the rate and holds what comes in 100 ms, at least
+// one. Pure: time comes in as a value. Owned by Acceptor.
 #pragma once
 
 #include "base/time.hpp"

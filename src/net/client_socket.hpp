@@ -28,9 +28,9 @@ class ClientSocket {
   using TimePoint = std::chrono::steady_clock::time_point;
 
   enum class Phase : std::uint8_t {
-    announcing,   // A proxy says who the client is; nobody knows of it but its hub.
-    handshaking,  // Of TLS; nobody knows of it but its hub.
-    upgrading,    // To WebSocket; neither.
+    announcing,   // The PROXY header is read. The core does not know the connection yet.
+    handshaking,  // Of TLS. The same.
+    upgrading,    // To WebSocket. The same.
     serving,      // Packets go both ways.
     flushing,     // Close has come: the outbox is sent, nothing that comes is handed on.
     lingering,  // Our side is shut; what comes is thrown away until the peer closes too, so that it
@@ -55,6 +55,8 @@ class ClientSocket {
   ClientSocket(const ClientSocket&) = delete;
   ClientSocket& operator=(const ClientSocket&) = delete;
 
+  // It does not serve yet; see ConnectionSetup.
+  [[nodiscard]] bool in_setup() const { return phase < Phase::serving; }
   [[nodiscard]] bool awaits_answer() const {
     return phase == Phase::serving && inbox.has_connect() && !answered;
   }
@@ -67,9 +69,9 @@ class ClientSocket {
   const int descriptor;
   Interest interest;  // What the poller has been asked for.
   Phase phase = Phase::serving;
-  bool answered = false;          // Its CONNECT; until then nothing behind it is read.
+  bool answered : 1 = false;      // Its CONNECT; until then nothing behind it is read.
   bool dirty : 1 = false;         // On the hub's list of those that have something to send.
-  bool send_waiting : 1 = false;  // The socket took no more; it is told when there is room.
+  bool send_waiting : 1 = false;  // The socket took no more; the poller says when there is room.
   bool deferred : 1 = false;      // Not read from while the core is behind.
   bool may_read : 1 = true;       // The broker lets it.
   bool output_lost : 1 =
@@ -80,9 +82,9 @@ class ClientSocket {
   bool logged_in : 1 = false;   // Its CONNACK is out.
   bool end_known : 1 = false;   // The broker knows that its client has hung up before that.
   bool inside : 1 = false;      // Its client is a part of this process: it may publish at any rate.
-  std::uint32_t held_bytes = 0;    // See Hub::hold().
   std::uint16_t notify_count = 0;  // SentAll events that are owed.
   std::uint16_t listener = 0;      // ListenerConfig::number
+  std::uint32_t held_bytes = 0;    // See Hub::hold().
   TimePoint progress_at;           // When the socket took something last, while send_waiting.
   Inbox inbox;
   Outbox outbox;
@@ -97,6 +99,6 @@ class ClientSocket {
 std::optional<FourTuple> ends_of(int socket);
 
 // The part of an idle connection that is ours; the broker's comes on top.
-static_assert(sizeof(ClientSocket) <= 128, "an idle connection stays within its budget");
+static_assert(sizeof(ClientSocket) <= 120, "an idle connection stays within its budget");
 
 }  // namespace tandemq

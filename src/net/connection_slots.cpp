@@ -5,7 +5,7 @@
 namespace tandemq {
 
 ConnectionId ConnectionSlots::obtain() {
-  ENSURE(!full(), "a sink that is full accepts nobody");
+  ENSURE(!full(), "a full sink accepts no connection");
   if (free_.empty()) {
     free_.push_back(static_cast<std::uint32_t>(slots_.size()));
     slots_.push_back({});

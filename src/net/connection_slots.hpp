@@ -1,5 +1,5 @@
 // ConnectionSlots: which connection ids of a sink are alive. A slot is reused, an id never: each
-// reuse is a new generation, so that a late output for a connection that is gone finds nobody.
+// reuse is a new generation, so that a late output for a connection that is gone finds none.
 // Slots that were freed last are reused first, which keeps the tables short.
 // Owner: a hub, or another sink; its thread.
 #pragma once

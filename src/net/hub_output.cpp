@@ -3,6 +3,7 @@
 #include "mqtt/encode.hpp"
 #include "net/hub.hpp"
 #include "net/mount_point.hpp"
+#include "net/websocket_stream.hpp"
 
 #include <utility>
 
@@ -41,7 +42,10 @@ void Hub::carry_out(ClientSocket& socket, Output& output, const Outputs& outputs
       hold(socket, 0);
       socket.logged_in = true;
     }
-    if (!std::exchange(socket.answered, true)) update_interest(socket);
+    if (!socket.answered) {
+      socket.answered = true;
+      update_interest(socket);
+    }
   } else if (const auto* reading = std::get_if<ReadFrom>(&output.action)) {
     socket.may_read = reading->enabled;
     update_interest(socket);

@@ -1,4 +1,4 @@
-// Places for newcomers at a full broker: connections that nobody needs any more give up theirs.
+// Places for newcomers at a full broker: connections that are no longer needed give up theirs.
 #include "net/hub.hpp"
 
 #include <string>

@@ -42,9 +42,9 @@ bool is_missing_family(const asio::error_code& error) {
 
 }  // namespace
 
-Listener::Listener(asio::io_context& io, ListenerConfig config, Reception& reception,
+Listener::Listener(asio::io_context& io, ListenerConfig config, Acceptor& acceptor,
                    std::shared_ptr<const TlsContext> tls)
-    : io_(io), config_(std::move(config)), url_(config_.url), reception_(reception) {
+    : io_(io), config_(std::move(config)), url_(config_.url), acceptor_(acceptor) {
   transport_.tls = std::move(tls);
   if (config_.websocket)
     transport_.websocket = std::make_shared<const ListenerWebSocket>(*config_.websocket);
@@ -63,16 +63,16 @@ Result<void> Listener::open() {
                    "' has no address: " + error.message());
   }
   for (const auto& entry : found) {
-    Door& door = doors_.emplace_back(io_, entry.endpoint());
-    error = open(door);
+    ListenSocket& listen_socket = listen_sockets_.emplace_back(io_, entry.endpoint());
+    error = open(listen_socket);
     if (!error) continue;
     // A machine without IPv6 still has names with IPv6 addresses.
     if (!(found.size() > 1 && is_missing_family(error))) {
-      return tl::unexpected(explain(door, error));
+      return tl::unexpected(explain(listen_socket, error));
     }
-    doors_.pop_back();
+    listen_sockets_.pop_back();
   }
-  if (doors_.empty()) {
+  if (listen_sockets_.empty()) {
     return failure("listener " + config_.url + ": no address of '" + config_.host +
                    "' belongs to this machine");
   }
@@ -84,8 +84,8 @@ Result<void> Listener::open_socket_file() {
   const auto socket = socket_file_->open(kBacklog);
   if (!socket) return failure("listener " + config_.url + ": " + socket.error().text);
   asio::error_code error;
-  Door& door = doors_.emplace_back(io_, tcp::endpoint());
-  door.acceptor.assign(asio::generic::stream_protocol(AF_UNIX, 0), *socket, error);
+  ListenSocket& listen_socket = listen_sockets_.emplace_back(io_, tcp::endpoint());
+  listen_socket.acceptor.assign(asio::generic::stream_protocol(AF_UNIX, 0), *socket, error);
   return error ? failure("listener " + config_.url + ": " + error.message()) : Result<void>();
 }
 
@@ -97,38 +97,39 @@ Result<void> Listener::try_to_open() {
   asio::error_code error;
   const auto address = asio::ip::make_address(config_.host, error);
   if (error) return {};
-  Door door(io_, tcp::endpoint(address, config_.port));
-  error = bind(door);
-  return error ? tl::unexpected(explain(door, error)) : Result<void>();
+  ListenSocket listen_socket(io_, tcp::endpoint(address, config_.port));
+  error = bind(listen_socket);
+  return error ? tl::unexpected(explain(listen_socket, error)) : Result<void>();
 }
 
-asio::error_code Listener::bind(Door& door) {
+asio::error_code Listener::bind(ListenSocket& listen_socket) {
   asio::error_code error;
-  Acceptor& acceptor = door.acceptor;
-  acceptor.open(door.endpoint.protocol(), error);
-  if (!error) acceptor.set_option(Acceptor::reuse_address(true), error);
+  AsioAcceptor& acceptor = listen_socket.acceptor;
+  acceptor.open(listen_socket.endpoint.protocol(), error);
+  if (!error) acceptor.set_option(AsioAcceptor::reuse_address(true), error);
   // Otherwise [::] would take 0.0.0.0 too, and a listener of its own for that could not be.
-  if (!error && door.endpoint.address().is_v6()) {
+  if (!error && listen_socket.endpoint.address().is_v6()) {
     acceptor.set_option(asio::ip::v6_only(true), error);
   }
   if (!error) acceptor.non_blocking(true, error);
-  if (!error) acceptor.bind(door.endpoint, error);
+  if (!error) acceptor.bind(listen_socket.endpoint, error);
   return error;
 }
 
-asio::error_code Listener::open(Door& door) {
-  Acceptor& acceptor = door.acceptor;
-  asio::error_code error = bind(door);
+asio::error_code Listener::open(ListenSocket& listen_socket) {
+  AsioAcceptor& acceptor = listen_socket.acceptor;
+  asio::error_code error = bind(listen_socket);
   if (!error) acceptor.listen(kBacklog, error);
   if (error) return error;
   const auto bound = acceptor.local_endpoint(error);  // With the port that was chosen.
-  std::memcpy(door.endpoint.data(), bound.data(), std::min(bound.size(), door.endpoint.size()));
+  std::memcpy(listen_socket.endpoint.data(), bound.data(),
+              std::min(bound.size(), listen_socket.endpoint.size()));
   return error;
 }
 
-Error Listener::explain(const Door& door, const asio::error_code& error) const {
+Error Listener::explain(const ListenSocket& listen_socket, const asio::error_code& error) const {
   const std::string start = "listener " + config_.url + ": ";
-  const std::string at = text_of(door.endpoint);
+  const std::string at = text_of(listen_socket.endpoint);
   if (error == asio::error::address_in_use) {
     return {start + at + " is in use by another process; stop that one ('ss -ltnp' shows it), or " +
             "choose another port in 'listener'"};
@@ -138,21 +139,21 @@ Error Listener::explain(const Door& door, const asio::error_code& error) const {
   }
   if (error.value() == EADDRNOTAVAIL) {
     return {start + "no interface of this machine has the address " +
-            door.endpoint.address().to_string()};
+            listen_socket.endpoint.address().to_string()};
   }
   return {start + "cannot listen on " + at + ": " + error.message()};
 }
 
 void Listener::start() {
-  for (Door& door : doors_) wait(door);
+  for (ListenSocket& listen_socket : listen_sockets_) wait(listen_socket);
 }
 
 void Listener::close() {
   if (socket_file_) socket_file_->remove();
-  for (Door& door : doors_) {
+  for (ListenSocket& listen_socket : listen_sockets_) {
     asio::error_code ignored;  // Closing is all that can be done.
-    door.acceptor.close(ignored);
-    door.pause.cancel();
+    listen_socket.acceptor.close(ignored);
+    listen_socket.pause.cancel();
   }
 }
 
@@ -160,76 +161,78 @@ std::vector<std::string> Listener::bound_urls() const {
   std::vector<std::string> urls;
   if (socket_file_) return {config_.scheme + "://" + config_.unix_path};
   const std::string path = transport_.websocket ? transport_.websocket->path : "";
-  for (const Door& door : doors_)
-    urls.push_back(config_.scheme + "://" + text_of(door.endpoint) + path);
+  for (const ListenSocket& listen_socket : listen_sockets_)
+    urls.push_back(config_.scheme + "://" + text_of(listen_socket.endpoint) + path);
   return urls;
 }
 
-void Listener::wait(Door& door) {
-  if (!door.acceptor.is_open()) return;
-  door.acceptor.async_wait(Acceptor::wait_read, [this, &door](const asio::error_code& error) {
-    if (error == asio::error::operation_aborted) return;
-    // The kernel may have no memory to watch it. That passes.
-    error ? wait_ms(door, kNoFilesPauseMs) : accept_waiting(door);
+void Listener::wait(ListenSocket& listen_socket) {
+  if (!listen_socket.acceptor.is_open()) return;
+  listen_socket.acceptor.async_wait(
+      AsioAcceptor::wait_read, [this, &listen_socket](const asio::error_code& error) {
+        if (error == asio::error::operation_aborted) return;
+        // The kernel may have no memory to watch it. That passes.
+        error ? wait_ms(listen_socket, kNoFilesPauseMs) : accept_waiting(listen_socket);
+      });
+}
+
+void Listener::wait_ms(ListenSocket& listen_socket, std::int64_t pause_ms) {
+  listen_socket.pause.expires_after(std::chrono::milliseconds(pause_ms));
+  listen_socket.pause.async_wait([this, &listen_socket](const asio::error_code& error) {
+    if (!error) wait(listen_socket);
   });
 }
 
-void Listener::wait_ms(Door& door, std::int64_t pause_ms) {
-  door.pause.expires_after(std::chrono::milliseconds(pause_ms));
-  door.pause.async_wait([this, &door](const asio::error_code& error) {
-    if (!error) wait(door);
-  });
-}
-
-void Listener::accept_waiting(Door& door) {
-  if (!door.acceptor.is_open()) return;
+void Listener::accept_waiting(ListenSocket& listen_socket) {
+  if (!listen_socket.acceptor.is_open()) return;
   for (int i = 0; i < kAcceptsMax; ++i) {
-    if (!accept_one(door)) return;
+    if (!accept_one(listen_socket)) return;
   }
-  wait(door);
+  wait(listen_socket);
 }
 
-bool Listener::accept_one(Door& door) {
+bool Listener::accept_one(ListenSocket& listen_socket) {
   const Instant at = now();
-  if (const Instant next_at = reception_.next_at(config_.number, at); next_at > at) {
-    wait_ms(door, ms_between(at, next_at));
+  if (const Instant next_at = acceptor_.next_at(config_.number, at); next_at > at) {
+    wait_ms(listen_socket, ms_between(at, next_at));
     return false;
   }
   tcp::endpoint peer;
   auto size = static_cast<socklen_t>(peer.capacity());
-  const int socket =
-      ::accept4(door.acceptor.native_handle(), peer.data(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+  const int socket = ::accept4(listen_socket.acceptor.native_handle(), peer.data(), &size,
+                               SOCK_NONBLOCK | SOCK_CLOEXEC);
   if (socket < 0) {
     const int error = errno;
     if (error == EINTR || error == ECONNABORTED) return true;
     if (error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM) {
-      reception_.report_full(
+      acceptor_.report_full(
           "no file descriptor or memory for a new connection; LimitNOFILE of "
           "the service, or limits.max_connections, does not fit",
           at);
-      wait_ms(door, kNoFilesPauseMs);
+      wait_ms(listen_socket, kNoFilesPauseMs);
     } else {
-      wait(door);
+      wait(listen_socket);
     }
     return false;
   }
   // A path may be longer than there is room for, and is not asked for.
   if (!socket_file_) peer.resize(size);
-  auto origin = std::make_unique<Origin>(origin_of(socket, door, peer));
+  auto origin = std::make_unique<Origin>(origin_of(socket, listen_socket, peer));
   if (!config_.proxies.empty() && !is_proxy(peer.address())) {
-    reception_.refuse_stranger(socket, *origin, at);
+    acceptor_.refuse_unlisted(socket, *origin, at);
     return true;
   }
-  reception_.welcome(socket, std::move(origin), transport_);
+  acceptor_.welcome(socket, std::move(origin), transport_);
   return true;
 }
 
-Origin Listener::origin_of(int socket, const Door& door, const tcp::endpoint& peer) const {
+Origin Listener::origin_of(int socket, const ListenSocket& listen_socket,
+                           const tcp::endpoint& peer) const {
   Origin origin;
   origin.address = socket_file_ ? unix_peer_text(socket) : text_of(peer);
   origin.listener = url_;
   origin.listener_number = config_.number;
-  origin.loopback = socket_file_ || door.endpoint.address().is_loopback();
+  origin.loopback = socket_file_ || listen_socket.endpoint.address().is_loopback();
   return origin;
 }
 

@@ -1,12 +1,12 @@
 // Listener: the sockets on which new connections come for one URL; several if its name has several
-// addresses, one of a file for unix://. It accepts and gives what it accepted to Reception; when
+// addresses, one of a file for unix://. It accepts and gives what it accepted to Acceptor; when
 // that, or the limit on open files, wants a pause, new connections wait in the kernel's backlog.
 // Owned by node; the thread of its io_context.
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
-#include "net/reception.hpp"
+#include "config/listener_config.hpp"
+#include "net/acceptor.hpp"
 #include "net/unix_socket_file.hpp"
 
 #include <list>
@@ -26,7 +26,7 @@ namespace tandemq {
 class Listener {
  public:
   // `tls` is null where the listener is plain TCP.
-  Listener(asio::io_context& io, ListenerConfig config, Reception& reception,
+  Listener(asio::io_context& io, ListenerConfig config, Acceptor& acceptor,
            std::shared_ptr<const TlsContext> tls = nullptr);
 
   // Binds and listens; nothing is accepted before start(). The error says what to do.
@@ -42,35 +42,36 @@ class Listener {
   [[nodiscard]] std::vector<std::string> bound_urls() const;
 
  private:
-  using Acceptor = asio::basic_socket_acceptor<asio::generic::stream_protocol>;
-  struct Door {
-    Door(asio::io_context& io, const asio::ip::tcp::endpoint& at)
+  using AsioAcceptor = asio::basic_socket_acceptor<asio::generic::stream_protocol>;
+  struct ListenSocket {
+    ListenSocket(asio::io_context& io, const asio::ip::tcp::endpoint& at)
         : endpoint(at), acceptor(io), pause(io) {}
     asio::ip::tcp::endpoint endpoint;  // Of a unix socket it means nothing.
-    Acceptor acceptor;
+    AsioAcceptor acceptor;
     asio::steady_timer pause;
   };
 
-  static asio::error_code bind(Door& door);
-  static asio::error_code open(Door& door);
+  static asio::error_code bind(ListenSocket& listen_socket);
+  static asio::error_code open(ListenSocket& listen_socket);
   Result<void> open_socket_file();
-  [[nodiscard]] Origin origin_of(int socket, const Door& door,
+  [[nodiscard]] Origin origin_of(int socket, const ListenSocket& listen_socket,
                                  const asio::ip::tcp::endpoint& peer) const;
-  [[nodiscard]] Error explain(const Door& door, const asio::error_code& error) const;
-  void wait(Door& door);
-  void wait_ms(Door& door, std::int64_t pause_ms);
-  void accept_waiting(Door& door);
+  [[nodiscard]] Error explain(const ListenSocket& listen_socket,
+                              const asio::error_code& error) const;
+  void wait(ListenSocket& listen_socket);
+  void wait_ms(ListenSocket& listen_socket, std::int64_t pause_ms);
+  void accept_waiting(ListenSocket& listen_socket);
   // False when nothing more can be accepted now, after arranging to go on later.
-  bool accept_one(Door& door);
+  bool accept_one(ListenSocket& listen_socket);
   [[nodiscard]] bool is_proxy(const asio::ip::address& peer) const;
 
   asio::io_context& io_;
   ListenerConfig config_;
   const SharedText url_;  // In the origin of each connection.
-  Reception& reception_;
+  Acceptor& acceptor_;
   Transport transport_;
   std::unique_ptr<UnixSocketFile> socket_file_;  // Null: it has a host and a port.
-  std::list<Door> doors_;                        // Acceptors are referred to while they wait.
+  std::list<ListenSocket> listen_sockets_;       // Acceptors are referred to while they wait.
 };
 
 }  // namespace tandemq

@@ -7,7 +7,7 @@ constexpr const char* kHandshakes =
     "Handshakes of TLS with clients: full ones, those that resumed a session, those that failed.";
 constexpr const char* kUpgrades = "Clients that asked for a WebSocket, and what they got.";
 constexpr const char* kRefused =
-    "Connections to listeners for proxies that were refused: from an address that is no proxy, "
+    "Connections to listeners for proxies that were refused: from an address that is not a proxy, "
     "without a good PROXY header.";
 
 constexpr std::array<NetMetric, kNetEvents> kMetrics = {{

@@ -14,7 +14,7 @@ enum class NetEvent : std::uint8_t {
   tls_failed,
   websocket_done,  // Upgrades.
   websocket_refused,
-  proxy_stranger,  // Refused: its address is not in the listener's list of proxies.
+  proxy_unlisted,  // Refused: its address is not in the listener's list of proxies.
   proxy_header,    // Refused: no valid PROXY header came in time.
 };
 inline constexpr std::size_t kNetEvents = 7;

@@ -62,8 +62,8 @@ class Outbox {
 
   [[nodiscard]] bool empty() const { return pending_ == nullptr || pending_->unsent == 0; }
   [[nodiscard]] std::size_t size() const { return pending_ == nullptr ? 0 : pending_->unsent; }
-  // Without the payloads that are only referred to: whoever waits for their acknowledgement holds
-  // them anyway.
+  // Without the payloads that are only referred to: they are in memory anyway until they are
+  // acknowledged.
   [[nodiscard]] std::size_t owned_size() const;
 
  private:

@@ -15,9 +15,9 @@
 namespace tandemq {
 
 struct Interest {
-  bool input = false;
-  bool output = false;
-  bool end = false;  // The peer has closed its side, though there may be something to read.
+  bool input : 1 = false;
+  bool output : 1 = false;
+  bool end : 1 = false;  // The peer has closed its side, though there may be something to read.
   bool operator==(const Interest&) const = default;
   [[nodiscard]] bool any() const { return input || output || end; }
 };

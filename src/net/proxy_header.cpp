@@ -184,7 +184,7 @@ Parsed parse_proxy_header(ByteView bytes) {
   if (bytes.empty()) return std::nullopt;
   if (begins(kSignature, bytes)) return parse_binary(bytes);
   if (begins(kTextStart, bytes)) return parse_text(bytes);
-  return failure("what came is no PROXY header");
+  return failure("the connection does not begin with a PROXY header");
 }
 
 }  // namespace tandemq

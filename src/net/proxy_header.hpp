@@ -19,8 +19,8 @@ inline constexpr std::size_t kProxyHeaderSizeMax = 16 + 2'048;
 
 struct ProxyHeader {
   enum class From : unsigned char {
-    client,   // `address` says whom the proxy speaks for.
-    unknown,  // A client of which it does not tell the address: UNKNOWN, or not over IP.
+    client,   // `address` is that of the client.
+    unknown,  // A client whose address is not given: UNKNOWN, or not over IP.
     proxy,    // The proxy speaks for itself: LOCAL, its health checks.
   };
   std::size_t size = 0;  // What follows is not of the header.

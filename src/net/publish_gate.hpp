@@ -5,7 +5,7 @@
 #pragma once
 
 #include "base/rate_budget.hpp"
-#include "config/config.hpp"
+#include "config/limits_config.hpp"
 
 #include <cstddef>
 

@@ -32,7 +32,7 @@ std::int64_t unix_time_s() {
       .count();
 }
 
-// Who offers protocols, and ours is none of them, wants something else (RFC 7301 section 3.2).
+// A client that offers protocols without ours wants something else (RFC 7301 section 3.2).
 int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* size,
                     const unsigned char* offered, unsigned offered_size, void* protocol) {
   const auto wanted = *static_cast<const std::string_view*>(protocol);
@@ -128,7 +128,7 @@ std::optional<std::string> TlsContext::user_of(const SSL* connection) const {
   return tandemq::user_of(certificate, user_from_);
 }
 
-// Of TLS 1.2. 0: nobody has this identity.
+// Of TLS 1.2. 0: there is no such identity.
 unsigned TlsContext::Callbacks::find_key(SSL* connection, const char* identity, unsigned char* key,
                                          unsigned size_max) {
   if (SSL_version(connection) >= TLS1_3_VERSION) return 0;  // find_session() has looked.

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/config.hpp"
+#include "config/listener_config.hpp"
 #include "config/listener_tls.hpp"
 #include "net/ticket_keys.hpp"
 
@@ -36,7 +36,7 @@ class TlsContext {
  private:
   TlsContext(ListenerContext files, const ListenerTls& settings,
              std::shared_ptr<const TicketKeys> keys);
-  void prepare(const std::string_view& protocol);  // Of ALPN; it lives for ever.
+  void prepare(const std::string_view& protocol);  // Of ALPN; a constant.
 
   struct Callbacks;  // What OpenSSL asks.
   [[nodiscard]] bool still_trusts(X509* certificate) const;

@@ -77,10 +77,12 @@ std::string text_of_error(const SSL* connection) {
     text = std::string("the client's certificate: ") + X509_verify_cert_error_string(verified);
   const int reason_code = ERR_GET_REASON(error);
   if (reason_code == SSL_R_TLSV1_ALERT_UNKNOWN_CA)
-    text += ": the client does not know the CA, or our file lacks an intermediate certificate";
+    text +=
+        ": the client does not know the CA, or the certificate file lacks an intermediate "
+        "certificate";
   if (reason_code == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE ||
       reason_code == SSL_R_TLSV1_ALERT_INTERNAL_ERROR)
-    text += ": the client may call us by a name that our certificate does not have";
+    text += ": the client may use a host name that the certificate does not have";
   if (reason_code == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED)
     text += ": our certificate has expired, or the clock of the client is wrong";
   if (SSL_get_certificate(connection) == nullptr &&
@@ -92,15 +94,8 @@ std::string text_of_error(const SSL* connection) {
 
 }  // namespace
 
-TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, TlsBuffers& buffers, int socket,
-                     std::unique_ptr<Origin> from, TimePoint now)
-    : accepted_at(now),
-      progress_at(now),
-      origin(std::move(from)),
-      context_(std::move(context)),
-      buffers_(buffers),
-      socket_(socket),
-      ssl_(nullptr, SSL_free) {}
+TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, TlsBuffers& buffers, int socket)
+    : context_(std::move(context)), buffers_(buffers), socket_(socket), ssl_(nullptr, SSL_free) {}
 
 TlsStream::~TlsStream() = default;
 
@@ -265,7 +260,7 @@ ClientSocket::ReadResult TlsStream::read(std::span<char> buffer) {
     if (error == SSL_ERROR_WANT_READ) return result;
     result.wants_output = error == SSL_ERROR_WANT_WRITE;  // An answer to a KeyUpdate.
     if (result.wants_output) return result;
-    // What came before still counts; the hub hears of the end with it.
+    // What came before still counts; the hub gets the end together with it.
     result.ended = true;
     if (error != SSL_ERROR_ZERO_RETURN) {
       result.error = EPROTO;

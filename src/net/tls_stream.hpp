@@ -9,7 +9,6 @@
 #include "net/tls_context.hpp"
 
 #include <array>
-#include <chrono>
 #include <memory>
 #include <optional>
 #include <span>
@@ -30,12 +29,9 @@ struct TlsBuffers {
 
 class TlsStream {
  public:
-  using TimePoint = ClientSocket::TimePoint;
-
   enum class Step : std::uint8_t { done, wants_input, wants_output, failed };
 
-  TlsStream(std::shared_ptr<const TlsContext> context, TlsBuffers& buffers, int socket,
-            std::unique_ptr<Origin> origin, TimePoint now);
+  TlsStream(std::shared_ptr<const TlsContext> context, TlsBuffers& buffers, int socket);
   ~TlsStream();
   TlsStream(const TlsStream&) = delete;
   TlsStream& operator=(const TlsStream&) = delete;
@@ -57,12 +53,6 @@ class TlsStream {
   bool shut_output();  // Once is enough; says goodbye to the peer.
   // Has it read from the socket what it has not given away yet?
   [[nodiscard]] bool holds_input() const { return !held_.empty(); }
-
-  const TimePoint accepted_at;
-  TimePoint progress_at;           // Of the handshake.
-  bool has_place = false;          // Among those whose handshake goes on,
-  bool queued = false;             // or waits for one.
-  std::unique_ptr<Origin> origin;  // Null once the broker has it.
 
  private:
   void begin();

@@ -23,7 +23,7 @@ int make_socket() {
   return ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 }
 
-// 0 if somebody listens there, or else why not.
+// 0 if a process listens there, or else why not.
 int try_to_connect(const std::string& path) {
   const sockaddr_un address = address_of(path);
   const int probe = make_socket();
@@ -31,7 +31,7 @@ int try_to_connect(const std::string& path) {
   const int done = ::connect(probe, reinterpret_cast<const sockaddr*>(&address), sizeof address);
   const int error = done == 0 ? 0 : errno;
   ::close(probe);
-  return error == EAGAIN ? 0 : error;  // Who listens may have no room.
+  return error == EAGAIN ? 0 : error;  // A process that listens may have no room.
 }
 
 }  // namespace
@@ -45,16 +45,16 @@ UnixSocketFile::~UnixSocketFile() {
 
 Result<void> UnixSocketFile::clear_way() const {
   struct stat status = {};
-  if (::lstat(path_.c_str(), &status) != 0) return {};  // What else is wrong bind() tells.
-  if (!S_ISSOCK(status.st_mode)) return failure("'" + path_ + "' is there and is no socket");
+  if (::lstat(path_.c_str(), &status) != 0) return {};  // bind() finds what else is wrong.
+  if (!S_ISSOCK(status.st_mode)) return failure("'" + path_ + "' is there and is not a socket");
   const int error = try_to_connect(path_);
   if (error == 0) return failure("another process listens on '" + path_ + "' ('ss -lxp' shows it)");
   if (error != ECONNREFUSED)
-    return failure("'" + path_ + "' is there, and whether somebody listens on it cannot be told: " +
+    return failure("'" + path_ + "' is there, and it is unknown whether a process listens on it: " +
                    std::strerror(error));
   if (::unlink(path_.c_str()) == 0) return {};
   return failure("'" + path_ +
-                 "', which nobody listens on, cannot be removed: " + std::strerror(errno));
+                 "', on which no process listens, cannot be removed: " + std::strerror(errno));
 }
 
 Result<int> UnixSocketFile::open(int backlog) {

@@ -1,5 +1,5 @@
 // UnixSocketFile: the file of a unix socket on which clients come. It takes the place of one that a
-// dead process has left, never of one where somebody listens, and goes with us.
+// dead process has left, never of one on which a process listens, and goes with us.
 // Owned by a Listener; its thread.
 #pragma once
 
@@ -21,7 +21,7 @@ class UnixSocketFile {
   UnixSocketFile& operator=(const UnixSocketFile&) = delete;
 
   // Binds and listens: a socket that does not block, for the caller to close.
-  // Nobody can connect before the file has its mode. The error names the path.
+  // No client can connect before the file has its mode. The error names the path.
   Result<int> open(int backlog);
   // Removes a file that a dead process has left. An error if open() would find another one there.
   [[nodiscard]] Result<void> clear_way() const;
@@ -33,7 +33,7 @@ class UnixSocketFile {
   ino_t inode_ = 0;  // Of our file; 0: there is none.
 };
 
-// Who has connected, as the kernel knows it: "unix:uid=1000,pid=42".
+// The process that has connected, as the kernel knows it: "unix:uid=1000,pid=42".
 std::string unix_peer_text(int socket);
 
 }  // namespace tandemq

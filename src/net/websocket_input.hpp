@@ -31,7 +31,7 @@ inline constexpr std::uint16_t kWebSocketProtocolError = 1'002;
 inline constexpr std::uint16_t kWebSocketUnsupportedData = 1'003;
 inline constexpr std::uint16_t kWebSocketTooBig = 1'009;
 
-// Four times the largest packet there is; nobody has a reason to send such a frame.
+// Four times the largest packet there is; no client has a reason to send such a frame.
 inline constexpr std::uint64_t kWebSocketFrameMax = 1'073'741'824;
 
 class WebSocketInput {

@@ -16,7 +16,7 @@ constexpr ByteView kEndOfHead = "\r\n\r\n";
 constexpr ByteView kEndOfLine = "\r\n";
 // RFC 6455 section 1.3: shows that we have understood what we were asked for.
 constexpr ByteView kWebSocketGuid = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-constexpr std::size_t kNonceBytes = 16;
+constexpr std::size_t kWebSocketKeyBytes = 16;
 
 char lowered(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
@@ -177,13 +177,13 @@ UpgradeAnswer answer_upgrade(ByteView text, const ListenerWebSocket& rules, bool
   if (text.size() > kUpgradeSizeMax || lines > kUpgradeLinesMax + 1) return answer_too_large();
   UpgradeRequest request;
   if (!may_become_upgrade(text) || !read_request(text, request)) return answer_no_upgrade();
-  if (request.version != "HTTP/1.1") return refuse_form("HTTP/1.1 is spoken here");
+  if (request.version != "HTTP/1.1") return refuse_form("this port needs HTTP/1.1");
   if (request.doubled) return refuse_form("a header field stands twice");
   if (request.method != "GET")
     return refuse("405 Method Not Allowed", "a WebSocket is asked for by GET", "Allow: GET\r\n");
   if (request.has_body) return refuse_form("the request has a body");
   if (!request.host) return refuse_form("there is no Host");
-  if (!request.target.starts_with('/')) return refuse_form("the target is no path");
+  if (!request.target.starts_with('/')) return refuse_form("the target is not a path");
   const ByteView path = request.target.substr(0, request.target.find('?'));
   const bool is_default = rules.path.empty() && (path == "/" || path == "/mqtt");
   if (rules.path != "/*" && path != rules.path && !is_default)
@@ -191,13 +191,13 @@ UpgradeAnswer answer_upgrade(ByteView text, const ListenerWebSocket& rules, bool
                                        (rules.path.empty() ? "/ and /mqtt" : rules.path));
   constexpr std::string_view kWanted = "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n";
   if (!request.upgrades || !request.is_upgrade)
-    return refuse("426 Upgrade Required", "only WebSocket is spoken here", kWanted);
+    return refuse("426 Upgrade Required", "this port accepts only WebSocket", kWanted);
   if (request.key_version != ByteView("13"))
     return refuse("426 Upgrade Required", "the version of WebSocket is 13", kWanted);
   const auto nonce = request.key ? decode_base64(*request.key) : std::nullopt;
-  if (!nonce || nonce->size() != kNonceBytes)
+  if (!nonce || nonce->size() != kWebSocketKeyBytes)
     return refuse_form("Sec-WebSocket-Key is not 16 bytes in Base64");
-  // Browsers say it always, and whoever is none could say what it likes.
+  // Browsers always send it. Other clients could send what they like.
   if (request.origin && !is_allowed(*request.origin, rules.origins))
     return refuse("403 Forbidden", "pages of this Origin may not connect");
   if (request.protocol.empty())  // [MQTT-6.0.0-3]
@@ -216,7 +216,7 @@ UpgradeAnswer answer_upgrade(ByteView text, const ListenerWebSocket& rules, bool
 }
 
 UpgradeAnswer answer_no_upgrade() {
-  return refuse_form("this is no request of HTTP/1.1");
+  return refuse_form("this is not a request of HTTP/1.1");
 }
 
 UpgradeAnswer answer_too_large() {

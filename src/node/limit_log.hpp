@@ -1,4 +1,4 @@
-// LimitLog: a line in the log when a limit is reached, with how often and by whom last; for each
+// LimitLog: a line in the log when a limit is reached, with the count and the last client; for each
 // limit once in ten seconds at the most.
 // Owned by node; core thread.
 #pragma once

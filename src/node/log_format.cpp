@@ -1,6 +1,6 @@
 #include "node/log_format.hpp"
 
-#include "node/log.hpp"
+#include "core/log.hpp"
 
 #include <cstddef>
 #include <string>

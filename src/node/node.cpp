@@ -23,11 +23,11 @@ constexpr std::int64_t kFirstClientMs = 30'000;  // Clients that were there befo
 // Null: the log is not archived.
 std::unique_ptr<Archiver> make_archiver(const std::string& folder, const Data& data,
                                         const std::shared_ptr<spdlog::logger>& log) {
-  if (folder.empty() || data.on_disk == nullptr) return nullptr;
+  if (folder.empty()) return nullptr;
   return std::make_unique<Archiver>(
       folder, *data.store, data.position,
-      Archive::Ports{[log](const std::string& text) { log->info("{}", text); },
-                     [log](const std::string& text) { log->error("{}", text); }});
+      Archive::Callbacks{[log](const std::string& text) { log->info("{}", text); },
+                         [log](const std::string& text) { log->error("{}", text); }});
 }
 
 // `secret_file`: the nodes of a pair have the same; empty: there is no peer.
@@ -74,7 +74,7 @@ Node::Node(NodeSettings& settings, Certificates& certificates, Data data, Reread
       reader_(io_, std::move(reread)) {
   log_->set_level(spdlog::level::from_str(config_.log_level));
   set_log_ahead(clock_.ahead_ms());
-  if (!config_.replication.peer.empty()) make_pair();
+  if (is_linked(config_)) make_pair();
   server_.emplace(MqttServer::Parts{io_, clock_, config_, certificates_, runner_,
                                     pair_ ? &pair_->clients() : nullptr, log_});
   make_control();
@@ -97,7 +97,7 @@ Result<void> Node::start() {
   if (auto started = server_->start(); !started) return started;
   // Before clients come, and before systemd is notified: tandemqctl works from then on.
   if (auto started = control_->start(); !started) return started;
-  forget_replaced_settings();
+  for (const std::string& sentence : forget_replaced_settings()) log_->warn("{}", sentence);
   disk_guard_.start();
   memory_guard_.start();
   return begin_role();
@@ -120,8 +120,8 @@ void Node::watch_clock() {
   const std::int64_t set_ms = file_.state().log_ahead_ms - clock_.ahead_ms();
   if (std::abs(set_ms) < kClockSet_ms) return;
   log_->warn(
-      "the clock of this machine was set {} by {} s; sessions and messages still expire after the "
-      "time that has passed",
+      "the clock of this machine was set {} by {} s; sessions and messages still expire by elapsed "
+      "time",
       set_ms > 0 ? "forward" : "back", std::abs(set_ms) / 1'000);
   const auto written = file_.change(
       [ahead_ms = clock_.ahead_ms()](NodeState& state) { state.log_ahead_ms = ahead_ms; });
@@ -131,67 +131,90 @@ void Node::watch_clock() {
 void Node::take_disk_low(bool low) {
   if (low) {
     log_->error(
-        "the disk of {} has less than store.low_bytes free: nothing new is taken until there is "
-        "room",
+        "the disk of {} has less than store.low_bytes free: new messages are refused until there "
+        "is space",
         config_.data_dir);
   } else {
-    log_->info("the disk of {} has room again", config_.data_dir);
+    log_->info("the disk of {} has enough space again", config_.data_dir);
   }
   if (pair_) pair_->set_disk_low(low);
-  runner_.post([low](Primary& primary, Instant) { primary.broker().set_disk_low(low); });
+  // It is a problem at once: a moment later there may be room again.
+  runner_.post([this, low](Primary& primary, Instant now) {
+    primary.broker().set_disk_low(low);
+    if (low) note_disk(primary.broker().context().telemetry.notes.problems, config_, now);
+  });
 }
 
 void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
   watch_clock();
-  runner_.post([this, resident_bytes, max_bytes](Primary& primary, Instant now) {
+  const auto take = [this, resident_bytes, max_bytes](Primary& primary, Instant now) {
     Broker& broker = primary.broker();
-    broker.world().clock_ahead_ms = clock_.ahead_ms();
-    const bool changed = broker.take_memory(resident_bytes, max_bytes, now, primary.effects());
-    const Overload& overload = broker.world().overload;
-    if (pair_) note_peer(broker.world().notes.problems, pair_->status().peer, now);
-    problem_log_.look(broker.world(), runner_.measures(), now);
-    take_sample(broker.world(), resident_bytes, now);
-    note_served(broker.world(), now);
-    if (overload.pressure() != Pressure::none) memory_guard_.give_back();
+    broker.context().logins.clock_ahead_ms = clock_.ahead_ms();
+    const bool changed = broker.check_memory(resident_bytes, max_bytes, now, primary.effects());
+    const Pressure pressure = broker.context().backpressure.memory.pressure();
+    Problems& problems = broker.context().telemetry.notes.problems;
+    problems.end(ProblemKind::no_primary, config_.node_id);
+    if (disk_guard_.is_low()) note_disk(problems, config_, now);
+    note_certificates(problems, certificates_.figures(clock_.wall()), now);
+    if (pair_) note_nodes(problems, pair_->status(), now);
+    problem_log_.look(broker.context(), runner_.timings(), now);
+    take_sample(broker.context(), resident_bytes, now);
+    note_served(broker.context(), now);
+    if (pressure != Pressure::none) memory_guard_.give_back();
     if (!changed) return;
     const std::string has = std::to_string(resident_bytes >> 20U) + " MB of " +
                             std::to_string(max_bytes >> 20U) + " MB (memory.max_bytes)";
-    switch (overload.pressure()) {
+    switch (pressure) {
       case Pressure::none:
-        return log_->info("memory is {}: all publishers are read from again", has);
+        return log_->info("memory use is {}: the broker reads from all publishers again", has);
       case Pressure::publishers:
-        return log_->warn("memory is {}: the heaviest publishers are not read from", has);
+        return log_->warn(
+            "memory use is {}: the broker does not read from the clients that publish most", has);
       case Pressure::connections:
-        return log_->error("memory is {}: nobody is let in, and publishers are not read from", has);
+        return log_->error(
+            "memory use is {}: new clients are refused, and the broker does not read from "
+            "publishers",
+            has);
     }
+  };
+  runner_.post(take, [this] {
+    Problems& problems = data_.notes.problems;
+    const Instant now = clock_.now();
+    if (disk_guard_.is_low()) {
+      note_disk(problems, config_, now);
+    } else {
+      problems.end(ProblemKind::disk_full, config_.node_id);
+    }
+    if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
   });
 }
 
-void Node::take_sample(World& world, std::uint64_t resident_bytes, Instant now) {
-  if (!world.notes.samples.is_due(now)) return;
+void Node::take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now) {
+  if (!context.telemetry.notes.samples.is_due(now)) return;
   const auto sum = [](const std::array<std::uint64_t, 3>& by_qos) {
     return by_qos[0] + by_qos[1] + by_qos[2];
   };
   Samples::Figures figures;
-  figures.connections = world.connections.size();
-  figures.connects = world.counters.connections_accepted;
-  figures.received = sum(world.counters.messages_received);
-  figures.sent = sum(world.counters.messages_sent);
-  figures.queued = world.state.queued_count();
-  figures.deepest_queue = world.state.deepest_queue();
-  figures.dropped = world.drops.total();
-  figures.commit_ns = runner_.measures().commit_ns.snapshot();
-  figures.fsync_ns = runner_.measures().fsync_ns.snapshot();
+  figures.connections = context.clients.connections.size();
+  figures.connects = context.telemetry.counters.connections_accepted;
+  figures.received = sum(context.telemetry.counters.messages_received);
+  figures.sent = sum(context.telemetry.counters.messages_sent);
+  figures.queued = context.state.queued_count();
+  figures.deepest_queue = context.state.deepest_queue();
+  figures.dropped = context.telemetry.drops.total();
+  figures.commit_ns = runner_.timings().commit_ns.snapshot();
+  figures.fsync_ns = runner_.timings().fsync_ns.snapshot();
   figures.memory_bytes = resident_bytes;
-  if (data_.on_disk != nullptr) figures.disk_free_bytes = free_disk_bytes(config_.data_dir);
+  figures.disk_free_bytes = free_disk_bytes(config_.data_dir);
   if (pair_) figures.lag_records = pair_->status().replication.lag_records;
-  world.notes.samples.take(std::move(figures), now);
+  context.telemetry.notes.samples.take(std::move(figures), now);
 }
 
 // If no client comes, the gap ends with the listeners being open.
-void Node::note_served(const World& world, Instant now) {
+void Node::note_served(const BrokerContext& context, Instant now) {
   if (!runner_.first_client_at().is_never()) return history_.served(runner_.first_client_at());
-  if (ms_between(world.started_at, now) > kFirstClientMs) history_.served(world.started_at);
+  if (ms_between(context.telemetry.started_at, now) > kFirstClientMs)
+    history_.served(context.telemetry.started_at);
 }
 
 // ---------------------------------------------------------------- signals, reload, stop
@@ -238,7 +261,7 @@ Result<std::vector<std::string>> Node::apply(SettingsReader::Settings&& read) {
   if (auto loaded = certificates_.load(read.next.config); !loaded)
     return tl::unexpected(std::move(loaded.error()));
 
-  forget_replaced_settings();
+  const std::vector<std::string> replaced = forget_replaced_settings();
   settings_ = std::move(read.next);
   if (pair_) pair_->reload();
   log_->set_level(spdlog::level::from_str(config_.log_level));
@@ -252,6 +275,7 @@ Result<std::vector<std::string>> Node::apply(SettingsReader::Settings&& read) {
   }
   std::vector<std::string> lines;
   for (const ReloadChange& change : read.changes) lines.push_back(sentence_of(change));
+  lines.insert(lines.end(), replaced.begin(), replaced.end());
   lines.emplace_back("users and rights were read again");
   if (!settings_.bridges.empty()) lines.emplace_back("bridges were read again");
   control_->set_certificate();
@@ -278,7 +302,7 @@ void Node::stop() {
   wait_until_gone();
 }
 
-// The virtual address stays until the clients have been told, or a little longer.
+// Keep the virtual IP address until clients have received DISCONNECT.
 void Node::wait_until_gone() {
   const Instant at = clock_.now();
   const bool ends = !runner_.leads() || server_->connections() == 0 || at >= stop_at_;
@@ -286,8 +310,9 @@ void Node::wait_until_gone() {
     pair_->release_address();
   if (!runner_.leads()) return io_.stop();
   // Again and again, for clients that were being accepted meanwhile.
-  runner_.run(
-      [](Primary& primary, Instant now) { primary.broker().say_goodbye(now, primary.effects()); });
+  runner_.run([](Primary& primary, Instant now) {
+    primary.broker().disconnect_clients(now, primary.effects());
+  });
   const bool told = !pair_ || pair_->has_released() ||
                     clock_.now() >= stop_at_.plus_ms(kWitnessToldMs - kGoodbyeMaxMs);
   const bool gone = server_->connections() == 0 && told;

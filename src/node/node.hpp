@@ -8,25 +8,25 @@
 #include "base/result.hpp"
 #include "config/config.hpp"
 #include "config/load.hpp"
+#include "control/control_service.hpp"
+#include "core/archiver.hpp"
+#include "core/clock.hpp"
+#include "core/connection_log.hpp"
+#include "core/data.hpp"
+#include "core/disk_guard.hpp"
+#include "core/log.hpp"
+#include "core/memory_guard.hpp"
 #include "core/primary.hpp"
+#include "core/runner.hpp"
 #include "failover/role_history.hpp"
-#include "node/archiver.hpp"
-#include "node/certificates.hpp"
-#include "node/clock.hpp"
-#include "node/connection_log.hpp"
-#include "node/control_service.hpp"
-#include "node/data.hpp"
-#include "node/disk_guard.hpp"
-#include "node/log.hpp"
-#include "node/memory_guard.hpp"
-#include "node/mqtt_server.hpp"
-#include "node/node_settings.hpp"
-#include "node/node_status.hpp"
-#include "node/pair_service.hpp"
+#include "net/certificates.hpp"
+#include "net/mqtt_server.hpp"
 #include "node/problem_log.hpp"
-#include "node/runner.hpp"
 #include "node/settings_reader.hpp"
 #include "node/supervisor.hpp"
+#include "pair/node_settings.hpp"
+#include "pair/node_status.hpp"
+#include "pair/pair_service.hpp"
 #include "replication/node_file.hpp"
 
 #include <functional>
@@ -49,7 +49,7 @@ class Node {
 
   // Leads if it is alone, otherwise follows. The error is for the operator.
   Result<void> start();
-  // Works until stop(), or SIGTERM or SIGINT; SIGHUP reloads. True: another life has to follow.
+  // Works until stop(), or SIGTERM or SIGINT; SIGHUP reloads. True: the node must be built again.
   bool run();
   // Says goodbye to the clients and ends run() when they are gone, or after a few seconds.
   void stop();
@@ -68,22 +68,22 @@ class Node {
   Result<void> begin_role();
   void note_begin();
   Result<void> lead();
-  Result<Term> begin_lone_term();
-  void begin_world(World& world);
+  Result<PairService::Beginning> begin_lone_term();
+  void begin_world(BrokerContext& context);
   [[nodiscard]] std::function<Lsn()> archived() const;
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] CoreFigures figures() const;
 
   // node_push.cpp
-  SettingsPush::Ports settings_ports();
-  void forget_replaced_settings();
+  SettingsPush::Callbacks settings_callbacks();
+  std::vector<std::string> forget_replaced_settings();
   [[nodiscard]] std::string push_hint() const;
 
   void watch_clock();
   void take_disk_low(bool low);
   void take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes);
-  void take_sample(World& world, std::uint64_t resident_bytes, Instant now);
-  void note_served(const World& world, Instant now);
+  void take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now);
+  void note_served(const BrokerContext& context, Instant now);
   void wait_for_signal();
   void end_process(int signal);
   void reload_and_log();
@@ -118,7 +118,7 @@ class Node {
   asio::steady_timer stop_timer_;
   Instant stop_at_ = Instant::never();  // When the clients are waited for no more.
   bool again_ = false;
-  bool ended_ = false;     // By a signal: no other life follows.
+  bool ended_ = false;     // By a signal: the process ends.
   SettingsReader reader_;  // The last one: its thread uses what stands above.
 };
 

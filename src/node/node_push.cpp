@@ -1,7 +1,7 @@
 // Node: what `tandemqctl pair push` copies, as the node that sends it and as the one that takes it.
 #include "config/files.hpp"
 #include "node/node.hpp"
-#include "node/pushed_folder.hpp"
+#include "pair/pushed_folder.hpp"
 
 #include <utility>
 
@@ -27,7 +27,7 @@ Result<void> keep_settings(const PushedFiles& pushed, const Reread& reread) {
 }  // namespace
 
 // Another thread calls the first two, so they have no part of the node but a copy of reread().
-SettingsPush::Ports Node::settings_ports() {
+SettingsPush::Callbacks Node::settings_callbacks() {
   return {[reread = reader_.reread()] {
             return pushed_files(reread(kPushedFolder).config, read_text_file);
           },
@@ -40,14 +40,19 @@ SettingsPush::Ports Node::settings_ports() {
                 for (const std::string& line : *lines) log_->info("pair push: {}", line);
               answered(lines);
             });
+          },
+          [reread = reader_.reread()] {
+            return followers_files(reread(kPushedFolder).config, read_text_file);
           }};
 }
 
-void Node::forget_replaced_settings() {
+std::vector<std::string> Node::forget_replaced_settings() {
   const LoadedConfig own = reader_.reread()("");
-  if (any_error(own.findings)) return;
-  if (const auto done = forget_replaced(config_.data_dir, own.config); !done)
-    log_->error("{}", done.error().text);
+  if (any_error(own.findings)) return {};
+  auto sentences = forget_replaced(config_.data_dir, own.config);
+  if (sentences) return std::move(*sentences);
+  log_->error("{}", sentences.error().text);
+  return {};
 }
 
 // Empty: the nodes have the same.

@@ -3,7 +3,6 @@
 #include "node/node.hpp"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 namespace tandemq {
@@ -14,46 +13,48 @@ constexpr std::string_view kStarted = "started";
 }  // namespace
 
 void Node::make_pair() {
-  PairService::Ports ports;
-  ports.lead = [this] { return lead(); };
-  ports.restart = [this] {
+  PairService::Callbacks callbacks;
+  callbacks.lead = [this] { return lead(); };
+  callbacks.restart = [this] {
     again_ = true;
     stop();
   };
-  ports.serves = [this] { return server_->serves(); };
-  ports.stops = [this] { return !stop_at_.is_never(); };
-  ports.try_listeners = [this] { return server_->try_to_open(); };
-  ports.archived = archived();
-  ports.status = [this] { return status(); };
-  ports.settings = settings_ports();
-  ports.console = [this] { return control_->console().news(); };
-  ports.take_console = [this](const ConsoleNews& news) { control_->console().take(news); };
+  callbacks.serves = [this] { return server_->serves(); };
+  callbacks.stops = [this] { return !stop_at_.is_never(); };
+  callbacks.try_listeners = [this] { return server_->try_to_open(); };
+  callbacks.archived = archived();
+  callbacks.status = [this] { return status(); };
+  callbacks.settings = settings_callbacks();
+  callbacks.console = [this] { return control_->console().news(); };
+  callbacks.take_console = [this](const ConsoleNews& news) { control_->console().take(news); };
   pair_ = std::make_unique<PairService>(
-      PairService::Parts{io_, clock_, settings_, data_, file_, history_, role_counts_, runner_,
-                         known_logins_, incarnation_, log_},
-      std::move(ports));
+      NodeParts{io_, clock_, settings_, data_, file_, history_, role_counts_, runner_,
+                known_logins_, incarnation_, log_},
+      std::move(callbacks));
 }
 
 void Node::make_control() {
-  ControlService::Ports ports;
-  ports.status = [this] { return status(); };
-  ports.figures = [this] { return figures(); };
-  ports.stops = [this] { return !stop_at_.is_never(); };
-  ports.reload = [this](Reloaded reloaded) {
+  ControlService::Callbacks callbacks;
+  callbacks.status = [this] { return status(); };
+  callbacks.figures = [this] { return figures(); };
+  callbacks.stops = [this] { return !stop_at_.is_never(); };
+  callbacks.reload = [this](Reloaded reloaded) {
     reload([this, reloaded = std::move(reloaded)](Result<std::vector<std::string>> lines) {
       if (const std::string hint = push_hint(); lines && !hint.empty()) lines->push_back(hint);
       reloaded(lines);
     });
   };
-  ports.reload_certificates = [this] { return reload_certificates(); };
-  ports.certificates = [this] { return certificates_.rows(); };
-  ports.feed = [this]() -> Feed& { return *feed_; };
-  ports.bridges = [this] { return server_->bridges().status(); };
-  ports.bridge_changed = [this](const std::string& name) { server_->bridges().look_again(name); };
-  ports.bridge_settings = [this] { return settings_.bridges; };
+  callbacks.reload_certificates = [this] { return reload_certificates(); };
+  callbacks.certificates = [this] { return certificates_.rows(); };
+  callbacks.feed = [this]() -> Feed& { return *feed_; };
+  callbacks.bridges = [this] { return server_->bridges().status(); };
+  callbacks.bridge_changed = [this](const std::string& name) {
+    server_->bridges().look_again(name);
+  };
+  callbacks.bridge_settings = [this] { return settings_.bridges; };
   control_.emplace(ControlService::Parts{io_, clock_, config_, certificates_, data_,
                                          archiver_.get(), history_, runner_, pair_.get(), log_},
-                   std::move(ports));
+                   std::move(callbacks));
 }
 
 Result<void> Node::begin_role() {
@@ -88,30 +89,37 @@ std::function<Lsn()> Node::archived() const {
 // A node that cannot open its listeners begins no term, so that the other one can lead.
 Result<void> Node::lead() {
   if (auto opened = server_->open(); !opened) return opened;
-  const Result<Term> begun = pair_ ? pair_->begin_term() : begin_lone_term();
+  const auto begun = pair_ ? pair_->begin_term() : begin_lone_term();
   if (!begun) return tl::unexpected(begun.error());
-  const Term term = *begun;
-  Position end = data_.position;
-  Lsn tables_at = data_.tables_at;
-  if (pair_) std::tie(end, tables_at) = pair_->finish_tables();
-  if (auto decided = end_restore(data_, config_.data_dir); !decided) return decided;
+  const Term term = begun->term;
 
   const Instant now = clock_.now();
   primary_ = std::make_unique<Primary>(*data_.state, with_clients_max(config_), settings_.access,
-                                       term, end, tables_at);
-  feed_ = std::make_unique<Feed>(*data_.state, config_.replication, term, end, is_relaxed(config_),
-                                 incarnation_);
-  World& world = primary_->broker().world();
-  begin_world(world);
+                                       term, begun->end, begun->tables_at);
+  feed_ = std::make_unique<Feed>(*data_.state, config_.replication, term, begun->end,
+                                 is_relaxed(config_), incarnation_);
+  BrokerContext& context = primary_->broker().context();
+  begin_world(context);
   primary_->start(now);
+  // A copy of a broker has the client ids of the original, and both would end each other's
+  // connections.
+  if (data_.restored || (pair_ && pair_->holds_bridges()))
+    for (const std::string& name : pause_bridges(*primary_, settings_.bridges, now))
+      log_->warn(
+          "bridge '{0}' is paused, because {1}. If it is not, run: tandemqctl bridge resume {0}",
+          name,
+          data_.restored ? "the data come from a backup: the original may be connected"
+                         : "the other site may be connected with it");
   // The term is on the disk before anything is done in it (invariant I2).
   const auto record = primary_->seal(now);
   data_.store->append({&*record, 1});
   data_.store->sync();
+  if (auto decided = end_restore(data_, config_.data_dir); !decided) return decided;
   feed_->append(*record, now);
   feed_->local(record->position.lsn, record->position.lsn);
   std::function<void(Instant)> replicate = [](Instant) {};
-  if (pair_) replicate = pair_->feed(*primary_, *feed_, {world.known_logins, world.notes});
+  if (pair_)
+    replicate = pair_->feed(*primary_, *feed_, {context.logins.known, context.telemetry.notes});
   runner_.lead(config_, {*primary_, *feed_, *data_.store, archived(), std::move(replicate),
                          [this](LoginToCheck&& check) { server_->check_login(std::move(check)); }});
   log_->info("leading in term {}, from log position {}", term.counter, record->position.lsn);
@@ -122,16 +130,16 @@ Result<void> Node::lead() {
   return {};
 }
 
-void Node::begin_world(World& world) {
+void Node::begin_world(BrokerContext& context) {
   primary_->broker().set_disk_low(disk_guard_.is_low());
-  world.known_logins = std::move(known_logins_);
-  world.notes = std::move(data_.notes);
-  world.clock_ahead_ms = clock_.ahead_ms();  // Clients with tokens come at once.
-  world.logins.hashes.checks_max = server_->password_checks_max();
-  world.logins.remote.checks_max = HttpLogins::kAtOnce;
-  world.sys.traffic = [this] { return server_->traffic(); };
+  context.logins.known = std::move(known_logins_);
+  context.telemetry.notes = std::move(data_.notes);
+  context.logins.clock_ahead_ms = clock_.ahead_ms();  // Clients with tokens come at once.
+  context.logins.hashes.checks_max = server_->password_checks_max();
+  context.logins.remote.checks_max = HttpLogins::kAtOnce;
+  context.telemetry.sys.traffic = [this] { return server_->traffic(); };
   AuditLog& audit = control_->audit();
-  world.audit.listen(
+  context.telemetry.audit.listen(
       [this, &audit](AuditEvent&& event) {
         if (is_warning(event.what)) connection_log_.warn(event, event.at);
         audit.put(std::move(event));
@@ -139,12 +147,13 @@ void Node::begin_world(World& world) {
       audit.active());
 }
 
-Result<Term> Node::begin_lone_term() {
+Result<PairService::Beginning> Node::begin_lone_term() {
   const Term above = std::max(file_.state().term_seen, data_.position.term);
   const Term term = failover::next_term(above, term_number_of(config_.node_id), false);
-  if (auto written = failover::note_lead(file_, term); !written)
-    return tl::unexpected(written.error());
-  return term;
+  auto written = failover::note_lead(file_, term);
+  if (written) written = file_.change([](NodeState& state) { state.is_follower = false; });
+  if (!written) return tl::unexpected(written.error());
+  return PairService::Beginning{term, data_.position, data_.tables_at};
 }
 
 NodeStatus Node::status() const {
@@ -160,7 +169,8 @@ NodeStatus Node::status() const {
   status.term = (leads ? end.term : file_.state().term_seen).counter;
   status.lsn = end.lsn;
   status.durable_sessions = data_.state->durable_count();
-  if (leads) status.memory_pressure = name(primary_->broker().world().overload.pressure());
+  if (leads)
+    status.memory_pressure = name(primary_->broker().context().backpressure.memory.pressure());
   if (pair_) status.pair = pair_->status();
   return status;
 }
@@ -171,7 +181,7 @@ CoreFigures Node::figures() const {
   figures.failovers = role_counts_.leads;
   figures.near_misses = role_counts_.near_misses;
   figures.net = server_->figures();
-  if (primary_) figures.broker = inspect_status(primary_->broker().world(), clock_.now());
+  if (primary_) figures.broker = inspect_status(primary_->broker().context(), clock_.now());
   return figures;
 }
 

@@ -14,14 +14,11 @@ constexpr std::int64_t kCommitsEvery_ms = 10'000;
 constexpr std::uint64_t kSlowCommit_ms = 100;  // On average.
 constexpr std::uint64_t kCommitsMin = 5;       // Of an average.
 constexpr std::uint64_t kNsPerMs = 1'000'000;
+constexpr std::int64_t kFollowerBehind_ms = 60'000;
+constexpr std::int64_t kRenewedBefore_s = 14 * 86'400;
+constexpr std::int64_t kRenewedBefore = 4;  // The last quarter of a certificate that is short.
 
-}  // namespace
-
-std::string line_of(const Problem& problem) {
-  return problem.who + ": " + finding_of(problem) + " " + remedy_of(problem);
-}
-
-void note_peer(Problems& problems, const PeerStatus& peer, Instant now) {
+void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
   if (peer.connected) return;
   const std::string prefix = peer.address + ": ";
   std::string why = peer.problem.empty() ? "it does not answer" : peer.problem;
@@ -29,19 +26,85 @@ void note_peer(Problems& problems, const PeerStatus& peer, Instant now) {
   problems.see({ProblemKind::no_standby, peer.address, {}, why}, now);
 }
 
-void ProblemLog::look(World& world, const Measures& measures, Instant now) {
-  limits_.look(world.limit_hits, now);
-  log_queues(world, now, warn_);
-  watch_.look(world, now);
-  look_at_commits(world, measures, now);
-  report(world.notes.problems.look(now));
+void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
+  bool connected = false;
+  for (const FollowerStatus& one : pair.followers) {
+    connected = connected || one.connected;
+    if (one.newer_term != 0) {
+      problems.see({ProblemKind::two_sites, one.node, {}, one.address}, now);
+    } else if (one.lag_ms >= kFollowerBehind_ms) {
+      const std::string lacks =
+          std::to_string(one.lag_records) + " records of the last " + show_duration(one.lag_ms);
+      problems.see({ProblemKind::follower_behind, one.node, {}, lacks}, now);
+    }
+  }
+  if (pair.followers_at.empty() || connected) return;
+  if (pair.followers.empty())
+    return problems.see(
+        {ProblemKind::follower_away, pair.followers_at, {}, "none has come since this node leads"},
+        now);
+  const FollowerStatus& last = pair.followers.front();
+  problems.see({ProblemKind::follower_away,
+                last.node,
+                {},
+                "it was here " + show_duration(last.heard_ms) + " ago"},
+               now);
 }
 
-void ProblemLog::look_at_commits(World& world, const Measures& measures, Instant now) {
+}  // namespace
+
+std::string line_of(const Problem& problem) {
+  return problem.subject + ": " + finding_of(problem) + " " + remedy_of(problem);
+}
+
+void note_disk(Problems& problems, const Config& config, Instant now) {
+  problems.see({ProblemKind::disk_full, config.node_id, {}, config.data_dir, {}, 0}, now);
+}
+
+void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
+                  Instant now) {
+  // "This node sees no primary. If the other node ...: run 'tandemqctl promote' here."
+  const std::size_t end = waits.find_first_of(".:");
+  if (end == std::string::npos || end + 1 == waits.size())  // Nothing, or nothing to do.
+    return problems.end(ProblemKind::no_primary, node);
+  const std::string reason = waits.substr(0, end);
+  const std::string remedy = waits.substr(end + 2, waits.size() - end - 3);
+  problems.see({ProblemKind::no_primary, node, {}, reason, remedy, 0}, now);
+}
+
+void note_certificates(Problems& problems, const std::vector<CertificateFigures>& certificates,
+                       Instant now) {
+  for (const CertificateFigures& one : certificates) {
+    if (one.expires_in_s <= 0) {
+      problems.see({ProblemKind::certificate_expired, one.listener, {}, {}, {}, 0}, now);
+    } else if (one.expires_in_s < std::min(kRenewedBefore_s, one.validity_s / kRenewedBefore)) {
+      const std::string left = show_duration(one.expires_in_s * 1'000);
+      problems.see({ProblemKind::certificate_ends, one.listener, {}, left, {}, 0}, now);
+    }
+  }
+}
+
+void note_nodes(Problems& problems, const PairStatus& pair, Instant now) {
+  if (!pair.other_site.empty())
+    problems.see({ProblemKind::two_sites, pair.other_site, {}, pair.peer.address}, now);
+  note_followers(problems, pair, now);
+  if (!pair.is_follower) note_standby(problems, pair.peer, now);
+}
+
+void ProblemLog::look(BrokerContext& context, const CommitTimings& timings, Instant now) {
+  limits_.look(context.telemetry.limit_hits, now);
+  log_queues(context, now, warn_);
+  watch_.look(context, now);
+  look_at_commits(context, timings, now);
+  report(context.telemetry.notes.problems.look(now));
+}
+
+void ProblemLog::look_at_commits(BrokerContext& context, const CommitTimings& timings,
+                                 Instant now) {
   if (ms_between(commits_at_, now) < kCommitsEvery_ms) return;
   commits_at_ = now;
-  const Histogram::Snapshot commits = measures.commit_ns.snapshot();
-  const Histogram::Snapshot fsyncs = measures.fsync_ns.snapshot();
+  const Histogram::Snapshot commits = timings.commit_ns.snapshot();
+  const Histogram::Snapshot fsyncs = timings.fsync_ns.snapshot();
   const Sums was = std::exchange(before_, {commits.count, commits.sum, fsyncs.count, fsyncs.sum});
   const std::uint64_t count = commits.count - was.commits;
   if (count < kCommitsMin || commits.sum < was.commit_ns) return;
@@ -55,8 +118,9 @@ void ProblemLog::look_at_commits(World& world, const Measures& measures, Instant
       disk ? "the disk of this node needs " + std::to_string(fsync_ms) + " ms of them"
            : "the standby confirms late; the disk of this node needs " + std::to_string(fsync_ms) +
                  " ms of them";
-  world.notes.problems.see(
-      {ProblemKind::slow_commit, disk ? world.config.node_id : "standby", {}, took, why}, now);
+  context.telemetry.notes.problems.see(
+      {ProblemKind::slow_commit, disk ? context.policy.config.node_id : "standby", {}, took, why},
+      now);
 }
 
 void ProblemLog::report(const std::vector<Problems::News>& news) {
@@ -73,8 +137,8 @@ void ProblemLog::report(const std::vector<Problems::News>& news) {
         break;
       case Problems::Change::ended:
         inform_("problem over, " + count + " in " +
-                show_duration(ms_between(problem.since, problem.last)) + ": " + problem.who + ": " +
-                finding_of(problem));
+                show_duration(ms_between(problem.since, problem.last)) + ": " + problem.subject +
+                ": " + finding_of(problem));
         break;
     }
   }

@@ -4,15 +4,17 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "broker/context.hpp"
 #include "broker/problem_watch.hpp"
-#include "broker/turn.hpp"
+#include "core/commit_timings.hpp"
+#include "net/net_figures.hpp"
 #include "node/limit_log.hpp"
-#include "node/measures.hpp"
-#include "node/node_status.hpp"
+#include "pair/node_status.hpp"
 
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 namespace tandemq {
 
@@ -23,10 +25,10 @@ class ProblemLog {
   ProblemLog(Write warn, Write inform)
       : warn_(std::move(warn)), inform_(std::move(inform)), limits_(warn_) {}
 
-  void look(World& world, const Measures& measures, Instant now);
+  void look(BrokerContext& context, const CommitTimings& timings, Instant now);
 
  private:
-  void look_at_commits(World& world, const Measures& measures, Instant now);
+  void look_at_commits(BrokerContext& context, const CommitTimings& timings, Instant now);
   void report(const std::vector<Problems::News>& news);
 
   const Write warn_;
@@ -43,8 +45,17 @@ class ProblemLog {
   Instant commits_at_;  // Looked at last.
 };
 
-// About every half a second: whether the other node is there.
-void note_peer(Problems& problems, const PeerStatus& peer, Instant now);
+// The next four are called about every half a second.
+// The disk of data.dir is nearly full.
+void note_disk(Problems& problems, const Config& config, Instant now);
+// What a node waits for that does not lead; see failover::waits_for().
+void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
+                  Instant now);
+// Whether a certificate has expired, or should have been renewed by now.
+void note_certificates(Problems& problems, const std::vector<CertificateFigures>& certificates,
+                       Instant now);
+// Whether the other node and the followers are there.
+void note_nodes(Problems& problems, const PairStatus& pair, Instant now);
 // "old-laptop: Its queue is full: ... Connect it again, ..."
 std::string line_of(const Problem& problem);
 

@@ -13,10 +13,11 @@ constexpr std::size_t kNamedMax = 10;  // For one look: a thousand sessions may 
 
 }  // namespace
 
-void log_queues(World& world, Instant now, const std::function<void(const std::string&)>& warn) {
-  const std::vector<SessionId> risen = world.queue_levels.look(world);
+void log_queues(BrokerContext& context, Instant now,
+                const std::function<void(const std::string&)>& warn) {
+  const std::vector<SessionId> risen = context.telemetry.queue_levels.look(context);
   for (std::size_t i = 0; i < std::min(risen.size(), kNamedMax); ++i)
-    warn(sentence_of(inspect_queue(world, *world.state.session(risen[i]), now), show_log_time));
+    warn(sentence_of(inspect_queue(context, *context.state.session(risen[i]), now), show_log_time));
   if (risen.size() > kNamedMax)
     warn("the queues of " + std::to_string(risen.size() - kNamedMax) +
          " more sessions fill up: see 'tandemqctl doctor' and 'tandemqctl sessions list'");

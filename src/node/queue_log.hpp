@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "broker/turn.hpp"
+#include "broker/context.hpp"
 
 #include <functional>
 #include <string>
@@ -11,6 +11,7 @@
 namespace tandemq {
 
 // To be called about every half a second.
-void log_queues(World& world, Instant now, const std::function<void(const std::string&)>& warn);
+void log_queues(BrokerContext& context, Instant now,
+                const std::function<void(const std::string&)>& warn);
 
 }  // namespace tandemq

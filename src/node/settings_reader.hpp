@@ -4,7 +4,7 @@
 
 #include "config/load.hpp"
 #include "config/reload.hpp"
-#include "node/node_settings.hpp"
+#include "pair/node_settings.hpp"
 
 #include <functional>
 #include <string>

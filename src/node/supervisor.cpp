@@ -7,10 +7,10 @@
 namespace tandemq {
 namespace {
 
-// Between two lives of the node, for its data to be read.
+// Between two roles of the node, while its data are read.
 constexpr std::uint64_t kRestartMax_us = 300'000'000;
 
-// A failure means that nobody listens, which changes nothing for the broker.
+// A failure means that systemd does not listen, which does not matter to the broker.
 void tell(const std::string& state) {
   static_cast<void>(::sd_notify(0, state.c_str()));
 }

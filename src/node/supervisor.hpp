@@ -1,5 +1,5 @@
-// Supervisor: tells systemd how the service is, and that its core thread is alive, as often as the
-// unit's WatchdogSec asks. Says nothing when it was not systemd that started us.
+// Supervisor: reports to systemd the state of the service, and that its core thread is running, as
+// often as WatchdogSec of the unit asks. Says nothing when it was not systemd that started us.
 // Owned by node; core thread.
 #pragma once
 

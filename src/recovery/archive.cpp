@@ -3,8 +3,10 @@
 #include "base/ensure.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <filesystem>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
@@ -13,28 +15,63 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr std::string_view kSuperseded = "superseded-";
+constexpr const char* kKeptNext = "superseded.new";
+
+std::string wall_time_text() {
+  const auto since = std::chrono::system_clock::now().time_since_epoch();
+  return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
+}
+
+// When the history in this folder ended; nothing: it is another folder.
+std::optional<Instant> superseded_at(std::string_view name) {
+  if (!name.starts_with(kSuperseded)) return std::nullopt;
+  name.remove_prefix(kSuperseded.size());
+  Instant at{};
+  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), at.ms);
+  const bool is_time = error == std::errc() && end == name.data() + name.size();
+  return is_time ? std::optional(at) : std::nullopt;
+}
+
 }  // namespace
 
-Archive::Archive(std::string folder, const Store& store, const Position& end, Ports ports,
+std::string archive_at(const std::string& folder, Instant at, Lsn after) {
+  std::string found = folder;
+  Instant ended = Instant::never();
+  std::error_code ignored;  // Reading the archive says what is wrong with it.
+  for (fs::directory_iterator entry(folder, ignored), end; !ignored && entry != end;
+       entry.increment(ignored)) {
+    const auto superseded = superseded_at(entry->path().filename().native());
+    if (!superseded || *superseded <= at || *superseded >= ended) continue;
+    const auto segments = list_segments(entry->path());
+    if (!segments || segments->empty() || segments->front().first > after + 1) continue;
+    found = entry->path();
+    ended = *superseded;
+  }
+  return found;
+}
+
+Archive::Archive(std::string folder, const Store& store, const Position& end, Callbacks callbacks,
                  std::uint64_t segment_bytes)
     : folder_(std::move(folder)),
       store_(store),
       start_(end),
-      ports_(std::move(ports)),
+      callbacks_(std::move(callbacks)),
       segment_bytes_(segment_bytes) {}
 
 bool Archive::advance() {
   const Result<void> found = located_ ? Result<void>() : locate();
   const Result<bool> more = found ? copy_step() : tl::unexpected(found.error());
   if (more) {
-    if (std::exchange(troubled_, false)) ports_.news("the log is archived again");
+    if (std::exchange(troubled_, false)) callbacks_.news("the log is archived again");
     return *more;
   }
   file_.abandon();
   located_ = false;
   if (!std::exchange(troubled_, true))
-    ports_.trouble("the log cannot be archived, and keeps what the archive lacks until it can: " +
-                   more.error().text);
+    callbacks_.trouble(
+        "the log cannot be archived, and keeps what the archive lacks until it can: " +
+        more.error().text);
   return false;
 }
 
@@ -51,9 +88,9 @@ Result<void> Archive::locate() {
   if (!*last) {
     begin_at(store_.first_lsn());
   } else if ((*last)->lsn + 1 < store_.first_lsn()) {
-    ports_.news("the archive lacks the records " + std::to_string((*last)->lsn + 1) + " to " +
-                std::to_string(store_.first_lsn() - 1) +
-                ", which are no longer in the log; it goes on behind them");
+    callbacks_.news("the archive lacks the records " + std::to_string((*last)->lsn + 1) + " to " +
+                    std::to_string(store_.first_lsn() - 1) +
+                    ", which are no longer in the log; it goes on behind them");
     begin_at(store_.first_lsn());
   } else if (chain_at((*last)->lsn) == (*last)->chain) {
     placed = go_on_behind(**last, segments->back(), end);
@@ -75,7 +112,7 @@ Result<std::optional<Position>> Archive::find_end(std::vector<Segment>& segments
     if (!read) return tl::unexpected(read.error());
     end = *read;
     if (last) break;
-    if (auto moved = set_aside({segments.back()}); !moved) return tl::unexpected(moved.error());
+    if (auto moved = set_aside(segments.back()); !moved) return tl::unexpected(moved.error());
     segments.pop_back();
   }
   return last;
@@ -93,12 +130,9 @@ Result<void> Archive::part_ways(const std::vector<Segment>& segments) {
   const Result<Lsn> common = last_common(segments);
   if (!common) return tl::unexpected(common.error());
   begin_at(*common + 1);
-  std::vector<Segment> behind;
-  for (const Segment& segment : segments)
-    if (segment.first >= next_) behind.push_back(segment);
-  ports_.news("the log goes on otherwise than what was archived, from record " +
-              std::to_string(next_) + " on: a new segment begins there");
-  return behind.empty() ? Result<void>() : set_aside(behind);
+  callbacks_.news("the log goes on otherwise than what was archived, from record " +
+                  std::to_string(next_) + " on: a new segment begins there");
+  return keep_history(segments);
 }
 
 // The last record that both the archive and the store's log have, or know to be the same; the one
@@ -146,19 +180,38 @@ void Archive::begin_at(Lsn lsn) {
   synced_ = lsn - 1;
 }
 
-Result<void> Archive::set_aside(const std::vector<Segment>& segments) {
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
-  const std::string aside =
-      folder_ + "/superseded-" +
-      std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
+// Hard links take no room. Where there are none, the part that is about to be replaced is copied.
+// A crash leaves all of it in its place, and the next run does this again.
+Result<void> Archive::keep_history(const std::vector<Segment>& segments) {
+  const fs::path unfinished = fs::path(folder_) / kKeptNext;
+  const std::string kept = folder_ + "/" + std::string(kSuperseded) + wall_time_text();
+  std::error_code error;
+  fs::remove_all(unfinished, error);
+  fs::create_directory(unfinished, error);
+  for (std::size_t i = 0; i < segments.size() && !error; ++i) {
+    const fs::path link = unfinished / fs::path(segments[i].path).filename();
+    fs::create_hard_link(segments[i].path, link, error);
+    if (!error) continue;
+    error.clear();
+    const bool is_replaced = i + 1 == segments.size() || segments[i + 1].first >= next_;
+    if (is_replaced) fs::copy_file(segments[i].path, link, error);
+  }
+  if (!error) fs::rename(unfinished, kept, error);
+  for (const Segment& segment : segments)
+    if (!error && segment.first >= next_) fs::remove(segment.path, error);
+  if (error) return failure(kept + " cannot take what is superseded: " + error.message());
+  callbacks_.news("the archive up to now is kept in " + kept + ", for restores to an earlier time");
+  return sync_folder(folder_);
+}
+
+// A segment without one whole record.
+Result<void> Archive::set_aside(const Segment& segment) {
+  const std::string aside = folder_ + "/damaged-" + wall_time_text();
   std::error_code error;
   fs::create_directories(aside, error);
-  for (const Segment& segment : segments) {
-    if (!error)
-      fs::rename(segment.path, fs::path(aside) / fs::path(segment.path).filename(), error);
-  }
-  if (error) return failure(aside + " cannot take what is superseded: " + error.message());
-  ports_.news(std::to_string(segments.size()) + " segments of the archive were moved to " + aside);
+  if (!error) fs::rename(segment.path, fs::path(aside) / fs::path(segment.path).filename(), error);
+  if (error) return failure(aside + " cannot take a damaged segment: " + error.message());
+  callbacks_.news("a segment of the archive without a whole record was moved to " + aside);
   return sync_folder(folder_);
 }
 

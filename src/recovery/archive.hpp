@@ -1,12 +1,12 @@
 // Archive: a copy of the whole log in a folder, in segments (recovery/segment.hpp), for a restore
 // up to a point in time. It copies from the store whatever it lacks, so it never stands in the way
-// of a commit: a folder that cannot be written is told and tried again, and meanwhile the log keeps
-// what is missing (synced_lsn()). It deletes nothing; old segments are the operator's.
+// of a commit: if the folder cannot be written, that is logged and tried again, and meanwhile the
+// log keeps what is missing (synced_lsn()). It deletes nothing; old segments are the operator's.
 //
 // After a restore, or a loss of power that took the end of the log, the log goes on otherwise than
-// what was archived. A new segment begins where the two part; segments that lie behind that are
-// moved to a folder superseded-MS beside them.
-// Owned by node/archiver, its thread; synced_lsn() is for any thread.
+// what was archived. A new segment begins where the two part. The folder superseded-MS, named by
+// the time of that, keeps the whole history up to then: archive_at() finds it for a later restore.
+// Owned by core/archiver, its thread; synced_lsn() is for any thread.
 #pragma once
 
 #include "recovery/files.hpp"
@@ -27,13 +27,13 @@ class Archive {
   static constexpr std::uint64_t kSegmentBytes = 64ULL << 20;
   static constexpr std::uint64_t kStepBytes = 4ULL << 20;
 
-  struct Ports {
+  struct Callbacks {
     std::function<void(const std::string&)> news;     // A sentence for the log.
     std::function<void(const std::string&)> trouble;  // Once, until it is over.
   };
 
   // `end` is where the store's log ends now.
-  Archive(std::string folder, const Store& store, const Position& end, Ports ports,
+  Archive(std::string folder, const Store& store, const Position& end, Callbacks callbacks,
           std::uint64_t segment_bytes = kSegmentBytes);
 
   // Copies the next records from the store's log, about kStepBytes, and forces them to the disk.
@@ -51,7 +51,8 @@ class Archive {
   Result<Lsn> last_common(const std::vector<Segment>& segments) const;
   [[nodiscard]] std::optional<std::uint64_t> chain_at(Lsn lsn) const;
   void begin_at(Lsn lsn);
-  Result<void> set_aside(const std::vector<Segment>& segments);
+  Result<void> keep_history(const std::vector<Segment>& segments);
+  Result<void> set_aside(const Segment& segment);
 
   Result<bool> copy_step();
   Result<void> flush();
@@ -60,7 +61,7 @@ class Archive {
   const std::string folder_;
   const Store& store_;
   const Position start_;  // Where the log ended when this was built.
-  Ports ports_;
+  Callbacks callbacks_;
   const std::uint64_t segment_bytes_;
 
   bool located_ = false;
@@ -71,5 +72,9 @@ class Archive {
   GrowingFile file_;  // Closed: the next record begins a segment.
   std::atomic<Lsn> synced_{0};
 };
+
+// The folder of the history that was in force at that time, behind record `after`: `folder`, or one
+// in it that was superseded later.
+std::string archive_at(const std::string& folder, Instant at, Lsn after);
 
 }  // namespace tandemq

@@ -151,7 +151,7 @@ Result<std::vector<DivergedTail>> list_diverged(const std::string& folder) {
 
 Result<std::string> diverged_path(const std::string& folder, const std::string& name) {
   if (!parse_name(name))
-    return failure("'" + name + "' is no name that 'tandemqctl diverged list' shows.");
+    return failure("'" + name + "' is not a name that 'tandemqctl diverged list' shows.");
   std::string path = folder + "/" + name;
   std::error_code error;
   if (!std::filesystem::exists(path, error))

@@ -1,5 +1,5 @@
-// Quarantine: what could not be taken at the start, kept in a file for whoever wants to look: a
-// line of JSON each, with where it stood, what is wrong, and its bytes in base64.
+// Quarantine: damaged data that the start has set aside, in a file: a line of JSON each, with where
+// it stood, what is wrong, and its bytes in base64.
 #pragma once
 
 #include "base/result.hpp"

@@ -36,7 +36,7 @@ class Recoverer {
     for (std::size_t i = 1; i < kTableCount; ++i) load(static_cast<Table>(i));
     state_.finish_restore();
     replay();
-    // Behind a hole, a message may have been stored for nobody who is still known.
+    // After a gap in the log, a stored message may have no known receiver.
     if (!result_.damage.empty()) state_.finish_restore();
     result_.broken = state_.check();
     return std::move(result_);

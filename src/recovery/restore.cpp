@@ -1,5 +1,6 @@
 #include "recovery/restore.hpp"
 
+#include "recovery/archive.hpp"
 #include "recovery/files.hpp"
 #include "recovery/segment.hpp"
 #include "recovery/verify.hpp"
@@ -108,8 +109,13 @@ class Restorer {
       bytes = 0;
     };
     result_.archive_ended = order_.until.has_value();
+    const std::string archive =
+        order_.until ? archive_at(order_.archive, *order_.until, result_.backup.position.lsn)
+                     : order_.archive;
+    if (archive != order_.archive)
+      progress_("the log of that time was replaced later: reading it from " + archive);
     const auto read = read_archive(
-        order_.archive, result_.backup.position, [&](const OpenedRecord& record, ByteView sealed) {
+        archive, result_.backup.position, [&](const OpenedRecord& record, ByteView sealed) {
           if (order_.until && record.at > *order_.until) {
             result_.archive_ended = false;
             return false;

@@ -1,7 +1,7 @@
 // Restore: a backup becomes the store of a data.dir, and with an archive of the log goes on from
 // there to a point in time. All is prepared and verified in data.dir/restore.tmp; only then it
 // takes the place of what was there, which is kept in data.dir/quarantine. Whenever the process
-// ends in between, either the old store or the new one is served (node/data finishes the last
+// ends in between, either the old store or the new one is served (core/data finishes the last
 // step). The thread that calls it, which waits; no node may run on the data.dir.
 #pragma once
 

@@ -129,7 +129,7 @@ Result<Lsn> read_segment_header(const std::string& path, ByteView header) {
   const bool ours = reader.bytes(kMagic.size()) == kMagic;
   const std::uint8_t format = reader.u8();
   const Lsn first = reader.u64();
-  if (!ours || !reader.ok()) return failure(path + " is no part of an archive");
+  if (!ours || !reader.ok()) return failure(path + " is not part of an archive");
   if (format != kSegmentFormat)
     return failure(path + " is of format " + std::to_string(format) + ", which is not known; " +
                    std::to_string(kSegmentFormat) + " is");

@@ -1,4 +1,4 @@
-// Segment: a file of the archive, a part of the log. Its name tells its first record:
+// Segment: a file of the archive, a part of the log. Its name is its first record:
 // log-00000000000000000017.tqlog
 //
 //   5 bytes "TQLOG" | u8 format | u64 first lsn | frame | frame | ...
@@ -28,7 +28,7 @@ struct Segment {
 };
 
 std::string segment_path(const std::string& folder, Lsn first);
-// By their first record. Other files in the folder are nobody's business here.
+// By their first record. Other files in the folder are ignored.
 Result<std::vector<Segment>> list_segments(const std::string& folder);
 
 std::string segment_header(Lsn first);

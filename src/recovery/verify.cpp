@@ -30,7 +30,7 @@ class Verifier {
   void count_rows() {
     for (std::size_t i = 0; i < kTableCount; ++i) {
       const auto table = static_cast<Table>(i);
-      // What cannot be read is found again, and told, by recover().
+      // recover() finds and reports what cannot be read.
       static_cast<void>(store_.read_table(table, [&](ByteView, ByteView) {
         ++result_.rows[i];
         return true;

@@ -14,7 +14,7 @@ class QueueDepths {
   // A queue has one message more or one less, and now `depth` messages.
   void grow(std::size_t depth);
   void shrink(std::size_t depth);
-  void end(std::size_t depth);  // A session has ended, with so many messages.
+  void end(std::size_t depth);  // A session with `messages` messages has ended.
 
   [[nodiscard]] std::uint64_t messages() const { return messages_; }  // Of all queues.
   [[nodiscard]] std::size_t deepest() const { return queues_.size(); }

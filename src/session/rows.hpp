@@ -16,8 +16,8 @@ namespace tandemq {
 std::string session_key(SessionId id);
 std::string subscription_key(SessionId id, ByteView filter);
 std::string queue_key(SessionId id, std::uint64_t block);
-// The block of a session's queue in which this delivery stands: large enough to make rows few, and
-// small enough to be written anew for one delivery that has gone.
+// The block of a session's queue in which this delivery stands: large enough for few rows, and
+// small enough to be written again when one delivery is gone.
 constexpr std::uint64_t block_of(std::uint64_t sequence) {
   return sequence >> 6U;
 }

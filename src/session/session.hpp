@@ -1,6 +1,6 @@
 // Session: what the broker remembers of a client between its connections (section 4.1). A session
-// that is not durable ends with its connection and never appears in the log, but it lives in the
-// same State and obeys the same rules.
+// that is not durable ends with its connection and never appears in the log, but it is in the same
+// State and obeys the same rules.
 // Part of State: changed by State::apply alone.
 #pragma once
 
@@ -21,17 +21,17 @@ struct Session {
   SessionId id{};
   bool durable = false;
   bool bridge = false;  // To another site, or to a database.
+  bool marked = false;  // Among those whose rows may have to be written.
   std::uint32_t expiry_s = 0;
+  std::uint32_t filter_bytes = 0;  // Of all `filters`.
   std::string client_id;
   std::string user_name;
   Instant opened_at;
   Instant suspended_at = Instant::never();  // Never while it has a connection.
   std::set<std::string, std::less<>> filters;
-  std::size_t filter_bytes = 0;  // Of all of them.
   Outgoing outgoing;
   std::vector<std::uint16_t> incoming;  // QoS 2 packet ids that are not released; sorted.
   std::uint64_t row_checksum = 0;       // Of its row in the tables; 0: it has none.
-  bool marked = false;                  // Among those whose rows may have to be written.
 
   [[nodiscard]] bool connected() const { return suspended_at.is_never(); }
   [[nodiscard]] Instant expires_at() const {

@@ -57,16 +57,11 @@ Session& State::existing(SessionId id) {
   return *sessions_[index(id)];
 }
 
-const StoredMessage* State::stored(MessageId id) const {
-  const auto found = messages_.find(id);
-  return found == messages_.end() ? nullptr : &found->second;
-}
-
 StoredMessage& State::refer(MessageId id) {
-  const auto found = messages_.find(id);
-  ENSURE(found != messages_.end(), "a mutation names a message that the log holds");
-  ++found->second.references;
-  return found->second;
+  StoredMessage* const found = messages_.find(id);
+  ENSURE(found != nullptr, "a mutation names a message that the log holds");
+  ++found->references;
+  return *found;
 }
 
 void State::forget(StoredMessage& message) {
@@ -99,7 +94,7 @@ void State::forget(const Session& session, const Delivery& delivery) {
   } else if (session.durable && delivery.phase == DeliveryPhase::queued) {
     end_waiting(delivery);
   }
-  if (delivery.stored != nullptr) forget(messages_.find(delivery.stored->id)->second);
+  if (delivery.stored != nullptr) forget(*messages_.find(delivery.stored->id));
 }
 
 void State::begin_waiting(const Delivery& delivery) {
@@ -201,7 +196,7 @@ void State::apply_to(const SessionEnded& m) {
 
 void State::add_filter(Session& session, const std::string& filter) {
   if (!session.filters.insert(filter).second) return;
-  session.filter_bytes += filter.size();
+  session.filter_bytes += static_cast<std::uint32_t>(filter.size());
   filter_bytes_ += filter.size();
 }
 
@@ -217,7 +212,7 @@ void State::apply_to(const Subscribed& m) {
 void State::apply_to(const Unsubscribed& m) {
   Session& session = existing(m.session);
   if (session.filters.erase(m.filter) > 0) {
-    session.filter_bytes -= m.filter.size();
+    session.filter_bytes -= static_cast<std::uint32_t>(m.filter.size());
     filter_bytes_ -= m.filter.size();
   }
   subscriptions_.remove(m.filter, m.session);
@@ -237,7 +232,7 @@ void State::apply_to(const MessageStored& m) {
   const MessageId id = m.message->id;
   ENSURE(id >= next_message_id_, "message ids rise");
   next_message_id_ = static_cast<MessageId>(number(id) + 1);
-  StoredMessage& stored = messages_[id];
+  StoredMessage& stored = messages_.add(id);
   stored.body = m.message;
   stored.id = id;
   stored.expires_at = m.message->expires_at;
@@ -285,7 +280,7 @@ void State::apply_to(const Released& m) {
   const auto i = session.outgoing.find_inflight(m.packet_id);
   ENSURE(i, "a mutation names a delivery in flight");
   const Delivery given_back = session.outgoing.release(*i);
-  if (given_back.stored != nullptr) forget(messages_.find(given_back.stored->id)->second);
+  if (given_back.stored != nullptr) forget(*messages_.find(given_back.stored->id));
   if (session.outgoing[*i].tabled) mark_block(session, session.outgoing[*i]);
 }
 
@@ -355,7 +350,7 @@ void State::apply_to(const RetainedCleared& m) {
 }
 
 void State::forget_retained(std::uint32_t slot) {
-  StoredMessage& stored = messages_.find(retained_[slot]->id)->second;
+  StoredMessage& stored = *messages_.find(retained_[slot]->id);
   retained_bytes_ -= stored.size;
   retained_[slot].reset();
   free_retained_.push_back(slot);
@@ -399,6 +394,16 @@ void State::apply_to(const TermStart& m) {
   ENSURE(terms_.empty() || terms_.back().term < m.term, "terms rise");
   if (terms_.size() == kTermsKept) terms_.erase(terms_.begin());
   terms_.push_back({m.term, m.first});
+}
+
+void State::apply_to(const SiteMessageTaken& m) {
+  const auto& blocks = site_messages_.blocks();
+  const std::uint64_t oldest = blocks.empty() ? 0 : blocks.front().number;
+  site_messages_.forget(m.forgotten);
+  for (std::uint64_t i = 0; i < m.forgotten; ++i)
+    marks_.gone.push_back({Table::site_messages, site_block_key(oldest + i)});
+  site_messages_.add({m.high, m.low}, m.at);
+  marks_.site_blocks.insert(blocks.back().number);
 }
 
 }  // namespace tandemq

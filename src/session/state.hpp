@@ -8,8 +8,10 @@
 
 #include "base/ids.hpp"
 #include "journal/mutation.hpp"
+#include "session/message_table.hpp"
 #include "session/queue_depths.hpp"
 #include "session/session.hpp"
+#include "session/site_messages.hpp"
 #include "session/table_marks.hpp"
 #include "session/tables.hpp"
 #include "topic/slot_table.hpp"
@@ -23,7 +25,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 namespace tandemq {
@@ -70,12 +71,15 @@ class State {
     return wills_;
   }
   [[nodiscard]] std::size_t message_count() const { return messages_.size(); }
-  [[nodiscard]] bool holds(MessageId id) const { return messages_.contains(id); }
-  [[nodiscard]] const StoredMessage* stored(MessageId id) const;  // Null if it is gone.
+  [[nodiscard]] bool holds(MessageId id) const { return messages_.find(id) != nullptr; }
+  [[nodiscard]] const StoredMessage* stored(MessageId id) const {  // Null if it is gone.
+    return messages_.find(id);
+  }
   [[nodiscard]] std::uint64_t queued_count() const { return queues_.messages(); }
   [[nodiscard]] std::size_t deepest_queue() const { return queues_.deepest(); }
   [[nodiscard]] std::uint64_t inflight_count() const { return inflight_count_; }
   [[nodiscard]] const TermHistory& terms() const { return terms_; }
+  [[nodiscard]] const SiteMessages& site_messages() const { return site_messages_; }
 
   // What a decision may take for something new.
   [[nodiscard]] SessionId free_session_id() const;
@@ -102,8 +106,6 @@ class State {
   [[nodiscard]] TableChanges collect_changes(const Position& at);
   // Nothing is in the tables: the next collection is the whole State.
   void mark_all();
-  // There are no tables: what was noted for them is forgotten.
-  void forget_marks();
   // The changes are in the tables: the bodies among them may leave memory.
   void tables_written();
   // Takes over rows, before anything is applied, in the order of the tables and their keys. The
@@ -147,6 +149,7 @@ class State {
   void apply_to(const WillScheduled& m);
   void apply_to(const WillCleared& m);
   void apply_to(const TermStart& m);
+  void apply_to(const SiteMessageTaken& m);
 
   Session& existing(SessionId id);
   StoredMessage& refer(MessageId id);
@@ -168,6 +171,7 @@ class State {
   Result<void> restore_delivery(Session& session, RowDelivery&& row);
   Result<void> restore_retained(ByteView topic, MessageId id);
   Result<void> restore_will(ByteView key, Reader& fields);
+  Result<void> restore_site_block(ByteView key, Reader& fields);
   void count_durable(const Session& session);
   void uncount_durable(const Session& session);
   void keep_will(const std::string& client_id, StoredWill will);
@@ -185,7 +189,7 @@ class State {
   std::size_t will_bytes_ = 0;
   SubscriptionIndex subscriptions_;
   std::size_t filter_bytes_ = 0;  // Of all sessions.
-  std::unordered_map<MessageId, StoredMessage> messages_;
+  MessageTable messages_;
   TopicTree retained_topics_;
   std::vector<MessageRef> retained_;
   std::vector<std::uint32_t> free_retained_;
@@ -195,6 +199,7 @@ class State {
   std::map<std::string, StoredWill, std::less<>> wills_;
   MessageId next_message_id_{1};
   TermHistory terms_;
+  SiteMessages site_messages_;
 
   TableMarks marks_;
   std::map<MessageId, MessageRow> message_rows_;  // By their first message.

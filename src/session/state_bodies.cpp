@@ -25,16 +25,16 @@ void State::keep_bodies_within(std::uint64_t bytes_max) {
 }
 
 void State::take_body(const MessageRef& message) {
-  const auto found = messages_.find(message->id);
-  if (found == messages_.end() || found->second.body) return;  // Gone, or asked for twice.
-  found->second.body = message;
-  body_bytes_ += body_cost(found->second);
-  evictable_.push_front(found->second);
+  StoredMessage* const found = messages_.find(message->id);
+  if (found == nullptr || found->body) return;  // Gone, or asked for twice.
+  found->body = message;
+  body_bytes_ += body_cost(*found);
+  evictable_.push_front(*found);
 }
 
 void State::give_up_body(MessageId id) {
-  const auto found = messages_.find(id);
-  if (found != messages_.end() && !found->second.body) found->second.lost = true;
+  StoredMessage* const found = messages_.find(id);
+  if (found != nullptr && !found->body) found->lost = true;
 }
 
 }  // namespace tandemq

@@ -4,6 +4,7 @@
 #include "session/rows.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <string>
 
@@ -37,7 +38,8 @@ enum Kind : std::uint64_t {
   kRetained,
   kWill,
   kTerm,
-  kCounts
+  kCounts,
+  kSiteBlock
 };
 
 void write_time(Writer& writer, Instant at) {
@@ -93,8 +95,9 @@ std::uint64_t State::digest() const {
     for (std::size_t i = 0; i < session.outgoing.size(); ++i)
       digest_delivery(sum, session.id, i, session.outgoing[i]);
   });
-  for (const auto& [id, stored] : messages_)
+  messages_.for_each([&sum](const StoredMessage& stored) {
     sum.add(stored.body ? message_digest(*stored.body) : stored.digest);
+  });
   retained_topics_.for_each([&](std::string_view topic, std::uint32_t slot) {
     sum.add(kRetained, [&](Writer& w) {
       w.varint_bytes(topic);
@@ -114,6 +117,11 @@ std::uint64_t State::digest() const {
       w.u64(begin.first);
     });
   }
+  for (const SiteBlock& block : site_messages_.blocks())
+    sum.add(kSiteBlock, [&](Writer& w) {
+      w.u64(block.number);
+      w.bytes(site_block_fields(block));
+    });
   return sum.value();
 }
 
@@ -140,6 +148,7 @@ std::uint64_t State::digest(std::size_t first, std::size_t last) const {
     w.u64(retained_bytes_);
     w.u64(wills_.size());
     w.u64(terms_.empty() ? 0 : terms_.back().first);
+    w.u64(site_messages_.size());
   });
   return sum.value();
 }
@@ -156,6 +165,9 @@ class Broken {
     std::string sentence;
     (sentence.append(parts), ...);
     sentences_.push_back(std::move(sentence));
+  }
+  void add(std::vector<std::string> sentences) {
+    std::move(sentences.begin(), sentences.end(), std::back_inserter(sentences_));
   }
   std::vector<std::string> take() { return std::move(sentences_); }
 
@@ -182,7 +194,7 @@ void check_delivery(Broken& broken, const Session& session, std::size_t i) {
 
 std::vector<std::string> State::check() const {
   Broken broken;
-  for (const auto& [id, stored] : messages_) stored.counted = 0;
+  messages_.for_each([](const StoredMessage& stored) { stored.counted = 0; });
   std::uint64_t queued = 0;
   std::size_t deepest = 0;
   std::uint64_t inflight = 0;
@@ -225,13 +237,13 @@ std::vector<std::string> State::check() const {
   });
   std::uint64_t body_bytes = 0;
   std::size_t tabled = 0;
-  for (const auto& [id, stored] : messages_) {
+  messages_.for_each([&](const StoredMessage& stored) {
     if (stored.tabled) ++tabled;
     broken.unless(stored.counted == stored.references && stored.references > 0, "message ",
-                  std::to_string(number(id)), ": references");
+                  std::to_string(number(stored.id)), ": references");
     broken.unless(stored.body || stored.tabled, "a body that is nowhere");
     if (stored.body) body_bytes += body_cost(stored);
-  }
+  });
   for (const auto& [first, row] : message_rows_) tabled -= row.alive;
   broken.unless(tabled == 0, "the messages of a row are miscounted");
   broken.unless(queued == queues_.messages(), "the number of queued deliveries is miscounted");
@@ -246,6 +258,7 @@ std::vector<std::string> State::check() const {
   broken.unless(filters == subscriptions_.size(), "subscriptions without a session");
   broken.unless(filter_bytes == filter_bytes_, "the bytes of filters are miscounted");
   broken.unless(body_bytes == body_bytes_, "the bytes of bodies are miscounted");
+  broken.add(site_messages_.check());
   return broken.take();
 }
 

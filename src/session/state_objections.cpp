@@ -1,5 +1,5 @@
-// What speaks against a mutation. apply() ENSUREs the same: of a whole log nothing does; whoever
-// goes on behind damage asks first.
+// What speaks against a mutation. apply() ENSUREs the same: of a whole log nothing does; recovery
+// after damage checks first.
 #include "session/state.hpp"
 
 #include <string_view>
@@ -85,6 +85,11 @@ std::string_view objection(const State&, const WillCleared&) {
 std::string_view objection(const State& state, const TermStart& m) {
   const bool later = state.terms().empty() || state.terms().back().term < m.term;
   return later ? "" : "a later term has begun already";
+}
+std::string_view objection(const State& state, const SiteMessageTaken& m) {
+  const SiteMessages& known = state.site_messages();
+  if (m.forgotten > 0 && m.forgotten >= known.blocks().size()) return "its blocks are missing";
+  return known.contains({m.high, m.low}) ? "it was taken already" : "";
 }
 template <class M>
 std::string_view objection(const State& state, const M& m) {

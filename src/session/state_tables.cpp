@@ -80,6 +80,10 @@ TableChanges State::collect_changes(const Position& at) {
     }
   }
   marks_.wills.clear();
+  for (const std::uint64_t number : std::exchange(marks_.site_blocks, {}))
+    if (const SiteBlock* const block = site_messages_.block(number))
+      changes.puts.push_back(
+          sealed(Table::site_messages, site_block_key(number), site_block_fields(*block)));
   changes.puts.push_back(tables_at_row({at, next_message_id_, terms_}));
   return changes;
 }
@@ -137,7 +141,7 @@ void State::collect_messages(TableChanges& changes) {
     const auto found = message_rows_.find(first);
     if (found == message_rows_.end()) continue;
     MessageRow& row = found->second;
-    std::erase_if(row.messages, [this](MessageId id) { return !messages_.contains(id); });
+    std::erase_if(row.messages, [this](MessageId id) { return !holds(id); });
     changes.kept.push_back({first, row.messages});
   }
   marks_.sparse.clear();
@@ -173,13 +177,13 @@ void State::mark_all() {
   message_rows_.clear();
   marks_.unwritten.clear();
   marks_.unwritten_bytes = marks_.waiting_bytes = marks_.waiting_deliveries = 0;
-  for (auto& [id, stored] : messages_) {
+  messages_.for_each([this](StoredMessage& stored) {
     ENSURE(stored.body, "only bodies in memory can be written");
     stored.unlink();
     stored.tabled = false;
     marks_.unwritten.push_back(stored);
     marks_.unwritten_bytes += stored.size;
-  }
+  });
   marks_.unwritten.sort([](const StoredMessage& a, const StoredMessage& b) { return a.id < b.id; });
   for (const auto& session : sessions_) {
     if (!session || !session->durable) continue;
@@ -194,13 +198,7 @@ void State::mark_all() {
   retained_topics_.for_each(
       [this](std::string_view topic, std::uint32_t) { marks_.retained.emplace(topic); });
   for (const auto& [client_id, will] : wills_) marks_.wills.insert(client_id);
-}
-
-void State::forget_marks() {
-  marks_.sessions.clear();  // They stay marked, and are not noted again.
-  marks_.filters.clear();
-  marks_.retained.clear();
-  marks_.wills.clear();
+  for (const SiteBlock& block : site_messages_.blocks()) marks_.site_blocks.insert(block.number);
 }
 
 void State::tables_written() {
@@ -236,6 +234,8 @@ Result<void> State::restore(Table table, ByteView key, ByteView value) {
       return restore_subscription(key, fields);
     case Table::wills:
       return restore_will(key, fields);
+    case Table::site_messages:
+      return restore_site_block(key, fields);
     case Table::meta:
     case Table::messages:
     case Table::queue:
@@ -287,7 +287,7 @@ Result<void> State::restore_messages(ByteView key, ByteView value) {
   if (!message_rows_.empty() && first <= message_rows_.rbegin()->second.messages.back())
     return failure("a later message is there already");
   for (const MessageRef& message : *messages) {
-    StoredMessage& stored = messages_[message->id];
+    StoredMessage& stored = messages_.add(message->id);
     stored.body = message;
     stored.id = message->id;
     stored.expires_at = message->expires_at;
@@ -333,11 +333,11 @@ Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
     return misfit();
   if (!queued && outgoing.find_inflight(row.delivery.packet_id)) return misfit();
   if (row.message != MessageId::none) {
-    const auto found = messages_.find(row.message);
-    if (found == messages_.end())
+    StoredMessage* const found = messages_.find(row.message);
+    if (found == nullptr)
       return failure("message " + std::to_string(number(row.message)) + " is missing");
-    ++found->second.references;
-    row.delivery.stored = &found->second;
+    ++found->references;
+    row.delivery.stored = found;
   }
   if (queued && !row.delivery.tabled) begin_waiting(row.delivery);
   outgoing.restore(std::move(row.delivery));
@@ -350,10 +350,9 @@ Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
 }
 
 Result<void> State::restore_retained(ByteView topic, MessageId id) {
-  const auto found = messages_.find(id);
-  if (found == messages_.end())
-    return failure("its message " + std::to_string(number(id)) + " is missing");
-  if (!found->second.body || found->second.body->topic != topic) return misfit();
+  const StoredMessage* const found = stored(id);
+  if (found == nullptr) return failure("its message " + std::to_string(number(id)) + " is missing");
+  if (!found->body || found->body->topic != topic) return misfit();
   set_retained(refer(id));
   return {};
 }
@@ -369,12 +368,19 @@ Result<void> State::restore_will(ByteView key, Reader& fields) {
   return {};
 }
 
+Result<void> State::restore_site_block(ByteView key, Reader& fields) {
+  std::optional<SiteBlock> block = read_site_block(key, fields);
+  if (!block || !site_messages_.restore(std::move(*block))) return misfit();
+  return {};
+}
+
 void State::finish_restore() {
   std::vector<MessageId> orphans;
-  for (const auto& [id, stored] : messages_)
-    if (stored.references == 0) orphans.push_back(id);
+  messages_.for_each([&orphans](const StoredMessage& stored) {
+    if (stored.references == 0) orphans.push_back(stored.id);
+  });
   for (const MessageId id : orphans) {
-    StoredMessage& stored = messages_.find(id)->second;
+    StoredMessage& stored = *messages_.find(id);
     ++stored.references;
     forget(stored);
   }

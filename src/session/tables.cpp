@@ -13,7 +13,7 @@ constexpr std::size_t kChecksumSize = 4;
 constexpr std::string_view kStateKey = "state";
 
 constexpr std::uint8_t latest_format(Table table) {
-  return table == Table::queue ? kTableFormat : 1;
+  return table == Table::queue || table == Table::messages ? 2 : 1;
 }
 
 std::uint32_t row_checksum(Table table, ByteView key, ByteView bytes) {
@@ -25,7 +25,8 @@ std::uint32_t row_checksum(Table table, ByteView key, ByteView bytes) {
 
 std::string_view name(Table table) {
   constexpr std::array<std::string_view, kTableCount> kNames = {
-      "meta", "sessions", "subscriptions", "messages", "queue", "retained", "wills"};
+      "meta",  "sessions", "subscriptions", "messages",
+      "queue", "retained", "wills",         "site_messages"};
   return kNames[static_cast<std::size_t>(table)];
 }
 

@@ -10,6 +10,7 @@
 //   queue          u32 session | u64 block            the deliveries of one block
 //   retained       topic                              message
 //   wills          client id                          the will, when it is due
+//   site_messages  u64 block                          digests of messages that other sites sent
 //
 // Every value is: u8 format | fields | u32 checksum of table, key and all before. Numbers in keys
 // are big-endian, so that the queue of a session is one range, oldest first. What takes a row for
@@ -30,7 +31,8 @@
 
 namespace tandemq {
 
-inline constexpr std::uint8_t kTableFormat = 2;  // Since 2 a row of the queue is a whole block.
+// Since 2 a row of the queue is a whole block. 3 has added Message::via and site_messages.
+inline constexpr std::uint8_t kTableFormat = 3;
 
 // In the order in which they have to be loaded: a row refers to rows of earlier tables only.
 enum class Table : std::uint8_t {
@@ -41,6 +43,7 @@ enum class Table : std::uint8_t {
   queue,
   retained,
   wills,
+  site_messages,
   count
 };
 inline constexpr std::size_t kTableCount = static_cast<std::size_t>(Table::count);

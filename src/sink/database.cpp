@@ -1,6 +1,6 @@
 #include "sink/database.hpp"
 
-#include "config/files.hpp"
+#include "config/text_files.hpp"
 #include "sink/sink_columns.hpp"
 #include "sink/sink_errors.hpp"
 

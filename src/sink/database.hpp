@@ -1,5 +1,5 @@
 // Database: the connection to PostgreSQL, by libpq. Each call waits for the answer, so it has a
-// thread of its own. A lost connection is made anew by the next call.
+// thread of its own. The next call restores a lost connection.
 // Owned by a SinkService; used by its database thread alone.
 #pragma once
 

@@ -1,7 +1,7 @@
 // tandemq-sink-postgresql: writes the messages of a tandemq on this machine to a table. Exit codes:
 // 0 after a signal or an answer, 1 if the configuration is wrong.
 #include "base/version.hpp"
-#include "config/files.hpp"
+#include "config/text_files.hpp"
 #include "sink/sink_columns.hpp"
 #include "sink/sink_service.hpp"
 #include "sink/sink_settings.hpp"

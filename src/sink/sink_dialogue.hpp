@@ -35,7 +35,7 @@ class SinkDialogue {
   std::vector<std::string> take_warnings();  // Sentences for the log.
   // Why the connection has to end, as a clause; empty as long as it goes on.
   [[nodiscard]] const std::string& end() const { return end_; }
-  // It will end so each time, before somebody changes something.
+  // It ends in this way each time, until a setting changes.
   [[nodiscard]] bool was_refused() const { return refused_; }
   [[nodiscard]] bool serves() const { return phase_ == Phase::serving && end_.empty(); }
 

@@ -1,6 +1,6 @@
 #include "sink/sink_link.hpp"
 
-#include "config/files.hpp"
+#include "config/text_files.hpp"
 #include "mqtt/decode.hpp"
 #include "mqtt/encode.hpp"
 #include "mqtt/frame.hpp"
@@ -52,11 +52,11 @@ struct SinkLink::Wire : std::enable_shared_from_this<Wire> {
   void go_on() {
     if (link == nullptr) return;
     if (std::vector<SinkRow> rows = dialogue.take_rows(); !rows.empty())
-      link->ports_.rows(std::move(rows));
+      link->callbacks_.rows(std::move(rows));
     for (const mqtt::Packet& packet : dialogue.take_packets())
       mqtt::encode(packet, mqtt::Version::v5, unsent);
-    for (const std::string& warning : dialogue.take_warnings()) link->ports_.warn(warning);
-    if (dialogue.serves() && !std::exchange(served, true)) link->ports_.changed();
+    for (const std::string& warning : dialogue.take_warnings()) link->callbacks_.warn(warning);
+    if (dialogue.serves() && !std::exchange(served, true)) link->callbacks_.changed();
     if (!dialogue.end().empty()) {
       SinkLink* const owner = link;
       close();
@@ -78,7 +78,7 @@ struct SinkLink::Wire : std::enable_shared_from_this<Wire> {
   }
 
   void read() {
-    if (reading || !link->ports_.has_room()) return;
+    if (reading || !link->callbacks_.has_room()) return;
     reading = true;
     stream->socket.async_read_some(
         asio::buffer(buffer),
@@ -133,8 +133,8 @@ struct SinkLink::Wire : std::enable_shared_from_this<Wire> {
   bool served = false;
 };
 
-SinkLink::SinkLink(asio::io_context& io, const SinkSettings& settings, Ports ports)
-    : io_(io), settings_(settings), ports_(std::move(ports)), timer_(io) {}
+SinkLink::SinkLink(asio::io_context& io, const SinkSettings& settings, Callbacks callbacks)
+    : io_(io), settings_(settings), callbacks_(std::move(callbacks)), timer_(io) {}
 
 SinkLink::~SinkLink() {
   if (dialer_) dialer_->cancel();
@@ -186,8 +186,8 @@ void SinkLink::ended(const std::string& why, bool refused) {
   const bool is_new = connected() || why != why_;
   const std::shared_ptr<Wire> wire = std::exchange(wire_, nullptr);  // It may have called us.
   why_ = why;
-  if (wire) ports_.lost();
-  if (is_new) ports_.changed();
+  if (wire) callbacks_.lost();
+  if (is_new) callbacks_.changed();
   retry_in(refused ? kRetryRefused_ms : kRetry_ms);
 }
 

@@ -23,7 +23,7 @@ namespace tandemq {
 
 class SinkLink {
  public:
-  struct Ports {
+  struct Callbacks {
     std::function<void(std::vector<SinkRow>&&)> rows;  // The broker has sent them.
     std::function<bool()> has_room;                    // For more.
     std::function<void()> lost;     // The connection: the broker sends again what it has sent.
@@ -31,7 +31,7 @@ class SinkLink {
     std::function<void(const std::string&)> warn;  // A sentence for the log.
   };
 
-  SinkLink(asio::io_context& io, const SinkSettings& settings, Ports ports);
+  SinkLink(asio::io_context& io, const SinkSettings& settings, Callbacks callbacks);
   ~SinkLink();
   SinkLink(const SinkLink&) = delete;
   SinkLink& operator=(const SinkLink&) = delete;
@@ -52,7 +52,7 @@ class SinkLink {
 
   asio::io_context& io_;
   const SinkSettings& settings_;
-  const Ports ports_;
+  const Callbacks callbacks_;
   asio::steady_timer timer_;  // Of the next try, or the one under way.
   std::shared_ptr<Dialer> dialer_;
   std::shared_ptr<Wire> wire_;

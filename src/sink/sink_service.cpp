@@ -17,10 +17,10 @@ constexpr std::int64_t kLook_ms = 30'000;  // Also on the standby: it finds a wr
 
 }  // namespace
 
-SinkService::SinkService(asio::io_context& io, const SinkSettings& settings, Ports ports)
+SinkService::SinkService(asio::io_context& io, const SinkSettings& settings, Callbacks callbacks)
     : io_(io),
       settings_(settings),
-      ports_(std::move(ports)),
+      callbacks_(std::move(callbacks)),
       database_(settings_),
       queue_(settings_.batch),
       link_(io, settings_,
@@ -29,7 +29,7 @@ SinkService::SinkService(asio::io_context& io, const SinkSettings& settings, Por
                feed();
              },
              [this] { return queue_.bytes() < kHeldBytes; }, [this] { queue_.connection_lost(); },
-             [this] { tell_broker_state(); }, ports_.warn}),
+             [this] { tell_broker_state(); }, callbacks_.warn}),
       timer_(io) {}
 
 void SinkService::start() {
@@ -56,7 +56,7 @@ void SinkService::write(std::vector<SinkRow>&& batch) {
 void SinkService::take_result(std::vector<SinkRow>&& batch, const StoredRows& result) {
   writing_ = false;
   rows_ += result.rows;
-  for (const std::string& sentence : result.refused) ports_.warn(sentence);
+  for (const std::string& sentence : result.refused) callbacks_.warn(sentence);
   set_database_state(result.failure);
   if (!batch.empty() && result.failure.empty()) {
     link_.acknowledge(queue_.written());
@@ -69,9 +69,10 @@ void SinkService::take_result(std::vector<SinkRow>&& batch, const StoredRows& re
 void SinkService::set_database_state(const std::string& why) {
   const bool is_new = why != database_why_;
   database_why_ = why;
-  if (is_new && why.empty()) ports_.inform("The database takes rows for " + settings_.table + ".");
+  if (is_new && why.empty())
+    callbacks_.inform("The database takes rows for " + settings_.table + ".");
   if (is_new && !why.empty())
-    ports_.warn("The database takes no rows, so messages wait in the broker: " + why);
+    callbacks_.warn("The database takes no rows, so messages wait in the broker: " + why);
   pause_ms_ = why.empty() ? 0 : std::clamp(pause_ms_ * 2, kPauseMin_ms, kPauseMax_ms);
   if (!is_new && why.empty()) return;
   look_in(why.empty() ? kLook_ms : pause_ms_);
@@ -90,10 +91,10 @@ void SinkService::look_in(std::int64_t ms) {
 
 void SinkService::tell_broker_state() {
   if (link_.connected()) {
-    ports_.inform("Connected to the broker at " + settings_.broker + ".");
+    callbacks_.inform("Connected to the broker at " + settings_.broker + ".");
   } else {
-    ports_.inform("Waits for the broker at " + settings_.broker +
-                  ", as on the standby of a pair: " + link_.why());
+    callbacks_.inform("Waits for the broker at " + settings_.broker +
+                      ", as on the standby of a pair: " + link_.why());
   }
   tell_status();
 }
@@ -103,7 +104,7 @@ void SinkService::tell_status() {
   if (!link_.connected()) status = "Waits for the broker: " + link_.why();
   if (database_why_.value_or("") != "")
     status = "Messages wait, the database takes none: " + *database_why_;
-  if (std::exchange(status_, status) != status) ports_.set_status(status);
+  if (std::exchange(status_, status) != status) callbacks_.set_status(status);
 }
 
 }  // namespace tandemq

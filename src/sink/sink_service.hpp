@@ -22,13 +22,13 @@ namespace tandemq {
 
 class SinkService {
  public:
-  struct Ports {
+  struct Callbacks {
     std::function<void(const std::string&)> inform;  // Sentences for the log.
     std::function<void(const std::string&)> warn;
     std::function<void(const std::string&)> set_status;  // A line for `systemctl status`.
   };
 
-  SinkService(asio::io_context& io, const SinkSettings& settings, Ports ports);
+  SinkService(asio::io_context& io, const SinkSettings& settings, Callbacks callbacks);
 
   void start();
 
@@ -43,7 +43,7 @@ class SinkService {
 
   asio::io_context& io_;
   const SinkSettings settings_;
-  const Ports ports_;
+  const Callbacks callbacks_;
   Database database_;  // Of the thread in pool_.
   SinkQueue queue_;
   SinkLink link_;

@@ -2,7 +2,7 @@
 
 #include "base/edit_distance.hpp"
 #include "base/utf8.hpp"
-#include "config/listener_url.hpp"
+#include "config/host_port.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

@@ -4,9 +4,9 @@
 //   group:  u32 0xFFFFFFFF | u64 lsn of its first record | u64 synced | u32 checksum | record | ...
 //   record: u32 size | u32 checksum of its lsn and bytes | the bytes
 //
-// A group is one write. `synced` is the last record that was on the disk by then. It tells damage
-// from a tail that a loss of power tore: what was on the disk before a later write was not torn.
-// Plain functions and a reader; one thread at a time.
+// A group is one write. `synced` is the last record that was on the disk by then. It distinguishes
+// damage from an end that a power loss has cut: what was on the disk before a later write was not
+// torn. Plain functions and a reader; one thread at a time.
 #pragma once
 
 #include "base/wire.hpp"

@@ -44,7 +44,7 @@ class LogFiles {
   Result<void> read(Lsn from, const Visit& visit) const;
   void trim(Lsn before);
   void cut(Lsn from);
-  // No file is deleted as long as it lives.
+  // No file is deleted while it exists.
   [[nodiscard]] std::shared_ptr<const void> hold() const { return held_; }
   // To another folder, held meanwhile. The same files where the file system can share them.
   Result<void> copy_to(const std::string& folder) const;

@@ -7,7 +7,7 @@
 // moment; before a row is written, the log is on the disk up to where that row stands. So a crash
 // takes the tables back to an earlier position, and a recovery replays the log from there: at most
 // kReplayBytes or kReplayRecords, and what one round adds.
-// Owner: node; who may call what from which thread stands in store.hpp. What is written here in
+// Owner: node; store.hpp says which thread may call what. What is written here in
 // addition may be called by any thread.
 #pragma once
 
@@ -33,9 +33,9 @@ namespace tandemq {
 
 struct RocksOptions {
   std::string folder;  // Its parent has to exist.
-  // Set: what cannot be read is skipped and told, and a database that cannot be opened because it
-  // is damaged is rebuilt from what is left of it. Null: both are errors. Damaged files stay where
-  // they are, and would stop a compaction: what was read belongs in a new store.
+  // Set: unreadable data are skipped and reported, and a database that is too damaged to be opened
+  // is rebuilt from what is left. Null: both are errors. Damaged files stay where they are, and
+  // would stop a compaction: what was read belongs in a new store.
   std::function<void(const std::string& sentence)> skipped;
   bool may_rebuild = true;  // False: `skipped` is for reading; a damaged database is an error.
   bool create_if_missing = true;

@@ -76,7 +76,7 @@ rocksdb::Status open_database(const RocksOptions& options, const rocksdb::DBOpti
   return status;
 }
 
-// From the gentlest to the last resort; what it does to damage is told.
+// From the gentlest to the last resort; what it does about damage is reported.
 rocksdb::Status open_or_rebuild(const RocksOptions& options, std::unique_ptr<rocksdb::DB>& db,
                                 Families& families) {
   rocksdb::DBOptions settings = database_options(options);
@@ -139,7 +139,7 @@ Result<void> RocksStore::take_old_log() {
   const auto visit = [&](ByteView key, ByteView value) {
     Record record;
     record.position.lsn = Reader(key).u64();
-    // Behind a hole the log would begin anew: what is before it ends there.
+    // After a gap the log would start again: what is before it ends there.
     if (!records.empty() && record.position.lsn != records.back().position.lsn + 1) return false;
     record.bytes = value;
     bytes += value.size();

@@ -15,7 +15,7 @@
 namespace tandemq {
 namespace {
 
-// Bytes behind the common beginning of two keys that the search tells apart.
+// Bytes after the common beginning of two keys that the search distinguishes.
 constexpr std::size_t kSearchBytes = 24;
 
 std::string shown(ByteView key) {
@@ -117,7 +117,7 @@ class RocksSnapshot final : public TableSnapshot {
   RocksSnapshot(const RocksSnapshot&) = delete;
   RocksSnapshot& operator=(const RocksSnapshot&) = delete;
 
-  // Damage is an error here also for a store that skips it: an image has all rows or is none.
+  // Damage is an error here also for a store that skips it: a snapshot has all rows or is none.
   Result<void> read(Table table, ByteView after,
                     const std::function<bool(ByteView key, ByteView value)>& visit) const override {
     ENSURE(table < Table::count, "there is such a table");

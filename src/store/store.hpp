@@ -19,8 +19,8 @@
 
 namespace tandemq {
 
-// The tables as they stood at one moment, however they change meanwhile. It costs room on the disk
-// as long as it lives, and must not outlive its store. One thread at a time.
+// The tables as they stood at one moment, however they change meanwhile. It takes space on the disk
+// while it exists, and must not outlive its store. One thread at a time.
 class TableSnapshot {
  public:
   virtual ~TableSnapshot() = default;

@@ -1,5 +1,5 @@
-// near_miss: why a topic filter does not match a topic although somebody probably meant it to:
-// upper case, a blank, a hyphen, a slash too many, a level too few. Pure functions over text.
+// near_miss: why a topic filter does not match a topic although it was probably meant to: upper
+// case, a blank, a hyphen, a slash too many, a level too few. Pure functions over text.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// SlotTable: a flat hash table from a 32-bit hash to numbers of records that somebody else keeps
-// and compares. 8 bytes a slot, linear probing, no tombstones; grows and shrinks by powers of two
+// SlotTable: a flat hash table from a 32-bit hash to numbers of records, which the caller keeps and
+// compares. 8 bytes a slot, linear probing, no tombstones; grows and shrinks by powers of two
 // without looking at the records. Number 0 means none. Not shared between threads.
 #pragma once
 

@@ -11,7 +11,7 @@ namespace tandemq {
 
 namespace {
 
-// Text up to this size lives inside std::string.
+// Text up to this size is stored inside std::string.
 constexpr std::size_t kInlineSize = 15;
 
 std::size_t level_cost(std::string_view level) {
@@ -25,7 +25,8 @@ auto group_place(Groups& groups, std::string_view name) {
                           [](const auto& group, std::string_view n) { return group->name < n; });
 }
 
-auto member_place(std::vector<Subscription>& members, SessionId session) {
+template <class Members>
+auto member_place(Members& members, SessionId session) {
   return std::find_if(members.begin(), members.end(),
                       [session](const Subscription& each) { return each.session == session; });
 }
@@ -107,20 +108,27 @@ const std::vector<Subscription>* SubscriptionIndex::shared_members(std::uint64_t
   return place == groups_.end() ? nullptr : &place->second->members;
 }
 
-const Subscription* SubscriptionIndex::find(std::string_view filter, SessionId session) const {
+const std::vector<Subscription>* SubscriptionIndex::shared_members(std::string_view filter) const {
   const auto shared = split_shared(filter);
-  const std::uint32_t id = find_filter(shared ? shared->filter : filter);
+  const std::uint32_t id = shared ? find_filter(shared->filter) : 0;
+  if (id == 0 || !filters_[id].crowd) return nullptr;
+  const auto& groups = filters_[id].crowd->groups;
+  const auto group = group_place(groups, shared->group);
+  return group == groups.end() || (*group)->name != shared->group ? nullptr : &(*group)->members;
+}
+
+const Subscription* SubscriptionIndex::find(std::string_view filter, SessionId session) const {
+  if (is_shared(filter)) {
+    const std::vector<Subscription>* const members = shared_members(filter);
+    if (members == nullptr) return nullptr;
+    const auto member = member_place(*members, session);
+    return member == members->end() ? nullptr : &*member;
+  }
+  const std::uint32_t id = find_filter(filter);
   if (id == 0) return nullptr;
   const Filter& found = filters_[id];
-  if (!shared) {
-    if (found.crowd) return found.crowd->direct.find(session);
-    return found.only.session == session ? &found.only : nullptr;
-  }
-  if (!found.crowd) return nullptr;
-  const auto group = group_place(found.crowd->groups, shared->group);
-  if (group == found.crowd->groups.end() || (*group)->name != shared->group) return nullptr;
-  const auto member = member_place((*group)->members, session);
-  return member == (*group)->members.end() ? nullptr : &*member;
+  if (found.crowd) return found.crowd->direct.find(session);
+  return found.only.session == session ? &found.only : nullptr;
 }
 
 std::size_t SubscriptionIndex::memory_size() const {

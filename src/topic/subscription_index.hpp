@@ -62,6 +62,8 @@ class SubscriptionIndex {
 
   // The members of a group in order of joining; null if the group has none left.
   const std::vector<Subscription>* shared_members(std::uint64_t group_key) const;
+  // The same, by "$share/GROUP/FILTER".
+  const std::vector<Subscription>* shared_members(std::string_view filter) const;
   // The subscription of this session to exactly this filter; null if there is none.
   const Subscription* find(std::string_view filter, SessionId session) const;
 

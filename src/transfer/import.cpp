@@ -2,7 +2,7 @@
 
 #include "access/lines.hpp"
 #include "broker/deliver.hpp"
-#include "broker/leave.hpp"
+#include "broker/ending.hpp"
 #include "broker/retain.hpp"
 #include "broker/will.hpp"
 #include "topic/name.hpp"
@@ -21,18 +21,15 @@ std::string client_of(std::string_view client) {
   return "The client " + quoted(client);
 }
 
-bool is_connected(const Turn& turn, const Session& session) {
-  return turn.world.connections.of(session.id) != nullptr;
+bool is_connected(const Step& step, const Session& session) {
+  return step.context.clients.connections.of(session.id) != nullptr;
 }
 
 // Why these settings do not grant the subscription; empty if they do.
-std::string objection_to(const Turn& turn, const Session& session, const SubscriptionLine& line) {
-  const MqttConfig& mqtt = turn.world.config.mqtt;
-  const LimitsConfig& limits = turn.world.config.limits;
+std::string objection_to(const Step& step, const Session& session, const SubscriptionLine& line) {
+  const LimitsConfig& limits = step.context.policy.config.limits;
   const auto shared = split_shared(line.filter);
   const std::string_view inner = shared ? shared->filter : std::string_view(line.filter);
-  if (shared && !mqtt.shared_available) return "mqtt.shared_available is off.";
-  if (has_wildcard(inner) && !mqtt.wildcard_available) return "mqtt.wildcard_available is off.";
   if (!is_valid_filter(inner, {limits.topic_levels_max, UINT16_MAX}))
     return "The filter has more levels than limits.topic_levels_max.";
   if (session.filters.size() >= limits.subscriptions_max && !session.filters.contains(line.filter))
@@ -40,11 +37,11 @@ std::string objection_to(const Turn& turn, const Session& session, const Subscri
   return {};
 }
 
-std::string objection_to(const Turn& turn, const Session& session, const QueuedLine& line) {
+std::string objection_to(const Step& step, const Session& session, const QueuedLine& line) {
   const Outgoing& outgoing = session.outgoing;
-  if (static_cast<std::uint8_t>(line.qos) > turn.world.config.limits.max_qos)
+  if (static_cast<std::uint8_t>(line.qos) > step.context.policy.config.limits.max_qos)
     return "mqtt.max_qos does not allow its QoS.";
-  if (line.qos == mqtt::QoS::at_most_once && !turn.world.config.mqtt.queue_qos0)
+  if (line.qos == mqtt::QoS::at_most_once && !step.context.policy.config.mqtt.queue_qos0)
     return "mqtt.queue_qos0 is off, so a message of QoS 0 does not wait.";
   if (line.packet_id == 0) return {};
   if (outgoing.queued_count() > 0) return "What is in flight stands before what waits.";
@@ -53,42 +50,42 @@ std::string objection_to(const Turn& turn, const Session& session, const QueuedL
   return {};
 }
 
-bool has_newer(const Turn& turn, const Message& retained) {
-  const MessageRef here = turn.state.find_retained(retained.topic);
+bool has_newer(const Step& step, const Message& retained) {
+  const MessageRef here = step.state.find_retained(retained.topic);
   return here && here->published_at > retained.published_at;
 }
 
-std::string objection_to(const Turn& turn, const Message& message) {
-  const Config& config = turn.world.config;
+std::string objection_to(const Step& step, const Message& message) {
+  const Config& config = step.context.policy.config;
   if (!config.mqtt.retain_available) return "mqtt.retain_available is off.";
   if (message.payload.empty()) return "An empty message cannot be a retained one.";
-  if (has_newer(turn, message))
+  if (has_newer(step, message))
     return "The retained message that " + tandemq::quoted(message.topic) +
            " has here is newer; it stays.";
-  const Limit limit = retain_obstacle(turn.world, message.topic, message.size());
+  const Limit limit = retain_obstacle(step.context, message.topic, message.size());
   if (limit != Limit::count) return std::string(full_text(limit)) + ".";
   return {};
 }
 
 // A delivery that its receiver has already needs no message, but has to have had one.
-void put_released(Turn& turn, Queued queued) {
+void put_released(Step& step, Queued queued) {
   Message message;
-  message.id = turn.state.next_message_id();
+  message.id = step.state.next_message_id();
   message.qos = mqtt::QoS::exactly_once;
-  message.published_at = turn.now;
+  message.published_at = step.now;
   queued.message = message.id;
-  turn.apply(MessageStored{std::make_shared<const Message>(std::move(message))});
-  turn.apply(queued);
-  turn.apply(Released{queued.session, queued.packet_id});
+  step.apply(MessageStored{std::make_shared<const Message>(std::move(message))});
+  step.apply(queued);
+  step.apply(Released{queued.session, queued.packet_id});
 }
 
 }  // namespace
 
-Result<ImportReport> Importer::take(Turn& turn, const std::vector<Line>& page) {
-  if (turn.world.disk_low) return failure("The disk of the broker is nearly full.");
+Result<ImportReport> Importer::take(Step& step, const std::vector<Line>& page) {
+  if (step.context.backpressure.disk_low) return failure("The disk of the broker is nearly full.");
   ImportReport report;
   for (std::size_t i = 0; i < page.size(); ++i) {
-    const auto taken = std::visit([&](const auto& line) { return take_line(turn, line); }, page[i]);
+    const auto taken = std::visit([&](const auto& line) { return take_line(step, line); }, page[i]);
     if (!taken) {
       report.refused.push_back({i, taken.error().text});
     } else if (*taken == Taken::expired) {
@@ -103,13 +100,13 @@ Result<ImportReport> Importer::take(Turn& turn, const std::vector<Line>& page) {
 }
 
 // What follows has ids of its own. Sessions of an imported file were opened when it was written, so
-// that a second import of it is noticed and gives nobody a message twice.
-Result<Importer::Taken> Importer::take_line(Turn& turn, const HeaderLine& line) {
+// a second import of it is noticed and repeats no message.
+Result<Importer::Taken> Importer::take_line(Step& step, const HeaderLine& line) {
   messages_.clear();
   kept_.clear();
   kept_bytes_ = 0;
   if (here_ == SessionHere::merge)
-    turn.state.for_each_session([&](const Session& session) {
+    step.state.for_each_session([&](const Session& session) {
       imported_before_ = imported_before_ || session.opened_at == line.exported_at;
     });
   return Taken::yes;
@@ -120,8 +117,8 @@ bool Importer::is_imported(const Session& session) const {
   return found != sessions_.end() && found->second == session.opened_at;
 }
 
-bool Importer::is_merged(const Turn& turn, const Session& session) const {
-  return merged_.contains(session.id) || is_connected(turn, session);
+bool Importer::is_merged(const Step& step, const Session& session) const {
+  return merged_.contains(session.id) || is_connected(step, session);
 }
 
 // A session that ends with its connection has ended the old one.
@@ -132,64 +129,64 @@ Importer::Taken Importer::merge(const Session& session) {
   return Taken::yes;
 }
 
-Result<void> Importer::make_room(Turn& turn, const SessionLine& line) {
-  const Session* session = turn.state.find_session(line.client);
+Result<void> Importer::make_room(Step& step, const SessionLine& line) {
+  const Session* session = step.state.find_session(line.client);
   if (session == nullptr) return {};
-  if (is_connected(turn, *session))
+  if (is_connected(step, *session))
     return failure(client_of(line.client) + std::string(kConnected));
   if (is_imported(*session)) return failure(client_of(line.client) + " has two session lines.");
   if (here_ != SessionHere::replace)
     return failure(client_of(line.client) + " has a session here." + std::string(kReplace));
-  end_session(turn, session->id, DropReason::session_ended);
+  end_session_at_once(step, session->id, DropReason::session_ended);
   return {};
 }
 
-Result<Importer::Taken> Importer::take_line(Turn& turn, const SessionLine& line) {
+Result<Importer::Taken> Importer::take_line(Step& step, const SessionLine& line) {
   if (line.expiry_s == 0)
     return failure("The session of " + tandemq::quoted(line.client) + " ends with its connection.");
-  const Session* here = turn.state.find_session(line.client);
+  const Session* here = step.state.find_session(line.client);
   if (here != nullptr && here_ == SessionHere::merge) return merge(*here);
-  if (auto made = make_room(turn, line); !made) return tl::unexpected(std::move(made.error()));
-  const SessionId id = turn.state.free_session_id();
-  const Instant opened_at = line.opened_at.is_never() ? turn.now : line.opened_at;
+  if (auto made = make_room(step, line); !made) return tl::unexpected(std::move(made.error()));
+  const SessionId id = step.state.free_session_id();
+  const Instant opened_at = line.opened_at.is_never() ? step.now : line.opened_at;
   const std::uint32_t expiry_s =
-      std::min(line.expiry_s, turn.world.config.limits.session_expiry_max_s);
-  turn.apply(SessionOpened{id, line.client, line.user, expiry_s, opened_at, true});
-  for (const std::uint16_t packet_id : line.incoming) turn.apply(IncomingTaken{id, packet_id});
-  turn.apply(SessionSuspended{id, expiry_s, turn.now});
-  turn.watch(turn.state.session(id)->expires_at(), {Due::Kind::session, index(id), {}});
+      std::min(line.expiry_s, step.context.policy.config.limits.session_expiry_max_s);
+  step.apply(SessionOpened{id, line.client, line.user, expiry_s, opened_at, true});
+  for (const std::uint16_t packet_id : line.incoming) step.apply(IncomingTaken{id, packet_id});
+  step.apply(SessionSuspended{id, expiry_s, step.now});
+  step.watch(step.state.session(id)->expires_at(), {Due::Kind::session, index(id), {}});
   sessions_[id] = opened_at;
   return Taken::yes;
 }
 
-Result<const Session*> Importer::session_of(const Turn& turn, std::string_view client) const {
-  const Session* session = turn.state.find_session(client);
+Result<const Session*> Importer::session_of(const Step& step, std::string_view client) const {
+  const Session* session = step.state.find_session(client);
   if (session == nullptr)
     return failure(client_of(client) + " has no session; its line stands before what names it.");
   if (here_ == SessionHere::merge) return is_imported(*session) ? session : nullptr;
-  if (is_connected(turn, *session)) return failure(client_of(client) + std::string(kConnected));
+  if (is_connected(step, *session)) return failure(client_of(client) + std::string(kConnected));
   if (!is_imported(*session))
     return failure(client_of(client) + " has a session here that is not of this import.");
   return session;
 }
 
-Result<Importer::Taken> Importer::take_line(Turn& turn, const SubscriptionLine& line) {
-  const auto session = session_of(turn, line.client);
+Result<Importer::Taken> Importer::take_line(Step& step, const SubscriptionLine& line) {
+  const auto session = session_of(step, line.client);
   if (!session) return tl::unexpected(session.error());
   if (*session == nullptr ||
       (merged_.contains((*session)->id) && (*session)->filters.contains(line.filter)))
     return Taken::kept;
-  const std::string objection = objection_to(turn, **session, line);
+  const std::string objection = objection_to(step, **session, line);
   if (!objection.empty()) return failure(objection);
   SubscriptionOptions options = line.options;
-  options.qos = std::min(options.qos, turn.world.config.limits.max_qos);
-  turn.apply(Subscribed{(*session)->id, line.filter, encode_options(options), line.identifier});
+  options.qos = std::min(options.qos, step.context.policy.config.limits.max_qos);
+  step.apply(Subscribed{(*session)->id, line.filter, encode_options(options), line.identifier});
   return Taken::yes;
 }
 
-Result<Importer::Taken> Importer::take_line(Turn& turn, const MessageLine& line) {
+Result<Importer::Taken> Importer::take_line(Step& step, const MessageLine& line) {
   const std::string& topic = line.message->topic;
-  if (!is_valid_name(topic, {turn.world.config.limits.topic_levels_max, UINT16_MAX}))
+  if (!is_valid_name(topic, {step.context.policy.config.limits.topic_levels_max, UINT16_MAX}))
     return failure("The topic has more levels than limits.topic_levels_max.");
   if (is_reserved(topic)) return failure(std::string(kReservedWhy) + ".");
   if (messages_.contains(line.message->id))
@@ -217,34 +214,34 @@ Result<Importer::Known*> Importer::find(MessageId id) {
                  " has no line before this one, or it was refused.");
 }
 
-Result<const StoredMessage*> Importer::store(Turn& turn, Known& known, bool with_body) {
-  const StoredMessage* stored = turn.state.stored(known.stored);
+Result<const StoredMessage*> Importer::store(Step& step, Known& known, bool with_body) {
+  const StoredMessage* stored = step.state.stored(known.stored);
   if (stored != nullptr && (stored->body || !with_body)) return stored;
-  // It is new, or all who had it have acknowledged it since.
+  // It is new, or all its receivers have acknowledged it since.
   if (!known.body)
     return failure("Its message stands more than 64 MB before this line; move it nearer.");
   auto message = std::make_shared<Message>(*known.body);
-  message->id = known.stored = turn.state.next_message_id();
-  turn.apply(MessageStored{std::move(message)});
-  return turn.state.stored(known.stored);
+  message->id = known.stored = step.state.next_message_id();
+  step.apply(MessageStored{std::move(message)});
+  return step.state.stored(known.stored);
 }
 
-std::string Importer::limit_reached(const Turn& turn, const Session& session, const Known& known) {
-  if (!is_full(turn.world, session, known.size)) return {};
+std::string Importer::limit_reached(const Step& step, const Session& session, const Known& known) {
+  if (!is_full(step.context, session, known.size)) return {};
   return "The queue of " + tandemq::quoted(session.client_id) +
          " is full, see limits.max_queued_messages and limits.max_queued_bytes.";
 }
 
-Result<Importer::Taken> Importer::take_line(Turn& turn, const QueuedLine& of_file) {
-  const auto session = session_of(turn, of_file.client);
+Result<Importer::Taken> Importer::take_line(Step& step, const QueuedLine& of_file) {
+  const auto session = session_of(step, of_file.client);
   if (!session) return tl::unexpected(session.error());
   if (*session == nullptr) return Taken::kept;
   QueuedLine line = of_file;
-  if (here_ == SessionHere::merge && is_merged(turn, **session)) {
+  if (here_ == SessionHere::merge && is_merged(step, **session)) {
     if (line.released) return Taken::kept;
     line.packet_id = 0;
   }
-  if (std::string objection = objection_to(turn, **session, line); !objection.empty())
+  if (std::string objection = objection_to(step, **session, line); !objection.empty())
     return failure(std::move(objection));
   Queued queued;
   queued.session = (*session)->id;
@@ -255,66 +252,68 @@ Result<Importer::Taken> Importer::take_line(Turn& turn, const QueuedLine& of_fil
   queued.share = line.share;
   queued.subscription_ids = line.identifiers;
   if (line.released) {
-    put_released(turn, std::move(queued));
+    put_released(step, std::move(queued));
     return Taken::yes;
   }
   const auto known = find(line.message);
   if (!known) return tl::unexpected(known.error());
-  if (line.packet_id == 0 && (*known)->expires_at <= turn.now) return Taken::expired;
-  if (std::string full = limit_reached(turn, **session, **known);
+  if (line.packet_id == 0 && (*known)->expires_at <= step.now) return Taken::expired;
+  if (std::string full = limit_reached(step, **session, **known);
       line.packet_id == 0 && !full.empty())
     return failure(std::move(full));
-  const auto stored = store(turn, **known, false);
+  const auto stored = store(step, **known, false);
   if (!stored) return tl::unexpected(stored.error());
   queued.message = (*stored)->id;
-  turn.apply(queued);
-  if (Connection* connection = turn.world.connections.of((*session)->id); connection != nullptr)
-    pump(turn, *connection);
+  step.apply(queued);
+  if (Connection* connection = step.context.clients.connections.of((*session)->id);
+      connection != nullptr)
+    pump(step, *connection);
   return Taken::yes;
 }
 
-Result<Importer::Taken> Importer::take_line(Turn& turn, const RetainedLine& line) {
+Result<Importer::Taken> Importer::take_line(Step& step, const RetainedLine& line) {
   const auto known = find(line.message);
   if (!known) return tl::unexpected(known.error());
-  if ((*known)->expires_at <= turn.now) return Taken::expired;
-  const StoredMessage* here = turn.state.stored((*known)->stored);
+  if ((*known)->expires_at <= step.now) return Taken::expired;
+  const StoredMessage* here = step.state.stored((*known)->stored);
   const MessageRef body = (*known)->body || here == nullptr ? (*known)->body : here->body;
   if (body) {
-    if (here_ == SessionHere::merge && has_newer(turn, *body)) return Taken::kept;
-    std::string objection = objection_to(turn, *body);
+    if (here_ == SessionHere::merge && has_newer(step, *body)) return Taken::kept;
+    std::string objection = objection_to(step, *body);
     if (!objection.empty()) return failure(std::move(objection));
   }
-  const auto stored = store(turn, **known, true);
+  const auto stored = store(step, **known, true);
   if (!stored) return tl::unexpected(stored.error());
-  turn.apply(RetainedSet{(*stored)->id});
-  turn.watch((*stored)->expires_at, {Due::Kind::retained, 0, (*stored)->body->topic});
+  step.apply(RetainedSet{(*stored)->id});
+  step.watch((*stored)->expires_at, {Due::Kind::retained, 0, (*stored)->body->topic});
   return Taken::yes;
 }
 
-Result<Importer::Taken> Importer::take_line(Turn& turn, const WillLine& line) {
+Result<Importer::Taken> Importer::take_line(Step& step, const WillLine& line) {
   const std::string& client = line.will.client_id;
-  const Session* session = turn.state.find_session(client);
+  const Session* session = step.state.find_session(client);
   if (here_ == SessionHere::merge &&
-      (turn.state.wills().contains(client) ||
-       (session != nullptr && (!is_imported(*session) || is_merged(turn, *session)))))
+      (step.state.wills().contains(client) ||
+       (session != nullptr && (!is_imported(*session) || is_merged(step, *session)))))
     return Taken::kept;
-  if (session != nullptr && is_connected(turn, *session))
+  if (session != nullptr && is_connected(step, *session))
     return failure(client_of(client) + std::string(kConnected));
   if (session != nullptr && !is_imported(*session))
     return failure(client_of(client) + " has a session here that is not of this import.");
-  if (turn.state.wills().contains(client) && here_ != SessionHere::replace)
+  if (step.state.wills().contains(client) && here_ != SessionHere::replace)
     return failure(client_of(client) + " has a will here." + std::string(kReplace));
   mqtt::Will will;
   will.topic = line.will.message->topic;
   will.qos = line.will.message->qos;
   will.retain = line.will.message->retain;
-  const mqtt::ReasonCode problem = will_problem(turn.world, turn.world.config.limits, will);
+  const mqtt::ReasonCode problem =
+      will_problem(step.context, step.context.policy.config.limits, will);
   if (problem != mqtt::ReasonCode::success)
     return failure("The will cannot be accepted: " + std::string(name(problem)) + ".");
-  turn.apply(line.will);
-  // Who was connected has lost the connection now, as after a crash.
-  const Instant delayed = session != nullptr ? turn.now.plus_s(line.will.delay_s) : turn.now;
-  schedule_will(turn, client, line.at.is_never() ? delayed : line.at);
+  step.apply(line.will);
+  // Connected clients have lost the connection now, as after a crash.
+  const Instant delayed = session != nullptr ? step.now.plus_s(line.will.delay_s) : step.now;
+  schedule_will(step, client, line.at.is_never() ? delayed : line.at);
   return Taken::yes;
 }
 

@@ -1,13 +1,13 @@
 // Import: lines (transfer/line.hpp) into a broker that runs, by the same rules as everything else:
-// a change goes through Turn::apply, so it is in the log and on the standby before it is answered.
+// a change goes through Step::apply, so it is in the log and on the standby before it is answered.
 // A session that is imported waits for its client, with its expiry counted from the import.
 // Whatever cannot be taken is refused line by line; SessionHere says what happens to a session that
 // is not of this import.
-// An Importer lives as long as one import. Core thread.
+// An Importer is for one import. Core thread.
 #pragma once
 
 #include "base/result.hpp"
-#include "broker/turn.hpp"
+#include "broker/step.hpp"
 #include "transfer/line.hpp"
 
 #include <array>
@@ -53,7 +53,7 @@ class Importer {
   explicit Importer(SessionHere here) : here_(here) {}
 
   // The error says why nothing of the page was taken.
-  Result<ImportReport> take(Turn& turn, const std::vector<Line>& page);
+  Result<ImportReport> take(Step& step, const std::vector<Line>& page);
 
  private:
   // Bodies stay for lines that name them later, as many as fit into this.
@@ -67,28 +67,28 @@ class Importer {
     MessageRef body;  // Null if it is not kept any more.
   };
 
-  Result<Taken> take_line(Turn& turn, const HeaderLine& line);
-  Result<Taken> take_line(Turn& turn, const SessionLine& line);
-  Result<Taken> take_line(Turn& turn, const SubscriptionLine& line);
-  Result<Taken> take_line(Turn& turn, const MessageLine& line);
-  Result<Taken> take_line(Turn& turn, const QueuedLine& line);
-  Result<Taken> take_line(Turn& turn, const RetainedLine& line);
-  Result<Taken> take_line(Turn& turn, const WillLine& line);
+  Result<Taken> take_line(Step& step, const HeaderLine& line);
+  Result<Taken> take_line(Step& step, const SessionLine& line);
+  Result<Taken> take_line(Step& step, const SubscriptionLine& line);
+  Result<Taken> take_line(Step& step, const MessageLine& line);
+  Result<Taken> take_line(Step& step, const QueuedLine& line);
+  Result<Taken> take_line(Step& step, const RetainedLine& line);
+  Result<Taken> take_line(Step& step, const WillLine& line);
 
-  Result<void> make_room(Turn& turn, const SessionLine& line);
+  Result<void> make_room(Step& step, const SessionLine& line);
   Taken merge(const Session& session);
   // Null: what the client has here stays as it is; merge only.
-  Result<const Session*> session_of(const Turn& turn, std::string_view client) const;
+  Result<const Session*> session_of(const Step& step, std::string_view client) const;
   [[nodiscard]] bool is_imported(const Session& session) const;
   // Whether the client has begun this session here, and so knows nothing of old packet ids.
-  [[nodiscard]] bool is_merged(const Turn& turn, const Session& session) const;
+  [[nodiscard]] bool is_merged(const Step& step, const Session& session) const;
   void keep(const MessageRef& message);
   Result<Known*> find(MessageId id);
   // Why the message cannot wait for the session; empty if it can.
-  [[nodiscard]] static std::string limit_reached(const Turn& turn, const Session& session,
+  [[nodiscard]] static std::string limit_reached(const Step& step, const Session& session,
                                                  const Known& known);
-  // What the log knows of the message, stored now if nobody has named it before.
-  Result<const StoredMessage*> store(Turn& turn, Known& known, bool with_body);
+  // What the log knows of the message, stored now if this is its first mention.
+  Result<const StoredMessage*> store(Step& step, Known& known, bool with_body);
 
   SessionHere here_;
   bool imported_before_ = false;                     // A session of the same file is here.

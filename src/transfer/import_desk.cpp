@@ -56,8 +56,8 @@ Result<ImportPage> read_import_page(const Json& arguments, std::int64_t ahead_ms
   return page;
 }
 
-Result<ImportAnswer> ImportDesk::take(Turn& turn, const ImportPage& page) {
-  const bool forgotten = used_at_.plus_ms(kForgottenMs) < turn.now;
+Result<ImportAnswer> ImportDesk::take(Step& step, const ImportPage& page) {
+  const bool forgotten = used_at_.plus_ms(kForgottenMs) < step.now;
   if (page.import != 0 && (!importer_ || number_ != page.import))
     return failure("Import " + std::to_string(page.import) + " is not under way.");
   if (page.import == 0 && importer_ && !forgotten)
@@ -67,8 +67,8 @@ Result<ImportAnswer> ImportDesk::take(Turn& turn, const ImportPage& page) {
     importer_.emplace(page.here);
     ++number_;
   }
-  used_at_ = turn.now;
-  auto report = importer_->take(turn, page.lines);
+  used_at_ = step.now;
+  auto report = importer_->take(step, page.lines);
   if (!report || page.last) importer_.reset();
   if (!report) return failure(report.error().text + " Nothing of these lines was imported.");
   return ImportAnswer{number_, std::move(*report)};

@@ -34,7 +34,7 @@ Json to_json(const ImportPage& page, ImportAnswer answer);
 
 class ImportDesk {
  public:
-  Result<ImportAnswer> take(Turn& turn, const ImportPage& page);
+  Result<ImportAnswer> take(Step& step, const ImportPage& page);
 
  private:
   std::uint32_t number_ = 0;  // Of the last import that began.

@@ -37,7 +37,7 @@ class LineFields {
   std::string properties();  // Message::forwarded
 
   void fail(std::string_view key, std::string_view expected);
-  // The first error, or that a key is left that nobody has taken.
+  // The first error, or a key that was not read.
   Result<void> end();
 
  private:

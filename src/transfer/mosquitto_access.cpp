@@ -19,7 +19,7 @@ using Kind = MosquittoNote::Kind;
 constexpr std::string_view kPasswordPlugin = "mosquitto_password_file.so";
 constexpr std::string_view kAclPlugin = "mosquitto_acl_file.so";
 constexpr std::string_view kDynamicPlugin = "mosquitto_dynamic_security.so";
-// These do not decide who may do what.
+// These do not affect access rights.
 constexpr std::array<std::string_view, 2> kOtherPlugins = {"mosquitto_persist_sqlite.so",
                                                            "mosquitto_sparkplug_aware.so"};
 
@@ -80,7 +80,7 @@ class AccessTranslator {
   }
 
  private:
-  // listener_allow_anonymous wins. Without any listener everybody on this machine may connect.
+  // listener_allow_anonymous wins. Without any listener every user of this machine may connect.
   [[nodiscard]] bool allows_anonymous() const {
     for (const char* option : {"listener_allow_anonymous", "allow_anonymous"})
       if (listener_.own.find(option) != nullptr) return listener_.own.is_true(option);
@@ -112,7 +112,7 @@ class AccessTranslator {
     }
   }
 
-  // Nobody gets in by a file that cannot be read.
+  // A file that cannot be read lets no client in.
   bool is_readable(const Result<std::string>& text, const MosquittoValue& value) {
     if (text) return true;
     access_.refusal = "a file with access rules cannot be read. " + text.error().text;

@@ -1,6 +1,5 @@
-// Who may connect to a listener of Mosquitto and do what there: its files and plugins as our
-// password file and ACL file. Whatever is not understood is closed. Pure, but for what
-// MosquittoTarget reads.
+// Logins and rights at a listener of Mosquitto: its files and plugins as our password file and ACL
+// file. Whatever is not understood is closed. Pure, but for what MosquittoTarget reads.
 #pragma once
 
 #include "transfer/mosquitto_settings.hpp"
@@ -37,7 +36,7 @@ class MosquittoFiles {
 struct MosquittoAccess {
   bool anonymous = false;
   std::string password_file;  // Empty: none.
-  std::string acl_file;       // Empty: everyone may do everything.
+  std::string acl_file;       // Empty: every client may publish and subscribe to everything.
   std::string refusal;        // Why the listener cannot be served here; empty: it can.
 };
 

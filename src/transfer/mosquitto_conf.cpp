@@ -168,11 +168,11 @@ class ConfTranslator {
         if (!users.contains(user)) lost += (lost.empty() ? "" : ", ") + user;
       if (!lost.empty())
         note(Kind::left_out, "These users of " + present.password_file +
-                                 " are not let in any more: " + lost +
+                                 " can no longer connect: " + lost +
                                  ". Add them with 'tandemqctl passwd set'.");
     }
     if (present.anonymous == "true" && settings_.contains("auth.anonymous"))
-      note(Kind::differs, "Clients without a user name are not let in any more.");
+      note(Kind::differs, "Clients without a user name can no longer connect.");
   }
 
   void add_listener(std::string url, const TranslatedListener& listener) {

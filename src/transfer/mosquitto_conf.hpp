@@ -1,6 +1,6 @@
 // A mosquitto.conf (Mosquitto 2.0 and 2.1) as lines of our configuration and new files that they
-// name, with a note for each option that has no equivalent or means something else here. Whoever
-// Mosquitto refuses is refused here, too: what cannot be expressed is closed rather than open.
+// name, with a note for each option that has no equivalent or means something else here. A client
+// that Mosquitto refuses is refused here, too: what cannot be expressed is closed rather than open.
 // Pure: what the configuration names is read through MosquittoTarget.
 #pragma once
 

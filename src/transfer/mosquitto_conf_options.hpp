@@ -22,7 +22,7 @@ struct MosquittoOption {
     number,
     flag,
     path,
-    other,  // It is looked at by name, or only told.
+    other,  // It is read by its name, or only reported.
   };
 
   std::string_view name;
@@ -30,7 +30,7 @@ struct MosquittoOption {
   Value value{};
   std::string_view key;          // Ours; empty: there is none, or it is not a plain copy.
   std::uint64_t zero_means = 0;  // For numbers whose 0 says "no limit".
-  std::string_view advice;       // Told whenever the option is there. Empty: nothing to tell.
+  std::string_view advice;       // Reported whenever the option is set. Empty: nothing.
   MosquittoNote::Kind kind{};    // Of the advice.
   bool is_2_1 = false;           // 2.0 does not know it.
 };

@@ -6,6 +6,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint8_t kMessageIdSize = 8;
+constexpr std::uint64_t kReleaseEvery = 10'000;  // Chunks.
 
 // Takes the chunks that hold no data, and passes the reader on.
 struct ChunkReader {
@@ -30,7 +31,9 @@ Result<std::vector<std::string>> read_mosquitto_db(ByteView database, const Mosq
   if (!chunks) return failure(chunks.error().text);
   MosquittoLines lines(file);
   ChunkReader reader{lines, {kMessageIdSize, true}};
+  std::uint64_t count = 0;
   while (const auto chunk = chunks->next()) {
+    if (count++ % kReleaseEvery == 0 && sinks.release) sinks.release();
     std::visit([&reader](const auto& kind) { reader.add(kind); }, *chunk);
     if (reader.configuration.message_id_size != kMessageIdSize)
       return failure("Its message ids do not have 8 bytes.");

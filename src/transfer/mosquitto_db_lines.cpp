@@ -190,7 +190,6 @@ void MosquittoLines::add(const MosquittoDelivery& chunk) {
   if (*phase == DeliveryPhase::sent && !fresh_id) phase = DeliveryPhase::queued;
 
   QueuedLine line;
-  line.client = chunk.client;
   line.qos = static_cast<mqtt::QoS>(chunk.qos);
   line.retain = chunk.retain;
   line.released = *phase == DeliveryPhase::released;
@@ -251,7 +250,6 @@ void MosquittoLines::route(const HalfTaken& taken) {
 void MosquittoLines::offer(Client& client, const MosquittoMessage& message, bool own,
                            std::set<std::string>& groups) {
   QueuedLine line;
-  line.client = client.session.client;
   line.message = static_cast<MessageId>(message.id);
   bool matched = false;
   for (const auto& [filter, subscription] : client.subscriptions) {
@@ -270,21 +268,35 @@ void MosquittoLines::offer(Client& client, const MosquittoMessage& message, bool
 
 // Messages that something refers to get ids that rise in the order of their publication.
 void MosquittoLines::number_messages() {
-  std::set<std::uint64_t> wanted;
-  for (const auto& [topic, id] : retained_) wanted.insert(id);
+  wanted_.reserve(messages_.size());
+  for (const auto& [id, message] : messages_) wanted_.push_back(id);
+  std::vector<bool> is_wanted(wanted_.size());
+  const auto want = [&](std::uint64_t id) { is_wanted[place_of(id)] = true; };
+  for (const auto& [topic, id] : retained_) want(id);
   for (const auto& [name, client] : clients_)
     for (const auto* deliveries : {&client.inflight, &client.waiting})
       for (const QueuedLine& line : *deliveries)
-        if (!line.released) wanted.insert(number(line.message));
-  for (const std::uint64_t id : wanted)
-    new_ids_.emplace(id, static_cast<MessageId>(new_ids_.size() + 1));
+        if (!line.released) want(number(line.message));
+  std::size_t place = 0;
+  std::erase_if(wanted_, [&](std::uint64_t) { return !is_wanted[place++]; });
+}
+
+std::size_t MosquittoLines::place_of(std::uint64_t id) const {
+  const auto found = std::ranges::lower_bound(wanted_, id);
+  return static_cast<std::size_t>(found - wanted_.begin());
+}
+
+MessageId MosquittoLines::new_id(std::uint64_t id) const {
+  return static_cast<MessageId>(place_of(id) + 1);
 }
 
 // Before the first line that names it.
 void MosquittoLines::write_message(const Take& take, std::uint64_t id, Written& written) {
-  if (!written.insert(id).second) return;
+  written.resize(wanted_.size());
+  if (written[place_of(id)]) return;
+  written[place_of(id)] = true;
   auto message = std::make_shared<Message>(*message_of(messages_.at(id)));
-  message->id = new_ids_.at(id);
+  message->id = new_id(id);
   take(MessageLine{std::move(message)});
 }
 
@@ -294,9 +306,10 @@ void MosquittoLines::write_client(const Take& take, Client& client, Written& wri
   for (auto& subscription : client.subscriptions) take(std::move(subscription.second));
   for (auto* deliveries : {&client.inflight, &client.waiting}) {
     for (QueuedLine& line : *deliveries) {
+      line.client = name;
       if (!line.released) {
         write_message(take, number(line.message), written);
-        line.message = new_ids_.at(number(line.message));
+        line.message = new_id(number(line.message));
       }
       take(std::move(line));
     }
@@ -322,8 +335,6 @@ void MosquittoLines::rename(Client& client, const std::string& name) {
   client.session.client = name;
   client.session.expiry_s = kNeverExpires;
   for (auto& subscription : client.subscriptions) subscription.second.client = name;
-  for (auto* deliveries : {&client.inflight, &client.waiting})
-    for (QueuedLine& line : *deliveries) line.client = name;
 }
 
 void MosquittoLines::look_at(const Client& client) {
@@ -376,7 +387,7 @@ std::vector<std::string> MosquittoLines::finish(const MosquittoSinks& sinks) {
   // They come first: the importer keeps a limited part of the messages for lines that follow later.
   for (const auto& [topic, id] : retained_) {
     write_message(sinks.broker, id, written);
-    sinks.broker(RetainedLine{new_ids_.at(id)});
+    sinks.broker(RetainedLine{new_id(id)});
   }
   bool has_bridges = false;
   for (auto& [name, client] : clients_) {

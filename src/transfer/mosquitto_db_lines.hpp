@@ -16,7 +16,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_set>
 #include <vector>
 
 namespace tandemq {
@@ -33,6 +32,8 @@ struct MosquittoFile {
 struct MosquittoSinks {
   std::function<void(Line&&)> broker;
   std::function<void(Line&&)> bridges;  // Sessions of Mosquitto's own bridges.
+  // Now and then: what was read may leave memory, until it is read again. Optional.
+  std::function<void()> release = nullptr;
 };
 
 // Equal findings are counted and become one sentence with the first example.
@@ -69,17 +70,17 @@ class MosquittoLines {
 
  private:
   using Take = std::function<void(Line&&)>;
-  using Written = std::unordered_set<std::uint64_t>;  // Messages, by the id of the file.
+  using Written = std::vector<bool>;  // Messages, by their place in wanted_.
 
   struct Client {
     SessionLine session;
     std::map<std::string, SubscriptionLine, std::less<>> subscriptions;  // By filter.
-    // Both name their messages by the ids of the file.
+    // Both name their messages by the ids of the file, and no client: there may be millions.
     std::vector<QueuedLine> inflight;
     std::vector<QueuedLine> waiting;
     std::set<std::uint16_t> packet_ids;  // Those in flight.
   };
-  // A QoS 2 message that the broker has taken over and, until its PUBREL, given to nobody.
+  // A QoS 2 message that the broker has accepted and, until its PUBREL, not delivered.
   struct HalfTaken {
     std::uint64_t message = 0;
     std::string client;
@@ -91,6 +92,8 @@ class MosquittoLines {
   static void offer(Client& client, const MosquittoMessage& message, bool own,
                     std::set<std::string>& groups);
   void number_messages();
+  [[nodiscard]] std::size_t place_of(std::uint64_t id) const;  // In wanted_.
+  [[nodiscard]] MessageId new_id(std::uint64_t id) const;
   MessageRef message_of(const MosquittoMessage& chunk);
   void write_message(const Take& take, std::uint64_t id, Written& written);
   void write_client(const Take& take, Client& client, Written& written);
@@ -105,7 +108,7 @@ class MosquittoLines {
   std::map<std::string, std::uint64_t, std::less<>> retained_;  // By topic.
   std::map<std::string, WillLine, std::less<>> wills_;          // By client id.
   std::vector<HalfTaken> half_taken_;
-  std::map<std::uint64_t, MessageId> new_ids_;
+  std::vector<std::uint64_t> wanted_;  // Ids of the messages that something refers to, in order.
   MosquittoNotes notes_;
   std::vector<std::string> full_;  // Nearly full queues, as the report names them.
 };

@@ -109,7 +109,7 @@ class DynamicSecurity {
     }
   }
 
-  // What everybody may do of whom no rule says otherwise.
+  // Rights of all clients without a rule of their own.
   [[nodiscard]] DynamicRole default_role() const {
     DynamicRole role;
     if (sends_) role.send.push_back({"#", true});

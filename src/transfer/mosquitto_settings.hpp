@@ -26,8 +26,7 @@ struct MosquittoPlugin {
   MosquittoValues options;  // plugin_opt_NAME as NAME.
 };
 
-// The options of the broker, or those of a listener. Who may connect and do what can stand in
-// either.
+// The options of the broker, or those of a listener. Logins and rights can be in either.
 struct MosquittoScope {
   MosquittoValues options;
   std::vector<std::shared_ptr<MosquittoPlugin>> plugins;

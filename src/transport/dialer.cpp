@@ -7,9 +7,25 @@
 #include <asio/connect.hpp>
 #include <asio/ip/address.hpp>
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/ssl.h>
 
 namespace tandemq {
+namespace {
+
+constexpr int kSilence_s = 10;
+
+// If the server's address has moved to another machine, that one answers with a reset. A client
+// that only waits for something would not notice it.
+void look_when_silent(asio::ip::tcp::socket& socket) {
+  const int on = 1;
+  ::setsockopt(socket.native_handle(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPIDLE, &kSilence_s, sizeof kSilence_s);
+  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPINTVL, &kSilence_s, sizeof kSilence_s);
+}
+
+}  // namespace
 
 using asio::ip::tcp;
 
@@ -73,12 +89,13 @@ void Dialer::connect(const std::vector<tcp::endpoint>& endpoints) {
                       step([](Dialer& self, const asio::error_code& error, const auto&) {
                         if (error) return self.fail("it cannot be reached: " + error.message());
                         tcp::socket& socket = self.stream_->socket;
-                        asio::error_code gone;  // Reading tells.
+                        asio::error_code gone;  // Reading finds it.
                         const tcp::endpoint end = socket.remote_endpoint(gone);
                         self.pass(kDialTcp, end.address().to_string() + " port " +
                                                 std::to_string(self.address_.port) + " answers");
                         ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
                         socket.set_option(tcp::no_delay(true), gone);
+                        look_when_silent(socket);
                         if (self.address_.tls) return self.secure();
                         self.finish(self.stream_);
                       }));

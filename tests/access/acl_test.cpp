@@ -141,11 +141,18 @@ TEST_CASE("a name that would widen a pattern gets nothing from the patterns for 
     CHECK_FALSE(acl.check({name, name}, subscribe, "#").allowed);
     CHECK_FALSE(acl.check({"c1", name}, publish, "dev/c1").allowed);
     CHECK(acl.check({name, ""}, publish, "free").allowed);
-    CHECK(acl.pattern_left_out({name, "ann"}).find("client id '" + name) != std::string::npos);
-    CHECK(acl.pattern_left_out({"c1", name}).find("user name '" + name) != std::string::npos);
+    CHECK(acl.rules_left_out({name, "ann"}).find("client id '" + name) != std::string::npos);
+    CHECK(acl.rules_left_out({"c1", name}).find("user name '" + name) != std::string::npos);
   }
-  CHECK(acl.pattern_left_out({"c1", ""}).find("anonymous") != std::string::npos);
-  CHECK(acl.pattern_left_out({"c1", "ann"}).empty());
+  CHECK(acl.rules_left_out({"c1", ""}).find("anonymous") != std::string::npos);
+}
+
+TEST_CASE("a user without rules learns that those above the first user line are not for it") {
+  const Acl acl = parsed("topic free\nuser bob\ntopic hall/#\n");
+  CHECK(acl.rules_left_out({"c1", "ann"}).find("User 'ann' has no topic rules") == 0);
+  CHECK(acl.rules_left_out({"c1", "bob"}).empty());
+  CHECK(acl.rules_left_out({"c1", ""}).empty());
+  CHECK(parsed("user bob\ntopic hall/#\n").rules_left_out({"c1", "ann"}).empty());
 }
 
 TEST_CASE("a name that cannot be put into a deny pattern is denied everything") {

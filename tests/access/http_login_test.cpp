@@ -67,7 +67,7 @@ TEST_CASE("whatever is neither allow nor deny lets nobody in, and is no wrong pa
 }
 
 TEST_CASE("an answer is remembered for the same login and no other one") {
-  HttpLoginCache cache("key", 60);
+  HttpLoginCache cache("key");
   const std::string key = cache.key_of(kLogin);
   CHECK(key.find("secret") == std::string::npos);
   cache.put(key, yes(), kBegin);
@@ -86,25 +86,22 @@ TEST_CASE("an answer is remembered for the same login and no other one") {
   moved.user_name = "anns";
   moved.password = "ecret";
   CHECK(cache.key_of(moved) != key);
-  CHECK(HttpLoginCache("another", 60).key_of(kLogin) != key);
+  CHECK(HttpLoginCache("another").key_of(kLogin) != key);
 }
 
 TEST_CASE("a yes is forgotten in time, a no sooner, no answer at once") {
-  HttpLoginCache cache("key", 60);
+  HttpLoginCache cache("key");
   cache.put("yes", yes(), kBegin);
-  CHECK(cache.find("yes", kBegin.plus_s(60)) == nullptr);
+  CHECK(cache.find("yes", kBegin.plus_s(HttpLoginCache::kGrantS)) == nullptr);
   cache.put("no", answered(R"({"result":"deny"})"), kBegin);
   CHECK(cache.find("no", kBegin.plus_s(4)) != nullptr);
-  CHECK(cache.find("no", kBegin.plus_s(HttpLoginCache::kDenialMaxS)) == nullptr);
+  CHECK(cache.find("no", kBegin.plus_s(HttpLoginCache::kDenialS)) == nullptr);
   cache.put("none", answered("", 500), kBegin);
   CHECK(cache.find("none", kBegin) == nullptr);
-  HttpLoginCache off("key", 0);
-  off.put("yes", yes(), kBegin);
-  CHECK(off.count() == 0);
 }
 
 TEST_CASE("the cache is bounded, the oldest answer goes") {
-  HttpLoginCache cache("key", 60);
+  HttpLoginCache cache("key");
   for (std::size_t i = 0; i <= HttpLoginCache::kEntriesMax; ++i)
     cache.put(std::to_string(i), yes(), kBegin);
   CHECK(cache.count() == HttpLoginCache::kEntriesMax);

@@ -183,7 +183,7 @@ TEST_CASE("a token is good between nbf and exp, with the leeway on both sides") 
   const std::string endless = "ann " + std::to_string(Instant::never().ms);
   CHECK(verdict_on(R"({"sub":"ann","exp":1e300})") == endless);
   CHECK(verdict_on(R"({"sub":"ann","exp":18446744073709551615})") == endless);
-  CHECK(verdict_on(R"({"sub":"ann"})") == "the token has no exp and would be good for ever");
+  CHECK(verdict_on(R"({"sub":"ann"})") == "the token has no exp, so it would never expire");
   CHECK(verdict_on(R"({"sub":"ann","exp":"1700000100"})") == "the token's exp is not a number");
   CHECK(verdict_on(R"({"sub":"ann","exp":null})") == "the token's exp is not a number");
 
@@ -269,7 +269,7 @@ TEST_CASE("the roles of a token are those of auth.jwt_roles_claim, and a bad lis
   CHECK(roles_of(R"(,"other":["a"])").empty());
   CHECK(roles_of(R"(,"roles":[1])")
             .front()
-            .starts_with("the token's claim auth.jwt_roles_claim is no list of role names"));
+            .starts_with("the token's claim auth.jwt_roles_claim is not a list of role names"));
   policy.roles_claim.clear();
   CHECK(roles_of(R"(,"roles":[1])").empty());
 }

@@ -49,7 +49,7 @@ CommandHandlers console_echoes() {
 }
 
 // The codes and the tokens are "operator" and "viewer".
-ConsolePorts::Answer enter(const std::string& word, const std::string&) {
+ConsoleCallbacks::Answer enter(const std::string& word, const std::string&) {
   if (word == "operator" || word == "viewer")
     return ConsoleSession{word, "root", word == "operator", 1'796'000'000'000};
   const auto why = word == "guess" ? ConsoleRefusal::Why::paused : ConsoleRefusal::Why::denied;
@@ -85,18 +85,18 @@ class ConsoleServed {
                          std::shared_ptr<SSL_CTX> tls = nullptr)
       : server({host + ":0", std::chrono::seconds(60), "", std::move(tls)}) {
     REQUIRE(server.open().has_value());
-    HttpServer::Ports ports{[] { return std::string("tandemq_term 7\n"); },
-                            [] { return Json::object(); },
-                            [] {
-                              return HealthReport{true, true, true, "primary", "It is."};
-                            }};
-    ports.console = {enter, enter};
-    ports.commands = std::move(handlers);
-    ports.report = [this](AdminCall&& call) {
+    HttpServer::Callbacks callbacks{[] { return std::string("tandemq_term 7\n"); },
+                                    [] { return Json::object(); },
+                                    [] {
+                                      return HealthReport{true, true, true, "primary", "It is."};
+                                    }};
+    callbacks.console = {enter, enter};
+    callbacks.commands = std::move(handlers);
+    callbacks.report = [this](AdminCall&& call) {
       const std::lock_guard lock(mutex_);
       calls_.push_back(std::move(call));
     };
-    server.start(std::move(ports));
+    server.start(std::move(callbacks));
   }
   [[nodiscard]] httplib::Client client() const {
     httplib::Client one("127.0.0.1", server.port());

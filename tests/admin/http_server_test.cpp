@@ -25,7 +25,7 @@ namespace {
 constexpr std::chrono::milliseconds kLong{60'000};
 constexpr const char* kAnyPort = "127.0.0.1:0";
 
-HttpServer::Ports ports_saying(const HealthReport& health) {
+HttpServer::Callbacks callbacks_saying(const HealthReport& health) {
   const Json status{{"role", "primary"}, {"term", 7}};
   return {[] { return std::string("tandemq_term 7\n"); }, [status] { return status; },
           [health] { return health; }};
@@ -35,10 +35,11 @@ HttpServer::Ports ports_saying(const HealthReport& health) {
 class Served {
  public:
   explicit Served(std::chrono::milliseconds patience = kLong,
-                  HttpServer::Ports ports = ports_saying({true, true, true, "primary", "It is."}))
+                  HttpServer::Callbacks callbacks = callbacks_saying({true, true, true, "primary",
+                                                                      "It is."}))
       : server({kAnyPort, patience}) {
     REQUIRE(server.open().has_value());
-    server.start(std::move(ports));
+    server.start(std::move(callbacks));
   }
   [[nodiscard]] httplib::Client client() const {
     return httplib::Client("127.0.0.1", server.port());
@@ -127,7 +128,7 @@ TEST_CASE("a node is alive, ready and primary each on its own, but not without b
                       {{true, false, false, "standby", ""}, 200, 503, 503},
                       {{false, true, true, "unknown", ""}, 503, 503, 503}};
   for (const Row& row : rows) {
-    const Served served(kLong, ports_saying(row.health));
+    const Served served(kLong, callbacks_saying(row.health));
     CHECK(served.get("/health/live").status == row.live);
     CHECK(served.get("/health/ready").status == row.ready);
     CHECK(served.get("/health/primary").status == row.primary);
@@ -140,17 +141,17 @@ TEST_CASE("a node is alive, ready and primary each on its own, but not without b
 }
 
 TEST_CASE("a status that cannot be had is told with its reason") {
-  auto ports = ports_saying({});
-  ports.status = []() -> Result<Json> { return failure("The broker does not answer."); };
-  const Served served(kLong, ports);
+  auto callbacks = callbacks_saying({});
+  callbacks.status = []() -> Result<Json> { return failure("The broker does not answer."); };
+  const Served served(kLong, callbacks);
   CHECK(served.get("/status").status == 503);
   CHECK(served.get("/status").body == "{\"error\":\"The broker does not answer.\"}\n");
 }
 
 TEST_CASE("what a port throws is an answer and not the end") {
-  auto ports = ports_saying({});
-  ports.metrics = []() -> std::string { return std::string().substr(1); };
-  const Served served(kLong, ports);
+  auto callbacks = callbacks_saying({});
+  callbacks.metrics = []() -> std::string { return std::string().substr(1); };
+  const Served served(kLong, callbacks);
   CHECK(served.get("/metrics").status == 500);
   CHECK(served.get("/").status == 200);
 }
@@ -196,7 +197,7 @@ TEST_CASE("bytes that are no request get 400 and a sentence") {
     CHECK(client.say(bytes));
     const std::string answer = client.answer();
     CHECK(status_of(answer) == 400);
-    CHECK(answer.find("This is no request of HTTP") != std::string::npos);
+    CHECK(answer.find("This is not a valid HTTP request") != std::string::npos);
   }
 }
 
@@ -263,9 +264,9 @@ TEST_CASE("clients that hold every thread do not keep the others waiting") {
 }
 
 TEST_CASE("clients that connect and go, or do not read, keep nobody waiting") {
-  auto ports = ports_saying({true, true, true, "primary", "It is."});
-  ports.metrics = [] { return std::string(16U << 20U, 'x'); };  // More than a socket holds.
-  const Served served(std::chrono::milliseconds(1'000), ports);
+  auto callbacks = callbacks_saying({true, true, true, "primary", "It is."});
+  callbacks.metrics = [] { return std::string(16U << 20U, 'x'); };  // More than a socket holds.
+  const Served served(std::chrono::milliseconds(1'000), callbacks);
   std::vector<std::unique_ptr<RawClient>> deaf;
   for (int i = 0; i < 8; ++i) {
     deaf.push_back(std::make_unique<RawClient>(served.server));
@@ -279,13 +280,13 @@ TEST_CASE("a port that waits holds one thread only") {
   std::promise<void> go_on;
   const std::shared_future<void> gate = go_on.get_future().share();
   std::promise<void> entered;
-  auto ports = ports_saying({true, true, true, "primary", "It is."});
-  ports.status = [&]() -> Result<Json> {
+  auto callbacks = callbacks_saying({true, true, true, "primary", "It is."});
+  callbacks.status = [&]() -> Result<Json> {
     entered.set_value();
     gate.wait();
     return Json{{"late", true}};
   };
-  const Served served(kLong, ports);
+  const Served served(kLong, callbacks);
   auto late = std::async(std::launch::async, [&] { return served.get("/status").body; });
   entered.get_future().wait();
   CHECK(served.get("/health/live").status == 200);
@@ -334,14 +335,14 @@ TEST_CASE("who connects between open() and start() is served then") {
   REQUIRE(server.open().has_value());
   const RawClient early(server);
   CHECK(early.say("GET / HTTP/1.0\r\n\r\n"));
-  server.start(ports_saying({}));
+  server.start(callbacks_saying({}));
   CHECK(status_of(early.answer()) == 200);
 }
 
 TEST_CASE("stopping waits for no client, and frees the port") {
   HttpServer server({kAnyPort, kLong});
   REQUIRE(server.open().has_value());
-  server.start(ports_saying({}));
+  server.start(callbacks_saying({}));
   const RawClient slow(server);
   CHECK(slow.say("GET / HT"));
   const std::uint16_t port = server.port();
@@ -354,7 +355,7 @@ TEST_CASE("stopping waits for no client, and frees the port") {
 TEST_CASE("with a token only health is told to those who do not have it") {
   HttpServer server({kAnyPort, kLong, "0123456789abcdef"});
   REQUIRE(server.open().has_value());
-  server.start(ports_saying({true, true, true, "primary", "It is."}));
+  server.start(callbacks_saying({true, true, true, "primary", "It is."}));
   httplib::Client client("127.0.0.1", server.port());
   const auto status = [&client](const char* path, const char* authorization) {
     const auto answer = client.Get(path, httplib::Headers{{"Authorization", authorization}});

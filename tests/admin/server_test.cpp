@@ -153,7 +153,7 @@ TEST_CASE("what is wrong with a command is told by its kind and a sentence") {
   const auto unknown = run(folder, "clients dance", Json::object());
   REQUIRE(unknown.failure);
   CHECK(unknown.failure->kind == Kind::usage);
-  CHECK(unknown.failure->text == "There is no command '/v1/clients/dance'.");
+  CHECK(unknown.failure->text == "Unknown command '/v1/clients/dance'.");
   const auto missing = run(folder, "clients kick", Json::object());
   REQUIRE(missing.failure);
   CHECK(missing.failure->kind == Kind::usage);

@@ -38,9 +38,10 @@ TEST_CASE("a ring gives back what was put in, oldest first, round its end") {
   }
 }
 
-TEST_CASE("a ring behaves like a deque under any order of operations") {
+TEST_CASE_TEMPLATE("a ring behaves like a deque under any order of operations", Tested,
+                   Ring<std::string>, Ring<std::string, 8>) {
   Numbers numbers;
-  Ring<std::string> ring;
+  Tested ring;
   std::deque<std::string> model;
   for (int i = 0; i < 20000; ++i) {
     const bool grow = numbers.below(1000) < (i / 2000 % 2 == 0 ? 600 : 400);
@@ -62,9 +63,10 @@ TEST_CASE("a ring behaves like a deque under any order of operations") {
   }
 }
 
-TEST_CASE("a long ring behaves like a deque when elements far from its front are erased") {
+TEST_CASE_TEMPLATE("a long ring behaves like a deque when elements far from its front are erased",
+                   Tested, Ring<std::string>, Ring<std::string, 16>) {
   Numbers numbers;
-  Ring<std::string> ring;
+  Tested ring;
   std::deque<std::string> model;
   const auto push = [&](int i) {
     ring.push_back(std::to_string(i));
@@ -126,6 +128,16 @@ TEST_CASE("a ring of values that can only be moved grows and shrinks") {
   CHECK(ring.empty());
   ring.push_back(std::make_unique<int>(7));
   CHECK(*ring.back() == 7);
+}
+
+TEST_CASE("a long ring grows without moving what is in it") {
+  Ring<int, 16> ring;
+  for (int i = 0; i < 40; ++i) ring.push_back(int{i});
+  for (int i = 0; i < 20; ++i) ring.pop_front();
+  const int* const in_the_middle = &ring[10];
+  for (int i = 40; i < 500; ++i) ring.push_back(int{i});
+  CHECK(&ring[10] == in_the_middle);
+  for (int i = 0; i < 480; ++i) REQUIRE(ring[static_cast<std::size_t>(i)] == 20 + i);
 }
 
 TEST_CASE("a ring that was moved from is empty and can be used again") {

@@ -1,7 +1,7 @@
 // The web console at a busy broker: 10,000 clients, 100,000 topics, 5,000 messages a second. How long
 // a click takes, and how much of the broker's CPU time the open page costs. Run it by itself:
 //   node tests/bench/console.mjs
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Browser, Pair, debian } from '../console/pair.mjs';
@@ -41,16 +41,17 @@ function publish(sockets) {
   }, EACH_MS);
 }
 
-// Of the process, in clock ticks of 10 ms.
-function ticks(pid) {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'latin1').replace(/.*\) /s, '').split(' ');
-  return Number(fields[11]) + Number(fields[12]);
+// Of all its threads, in seconds. Clock ticks of 10 ms would miss requests, which are shorter.
+function cpuSeconds(pid) {
+  const ns = readdirSync(`/proc/${pid}/task`).map((thread) => (
+    Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1').split(' ')[0])));
+  return ns.reduce((sum, one) => sum + one, 0) / 1e9;
 }
 
 async function cpu(pid) {
-  const before = ticks(pid);
+  const before = cpuSeconds(pid);
   await sleep(PART_S * 1000);
-  return (ticks(pid) - before) / PART_S;
+  return (cpuSeconds(pid) - before) / PART_S * 100;
 }
 
 // From the click to the first row of the list.

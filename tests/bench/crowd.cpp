@@ -75,7 +75,7 @@ class Crowd {
   void harm() {
     const auto first = static_cast<std::uint32_t>(devices_.size()) - settings_.harmed;
     harmed_ns_ = monotonic_ns();
-    if (settings_.peer_port == 0) {
+    if (settings_.peer_connector == 0) {
       for (std::uint32_t i = first; i < devices_.size(); ++i) freeze(devices_[i]);
       figures_.lost = settings_.harmed;
       return;
@@ -86,7 +86,7 @@ class Crowd {
       ++gone_;
     }
     figures_.lost = first;
-    port_ = settings_.peer_port;
+    port_ = settings_.peer_connector;
     ::kill(static_cast<pid_t>(settings_.pid), SIGKILL);
     harmed_ns_ = monotonic_ns();
   }
@@ -145,7 +145,7 @@ class Crowd {
     const int on = 1;
     ::setsockopt(device.socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     ::setsockopt(device.socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
-    const bool froze = harmed_ns_ > 0 && settings_.peer_port == 0;
+    const bool froze = harmed_ns_ > 0 && settings_.peer_connector == 0;
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr =

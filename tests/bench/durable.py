@@ -11,7 +11,6 @@ import tempfile
 # (what, arguments of the load, options of the broker)
 KINDS = [
     ("in memory: sessions that end", "", []),
-    ("lasting sessions, store.in_memory", "--persistent", ["--store.in_memory=true"]),
     ("store.sync = never", "--persistent", ["--store.sync=never"]),
     ("store.sync = interval:100", "--persistent", ["--store.sync=interval:100"]),
     ("store.sync = commit", "--persistent", ["--store.sync=commit"]),

@@ -102,6 +102,14 @@ KINDS = {
 }
 
 
+def is_well(pair):
+    """In sync is not enough: a standby whose host has just started may lack its gateway."""
+    if not pair.in_sync() or pair.network.holders() != [pair.primary.name]:
+        return False
+    status = pair.standby.ask("status")
+    return bool(status) and status["failover"]["serves_if_peer_dies"]
+
+
 class Failovers:
     """The ledger of the load fails at once when something is lost or comes twice."""
 
@@ -125,7 +133,7 @@ class Failovers:
 
     async def _fail_over(self, kind):
         load, pair, harm = self.load, self.pair, KINDS[kind]
-        await load.until(self._is_well, "the pair to be well")
+        await load.until(lambda: is_well(pair), "the pair to be well")
         await self._work()
         lost, heir = pair.primary, pair.standby
         assert lost.leads(), load.story(f"{heir.name} has taken over by itself:\n{pair.text()}")
@@ -141,14 +149,6 @@ class Failovers:
         await asyncio.sleep(began + PAUSE_S - time.monotonic())
         pair.call_primary(heir)
         await asyncio.to_thread(harm.undo, pair, lost)
-
-    def _is_well(self):
-        """In sync is not enough: a standby whose host has just started may lack its gateway."""
-        pair = self.pair
-        if not pair.in_sync() or pair.network.holders() != [pair.primary.name]:
-            return False
-        status = pair.standby.ask("status")
-        return bool(status) and status["failover"]["serves_if_peer_dies"]
 
     async def _work(self):
         wanted = self.load.ledger.acknowledged + WORK

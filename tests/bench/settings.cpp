@@ -59,7 +59,7 @@ const std::array kOptions = {
            "messages a second in all: of 'latency' and 'crowd' 1000, of 'backlog' what it takes"},
     Option{"--filters", &Settings::filters, 0, 100000,
            "of 'pairs': further filters with a wildcard, of each subscriber"},
-    Option{"--peer-port", &Settings::peer_port, 1, 65535,
+    Option{"--peer-port", &Settings::peer_connector, 1, 65535,
            "of 'crowd': the node that takes over; without, clients freeze and come back"},
     Option{"--harmed", &Settings::harmed, 0, 1000000,
            "of 'crowd': clients that do not come back, or that freeze"},

@@ -24,15 +24,15 @@ struct Settings {
   std::uint32_t qos = 0;
   std::uint32_t version = 4;
   std::uint32_t batch = 1;
-  std::uint32_t window = 0;     // 0: as many as batch.
-  std::uint32_t rate = 0;       // Messages a second; 0: the scenario's own.
-  std::uint32_t filters = 0;    // Further ones with a wildcard, of each subscriber.
-  std::uint32_t peer_port = 0;  // Of 'crowd': the other node; 0: there is none.
-  std::uint32_t harmed = 500;   // Of 'crowd': clients that die, or freeze.
-  std::string topic = "bench";  // The first level of each topic.
-  std::string dir = ".";        // Of 'commit': a folder on the broker's disk.
-  std::string make;             // Of 'recovery': no more than the store, in this folder.
-  std::string tls;              // A file with who signs the broker's certificate; empty: plain TCP.
+  std::uint32_t window = 0;          // 0: as many as batch.
+  std::uint32_t rate = 0;            // Messages a second; 0: the scenario's own.
+  std::uint32_t filters = 0;         // Further ones with a wildcard, of each subscriber.
+  std::uint32_t peer_connector = 0;  // Of 'crowd': the other node; 0: there is none.
+  std::uint32_t harmed = 500;        // Of 'crowd': clients that die, or freeze.
+  std::string topic = "bench";       // The first level of each topic.
+  std::string dir = ".";             // Of 'commit': a folder on the broker's disk.
+  std::string make;                  // Of 'recovery': no more than the store, in this folder.
+  std::string tls;  // A file with who signs the broker's certificate; empty: plain TCP.
   bool persistent = false;
   bool json = false;
 };

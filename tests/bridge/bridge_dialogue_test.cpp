@@ -1,5 +1,8 @@
 #include "bridge/bridge_dialogue.hpp"
 
+#include "mqtt/via.hpp"
+#include "tests/bridge/bridge_talk.hpp"
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -18,107 +21,6 @@ using mqtt::QoS;
 using mqtt::ReasonCode;
 using Kind = BridgeDialogue::End::Kind;
 
-BridgeSettings settings_with(std::vector<BridgeTopic> topics) {
-  BridgeSettings settings;
-  settings.name = "west";
-  settings.client_id = "plant.west";
-  settings.topics = std::move(topics);
-  return settings;
-}
-
-struct Talk {
-  explicit Talk(std::vector<BridgeTopic> topics, BridgeSession session = {"home", {}, {}},
-                mqtt::Version version = mqtt::Version::v5)
-      : settings(settings_with(std::move(topics))),
-        dialogue(settings, {{version, false}, {}, 2'000'000}, std::move(session), now) {}
-
-  template <class Packet>
-  Packet there() {
-    return next<Packet>(packets().there);
-  }
-  template <class Packet>
-  Packet here() {
-    return next<Packet>(packets().here);
-  }
-  bool silent() { return packets().there.empty() && kept.here.empty(); }
-  void answer(mqtt::Packet packet) { dialogue.from_there(std::move(packet), now); }
-  // As far as both sides have greeted and subscribed.
-  void begin() {
-    there<mqtt::Connect>();
-    answer(mqtt::Connack{});
-    const auto goes_both_ways = [](const BridgeTopic& row) { return row.direction == both; };
-    if (std::ranges::any_of(settings.topics, goes_both_ways)) compare();
-    while (!packets().there.empty()) {
-      const auto asked = there<mqtt::Subscribe>();
-      answer(mqtt::SubscriptionAck{
-          PacketType::suback, asked.packet_id, {}, std::vector<ReasonCode>(asked.entries.size())});
-    }
-    REQUIRE(dialogue.serves());
-    packets().here.clear();
-  }
-
-  // The other site has no retained messages, or these.
-  void compare(std::vector<mqtt::Publish> theirs = {}, const std::set<std::string>& both = {}) {
-    const auto look = there<mqtt::Subscribe>();
-    CHECK(look.entries[0].qos == QoS::at_most_once);
-    there<mqtt::Ping>();
-    answer(mqtt::SubscriptionAck{PacketType::suback, look.packet_id, {}, {}});
-    const bool any = !theirs.empty();
-    for (mqtt::Publish& one : theirs) answer(std::move(one));
-    answer(mqtt::Ping{PacketType::pingresp});
-    if (any) {
-      CHECK_FALSE(dialogue.take_question());
-      there<mqtt::Ping>();
-      answer(mqtt::Ping{PacketType::pingresp});
-    }
-    question = dialogue.take_question();
-    REQUIRE(question);
-    dialogue.compared(both);
-  }
-  void begun() { packets().here.clear(); }
-  std::set<std::uint16_t> releases() {
-    std::set<std::uint16_t> ids;
-    for (const mqtt::Packet& packet : packets().there)
-      if (const auto* ack = std::get_if<Ack>(&packet)) ids.insert(ack->packet_id);
-    std::erase_if(kept.there, [](const auto& one) { return std::holds_alternative<Ack>(one); });
-    return ids;
-  }
-  // The other site answers each PINGREQ.
-  void pass_time(int seconds) {
-    for (int i = 0; i < seconds; i += 10) {
-      now = now.plus_s(10);
-      dialogue.tick(now);
-      answer(mqtt::Ping{PacketType::pingresp});
-      std::erase_if(packets().there,
-                    [](const auto& one) { return std::holds_alternative<mqtt::Ping>(one); });
-    }
-    std::erase_if(kept.here,
-                  [](const auto& one) { return std::holds_alternative<mqtt::Ping>(one); });
-  }
-
-  BridgeSettings settings;
-  std::optional<BridgeComparison> question;
-  Instant now{1'000};
-  BridgeDialogue dialogue;
-  BridgeDialogue::Packets kept;
-
- private:
-  BridgeDialogue::Packets& packets() {
-    auto more = dialogue.take_packets();
-    std::move(more.there.begin(), more.there.end(), std::back_inserter(kept.there));
-    std::move(more.here.begin(), more.here.end(), std::back_inserter(kept.here));
-    return kept;
-  }
-  template <class Packet>
-  static Packet next(std::vector<mqtt::Packet>& list) {
-    REQUIRE(!list.empty());
-    REQUIRE(std::holds_alternative<Packet>(list.front()));
-    Packet packet = std::get<Packet>(std::move(list.front()));
-    list.erase(list.begin());
-    return packet;
-  }
-};
-
 mqtt::Publish message(std::string topic, QoS qos = QoS::at_least_once, std::uint16_t id = 7) {
   mqtt::Publish packet;
   packet.topic = std::move(topic);
@@ -136,6 +38,7 @@ TEST_CASE("a new bridge greets the other site, subscribes there, and then here")
   const auto hello = talk.there<mqtt::Connect>();
   CHECK(hello.client_id == "plant.west");
   CHECK(hello.clean_start);
+  CHECK(hello.properties.list()[0].text == mqtt::kBridgeProperty);
   talk.answer(mqtt::Connack{});
   talk.compare();
   const auto wanted = talk.there<mqtt::Subscribe>();
@@ -165,9 +68,8 @@ TEST_CASE("a new bridge greets the other site, subscribes there, and then here")
   CHECK(talk.here<mqtt::Publish>().topic == "cmd/early");
 }
 
-TEST_CASE("a bridge that comes back subscribes to what is new, and no longer to what is old") {
-  const BridgeSession before{"home",
-                             {"out/#", "old/#", "$bridge/west/joined", "$bridge/west/there/in/#",
+TEST_CASE("a bridge that comes back ends subscriptions that it has no longer") {
+  const BridgeSession before{{"out/#", "old/#", "$bridge/west/joined", "$bridge/west/there/in/#",
                               "$bridge/west/there/gone"},
                              {65'535, 1}};
   Talk talk({{"out/#", out, 1, "", ""}, {"in/#", in, 1, "", ""}, {"more", in, 1, "", ""}}, before);
@@ -175,11 +77,12 @@ TEST_CASE("a bridge that comes back subscribes to what is new, and no longer to 
   SUBCASE("the other site has the session") {
     talk.answer(mqtt::Connack{true, {}, {}});
     const auto wanted = talk.there<mqtt::Subscribe>();
-    REQUIRE(wanted.entries.size() == 1);
-    CHECK(wanted.entries[0].filter == "more");
+    REQUIRE(wanted.entries.size() == 2);  // An earlier SUBSCRIBE may not have arrived.
+    CHECK(wanted.entries[0] == mqtt::SubscribeEntry{"in/#", QoS::at_least_once, true, true, 1});
     CHECK(wanted.packet_id == 65'534);  // The other one is in flight.
     CHECK(talk.there<mqtt::Unsubscribe>().filters == std::vector<std::string>{"gone"});
-    talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {ReasonCode{}}});
+    talk.answer(mqtt::SubscriptionAck{
+        PacketType::suback, wanted.packet_id, {}, {ReasonCode{}, ReasonCode{}}});
     talk.here<mqtt::Connect>();
     CHECK(talk.here<mqtt::Unsubscribe>().filters ==
           std::vector<std::string>{"$bridge/west/there/gone", "old/#"});
@@ -189,6 +92,25 @@ TEST_CASE("a bridge that comes back subscribes to what is new, and no longer to 
     CHECK(talk.there<mqtt::Subscribe>().entries.size() == 2);
     CHECK(talk.silent());
     CHECK(talk.dialogue.take_warnings()[0].starts_with("the other site has forgotten the session"));
+  }
+}
+
+TEST_CASE("with MQTT 3.1.1 a bridge that comes back subscribes to new topics only") {
+  const BridgeSession before{{"$bridge/west/joined", "$bridge/west/there/in/#"}, {}};
+  Talk talk({{"in/#", in, 1, "", ""}, {"more", in, 1, "", ""}}, before, mqtt::Version::v311);
+  talk.there<mqtt::Connect>();
+  talk.answer(mqtt::Connack{true, {}, {}});
+  CHECK(talk.there<mqtt::Subscribe>().entries.size() == 1);
+}
+
+TEST_CASE("a bridge reports to its own broker that the other site has lost the session") {
+  for (const bool is_lost : {false, true}) {
+    Talk talk({{"out", out, 2, "", ""}}, {{"$bridge/west/joined"}, {}});
+    talk.there<mqtt::Connect>();
+    talk.answer(mqtt::Connack{!is_lost, {}, {}});
+    const auto session = talk.here<mqtt::Connect>();
+    const bool says_so = session.properties.list().back().text == mqtt::kNewSessionProperty;
+    CHECK(says_so == is_lost);
   }
 }
 
@@ -209,7 +131,6 @@ TEST_CASE("a bridge hands handshakes over with their packet ids, and renames top
   talk.answer(message("there/t/2", QoS::at_least_once, 9));
   const auto taken = talk.here<mqtt::Publish>();
   CHECK(taken.topic == "here/t/2");
-  CHECK(taken.properties.list().back().value == "home");
   talk.dialogue.from_here(Ack{PacketType::puback, 9, ReasonCode::not_authorized, {}});
   CHECK(talk.there<Ack>().reason == ReasonCode::success);  // It could do nothing about it.
   CHECK(talk.dialogue.counts().dropped == 1);
@@ -245,6 +166,7 @@ TEST_CASE("a message that the other site refuses is counted, one that it cannot 
 TEST_CASE("the answer to CONNECT says whether another try is of use") {
   for (const auto& [reason, kind] :
        {std::pair(ReasonCode::unsupported_protocol_version, Kind::other_version),
+        std::pair(ReasonCode::implementation_specific_error, Kind::other_version),
         std::pair(ReasonCode::bad_user_name_or_password, Kind::refused),
         std::pair(ReasonCode::server_busy, Kind::lost)}) {
     Talk talk({{"#", out, 1, "", ""}});
@@ -263,7 +185,7 @@ TEST_CASE("the limits of the other site are kept") {
   connack.properties.add(PropertyId::maximum_packet_size, 100'000U);
   talk.answer(std::move(connack));
   const auto session = talk.here<mqtt::Connect>();
-  CHECK(session.properties.number(PropertyId::receive_maximum) == 5);
+  CHECK(session.properties.number(PropertyId::receive_maximum) == 10);  // Some wait here.
   CHECK(talk.here<mqtt::Subscribe>().entries[0].qos == QoS::at_least_once);
   auto kept = message("a");
   kept.retain = true;
@@ -321,20 +243,6 @@ TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
     }
     CHECK(talk.dialogue.end()->why == "it does not acknowledge messages");
   }
-}
-
-TEST_CASE("a message that was here before is not carried again") {
-  Talk talk({{"#", both, 1, "", ""}});
-  talk.begin();
-  talk.dialogue.from_here(message("a"));
-  auto sent = talk.there<mqtt::Publish>();
-  CHECK(sent.properties.list().back().value == "home");
-  talk.answer(sent);  // By way of a third site.
-  CHECK(talk.there<Ack>().type == PacketType::puback);
-  talk.dialogue.from_here(std::move(sent));        // By way of a bridge of the other site.
-  CHECK_FALSE(is_error(talk.here<Ack>().reason));  // It is not kept as refused.
-  CHECK(talk.dialogue.counts().dropped == 2);
-  CHECK(talk.dialogue.take_warnings().size() == 1);
 }
 
 TEST_CASE("a subscription that was denied is asked for again, and works once it is granted") {
@@ -421,18 +329,45 @@ TEST_CASE("retained messages that both sides have replace each other on neither"
   CHECK(talk.silent());
 }
 
-TEST_CASE("a broker without room ends the connection, and the message waits at the other site") {
-  Talk talk({{"#", in, 1, "", ""}});
+TEST_CASE("the other site has no more unanswered messages than the window, and the next at once") {
+  Talk talk({{"#", out, 2, "", ""}}, {{"$bridge/west/joined"}, {9}});
+  talk.there<mqtt::Connect>();
+  mqtt::Connack connack{true, {}, {}};
+  connack.properties.add(PropertyId::receive_maximum, 2U);
+  talk.answer(std::move(connack));
+  talk.begun();
+  talk.dialogue.from_here(Ack{PacketType::pubrel, 9, {}, {}});  // Of the last connection.
+  talk.there<Ack>();
+  for (std::uint16_t id = 1; id <= 3; ++id)
+    talk.dialogue.from_here(message(std::to_string(id), QoS::exactly_once, id));
+  CHECK(talk.there<mqtt::Publish>().topic == "1");
+  CHECK(talk.there_is_silent());
+  talk.answer(Ack{PacketType::pubcomp, 9, {}, {}});
+  CHECK(talk.there<mqtt::Publish>().topic == "2");
+  talk.answer(Ack{PacketType::pubrec, 1, {}, {}});
+  CHECK(talk.there_is_silent());
+}
+
+TEST_CASE("a broker without room answers no message, and its own go out") {
+  Talk talk({{"#", both, 1, "", ""}});
   talk.begin();
-  talk.answer(message("a"));
+  talk.dialogue.from_here(message("out", QoS::at_least_once, 3));
+  talk.there<mqtt::Publish>();
   talk.dialogue.from_here(Ack{PacketType::puback, 7, ReasonCode::quota_exceeded, {}});
+  talk.answer(message("b", QoS::at_least_once, 8));
+  CHECK(talk.silent());
+  talk.dialogue.tick(talk.now.plus_s(10));
+  CHECK(talk.there<mqtt::Ping>() == mqtt::Ping{PacketType::pingreq});  // It may have moved.
+  talk.answer(Ack{PacketType::puback, 3, {}, {}});
+  talk.dialogue.tick(talk.now.plus_s(1));
+  CHECK_FALSE(talk.dialogue.end());  // The next one may be on its way.
+  talk.dialogue.tick(talk.now.plus_s(3));
   REQUIRE(talk.dialogue.end());
-  CHECK(talk.dialogue.end()->why.starts_with("this broker has no room now"));
-  talk.there<mqtt::Disconnect>();  // And no PUBACK.
+  CHECK(talk.dialogue.end()->why == "this broker has no room now: Quota exceeded");
 }
 
 TEST_CASE("a site that was killed gets a PUBREL for the old messages that fill it") {
-  Talk talk({{"#", out, 2, "", ""}}, {"home", {"$bridge/west/joined"}, {5}});
+  Talk talk({{"#", out, 2, "", ""}}, {{"$bridge/west/joined"}, {5}});
   talk.there<mqtt::Connect>();
   talk.answer(mqtt::Connack{true, {}, {}});
   talk.begun();

@@ -149,7 +149,7 @@ TEST_CASE("AUTH names the user of the certificate, or the client is refused") {
   for (const auto& [certified, answer] :
        {std::pair("ann", "CONNACK"), std::pair("bob", "CONNACK 0x86")}) {
     Origin origin;
-    origin.certificate_user = certified;
+    origin.certificate_user = std::make_shared<const std::string>(certified);
     Client& client = lab.open(std::move(origin));
     client.send(first());
     const auto challenge = client.take<mqtt::Auth>();
@@ -172,7 +172,7 @@ TEST_CASE("a client with wrong proofs is slowed down, and its neighbours are not
   for (int i = 0; i < 5; ++i) CHECK(answer("faulty", "wrong").next().empty());
   CHECK(answer("faulty", "wrong").next() == "CONNACK 0x9F");
   CHECK(answer("good", "secret").next() == "CONNACK");
-  CHECK(lab.world().counters.logins_failed == 9);
+  CHECK(lab.context().telemetry.counters.logins_failed == 9);
 }
 
 TEST_CASE("exchanges that began together are no way around the pause between guesses") {
@@ -186,7 +186,7 @@ TEST_CASE("exchanges that began together are no way around the pause between gue
   }
   for (const auto& [client, challenge] : begun)
     client->send(auth(ReasonCode::continue_authentication, proof(challenge, "wrong")));
-  CHECK(lab.world().counters.logins_failed <= 10);
+  CHECK(lab.context().telemetry.counters.logins_failed <= 10);
 }
 
 TEST_CASE("what comes while the answer to a wrong proof waits is ignored") {

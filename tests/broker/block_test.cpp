@@ -49,7 +49,7 @@ TEST_CASE("by default a full queue of a client that is away costs only that clie
       CHECK(publisher->publish("t", std::to_string(i), 1) == ReasonCode::success);
   CHECK(other.all() == Lines{"t 1", "t 2", "t 3", "t 1", "t 2", "t 3"});
   CHECK(lab.drops(DropReason::queue_full) == 4);
-  CHECK(lab.world().drops.latest().back().client_id == "s");
+  CHECK(lab.context().telemetry.drops.latest().back().client_id == "s");
   CHECK(lab.join(v5("s", 1'000)).all() == Lines{"t 2 q1 #1", "t 3 q1 #2"});
 }
 
@@ -67,7 +67,8 @@ TEST_CASE("the topic says what becomes of its messages in a full queue; a reload
   CHECK(lab.state().find_session("s")->outgoing[0].message()->payload == "1");
   config.queue_full_rules.clear();
   lab.batch([&] {
-    lab.primary().broker().reload(config, lab.world().access, lab.now, lab.primary().effects());
+    lab.primary().broker().reload(config, lab.context().policy.access, lab.now,
+                                  lab.primary().effects());
   });
   CHECK(publisher.publish("t", "4", 1) == ReasonCode::success);
   CHECK(lab.join(v5("s", 1'000)).all() == Lines{"t 4 q1 #1"});
@@ -115,7 +116,7 @@ TEST_CASE("block: a publisher that gets on, however slowly, is not closed") {
     CHECK(publisher.next() == "PUBACK #" + std::to_string(i));
   }
   CHECK(publisher.is_read());
-  CHECK(lab.world().counters.publishers_blocked == 1);
+  CHECK(lab.context().telemetry.counters.publishers_blocked == 1);
 }
 
 TEST_CASE("block: all that a waiting publisher sends besides messages is served") {
@@ -151,7 +152,7 @@ TEST_CASE("block: a publisher whose own queue is full makes room by its acknowle
   for (std::uint16_t id = 1; id <= 5; ++id) gateway.send(ack(mqtt::PacketType::puback, id));
   CHECK(gateway.all() ==
         Lines{"t 2 q1 #2", "PUBACK #2", "t 3 q1 #3", "PUBACK #3", "t 4 q1 #4", "t 5 q1 #5"});
-  CHECK(lab.world().blocked.empty());
+  CHECK(lab.context().backpressure.blocked.empty());
 }
 
 TEST_CASE("[MQTT-3.14.4-3] block: the DISCONNECT of a waiting publisher forbids its will") {
@@ -261,7 +262,7 @@ TEST_CASE("drop_newest delivers where there is room, counts the rest, and holds 
   CHECK(other.all() == Lines{"t 1", "t 2", "t 3"});
   CHECK(lab.join(v5("s", 1'000)).all() == Lines{"t 1 q1 #1"});
   CHECK(lab.drops(DropReason::queue_full) == 2);
-  CHECK(lab.world().drops.latest().back().client_id == "s");
+  CHECK(lab.context().telemetry.drops.latest().back().client_id == "s");
 }
 
 TEST_CASE("a queue is full by bytes, too, and expired messages make room first") {
@@ -286,6 +287,6 @@ TEST_CASE("a publisher that is lost while it waits is forgotten") {
   publisher.publish("t", "1", 1);
   publisher.send(message("t", "2", 1, 2));
   publisher.lose();
-  CHECK(lab.world().blocked.empty());
+  CHECK(lab.context().backpressure.blocked.empty());
   CHECK(lab.join(v5("s", 1'000)).all() == Lines{"t 1 q1 #1"});
 }

@@ -8,18 +8,18 @@ using namespace tandemq;
 
 TEST_CASE("a bridge gets the retained messages that the other site lacks") {
   Lab lab;
-  Turn turn(lab.world(), lab.now, lab.primary().effects());
+  Step step(lab.context(), lab.now, lab.primary().effects());
   for (const char* topic : {"t/1", "t/2", "u"}) {
     Message message;
     message.topic = topic;
     message.payload = "x";
     message.retain = true;
-    CHECK(publish_message(turn, std::move(message)).has_value());
+    CHECK(publish_message(step, std::move(message)).has_value());
   }
-  prepare_session(turn, "$bridge/west", {});
+  prepare_session(step, "$bridge/west", {});
   TopicCursor cursor;
   std::set<std::string> both;
-  while (!cursor.done) seed_bridge(turn, "$bridge/west", "t/#", {"t/1", "t/3"}, cursor, both);
+  while (!cursor.done) seed_bridge(step, "$bridge/west", "t/#", {"t/1", "t/3"}, cursor, both);
   lab.settle();
   CHECK(both == std::set<std::string>{"t/1"});
   const Outgoing& queue = lab.state().find_session("$bridge/west")->outgoing;

@@ -127,7 +127,7 @@ TEST_CASE("[MQTT-3.1.4-3] a take-over tells the earlier connection 0x8E and clos
   lab.join(v5("c", 100));
   CHECK(first.next() == "DISCONNECT 0x8E");
   CHECK(first.next() == "closed");
-  CHECK(lab.world().counters.takeovers == 1);
+  CHECK(lab.context().telemetry.counters.takeovers == 1);
 }
 
 TEST_CASE("[MQTT311-3.1.4-2] a take-over closes the earlier 3.1.1 connection without a word") {
@@ -201,15 +201,11 @@ TEST_CASE("CONNACK says what differs from the specification's defaults and nothi
 TEST_CASE("[MQTT-3.2.2-9] CONNACK names what is not available") {
   Lab lab(config_with([](Config& c) {
     c.limits.max_qos = 1;
-    c.mqtt.retain_available = c.mqtt.wildcard_available = false;
-    c.mqtt.shared_available = c.mqtt.subscription_id_available = false;
+    c.mqtt.retain_available = false;
   }));
   const Client& client = lab.join(v5("a"));
   CHECK(number(client, PropertyId::maximum_qos) == 1);
   CHECK(number(client, PropertyId::retain_available) == 0);
-  CHECK(number(client, PropertyId::wildcard_subscription_available) == 0);
-  CHECK(number(client, PropertyId::shared_subscription_available) == 0);
-  CHECK(number(client, PropertyId::subscription_identifier_available) == 0);
 }
 
 TEST_CASE("the session expiry is capped, and the client is told") {
@@ -272,7 +268,7 @@ TEST_CASE("a wrong password is refused: 0x86, and what waited behind it is not d
   client.verify_password();
   CHECK(client.all() == std::vector<std::string>{"CONNACK 0x86"});
   CHECK(client.closed());
-  CHECK(lab.world().counters.messages_received[0] == 0);
+  CHECK(lab.context().telemetry.counters.messages_received[0] == 0);
   CHECK(lab.connect(v311("d")).next() == "CONNACK 0x87");  // Anonymous.
 }
 
@@ -287,7 +283,7 @@ TEST_CASE("a client that goes while its password is checked leaves nothing") {
   client.lose();
   client.verify_password();
   CHECK(lab.state().session_count() == 0);
-  CHECK(lab.world().connections.size() == 0);
+  CHECK(lab.context().clients.connections.size() == 0);
 }
 
 TEST_CASE(
@@ -334,7 +330,7 @@ TEST_CASE("a client is the user of its certificate, whatever user name it sends"
         Row{"", nullptr, ReasonCode::not_authorized}}) {
     CAPTURE(row.certified);
     Origin origin;
-    origin.certificate_user = row.certified;
+    origin.certificate_user = std::make_shared<const std::string>(row.certified);
     Client& client = lab.open(std::move(origin));
     mqtt::Connect packet = v5("c", 100);
     if (row.user != nullptr) packet.user_name = row.user;

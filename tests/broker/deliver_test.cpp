@@ -173,6 +173,23 @@ TEST_CASE("packet ids count up from 1, go round, and pass over those in flight")
   CHECK(client.next() == "t round q1 #2");
 }
 
+TEST_CASE("a bridge gets as many messages as its window says, whatever limits.max_inflight is") {
+  Config config = quiet();
+  config.limits.max_inflight = 3;
+  Lab lab(config);
+  Origin origin;
+  origin.bridge = true;
+  Client& bridge = lab.open(origin);
+  mqtt::Connect connect = v5("$bridge/west", 100);
+  connect.properties.add(mqtt::PropertyId::receive_maximum, std::uint32_t{10});
+  bridge.send(std::move(connect));
+  bridge.drain();
+  bridge.subscribe("t", 1);
+  Client& publisher = lab.join(v5("p"));
+  for (int i = 0; i < 20; ++i) lab.batch([&] { publisher.send(message("t", "x", 1, 1)); });
+  CHECK(lab.state().find_session("$bridge/west")->outgoing.inflight_count() == 10);
+}
+
 TEST_CASE("half of the packet ids stay free, so that the next one is found at once") {
   Config config = quiet();
   config.limits.max_inflight = 65'535;
@@ -182,7 +199,68 @@ TEST_CASE("half of the packet ids stay free, so that the next one is found at on
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 33'000; ++i) lab.batch([&] { publisher.send(message("t", "x", 1, 1)); });
   lab.join(v5("c", 100));
+  lab.advance_ms(0);
   CHECK(lab.state().find_session("c")->outgoing.inflight_count() == 32'768);
+}
+
+TEST_CASE("a large window is sent in pages, others' messages in between") {
+  Config config = quiet();
+  config.limits.max_inflight = 2'000;
+  Lab lab(config);
+  lab.join(v5("c", 100)).subscribe("t", 1);
+  lab.join(v5("c", 100)).lose();
+  Client& other = lab.join(v5("o"));
+  other.subscribe("o", 1);
+  Client& publisher = lab.join(v5("p"));
+  lab.batch([&] {
+    for (int i = 0; i < 3'000; ++i) publisher.send(message("t", std::to_string(i), 1, 1));
+  });
+  publisher.drain();
+  const auto goes_on = [&lab] { lab.batch([&lab] { lab.primary().tick(lab.now); }); };
+  for (const bool dup : {false, true}) {
+    Client& client = lab.join(with(v5("c", 100), PropertyId::receive_maximum, 1'500U));
+    std::vector<mqtt::Packet> got = client.drain();
+    CHECK(got.size() < 200);
+    CHECK(publisher.publish("o", "x", 1) == ReasonCode::success);
+    CHECK_FALSE(other.next_acknowledged().empty());
+    goes_on();
+    CHECK(client.drain().size() < 1'400);
+    lab.advance_ms(0);
+    const Outgoing& outgoing = lab.state().find_session("c")->outgoing;
+    CHECK(outgoing.inflight_count() == 1'500);
+    CHECK(describe(got.back()) == "t 99 q1 #100" + std::string(dup ? " dup" : ""));
+    client.lose();
+  }
+}
+
+TEST_CASE("what comes while a large window is sent stays behind it, and acknowledgements count") {
+  Config config = quiet();
+  config.limits.max_inflight = 500;
+  Lab lab(config);
+  lab.join(v5("c", 100)).subscribe("t", 1);
+  lab.join(v5("c", 100)).lose();
+  Client& publisher = lab.join(v5("p"));
+  const auto publish = [&](int from, int to) {
+    lab.batch([&] {
+      for (int i = from; i < to; ++i) publisher.send(message("t", std::to_string(i), 1, 1));
+    });
+  };
+  publish(0, 1'000);
+  Client& client = lab.join(v5("c", 100));
+  publish(1'000, 1'100);
+  int next = 0;
+  while (next < 1'100) {
+    std::vector<mqtt::Packet> got = client.drain();
+    REQUIRE_FALSE(got.empty());
+    CHECK(lab.state().find_session("c")->outgoing.inflight_count() <= 500);
+    for (const mqtt::Packet& packet : got) {
+      const auto& publish_packet = std::get<mqtt::Publish>(packet);
+      CHECK(publish_packet.payload == std::to_string(next++));
+      client.acknowledge(publish_packet);
+    }
+    lab.advance_ms(0);
+  }
+  CHECK(lab.state().find_session("c")->outgoing.size() == 0);
 }
 
 TEST_CASE("a message without the right to be read is not delivered, and that is counted") {

@@ -229,8 +229,8 @@ TEST_CASE("an operator is told that nothing was published") {
   Message message;
   message.topic = "t";
   message.qos = mqtt::QoS::at_least_once;
-  Turn turn(lab.world(), lab.now, lab.primary().effects());
-  const auto refused = publish_message(turn, message);
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  const auto refused = publish_message(step, message);
   REQUIRE_FALSE(refused.has_value());
   CHECK(refused.error().text.find("disk") != std::string::npos);
 }

@@ -5,17 +5,17 @@
 using namespace tandemq;
 
 TEST_CASE("every drop is counted by its reason, and the last ones are kept with rising numbers") {
-  Drops drops(2);
+  Drops drops;
   drops.add({0, Instant{1}, DropReason::expired, 1, "a", "t"});
   drops.add({0, Instant{2}, DropReason::outbox_full, 5, "b", "t"});
   drops.add({0, Instant{3}, DropReason::expired, 1, "c", "t"});
   CHECK(drops.count(DropReason::expired) == 2);
   CHECK(drops.count(DropReason::outbox_full) == 5);
   CHECK(drops.total() == 7);
-  REQUIRE(drops.latest().size() == 2);
-  CHECK(drops.latest().front().client_id == "b");
+  REQUIRE(drops.latest().size() == 3);
   CHECK(drops.latest().back().sequence == 3);
-  drops.keep_at_most(1);
+  for (std::size_t i = 0; i < Drops::kKeptMax - 1; ++i) drops.add({});
+  REQUIRE(drops.latest().size() == Drops::kKeptMax);
   CHECK(drops.latest().front().client_id == "c");
 }
 

@@ -70,7 +70,7 @@ TEST_CASE("a connection with a token that ends late leaves no timer for so long"
   Client& client = join_with_token(lab, 100'000'000);
   CHECK(client.next() == "CONNACK present");
   lab.advance_s(3'600);
-  CHECK(lab.world().timers.size() < 10);
+  CHECK(lab.context().deadlines.timers.size() < 10);
   lab.advance_s(100'000);
   CHECK_FALSE(client.closed());
 }
@@ -114,5 +114,5 @@ TEST_CASE(
                                    mqtt::PropertyId::message_expiry_interval, 1'000'000U));
   }
   lab.advance_s(60);  // The connect time-outs.
-  CHECK(lab.world().timers.size() < 10);
+  CHECK(lab.context().deadlines.timers.size() < 10);
 }

@@ -30,18 +30,20 @@ struct Explained {
 // A row as a line: the event, #packet id, topic, detail; "log" if the log has it.
 std::string line_of(const HistoryRow& row) {
   std::string line(name(row.what));
-  if (row.number != 0 && row.what != Happening::dropped) line += " #" + std::to_string(row.number);
+  if (row.number != 0 && row.what != HistoryKind::dropped)
+    line += " #" + std::to_string(row.number);
   if (is_about_message(row.what) && !row.text.empty()) line += " " + row.text;
   if (const std::string detail = detail_of(row); !detail.empty()) line += " (" + detail + ")";
   return line + (row.lsn != 0 ? " log" : "");
 }
 
 Explained explain(Lab& lab, const std::string& client_id, const std::string& topic = {}) {
-  const World& world = lab.world();
-  Present present = present_of(world, client_id, topic, lab.now);
+  const BrokerContext& context = lab.context();
+  Present present = present_of(context, client_id, topic, lab.now);
   std::vector<HistoryRow> ring;
   while (!present.cursor.done)
-    for (HistoryRow& row : world.history.page(present.cursor, 3, lab.primary().effects().next_lsn))
+    for (HistoryRow& row :
+         context.telemetry.history.page(present.cursor, 3, lab.primary().effects().next_lsn))
       ring.push_back(std::move(row));
   LogTrail trail(client_id, present.session_id, 1'000);
   for (const Record& record : lab.records()) trail.take(*open_record(record.bytes));
@@ -51,7 +53,7 @@ Explained explain(Lab& lab, const std::string& client_id, const std::string& top
   explained.sentences = conclude(present, rows, show);
   if (topic.empty()) return explained;
   SubscriptionCursor cursor;
-  std::vector<SubscriptionReport> matching = list_subscriptions_of(world, client_id, cursor);
+  std::vector<SubscriptionReport> matching = list_subscriptions_of(context, client_id, cursor);
   std::erase_if(matching, [&](const auto& one) { return !matches(one.filter, topic); });
   for (std::string& one : conclude_topic(present, topic, matching))
     explained.sentences.push_back(std::move(one));
@@ -74,7 +76,7 @@ TEST_CASE("what was delivered and acknowledged is told once, with its record") {
   CHECK(told.rows == Lines{"session opened log", "SUBSCRIBE (t) log", "PUBLISH out #1 t log",
                            "PUBLISH out #2 t log", "PUBLISH out t", "PUBACK in #1 t log",
                            "PUBREC in #2 t log", "PUBCOMP in #2 t log"});
-  CHECK(told.says("Nothing is in flight to it and nothing waits."));
+  CHECK(told.says("No message is in flight to it, and none waits for it."));
   CHECK(explain(lab, "p").rows == Lines{"session opened", "PUBLISH in #1 t", "PUBLISH in #2 t",
                                         "PUBREL in #2", "PUBLISH in t"});
 }
@@ -179,8 +181,8 @@ TEST_CASE("of a client that is away it is not said to be denied what its next lo
   policy.asks_http = true;  // The answer may have roles.
   Lab lab(quiet(), std::move(policy));
   lab.join(v5("c", 100)).disconnect();
-  CHECK(present_of(lab.world(), "c", "a", lab.now).may_receive == true);
-  CHECK(present_of(lab.world(), "c", "secret", lab.now).may_receive == false);
+  CHECK(present_of(lab.context(), "c", "a", lab.now).may_receive == true);
+  CHECK(present_of(lab.context(), "c", "secret", lab.now).may_receive == false);
 }
 
 TEST_CASE("expired and purged messages are told with their reason, many as one row") {
@@ -207,8 +209,8 @@ TEST_CASE("who never subscribed to the topic, and who was never here, is told so
   client.subscribe("a/#");
   CHECK(explain(lab, "c", "b").says("None of its 1 subscription matches 'b': it does not get it."));
   CHECK(explain(lab, "nobody").sentences ==
-        Lines{"The client 'nobody' has no session, and neither the log nor the events mention it: "
-              "it was never here, or it is long ago."});
+        Lines{"The client 'nobody' has no session, and neither the log nor the events have it: it "
+              "has never connected, or it was long ago."});
 }
 
 TEST_CASE("a session id that is used again is nobody else's history, in the ring and in the log") {
@@ -229,6 +231,35 @@ TEST_CASE("a session id that is used again is nobody else's history, in the ring
   lab.restart();
   CHECK(explain(lab, "first").rows == Lines{"session opened log", "SUBSCRIBE (of/first) log",
                                             "disconnected log", "session ended log"});
+}
+
+TEST_CASE("a client that is back has missed what came while it had no session") {
+  Lab lab;
+  Client& client = lab.join(v5("scanner"));
+  client.subscribe("orders", 1);
+  CHECK(explain(lab, "scanner").sentences.size() == 2);
+  client.disconnect();
+  lab.advance_s(20);
+  Client& back = lab.join(v5("scanner"));
+  back.subscribe("orders", 1);
+  const Explained explained = explain(lab, "scanner");
+  CHECK(explained.sentences.at(1).starts_with(
+      "It was away from T+0 to T+20. Messages published meanwhile were not kept"));
+  // It replaces its own connection.
+  lab.join(v5("scanner")).subscribe("orders", 1);
+  CHECK(explain(lab, "scanner").sentences.size() == 2);
+}
+
+TEST_CASE("a client that shares a subscription gets only a part of the messages") {
+  Lab lab;
+  lab.join(v5("archive")).subscribe("$share/store/hall/#", 1);
+  CHECK(explain(lab, "archive").sentences.size() == 2);
+  lab.join(v5("test-pc")).subscribe("$share/store/hall/#", 1);
+  CHECK(
+      explain(lab, "archive")
+          .says("It gets only a part of 'hall/#': it shares this subscription "
+                "('$share/store/hall/#') with 'test-pc', and each message goes to one of them. If "
+                "it should get all, give it a subscription of its own."));
 }
 
 TEST_CASE("a client that is refused is told why it is not here") {

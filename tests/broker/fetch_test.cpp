@@ -259,7 +259,7 @@ TEST_CASE("the answer to a connection that was taken over helps the one that too
     lab.settle();
   }
   CHECK(payloads(second) == numbers(1, 5));
-  CHECK(lab.world().fetching.empty());
+  CHECK(lab.context().ongoing.fetching.empty());
 }
 
 TEST_CASE("a connection that closes while it waits leaves the queue as it was") {
@@ -269,7 +269,7 @@ TEST_CASE("a connection that closes while it waits leaves the queue as it was") 
   Client& client = lab.join(v5("c", 100'000));
   client.lose();
   CHECK(answer_request(lab));
-  CHECK(lab.world().fetching.empty());
+  CHECK(lab.context().ongoing.fetching.empty());
   lab.reads_bodies = true;
   CHECK(payloads(lab.join(v5("c", 100'000))) == numbers(1, 5));
 }
@@ -300,16 +300,16 @@ TEST_CASE("an operator can purge and delete what is on disk, also while it is be
   const auto request = lab.primary().take_body_request();
   REQUIRE(request.has_value());
   const auto operate = [&](auto act) {
-    Turn turn(lab.world(), lab.now, lab.primary().effects());
-    act(turn);
+    Step step(lab.context(), lab.now, lab.primary().effects());
+    act(step);
     lab.settle();
   };
   SUBCASE("purge") {
-    operate([](Turn& turn) { CHECK(purge_queue(turn, "c") == 5U); });
+    operate([](Step& step) { CHECK(purge_queue(step, "c") == 5U); });
     CHECK(lab.drops(DropReason::purged) == 5);
   }
   SUBCASE("delete") {
-    operate([](Turn& turn) { CHECK(delete_session(turn, "c")); });
+    operate([](Step& step) { CHECK(delete_session(step, "c")); });
     CHECK(lab.drops(DropReason::session_ended) == 5);
   }
   CHECK(lab.state().message_count() == 0);
@@ -361,8 +361,8 @@ TEST_CASE("what a shared subscription has on disk goes to another member by refe
     heir.lose();
     online = false;
   }
-  Turn turn(lab.world(), lab.now, lab.primary().effects());
-  CHECK(delete_session(turn, "c"));
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  CHECK(delete_session(step, "c"));
   lab.settle();
   CHECK(lab.drops(DropReason::session_ended) == 0);
   CHECK(payloads(online ? heir : lab.join(v5("heir", 100'000))) == numbers(1, 5));
@@ -378,8 +378,8 @@ TEST_CASE("what a member gets by reference and must not read goes on to one that
   denied.subscribe("$share/g/+", 1);
   Client& allowed = lab.join(v5("allowed", 100'000));
   allowed.subscribe("$share/g/+", 1);
-  Turn turn(lab.world(), lab.now, lab.primary().effects());
-  CHECK(delete_session(turn, "c"));
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  CHECK(delete_session(step, "c"));
   lab.settle();
   CHECK(payloads(allowed).size() == 5);
   CHECK(payloads(denied).empty());

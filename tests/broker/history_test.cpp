@@ -10,7 +10,7 @@ namespace {
 constexpr SessionId kOne{1};
 constexpr SessionId kTwo{2};
 
-void add(History& history, Happening what, SessionId session, std::string_view text,
+void add(History& history, HistoryKind what, SessionId session, std::string_view text,
          std::uint32_t lsn = 1) {
   const HistoryText kept = history.put_text(text);
   history.append() = {Instant{5}, {}, kept, lsn, session, 7, what, 0, {}};
@@ -31,31 +31,19 @@ TEST_CASE("the history keeps the last events, as many as the next power of two, 
   History history(3);
   CHECK(history.empty());
   for (const char* text : {"a", "b", "c", "d", "e"})
-    add(history, Happening::publish_in, kOne, text);
+    add(history, HistoryKind::publish_in, kOne, text);
   CHECK(texts(history, "one", kOne) == Lines{"e", "d", "c", "b"});
   CHECK(texts(history, "one", kTwo).empty());
   CHECK(texts(history, "one", SessionId::none).empty());
 }
 
-TEST_CASE("a history of no events remembers nothing, and a new size forgets") {
-  History history(0);
-  add(history, Happening::publish_in, kOne, "a");
-  CHECK(history.empty());
-  CHECK(texts(history, "one", kOne).empty());
-  history.keep_at_most(4);
-  CHECK(history.empty());
-  add(history, Happening::publish_in, kOne, "b");
-  history.keep_at_most(4);
-  CHECK(texts(history, "one", kOne) == Lines{"b"});
-}
-
 TEST_CASE("a session id that is used again is not mistaken for its earlier owner") {
   History history(64);
-  add(history, Happening::opened, kOne, "first address");
-  add(history, Happening::publish_in, kOne, "of the first");
-  add(history, Happening::ended, kOne, "first");
-  add(history, Happening::opened, kOne, "second address");
-  add(history, Happening::publish_in, kOne, "of the second");
+  add(history, HistoryKind::opened, kOne, "first address");
+  add(history, HistoryKind::publish_in, kOne, "of the first");
+  add(history, HistoryKind::ended, kOne, "first");
+  add(history, HistoryKind::opened, kOne, "second address");
+  add(history, HistoryKind::publish_in, kOne, "of the second");
   CHECK(texts(history, "second", kOne) == Lines{"of the second", "second address"});
   CHECK(texts(history, "first", SessionId::none) == Lines{"", "of the first", "first address"});
   CHECK(texts(history, "third", SessionId::none).empty());
@@ -63,27 +51,27 @@ TEST_CASE("a session id that is used again is not mistaken for its earlier owner
 
 TEST_CASE("a client that comes again has the events of all its sessions") {
   History history(64);
-  add(history, Happening::opened, kOne, "1");
-  add(history, Happening::ended, kOne, "c");
-  add(history, Happening::opened, kOne, "of another");
-  add(history, Happening::opened, kTwo, "2");
+  add(history, HistoryKind::opened, kOne, "1");
+  add(history, HistoryKind::ended, kOne, "c");
+  add(history, HistoryKind::opened, kOne, "of another");
+  add(history, HistoryKind::opened, kTwo, "2");
   CHECK(texts(history, "c", kTwo) == Lines{"2", "", "1"});
 }
 
 TEST_CASE("a refused CONNECT is found by its client id") {
   History history(64);
-  add(history, Happening::refused, SessionId::none, "c");
-  add(history, Happening::refused, SessionId::none, "d");
+  add(history, HistoryKind::refused, SessionId::none, "c");
+  add(history, HistoryKind::refused, SessionId::none, "d");
   CHECK(texts(history, "c", SessionId::none) == Lines{""});
 }
 
 TEST_CASE("texts whose place others have taken are empty, longer ones are cut") {
   History history(4);  // 64 bytes of text.
-  add(history, Happening::publish_in, kOne, "old");
-  add(history, Happening::publish_in, kOne, std::string(62, 'x'));
+  add(history, HistoryKind::publish_in, kOne, "old");
+  add(history, HistoryKind::publish_in, kOne, std::string(62, 'x'));
   CHECK(texts(history, "one", kOne) == Lines{std::string(62, 'x'), ""});
   History longer(64);
-  add(longer, Happening::publish_in, kOne, std::string(300, 'y'));
+  add(longer, HistoryKind::publish_in, kOne, std::string(300, 'y'));
   CHECK(texts(longer, "one", kOne) == Lines{std::string(History::kTextMax, 'y')});
 }
 
@@ -91,7 +79,7 @@ TEST_CASE("texts stay whole over many rounds of the ring") {
   History history(16);
   for (int i = 0; i < 1'000; ++i) {
     const std::string text = std::string(static_cast<std::size_t>(i % 9), 'a') + std::to_string(i);
-    add(history, Happening::publish_in, kOne, text);
+    add(history, HistoryKind::publish_in, kOne, text);
     CHECK(texts(history, "one", kOne).front() == text);
   }
 }
@@ -99,8 +87,8 @@ TEST_CASE("texts stay whole over many rounds of the ring") {
 TEST_CASE("an event knows its whole lsn, also around the end of 32 bits") {
   History history(4);
   const Lsn next = 0x1'0000'0001;
-  add(history, Happening::publish_in, kOne, "a", 0xFFFF'FFFF);
-  add(history, Happening::publish_in, kOne, "b", 1);
+  add(history, HistoryKind::publish_in, kOne, "a", 0xFFFF'FFFF);
+  add(history, HistoryKind::publish_in, kOne, "b", 1);
   HistoryCursor cursor = history.walk("one", kOne);
   const auto rows = history.page(cursor, 10, next);
   REQUIRE(rows.size() == 2);

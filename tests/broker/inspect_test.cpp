@@ -40,7 +40,7 @@ TEST_CASE("the status counts what the broker holds and has done") {
   publisher.publish(retained("t", "12345", 1));
   publisher.publish("nowhere", "x", 2);
   lab.advance_s(7);
-  const StatusReport status = inspect_status(lab.world(), lab.now);
+  const StatusReport status = inspect_status(lab.context(), lab.now);
   CHECK(status.uptime_ms == 7'000);
   CHECK(status.connections == 1);
   CHECK(status.sessions == 2);
@@ -64,7 +64,7 @@ TEST_CASE("drops are counted by reason in the status") {
   client.disconnect();
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 3; ++i) publisher.publish("t", "x", 1);
-  const StatusReport status = inspect_status(lab.world(), lab.now);
+  const StatusReport status = inspect_status(lab.context(), lab.now);
   CHECK(status.drops[static_cast<std::size_t>(DropReason::queue_full)] == 2);
   CHECK(status.dropped == 2);
 }
@@ -82,7 +82,7 @@ TEST_CASE("a client shows who it is and what it has done") {
   client.subscribe("a");
   client.subscribe("b");
   client.publish("a", "x");
-  const auto report = inspect_client(lab.world(), "c");
+  const auto report = inspect_client(lab.context(), "c");
   REQUIRE(report);
   CHECK(report->client_id == "c");
   CHECK(report->address == "192.0.2.1:5");
@@ -103,20 +103,20 @@ TEST_CASE("clients list only those that are connected, sessions list all") {
   lab.join(v5("away", 60)).disconnect();
   lab.open();  // Has not said CONNECT.
   const auto clients = all_pages<SessionCursor>(
-      [&](SessionCursor& cursor) { return list_clients(lab.world(), cursor); });
+      [&](SessionCursor& cursor) { return list_clients(lab.context(), cursor); });
   REQUIRE(clients.size() == 1);
   CHECK(clients[0].client_id == "here");
   const auto sessions = all_pages<SessionCursor>(
-      [&](SessionCursor& cursor) { return list_sessions(lab.world(), cursor); });
+      [&](SessionCursor& cursor) { return list_sessions(lab.context(), cursor); });
   REQUIRE(sessions.size() == 2);
   CHECK(sessions[0].connected);
   CHECK_FALSE(sessions[0].durable);
   CHECK_FALSE(sessions[1].connected);
   CHECK(sessions[1].durable);
   CHECK(sessions[1].expires_at == lab.now.plus_s(60));
-  CHECK_FALSE(inspect_client(lab.world(), "away").has_value());
-  CHECK(inspect_session(lab.world(), "away").has_value());
-  CHECK_FALSE(inspect_session(lab.world(), "nobody").has_value());
+  CHECK_FALSE(inspect_client(lab.context(), "away").has_value());
+  CHECK(inspect_session(lab.context(), "away").has_value());
+  CHECK_FALSE(inspect_session(lab.context(), "nobody").has_value());
 }
 
 TEST_CASE("a list of more than a page comes in pages, each session once") {
@@ -127,11 +127,11 @@ TEST_CASE("a list of more than a page comes in pages, each session once") {
   });
   lab.advance_ms(100);  // They are served one group after the other.
   SessionCursor cursor;
-  CHECK(list_sessions(lab.world(), cursor).size() == kPageRows);
+  CHECK(list_sessions(lab.context(), cursor).size() == kPageRows);
   CHECK_FALSE(cursor.done);
-  CHECK(list_sessions(lab.world(), cursor).size() == kSessions - kPageRows);
+  CHECK(list_sessions(lab.context(), cursor).size() == kSessions - kPageRows);
   CHECK(cursor.done);
-  CHECK(list_sessions(lab.world(), cursor).empty());
+  CHECK(list_sessions(lab.context(), cursor).empty());
 }
 
 TEST_CASE("subscriptions are listed with their options, of all clients and of one") {
@@ -142,7 +142,7 @@ TEST_CASE("subscriptions are listed with their options, of all clients and of on
   one.subscribe(wanted, 9);
   lab.join(v5("two")).subscribe("$share/g/b", 1);
   const auto all = all_pages<SubscriptionCursor>(
-      [&](SubscriptionCursor& cursor) { return list_subscriptions(lab.world(), cursor); });
+      [&](SubscriptionCursor& cursor) { return list_subscriptions(lab.context(), cursor); });
   REQUIRE(all.size() == 2);
   CHECK(all[0].client_id == "one");
   CHECK(all[0].filter == "a/+");
@@ -151,9 +151,9 @@ TEST_CASE("subscriptions are listed with their options, of all clients and of on
   CHECK(all[0].options.no_local);
   CHECK(all[1].filter == "$share/g/b");
   SubscriptionCursor cursor;
-  CHECK(list_subscriptions_of(lab.world(), "two", cursor).size() == 1);
+  CHECK(list_subscriptions_of(lab.context(), "two", cursor).size() == 1);
   CHECK(cursor.session.done);
-  CHECK(list_subscriptions_of(lab.world(), "nobody", cursor).empty());
+  CHECK(list_subscriptions_of(lab.context(), "nobody", cursor).empty());
 }
 
 TEST_CASE("a page of subscriptions may end within a session and goes on there") {
@@ -169,9 +169,10 @@ TEST_CASE("a page of subscriptions may end within a session and goes on there") 
       client.send(std::move(packet));
     }
   });
+  lab.advance_ms(0);
   std::set<std::string> seen;
   for (const auto& row : all_pages<SubscriptionCursor>(
-           [&](SubscriptionCursor& cursor) { return list_subscriptions(lab.world(), cursor); }))
+           [&](SubscriptionCursor& cursor) { return list_subscriptions(lab.context(), cursor); }))
     seen.insert(row.client_id + " " + row.filter);
   CHECK(seen.size() == 2 * kEach);
 }
@@ -181,7 +182,7 @@ TEST_CASE("retained messages are listed by filter") {
   Client& publisher = lab.join(v5("p"));
   for (const char* topic : {"a/1", "a/2", "b"}) publisher.publish(retained(topic, "x"));
   TopicCursor cursor;
-  const auto found = list_retained(lab.world(), "a/#", cursor);
+  const auto found = list_retained(lab.context(), "a/#", cursor);
   REQUIRE(found.size() == 2);
   CHECK(found[0]->topic == "a/1");
   CHECK(found[0]->publisher == "p");
@@ -212,14 +213,14 @@ TEST_CASE("drops are listed from a sequence on, of all clients and of one") {
   Lab lab;
   for (int i = 1; i <= 4; ++i) {
     const char* client_id = i % 2 == 0 ? "even" : "odd";
-    lab.world().drops.add({0, lab.now, DropReason::expired, 1, client_id, "t"});
+    lab.context().telemetry.drops.add({0, lab.now, DropReason::expired, 1, client_id, "t"});
   }
   std::uint64_t since = 0;
-  CHECK(list_drops(lab.world(), "", since).size() == 4);
+  CHECK(list_drops(lab.context(), "", since).size() == 4);
   CHECK(since == 5);
-  CHECK(list_drops(lab.world(), "", since).empty());
+  CHECK(list_drops(lab.context(), "", since).empty());
   since = 2;
-  const auto even = list_drops(lab.world(), "even", since);
+  const auto even = list_drops(lab.context(), "even", since);
   REQUIRE(even.size() == 2);
   CHECK(even[0].sequence == 2);
   CHECK(since == 5);

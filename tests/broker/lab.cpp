@@ -69,8 +69,9 @@ void Client::send(mqtt::Packet packet) {
   // Where no password can be checked, a certificate proves the user name of a test.
   const auto* connect = std::get_if<mqtt::Connect>(&packet);
   if (connect != nullptr && connect->user_name && lab_.access_->passwords(0) == nullptr)
-    if (Connection* one = lab_.world().connections.find(id_); one && !one->origin->certificate_user)
-      one->origin->certificate_user = *connect->user_name;
+    if (Connection* one = lab_.context().clients.connections.find(id_);
+        one && !one->origin->certificate_user)
+      one->origin->certificate_user = std::make_shared<const std::string>(*connect->user_name);
   lab_.step(Received{id_, std::move(packet)});
 }
 

@@ -6,9 +6,9 @@
 #pragma once
 
 #include "core/primary.hpp"
-#include "store/memory_store.hpp"
 #include "tests/broker/packets.hpp"
 #include "tests/core/replica.hpp"
+#include "tests/store/memory_store.hpp"
 
 #include <deque>
 #include <functional>
@@ -105,11 +105,13 @@ class Lab {
   void settle();
 
   [[nodiscard]] const State& state() const { return *state_; }
-  [[nodiscard]] World& world() { return primary_->broker().world(); }
+  [[nodiscard]] BrokerContext& context() { return primary_->broker().context(); }
   [[nodiscard]] Primary& primary() { return *primary_; }
   [[nodiscard]] const std::vector<Record>& records() const { return records_; }
   [[nodiscard]] const Store& store() const { return store_; }
-  [[nodiscard]] std::uint64_t drops(DropReason reason) { return world().drops.count(reason); }
+  [[nodiscard]] std::uint64_t drops(DropReason reason) {
+    return context().telemetry.drops.count(reason);
+  }
 
   Instant now{1'700'000'000'000};
   bool holds_commits = false;

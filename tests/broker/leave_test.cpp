@@ -23,7 +23,7 @@ TEST_CASE("[MQTT-3.1.2-23] a session lasts as long as its expiry interval after 
   CHECK(lab.state().session_count() == 1);
   lab.advance_ms(1);
   CHECK(lab.state().session_count() == 0);
-  CHECK(lab.world().counters.sessions_expired == 1);
+  CHECK(lab.context().telemetry.counters.sessions_expired == 1);
 }
 
 TEST_CASE("a session without an expiry interval ends with its connection") {
@@ -108,7 +108,7 @@ TEST_CASE("[MQTT-4.13.1-1] a malformed packet is answered with its reason, then 
   Client& old = lab.join(v311("d"));
   old.malformed(ReasonCode::malformed_packet);
   CHECK(old.next() == "closed");
-  CHECK(lab.world().counters.protocol_errors == 2);
+  CHECK(lab.context().telemetry.counters.protocol_errors == 2);
 }
 
 TEST_CASE("a second CONNECT of a version that is not known ends with 0x82, not 0x84") {
@@ -142,7 +142,7 @@ TEST_CASE("what still comes behind the end is ignored") {
     lab.step(SentAll{client.id()});
   });
   CHECK(client.next() == "closed");
-  CHECK(lab.world().connections.size() == 0);
+  CHECK(lab.context().clients.connections.size() == 0);
   lab.step(Received{client.id(), mqtt::Ping{}});
 }
 
@@ -164,8 +164,8 @@ TEST_CASE("what waited for a session that ends is counted as dropped") {
   publisher.publish("a", "2", 1);
   lab.advance_s(11);
   CHECK(lab.drops(DropReason::session_ended) == 2);
-  CHECK(lab.world().drops.latest().back().client_id == "c");
-  CHECK(lab.world().drops.latest().back().topic == "a");
+  CHECK(lab.context().telemetry.drops.latest().back().client_id == "c");
+  CHECK(lab.context().telemetry.drops.latest().back().topic == "a");
   CHECK(lab.state().message_count() == 0);
 }
 

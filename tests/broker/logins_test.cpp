@@ -1,8 +1,9 @@
 #include "broker/logins.hpp"
 
-#include <string>
+#include "tests/broker/lab.hpp"
 
-#include <doctest/doctest.h>
+#include <string>
+#include <vector>
 
 using namespace tandemq;
 
@@ -16,6 +17,48 @@ RepeatedLogin login(char digest, std::string client, Instant at) {
   one.client_id = std::move(client);
   one.last = at;
   return one;
+}
+
+const std::string kHere = "192.0.2.7:1";
+
+std::string line_of(std::string_view user, std::string_view password) {
+  return make_entry(user, password, "0123456789abcdef", kScramIterationsMin).value() + "\n";
+}
+
+Policy with_users(const std::string& lines) {
+  auto file = PasswordFile::parse(lines);
+  REQUIRE(file);
+  return {Anonymous::everywhere, std::make_shared<const PasswordFile>(*file), {}};
+}
+
+Policy with_bob() {
+  return with_users(line_of("bob", "secret"));
+}
+
+Client& begin(Lab& lab, std::string_view password, mqtt::Connect packet = v5("c", 0),
+              const std::string& address = kHere, std::string_view user = "bob") {
+  Origin origin;
+  origin.address = address;
+  Client& client = lab.open(std::move(origin));
+  packet.user_name = user;
+  packet.password = password;
+  client.send(std::move(packet));
+  return client;
+}
+
+// The answer to a CONNECT, and whether it needed a check: "CONNACK 0x86 checked".
+std::string answer(Lab& lab, std::string_view password, mqtt::Connect packet = v5("c", 0),
+                   const std::string& address = kHere, std::string_view user = "bob") {
+  Client& client = begin(lab, password, std::move(packet), address, user);
+  std::string said = client.next();
+  if (!said.empty()) return said;
+  client.verify_password();
+  return client.next() + " checked";
+}
+
+void reload(Lab& lab, const std::string& lines) {
+  lab.primary().broker().reload(quiet(), std::make_shared<const Access>(with_users(lines)), lab.now,
+                                lab.primary().effects());
 }
 
 }  // namespace
@@ -50,4 +93,152 @@ TEST_CASE("a check is found by its login and taken by its connection") {
   CHECK(desk.find({}) == nullptr);
   CHECK(desk.take(connection)->digest == check.digest);
   CHECK_FALSE(desk.take(connection));
+}
+
+TEST_CASE("a password is checked once, whether it is right or wrong") {
+  Lab lab(quiet(), with_bob());
+  CHECK(answer(lab, "secret") == "CONNACK checked");
+  CHECK(answer(lab, "secret") == "CONNACK");
+  CHECK(answer(lab, "secret", v5("other"), "198.51.100.1:1") == "CONNACK");
+  CHECK(answer(lab, "wrong") == "CONNACK 0x86 checked");
+  CHECK(answer(lab, "wrong") == "CONNACK 0x86");
+  CHECK(lab.context().telemetry.counters.logins_failed == 2);
+  CHECK(lab.context().telemetry.counters.logins_checked == 2);
+  CHECK(lab.context().telemetry.counters.logins_remembered == 2);
+}
+
+TEST_CASE("a reload keeps what is known of the passwords that stay") {
+  Lab lab(quiet(), with_users(line_of("bob", "secret") + line_of("ann", "hers")));
+  answer(lab, "secret");
+  answer(lab, "hers", v5("a"), kHere, "ann");
+  reload(lab, line_of("bob", "new") + line_of("ann", "hers"));
+  CHECK(answer(lab, "hers", v5("a"), kHere, "ann") == "CONNACK");
+  CHECK(answer(lab, "secret") == "CONNACK 0x86 checked");
+  CHECK(answer(lab, "new") == "CONNACK checked");
+  reload(lab, line_of("ann", "hers"));
+  CHECK(answer(lab, "new") == "CONNACK 0x86 checked");
+}
+
+TEST_CASE("a password that is changed while the old one is checked lets in by the new one only") {
+  Lab lab(quiet(), with_bob());
+  Client& client = begin(lab, "secret");
+  reload(lab, line_of("bob", "new"));
+  client.verify_password();
+  CHECK(client.next().empty());
+  client.verify_password();
+  CHECK(client.next() == "CONNACK 0x86");
+}
+
+TEST_CASE("one device that keeps using an old password costs its neighbours nothing") {
+  Lab lab(quiet(), with_bob());
+  std::vector<std::string> warnings;
+  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { warnings.push_back(event.why); },
+                                       false);
+  answer(lab, "old", v5("faulty"));
+  for (int i = 2; i <= 100; ++i) CHECK(answer(lab, "old", v5("faulty")) == "CONNACK 0x86");
+  CHECK(answer(lab, "secret") == "CONNACK checked");
+  CHECK(lab.context().telemetry.counters.logins_paused == 0);
+  REQUIRE(warnings.size() == 1);  // After ten repetitions; the next one comes after a hundred.
+  CHECK(warnings[0] ==
+        "client 'faulty' from 192.0.2.7:1 keeps trying the same wrong password of user 'bob', 10 "
+        "times so far");
+}
+
+TEST_CASE("a guesser waits for each answer, and right passwords get in beside it") {
+  std::string lines;
+  for (int i = 0; i < 10; ++i) lines += line_of("user" + std::to_string(i), "right");
+  Lab lab(quiet(), with_users(lines));
+  for (int i = 0; i < 10; ++i) {
+    const std::string user = "user" + std::to_string(i);
+    Client& guesser = begin(lab, "spray", v5("guesser"), kHere, user);
+    guesser.verify_password();
+    CHECK(guesser.next() == (i < 4 ? "CONNACK 0x86" : ""));
+    if (i < 7) continue;
+    CHECK(answer(lab, "right", v5(user), kHere, user) == "CONNACK checked");
+    lab.advance_ms(999);
+    CHECK(guesser.next().empty());
+    lab.advance_s(60);
+    CHECK(guesser.next() == "CONNACK 0x86");
+  }
+}
+
+TEST_CASE("an address with too many wrong guesses is refused: 0x9F, to MQTT 3 code 3") {
+  Lab lab(quiet(), with_bob());
+  for (int i = 0; i < 9; ++i)
+    begin(lab, std::to_string(i), v5("c" + std::to_string(i))).verify_password();
+  CHECK(answer(lab, "next", v5("next")) == "CONNACK 0x9F");
+  const auto connack = begin(lab, "next", v311("old")).take<mqtt::Connack>();
+  CHECK(mqtt::connack_code_311(connack.reason) == 3);
+  CHECK(lab.context().telemetry.counters.logins_paused == 2);
+  CHECK(answer(lab, "secret", v5("good"), "192.0.2.8:1") == "CONNACK checked");
+  CHECK(answer(lab, "secret", v5("good")) == "CONNACK");  // It is known by now.
+}
+
+TEST_CASE("the client of a session gets in by its password whatever others at its address guess") {
+  Lab lab(quiet(), with_bob());
+  answer(lab, "secret", v5("sensor", 1'000));
+  lab.restart();
+  for (int i = 0; i < 9; ++i)
+    begin(lab, std::to_string(i), v5("c" + std::to_string(i))).verify_password();
+  CHECK(answer(lab, "secret", v5("stranger")) == "CONNACK 0x9F");
+  CHECK(answer(lab, "secret", v5("sensor", 1'000)) == "CONNACK present checked");
+}
+
+TEST_CASE("a login that tries no secret is no guess") {
+  Lab lab(quiet(), with_bob());
+  for (int i = 0; i < 20; ++i) {
+    mqtt::Connect packet = v5("c" + std::to_string(i));
+    packet.user_name = "bob";
+    CHECK(lab.connect(std::move(packet)).next() == "CONNACK 0x86");
+    CHECK(lab.connect(v5("anonymous")).next() == "CONNACK");
+  }
+  CHECK(answer(lab, "secret", v5("good"), "") == "CONNACK checked");
+}
+
+TEST_CASE("with auth.failures_max 0 no login has to wait") {
+  Config config = quiet();
+  config.auth.failures_max = 0;
+  Lab lab(config, with_bob());
+  for (int i = 0; i < 20; ++i) CHECK(answer(lab, std::to_string(i)) == "CONNACK 0x86 checked");
+  CHECK(answer(lab, "secret") == "CONNACK checked");
+}
+
+TEST_CASE("the result of a check whose client has given up helps its next try") {
+  Lab lab(quiet(), with_bob());
+  Client& impatient = begin(lab, "secret");
+  impatient.lose();
+  impatient.verify_password();
+  CHECK(answer(lab, "secret") == "CONNACK");
+}
+
+TEST_CASE("a client that gives up is not checked, and the same login is checked once for all") {
+  Lab lab(quiet(), with_users(line_of("bob", "secret") + line_of("ann", "hers")));
+  lab.context().logins.hashes.checks_max = 1;
+  Client& first = begin(lab, "secret", v5("1"));
+  Client& gone = begin(lab, "guess", v5("2"));
+  Client& polite = begin(lab, "guess", v5("3"));
+  Client& same = begin(lab, "secret", v5("4"));
+  Client& last = begin(lab, "hers", v5("5"), kHere, "ann");
+  gone.lose();
+  polite.disconnect();
+  CHECK(polite.closed());
+  first.verify_password();
+  CHECK(first.next() == "CONNACK");
+  CHECK(same.next() == "CONNACK");
+  last.verify_password();
+  CHECK(last.next() == "CONNACK");
+  CHECK(lab.context().telemetry.counters.logins_checked == 2);
+  CHECK(lab.context().logins.waiting() == 0);
+}
+
+TEST_CASE("a login that waits too long for its check is refused as busy, and not as wrong") {
+  Lab lab(quiet(), with_bob());
+  Client& client = begin(lab, "secret");
+  Client& old = begin(lab, "secret", v311("old"));
+  lab.advance_s(24);  // Longer than limits.connect_timeout_ms.
+  CHECK_FALSE(client.closed());
+  lab.advance_s(1);
+  CHECK(client.next() == "CONNACK 0x89");
+  CHECK(mqtt::connack_code_311(old.take<mqtt::Connack>().reason) == 3);
+  CHECK(lab.context().telemetry.counters.logins_busy == 2);
 }

@@ -23,9 +23,9 @@ Client& join_from(Lab& lab, const std::string& address, mqtt::Connect packet) {
 
 // The one problem that there is; its text.
 std::string only_problem(Lab& lab, std::string_view who) {
-  const auto all = lab.world().notes.problems.list();
+  const auto all = lab.context().telemetry.notes.problems.list();
   if (all.size() != 1) return std::to_string(all.size()) + " problems";
-  CHECK(all[0].who == who);
+  CHECK(all[0].subject == who);
   return finding_of(all[0]);
 }
 
@@ -35,7 +35,7 @@ TEST_CASE("two devices with one client id are a problem, one that moves is none"
   Lab lab;
   join_from(lab, "192.0.2.7:1", v5("press-7"));
   join_from(lab, "192.0.2.9:1", v5("press-7"));
-  CHECK(lab.world().notes.problems.list().empty());
+  CHECK(lab.context().telemetry.notes.problems.list().empty());
   join_from(lab, "192.0.2.7:2", v5("press-7"));
   join_from(lab, "192.0.2.9:2", v5("press-7"));
   CHECK(only_problem(lab, "press-7") ==
@@ -57,8 +57,21 @@ TEST_CASE("silence is reported with what was promised") {
   packet.keep_alive_s = 4;
   join_from(lab, "192.0.2.7:1", std::move(packet));
   lab.advance_s(7);
-  CHECK(only_problem(lab, "press-7").find("every 4 s (Keep Alive) and was silent for") !=
-        std::string::npos);
+  CHECK(
+      only_problem(lab, "press-7") ==
+      "Was disconnected: it must send something every 4 s (Keep Alive) and was silent for 6 s; it "
+      "has no will, so no other client was notified.");
+}
+
+TEST_CASE("a client whose will is published needs no hint about it") {
+  Lab lab;
+  mqtt::Connect packet = v5("press-7");
+  packet.keep_alive_s = 4;
+  packet.will = std::make_unique<mqtt::Will>();
+  packet.will->topic = "state/press-7";
+  join_from(lab, "192.0.2.7:1", std::move(packet));
+  lab.advance_s(7);
+  CHECK(only_problem(lab, "press-7").ends_with("was silent for 6 s."));
 }
 
 TEST_CASE("a client that speaks TLS on a plain port is sent to the right one") {
@@ -71,7 +84,7 @@ TEST_CASE("a client that speaks TLS on a plain port is sent to the right one") {
   const Client& client = lab.open(from("192.0.2.7:1"));
   lab.step(Malformed{client.id(), {}, Speaks::tls});
   CHECK(only_problem(lab, "192.0.2.7") == "Speaks TLS on port 1883, which takes no TLS.");
-  CHECK(remedy_of(lab.world().notes.problems.list()[0]) ==
+  CHECK(remedy_of(lab.context().telemetry.notes.problems.list()[0]) ==
         "Switch TLS off in the device, or set it to port 8883.");
   CHECK(client.closed());
 }
@@ -85,7 +98,7 @@ TEST_CASE("a handshake that failed is reported for its address") {
   CHECK(only_problem(lab, "192.0.2.7") ==
         "Does not accept the certificate of port 8883 (unknown ca).");
   fail(TurnedAway::Why::no_tls);
-  CHECK(lab.world().notes.problems.list().size() == 2);
+  CHECK(lab.context().telemetry.notes.problems.list().size() == 2);
 }
 
 TEST_CASE("a program that publishes what it receives is a loop, one that measures is none") {
@@ -101,7 +114,7 @@ TEST_CASE("a program that publishes what it receives is a loop, one that measure
     client.lose();
   };
   run("measures", false);
-  CHECK(lab.world().notes.problems.list().empty());
+  CHECK(lab.context().telemetry.notes.problems.list().empty());
   run("gw-1", true);
   CHECK(only_problem(lab, "gw-1").starts_with("Publishes to 'line/echo' what it receives"));
 }
@@ -110,7 +123,7 @@ TEST_CASE("ten connections that break in a minute are a problem, orderly ones ar
   Lab lab;
   for (int i = 0; i < 20; ++i) join_from(lab, "192.0.2.7:1", v5("cron")).disconnect();
   for (int i = 0; i < 9; ++i) join_from(lab, "192.0.2.7:1", v5("press-7")).lose();
-  CHECK(lab.world().notes.problems.list().empty());
+  CHECK(lab.context().telemetry.notes.problems.list().empty());
   join_from(lab, "192.0.2.7:1", v5("press-7")).lose();
   CHECK(only_problem(lab, "press-7").starts_with("Connects again and again."));
 }

@@ -6,10 +6,10 @@ namespace tandemq {
 namespace {
 
 std::vector<std::string> findings(Lab& lab, ProblemWatch& watch) {
-  watch.look(lab.world(), lab.now);
+  watch.look(lab.context(), lab.now);
   std::vector<std::string> all;
-  for (const Problem& one : lab.world().notes.problems.list())
-    all.push_back(one.who + ": " + finding_of(one));
+  for (const Problem& one : lab.context().telemetry.notes.problems.list())
+    all.push_back(one.subject + ": " + finding_of(one));
   return all;
 }
 
@@ -32,7 +32,9 @@ TEST_CASE("a full queue names the client that is away, and the publishers that i
     for (std::uint16_t i = 1; i <= 3; ++i) publisher.send(message("hall/1", "x", 1, i));
     CHECK(findings(lab, watch) ==
           Lines{"old-laptop: Its queue is full: away for 2 hours, 2 messages wait; plc-b cannot "
-                "publish."});
+                "publish.",
+                "plc-b: Cannot publish to 'hall/1', because the queue of 'old-laptop' is full."});
+    CHECK(first_of_each_kind(lab.context().telemetry.notes.problems.list()).size() == 1);
   }
 }
 
@@ -43,7 +45,7 @@ TEST_CASE("a topic that no client gets is a problem if a subscription nearly mat
   Client& publisher = lab.join(v5("p"));
   publisher.publish("hall/3/temp", "21");
   publisher.publish("log/3", "nobody wants it");
-  CHECK(findings(lab, watch) == Lines{"hall/3/temp: Does not reach hmi-1: its subscription "
+  CHECK(findings(lab, watch) == Lines{"hmi-1: Does not get 'hall/3/temp': its subscription "
                                       "'Hall/+/temp' differs in upper case."});
 }
 
@@ -66,17 +68,42 @@ TEST_CASE("a client that confirms nothing is a problem after a minute") {
               "wait."});
 }
 
+TEST_CASE("connections are a problem before they run out") {
+  Config config = quiet();
+  config.node_id = "a";
+  config.limits.max_connections = 20;
+  Lab lab(config);
+  ProblemWatch watch;
+  for (int i = 0; i < 16; ++i) lab.join(v5("c" + std::to_string(i)));
+  CHECK(findings(lab, watch).empty());
+  lab.join(v5("one-more"));
+  CHECK(findings(lab, watch) ==
+        Lines{"a: 17 of 20 possible clients are connected; when the limit is reached, new ones are "
+              "refused."});
+}
+
+TEST_CASE("a client that cannot take the messages of its subscription is a problem") {
+  Lab lab;
+  ProblemWatch watch;
+  lab.join(with(v5("display"), mqtt::PropertyId::maximum_packet_size, 100U))
+      .subscribe("recipes/#", 1);
+  lab.join(v5("p")).publish("recipes/1", std::string(200, 'x'), 1);
+  CHECK(findings(lab, watch) ==
+        Lines{"display: Does not get messages of 'recipes/1', because they are larger than it "
+              "accepts (Maximum Packet Size)."});
+}
+
 TEST_CASE("what is dropped and which limit is reached are problems of the client") {
   Lab lab;
   ProblemWatch watch;
   Client& publisher = lab.join(v5("p"));
   publisher.publish("a/#", "x", 1);
-  lab.world().limit_hits.add(Limit::message_rate, "p");
-  lab.world().limit_hits.add(Limit::message_rate, "p");
+  lab.context().telemetry.limit_hits.add(Limit::message_rate, "p");
+  lab.context().telemetry.limit_hits.add(Limit::message_rate, "p");
   const Lines all = findings(lab, watch);
   CHECK(all == Lines{"p: Uses the invalid topic 'a/#'.",
                      "p: Publishes too fast and is held back by limits.message_rate."});
-  CHECK(lab.world().notes.problems.list()[1].count == 2);
+  CHECK(lab.context().telemetry.notes.problems.list()[1].count == 2);
 }
 
 }  // namespace tandemq

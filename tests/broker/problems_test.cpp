@@ -62,8 +62,8 @@ TEST_CASE("a storm of one kind pushes out the quietest row of this kind and no o
   }
   const std::vector<Problem> all = problems.list();
   CHECK(all.size() == Problems::kRowsMax + 1);
-  CHECK(all.back().who == "old");
-  CHECK(all.front().who == "c99999");
+  CHECK(all.back().subject == "old");
+  CHECK(all.front().subject == "c99999");
   CHECK(problems.seen_counts()[static_cast<std::size_t>(ProblemKind::refused)] == 100'000);
 }
 
@@ -75,9 +75,24 @@ TEST_CASE("the worst problem that goes on is first, and those that are over are 
   problems.see({ProblemKind::loop, "bad", {}, "t", "500", 500}, kStart.plus_s(100));
   const std::vector<Problem> all = problems.list();
   REQUIRE(all.size() == 3);
-  CHECK(all[0].who == "bad");
-  CHECK(all[1].who == "mild");
-  CHECK(all[2].who == "over");
+  CHECK(all[0].subject == "bad");
+  CHECK(all[1].subject == "mild");
+  CHECK(all[2].subject == "over");
+}
+
+TEST_CASE("a kind with many culprits leaves room for the others") {
+  Problems problems;
+  for (int i = 0; i < 50; ++i)
+    problems.see({ProblemKind::distrusted, "192.0.2." + std::to_string(i)}, kStart.plus_s(i));
+  problems.see({ProblemKind::denied, "press-7", {}, "hall/1", "publish to"}, kStart);
+  const std::vector<Problem> first = first_of_each_kind(problems.list());
+  REQUIRE(first.size() == 4);
+  CHECK(first[0].subject == "192.0.2.49");
+  CHECK(first[1].others == 0);
+  CHECK(first[2].others == 47);
+  CHECK(first[3].subject == "press-7");
+  CHECK(remedy_of(first[3]).find("'tandemqctl acl test publish \"hall/1\" --client=press-7'") !=
+        std::string::npos);
 }
 
 TEST_CASE("a standby learns what has changed, in pieces, and bytes that are cut short do no harm") {
@@ -100,7 +115,7 @@ TEST_CASE("a standby learns what has changed, in pieces, and bytes that are cut 
   const auto ours = standby.list();
   REQUIRE(ours.size() == theirs.size());
   for (std::size_t i = 0; i < ours.size(); ++i) {
-    CHECK(ours[i].who == theirs[i].who);
+    CHECK(ours[i].subject == theirs[i].subject);
     CHECK(ours[i].since == theirs[i].since);
     CHECK(finding_of(ours[i]) == finding_of(theirs[i]));
   }

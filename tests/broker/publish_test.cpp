@@ -27,7 +27,7 @@ TEST_CASE("[MQTT-4.3.3-8, -11] QoS 2 is answered by PUBREC and PUBCOMP, without 
   CHECK(client.all() == Lines{"PUBREC #7", "PUBCOMP #7"});
 }
 
-TEST_CASE("[MQTT-4.3.3-10] a QoS 2 PUBLISH that comes again is not delivered again until PUBREL") {
+TEST_CASE("[MQTT-4.3.3-10] a QoS 2 PUBLISH that comes again with DUP is not delivered again") {
   Lab lab;
   Client& watch = lab.join(v5("w"));
   watch.subscribe("a", 0);
@@ -153,7 +153,8 @@ TEST_CASE(
   config.limits.max_qos = 1;
   Lab lab(config, {Anonymous::everywhere, {}, std::make_shared<const Acl>(*acl)});
   std::vector<std::string> log;
-  lab.world().audit.listen([&](AuditEvent&& event) { log.push_back(event.why); }, false);
+  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { log.push_back(event.why); },
+                                       false);
   Client& watch = lab.join(v5("w"));
   watch.subscribe("#");
   Client& client = lab.join(v311("c"));
@@ -204,7 +205,7 @@ TEST_CASE("MQTT 3: a message that was too large to be read is acknowledged and c
   client.send(ack(PacketType::pubrel, 1));
   CHECK(client.all() == Lines{"PUBREC #1", "PUBCOMP #1"});
   CHECK(lab.drops(DropReason::too_large) == 1);
-  CHECK(lab.world().limit_hits.count(Limit::max_packet_size) == 1);
+  CHECK(lab.context().telemetry.limit_hits.count(Limit::max_packet_size) == 1);
 }
 
 TEST_CASE("mqtt.allow_control_characters = false refuses topics and filters with a line feed") {

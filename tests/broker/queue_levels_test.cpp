@@ -24,7 +24,7 @@ void sleeper(Lab& lab, std::string_view name) {
 }
 
 std::size_t warnings(Lab& lab) {
-  return lab.world().queue_levels.look(lab.world()).size();
+  return lab.context().telemetry.queue_levels.look(lab.context()).size();
 }
 
 }  // namespace
@@ -39,11 +39,11 @@ TEST_CASE("a queue warns once at 50, 80 and 95 percent, and again only after it 
     if (warnings(lab) > 0) when += std::to_string(i) + " ";
   }
   CHECK(when == "5 8 10 ");
-  CHECK(lab.world().queue_levels.counts() == std::array<std::size_t, 3>{1, 1, 1});
+  CHECK(lab.context().telemetry.queue_levels.counts() == std::array<std::size_t, 3>{1, 1, 1});
   Client& back = lab.join(v5("s", 100'000));
   for (int i = 0; i < 10; ++i) back.next_acknowledged();
   CHECK(warnings(lab) == 0);
-  CHECK(lab.world().queue_levels.counts() == std::array<std::size_t, 3>{});
+  CHECK(lab.context().telemetry.queue_levels.counts() == std::array<std::size_t, 3>{});
   back.lose();
   for (int i = 1; i <= 5; ++i) publisher.publish("t", "x", 1);
   CHECK(warnings(lab) == 1);
@@ -77,7 +77,7 @@ TEST_CASE("the sentence names the session, how full it is, since when, and when 
   }
   lab.advance_s(2);
   const Session& session = *lab.state().find_session("meter");
-  CHECK(sentence_of(inspect_queue(lab.world(), session, lab.now), show) ==
+  CHECK(sentence_of(inspect_queue(lab.context(), session, lab.now), show) ==
         "the queue of 'meter' is 50 % full (5 messages, 10 bytes); the client is away since "
         "1700000000; it gets 1800 messages an hour and is full in about 10 seconds; a full queue "
         "loses its oldest messages (limits.queue_full = drop_oldest)");
@@ -90,14 +90,14 @@ TEST_CASE("the fullest queues come first, and a session that ends is forgotten")
   for (int i = 0; i < 3; ++i) publisher.publish("t", "x", 1);
   sleeper(lab, "b");
   for (int i = 0; i < 5; ++i) publisher.publish("t", "x", 1);
-  const auto fullest = list_fullest_queues(lab.world(), lab.now, 5);
+  const auto fullest = list_fullest_queues(lab.context(), lab.now, 5);
   REQUIRE(fullest.size() == 2);
   CHECK(fullest[0].client_id == "a");
   CHECK(fullest[0].percent == 80);
   CHECK(fullest[1].percent == 50);
-  CHECK(list_fullest_queues(lab.world(), lab.now, 1).size() == 1);
+  CHECK(list_fullest_queues(lab.context(), lab.now, 1).size() == 1);
   lab.join(v5("a", 0, true));
-  CHECK(lab.world().queue_levels.counts() == std::array<std::size_t, 3>{1, 0, 0});
+  CHECK(lab.context().telemetry.queue_levels.counts() == std::array<std::size_t, 3>{1, 0, 0});
   CHECK(warnings(lab) == 1);
 }
 

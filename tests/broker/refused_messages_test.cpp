@@ -13,23 +13,23 @@ constexpr const char* kRefused = "$bridge/west/refused";
 
 // A message waits for the bridge; it is not in flight here, as it does not matter.
 void publish(Lab& lab, std::string payload) {
-  Turn turn(lab.world(), lab.now, lab.primary().effects());
-  prepare_session(turn, kBridge, {{"t", mqtt::QoS::at_least_once, true, true, 0}});
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  prepare_session(step, kBridge, {{"t", mqtt::QoS::at_least_once, true, true, 0}});
   Message message;
   message.topic = "t";
   message.payload = std::move(payload);
   message.qos = mqtt::QoS::at_least_once;
-  CHECK(publish_message(turn, std::move(message)).has_value());
+  CHECK(publish_message(step, std::move(message)).has_value());
   lab.settle();
 }
 
 void refuse_oldest(Lab& lab) {
-  Turn turn(lab.world(), lab.now, lab.primary().effects());
+  Step step(lab.context(), lab.now, lab.primary().effects());
   const Session& bridge = *lab.state().find_session(kBridge);
   const Delivery& oldest = bridge.outgoing[0];
   const std::uint64_t sequence = oldest.sequence;
-  keep_refused(turn, bridge, oldest);
-  turn.apply(Discarded{bridge.id, sequence});
+  keep_refused(step, bridge, oldest);
+  step.apply(Discarded{bridge.id, sequence});
   lab.settle();
 }
 
@@ -46,14 +46,14 @@ TEST_CASE("what another site has refused is kept, and sent again behind what wai
   refuse_oldest(lab);
   CHECK(payload_of(lab, kRefused, 0) == "a");
   CHECK(payload_of(lab, kRefused, 1) == "b");
-  Turn turn(lab.world(), lab.now, lab.primary().effects());
-  CHECK(retry_refused(turn, kBridge) == 2);
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  CHECK(retry_refused(step, kBridge) == 2);
   lab.settle();
   CHECK(lab.state().find_session(kRefused)->outgoing.size() == 0);
   CHECK(payload_of(lab, kBridge, 0) == "c");
   CHECK(payload_of(lab, kBridge, 1) == "a");
   CHECK(payload_of(lab, kBridge, 2) == "b");
-  Turn again(lab.world(), lab.now, lab.primary().effects());
+  Step again(lab.context(), lab.now, lab.primary().effects());
   CHECK(retry_refused(again, kBridge) == 0);
   lab.settle();
 }

@@ -132,6 +132,7 @@ TEST_CASE("one SUBSCRIBE with many filters gets its retained messages in pages, 
   client.answers_asked = false;
   SUBCASE("of the same filter once") {
     client.send(mqtt::Subscribe{1, {}, std::vector(10'000, entry("t/#"))});
+    lab.advance_ms(0);
     CHECK(client.drain().size() == 1 + 400);
     CHECK_FALSE(client.asked());
   }

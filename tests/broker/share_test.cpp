@@ -162,7 +162,7 @@ TEST_CASE("a member that hangs is passed over for one that takes messages at onc
         line = works.next_acknowledged();
     }
     CHECK(hangs.all().size() == 2);
-    CHECK(lab.world().drops.total() == 0);
+    CHECK(lab.context().telemetry.drops.total() == 0);
   }
 }
 
@@ -188,7 +188,7 @@ TEST_CASE("a member for whom the message is too large is passed over") {
   for (int i = 0; i < 4; ++i) publisher.publish("t", std::string(200, 'x'), 1);
   CHECK(other.all().size() == 4);
   CHECK(small.next().empty());
-  CHECK(lab.world().drops.total() == 0);
+  CHECK(lab.context().telemetry.drops.total() == 0);
 }
 
 TEST_CASE("a member without the right to read the topic is passed over") {
@@ -253,6 +253,32 @@ TEST_CASE("a session that ends with many messages shares them out among members 
   }
 }
 
+TEST_CASE("a member that leaves with a large window hands it over in pages") {
+  Config config = quiet();
+  config.limits.max_inflight = 2'000;
+  Lab lab(config);
+  Client& leaves = member(lab, "leaves", 100, 1);
+  Client& publisher = lab.join(v5("p"));
+  lab.batch([&] {
+    for (int i = 0; i < 2'000; ++i) publisher.send(message("t", "x", 1, 1));
+  });
+  Client& heir = member(lab, "heir", 100, 1);
+  leaves.lose();
+  const std::size_t first = heir.all().size();
+  CHECK(first > 0);
+  CHECK(first < 1'000);
+  SUBCASE("all of it, if it stays away") {
+    lab.advance_ms(0);
+    CHECK(first + heir.all().size() == 2'000);
+  }
+  SUBCASE("the rest is for itself, if it is back before") {
+    Client& back = lab.join(v5("leaves", 100));
+    lab.advance_ms(0);
+    CHECK(heir.all().empty());
+    CHECK(first + back.all().size() == 2'000);
+  }
+}
+
 TEST_CASE("messages that a member must not get are passed on only as long as that is quick") {
   Config config = quiet();
   config.limits.max_queued_messages = 100'000;
@@ -264,6 +290,7 @@ TEST_CASE("messages that a member must not get are passed on only as long as tha
   for (int i = 0; i < 5'000; ++i) publisher.publish("t", std::string(100, 'x'), 1);
   for (int i = 0; i < 300; ++i) member(lab, "away" + std::to_string(i), 100, 0).lose();
   lab.join(with(v5("owner", 100), PropertyId::maximum_packet_size, 60U));
+  lab.advance_ms(0);
   CHECK(lab.state().queued_count() == 0);
   CHECK(lab.drops(DropReason::packet_too_large) == 5'000);
 }

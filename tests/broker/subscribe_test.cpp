@@ -113,27 +113,14 @@ TEST_CASE("a filter that is not well-formed ends the connection: 0x81, of $share
   }
 }
 
-TEST_CASE("what is switched off is refused a filter at a time, the others are granted") {
+TEST_CASE("what is over a limit is refused a filter at a time, the others are granted") {
   Config config = quiet();
-  config.mqtt.wildcard_available = config.mqtt.shared_available = false;
   config.limits.subscriptions_max = 1;
   config.limits.topic_levels_max = 2;
   Lab lab(config);
   Client& client = lab.join(v5("c"));
-  client.send(mqtt::Subscribe{
-      1,
-      {},
-      {entry("#"), entry("$share/g/a"), entry("a/b/c"), entry("a"), entry("b"), entry("a")}});
-  CHECK(client.next() == "SUBACK #1 0xA2 0x9E 0x8F 0x00 0x97 0x00");
-}
-
-TEST_CASE("a Subscription Identifier where they are not available is refused with 0xA1") {
-  Config config = quiet();
-  config.mqtt.subscription_id_available = false;
-  Lab lab(config);
-  Client& client = lab.join(v5("c"));
-  client.send(with(mqtt::Subscribe{1, {}, {entry("a")}}, PropertyId::subscription_identifier, 1U));
-  CHECK(client.next() == "DISCONNECT 0xA1");
+  client.send(mqtt::Subscribe{1, {}, {entry("a/b/c"), entry("a"), entry("b"), entry("a")}});
+  CHECK(client.next() == "SUBACK #1 0x8F 0x00 0x97 0x00");
 }
 
 TEST_CASE("[MQTT311-3.8.4-5] without the right to subscribe: 0x87, in 3.1.1 0x80") {
@@ -275,4 +262,45 @@ TEST_CASE("a bridge with MQTT 3 has at most 20 messages in flight, as many as Mo
   Client& other = lab.join(v5("other"));
   for (int i = 0; i < 30; ++i) other.publish("t", "x", 1);
   CHECK(site.drain().size() == 20);
+}
+
+TEST_CASE("a packet with very many filters is worked through in pages, others have their turn") {
+  constexpr std::size_t kFilters = 2'000;
+  Lab lab;
+  Client& other = lab.join(v5("o"));
+  other.subscribe("o");
+  Client& client = lab.join(v5("c", 100));
+  mqtt::Subscribe subscribe{1, {}, {}};
+  mqtt::Unsubscribe unsubscribe{3, {}, {}};
+  for (std::size_t i = 0; i < kFilters; ++i) {
+    subscribe.entries.push_back(entry("t/" + std::to_string(i), 1));
+    unsubscribe.filters.push_back("t/" + std::to_string(i));
+  }
+  const auto check_others = [&] {
+    other.publish("o", "x");
+    CHECK(other.next() == "o x");
+  };
+  client.send(std::move(subscribe));
+  client.send(message("t/1999", "behind it", 1, 2));
+  CHECK(client.next().empty());
+  check_others();
+  lab.advance_ms(0);
+  const auto suback = client.take<mqtt::SubscriptionAck>();
+  CHECK(suback.packet_id == 1);
+  CHECK(suback.reasons == std::vector(kFilters, static_cast<mqtt::ReasonCode>(1)));
+  CHECK(lab.state().subscriptions().size() == kFilters + 1);
+  CHECK(client.all() == std::vector<std::string>{"t/1999 behind it q1 #1", "PUBACK #2"});
+  client.send(std::move(unsubscribe));
+  CHECK(client.next().empty());
+  check_others();
+  SUBCASE("to the end") {
+    lab.advance_ms(0);
+    CHECK(client.take<mqtt::SubscriptionAck>().reasons.size() == kFilters);
+    CHECK(lab.state().subscriptions().size() == 1);
+  }
+  SUBCASE("and the rest is not done for a client that leaves") {
+    client.lose();
+    lab.advance_ms(0);
+    CHECK(lab.state().subscriptions().size() > kFilters / 2);
+  }
 }

@@ -25,7 +25,7 @@ TEST_CASE("$SYS topics come at once as retained, then when they change, and neve
 
 TEST_CASE("$SYS has the topics that dashboards for Mosquitto read, each with a number or a text") {
   Lab lab(Config{});
-  lab.world().sys.traffic = [] { return Traffic{1'000, 2'000, 30}; };
+  lab.context().telemetry.sys.traffic = [] { return Traffic{1'000, 2'000, 30}; };
   Client& watch = lab.join(v5("watch"));
   watch.subscribe("t", 1);
   lab.join(v311("away", false)).disconnect();
@@ -63,7 +63,7 @@ TEST_CASE("$SYS has the topics that dashboards for Mosquitto read, each with a n
 TEST_CASE("a load is the number a minute") {
   Lab lab(Config{});
   std::uint64_t total = 0;
-  lab.world().sys.traffic = [&] { return Traffic{total, 0, 0}; };
+  lab.context().telemetry.sys.traffic = [&] { return Traffic{total, 0, 0}; };
   for (int i = 0; i < 360; ++i) {  // An hour.
     total += 100;
     lab.advance_s(10);

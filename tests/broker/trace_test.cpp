@@ -24,8 +24,8 @@ TEST_CASE("a watch sees what fits its client, topic filter or address, until it 
 TEST_CASE("a trace tells of packets in and out and of the end") {
   Lab lab;
   std::string seen;
-  lab.world().trace.start(Trace::Subject::client, "c",
-                          [&seen](const TraceEvent& event) { seen += event.text + "\n"; });
+  lab.context().telemetry.trace.start(
+      Trace::Subject::client, "c", [&seen](const TraceEvent& event) { seen += event.text + "\n"; });
   Client& client = lab.join(v5("c"));
   client.subscribe("t");
   client.publish("t", "x");

@@ -12,7 +12,7 @@ TEST_CASE("the busiest client is first, with its share of all messages") {
   Client& calm = lab.join(v5("calm"));
   const auto look = [&] {
     SessionCursor cursor;
-    return list_traffic(lab.world(), cursor);
+    return list_traffic(lab.context(), cursor);
   };
   const auto before = look();
   for (int i = 0; i < 60; ++i) busy.publish("nobody", "12345");
@@ -35,7 +35,7 @@ TEST_CASE("topics are counted while somebody looks, and forgotten after it") {
   Client& reader = lab.join(v5("reader"));
   reader.subscribe("t", 0);
   Client& publisher = lab.join(v5("p"));
-  TopicMeter& meter = lab.world().topic_meter;
+  TopicMeter& meter = lab.context().telemetry.topic_meter;
   publisher.publish("t", "12");
   CHECK(meter.counts().empty());
   meter.begin();

@@ -30,6 +30,20 @@ TEST_CASE(
   CHECK(lab.state().wills().empty());  // [MQTT-3.1.2-10]
 }
 
+TEST_CASE("a will that limits.retained_messages_max does not allow is published, not retained") {
+  Config config = quiet();
+  config.limits.retained_messages_max = 1;
+  Lab lab(config);
+  Client& watch = watcher(lab);
+  for (const char* const name : {"c1", "c2"}) {
+    mqtt::Will kept = will(std::string("w/") + name, "dead");
+    kept.retain = true;
+    lab.join(with_will(v5(name), std::move(kept))).lose();
+    CHECK(watch.next() == std::string("w/") + name + " dead");
+  }
+  CHECK(lab.state().retained_topics().size() == 1);
+}
+
 TEST_CASE("[MQTT-3.1.2-12] the will is published with its QoS") {
   Lab lab;
   Client& watch = watcher(lab);
@@ -193,7 +207,8 @@ TEST_CASE("MQTT 3: a client whose will cannot be taken is connected without it")
   Config config = quiet();
   Lab lab(config);
   std::vector<std::string> log;
-  lab.world().audit.listen([&](AuditEvent&& event) { log.push_back(event.why); }, false);
+  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { log.push_back(event.why); },
+                                       false);
   lab.join(with_will(v311("c"), will("$SYS/x", "x")));
   CHECK(lab.state().wills().empty());
   CHECK(lab.drops(DropReason::refused) == 1);

@@ -1,5 +1,7 @@
 #include "config/ack_rule.hpp"
 
+#include "config/config.hpp"
+
 #include <string>
 
 #include <doctest/doctest.h>

@@ -40,7 +40,7 @@ TEST_CASE("the default has no finding") {
 
 TEST_CASE("names that cannot be used are errors") {
   CHECK(report_with(&Config::data_dir, std::string()) ==
-        "error: data.dir is empty, it has to name a folder\n");
+        "error: data.dir is empty: set a folder\n");
   for (const std::string& id : {std::string("a b"), std::string("ä"), std::string(33, 'a')})
     CHECK(report_with(&Config::node_id, id).starts_with("error: node.id = '" + id + "'"));
   CHECK(report_with(&Config::node_id, std::string("Node_1-b")).empty());
@@ -90,7 +90,7 @@ TEST_CASE("anonymous clients from other machines are warned of") {
   Config config = config_with({"mqtt://localhost", "mqtt://0.0.0.0"});
   config.auth.anonymous = "true";
   CHECK(report(config) ==
-        "warning: auth.anonymous = true: anyone who reaches 'mqtt://0.0.0.0' can connect\n");
+        "warning: auth.anonymous = true: any client that reaches 'mqtt://0.0.0.0' can connect\n");
   config.listeners.pop_back();
   CHECK(report(config).empty());
 }
@@ -127,10 +127,10 @@ TEST_CASE("a listener that asks for certificates is neither open to all nor clos
     CHECK(report(config).empty());
   }
   config = config_with({asks + "&user_from=none"});
-  CHECK(report(config).find("nobody can connect to") != std::string::npos);
+  CHECK(report(config).find("no client can connect to") != std::string::npos);
   config = config_with({tls});
   config.auth.anonymous = "true";
-  CHECK(report(config).find("anyone who reaches") != std::string::npos);
+  CHECK(report(config).find("any client that reaches") != std::string::npos);
 }
 
 TEST_CASE("a message that does not fit into an empty queue is warned of") {
@@ -149,13 +149,6 @@ TEST_CASE("the settings of the store fit each other") {
   store = {};
   store.floor_bytes = store.low_bytes + 1;
   CHECK(report_with(&Config::store, store).find("store.floor_bytes") != std::string::npos);
-  store = {};
-  store.in_memory = true;
-  CHECK(report_with(&Config::store, store).find("is gone when the process ends") !=
-        std::string::npos);
-  store.archive_dir = "archive";
-  CHECK(report_with(&Config::store, store).find("store.archive_dir is not used") !=
-        std::string::npos);
 }
 
 TEST_CASE("a cluster has a name of 1 to 255 bytes") {
@@ -236,10 +229,10 @@ TEST_CASE("the second path needs both addresses, a peer that replicates, and its
   CHECK(report(config).empty());
   failover.heartbeat_peer.clear();
   CHECK(report(config) ==
-        "error: heartbeat.listen is set and heartbeat.peer is not: both nodes have both\n");
+        "error: heartbeat.listen is set and heartbeat.peer is not: both nodes need both\n");
   failover.heartbeat_peer.swap(failover.heartbeat_listen);
   CHECK(report(config) ==
-        "error: heartbeat.peer is set and heartbeat.listen is not: both nodes have both\n");
+        "error: heartbeat.peer is set and heartbeat.listen is not: both nodes need both\n");
   failover.heartbeat_listen = failover.heartbeat_peer = "a:7401";
   CHECK(report(config).starts_with("error: heartbeat.peer = 'a:7401': this is the address of"));
   failover.heartbeat_peer = "b:0";
@@ -249,7 +242,7 @@ TEST_CASE("the second path needs both addresses, a peer that replicates, and its
   config.replication.tls_cert = config.replication.tls_key = config.replication.tls_ca = "x.pem";
   CHECK(report(config).starts_with("error: replication.secret_file is empty"));
   config.replication = {};
-  CHECK(report(config).find("there is nobody to hear") != std::string::npos);
+  CHECK(report(config).find("there is no other node") != std::string::npos);
 }
 
 TEST_CASE("gateways are addresses, and leave time between a takeover and a primary alone") {
@@ -268,13 +261,19 @@ TEST_CASE("gateways are addresses, and leave time between a takeover and a prima
         std::string::npos);
 }
 
-TEST_CASE("what is only in memory cannot be replicated") {
+TEST_CASE("a node follows another site or belongs to a pair, and knows a secret") {
   Config config = config_with({"mqtt://localhost"});
-  config.replication.listen = config.replication.peer = "localhost:7400";
+  config.follower.listen = "0.0.0.0:7402";
+  CHECK(report(config).starts_with("warning: follower.listen is not used without"));
+  config.follower.of = {"a:7402", "b"};
   config.replication.secret_file = "secret";
-  config.store.in_memory = true;
-  CHECK(report(config).find("error: store.in_memory = true cannot be replicated") !=
-        std::string::npos);
+  CHECK(report(config).starts_with("error: follower.of = 'b': expected HOST:PORT"));
+  config.follower.of = {"a:7402", "b:7402"};
+  CHECK(report(config).empty());
+  config.replication.secret_file.clear();
+  CHECK(report(config).starts_with("error: follower.of is set and replication.secret_file is"));
+  config.replication.peer = "b:7400";
+  CHECK(report(config).starts_with("error: follower.of and replication.peer are set"));
 }
 
 }  // namespace tandemq

@@ -18,6 +18,14 @@ TEST_CASE("the text of a command is cut at blanks") {
   CHECK(parse_command("  /bin/echo  a\t-b=c ").value() == Words{"/bin/echo", "a", "-b=c"});
 }
 
+TEST_CASE("a setting without a command has no words, and an error begins with its key") {
+  CHECK(parse_command("vip.command", "").value().empty());
+  CHECK(parse_command("vip.command", "/bin/true").value().size() == 1);
+  const auto parsed = parse_command("vip.command", "true");
+  REQUIRE_FALSE(parsed.has_value());
+  CHECK(parsed.error().text.starts_with("vip.command: 'true': "));
+}
+
 TEST_CASE("a command that would need a shell, or is no program, is refused in words") {
   const TempFolder folder;
   const std::string plain = folder.path() + "/plain";

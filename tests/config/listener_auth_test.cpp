@@ -1,6 +1,7 @@
 #include "config/listener_auth.hpp"
 
 #include "config/check.hpp"
+#include "config/config.hpp"
 #include "config/listener_url.hpp"
 
 #include <string>
@@ -47,8 +48,8 @@ TEST_CASE("who can connect is judged for each listener") {
   const auto findings = check_config(
       config_of({"mqtt://0.0.0.0:1?auth.anonymous=true", "mqtt://0.0.0.0:2?auth.password_file="}));
   REQUIRE(findings.size() == 2);
-  CHECK(findings[0].text.find("anyone who reaches 'mqtt://0.0.0.0:1?") != std::string::npos);
-  CHECK(findings[1].text.find("nobody can connect to 'mqtt://0.0.0.0:2?") != std::string::npos);
+  CHECK(findings[0].text.find("any client that reaches 'mqtt://0.0.0.0:1?") != std::string::npos);
+  CHECK(findings[1].text.find("no client can connect to 'mqtt://0.0.0.0:2?") != std::string::npos);
 }
 
 }  // namespace tandemq

@@ -1,5 +1,6 @@
 #include "config/listener_limits.hpp"
 
+#include "config/config.hpp"
 #include "config/listener_url.hpp"
 
 #include <initializer_list>

@@ -55,6 +55,20 @@ TEST_CASE("everything that is wrong in both sources is reported at once") {
         "error: command line: mqtt.max_qos = 'x': expected a number from 0 to 2\n");
 }
 
+TEST_CASE("a follower at another site has no virtual address, witness or policy of the pair") {
+  const std::string pair =
+      "vip.address = 192.0.2.10\nvip.role_file = /run/role\n"
+      "witness.etcd = http://etcd:2379\nfailover.policy = heartbeat\n"
+      "replication.secret_file = /secret\n";
+  const LoadedConfig loaded =
+      make_config(parse_config_text(pair + "follower.of = a:7402\n", "conf"), {});
+  CHECK(report_of(loaded.findings).empty());
+  CHECK(loaded.config.failover.vip_address.empty());
+  CHECK(loaded.config.failover.policy == FailoverPolicy::manual);
+  CHECK(loaded.config.witness.etcd.empty());
+  CHECK(loaded.config.replication.timeout_ms == 10'000);
+}
+
 TEST_CASE("rules between options are checked when each option is right") {
   CHECK(any_error(load("node.id = a b\n").findings));
 }

@@ -113,7 +113,7 @@ TEST_CASE("a value of the wrong form is refused with key, value and what is allo
         "M, G or T");
   CHECK(complaint("listener", "tcp://x") ==
         "listener = 'tcp://x': the scheme is none of mqtt, mqtts, ws, wss and unix");
-  CHECK(complaint("data.dir", "\xFF") == "data.dir = '\xFF': expected a text in UTF-8");
+  CHECK(complaint("data.dir", "\xFF") == "data.dir = '\xFF': expected text in UTF-8");
 }
 
 TEST_CASE("what only looks like a number is refused") {

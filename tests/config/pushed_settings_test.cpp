@@ -90,6 +90,21 @@ TEST_CASE("the last change of a setting or of its file wins, on whichever node")
   CHECK(b.kept.size() == 2);
 }
 
+TEST_CASE("a follower at another site gets what clients meet, and nothing of the pair") {
+  const Side a{
+      "limits.max_inflight = 7\nheartbeat.timeout_ms = 700\nvip.address = 192.0.2.10\n"
+      "listener = mqtt://192.0.2.10:1883\nlistener = mqtt://0.0.0.0:1884\n",
+      {},
+      {}};
+  const auto files = followers_files(a.own(), a.read());
+  REQUIRE(files.has_value());
+  const std::string& settings = files->at(kPushedSettings);
+  CHECK(settings.find("limits.max_inflight = 7\n") != std::string::npos);
+  CHECK(settings.find("listener = mqtt://0.0.0.0:1884\n") != std::string::npos);
+  for (const char* key : {"heartbeat.", "vip.", "192.0.2.10", "follower."})
+    CHECK_MESSAGE(settings.find(key) == std::string::npos, key);
+}
+
 TEST_CASE("an empty value is pushed, too") {
   const Side a{"", {}, {}};
   Side b{"auth.acl_file = /rules\nfailover.gateway = 192.0.2.1\n", {{"/rules", "topic a"}}, {}};

@@ -61,6 +61,71 @@ test('what a client sends is text, and a click on it explains the client', async
   await page.close();
 });
 
+test('a part of a name finds clients and topics, and headings sort them', async () => {
+  const [, , saw] = await Promise.all(['lathe 1', 'lathe 10', 'saw'].map((id) => client(id)));
+  await done(saw, 'subscribe', ['a', 'b'], { qos: 1 });
+  const page = await browser.open(pair.link());
+  const search = async (text) => {
+    await page.getByRole('searchbox').fill(text);
+    await page.keyboard.press('Enter');
+  };
+  const names = () => page.locator('tbody td:first-child').allTextContents();
+  await search('LATHE');
+  await page.getByRole('link', { name: 'lathe 10' }).waitFor();
+  assert.equal((await names()).length, 2);
+  await search('no such thing');
+  await page.getByText('Nothing.').waitFor();
+
+  await page.getByRole('link', { name: 'Clients' }).click();
+  await page.getByRole('button', { name: 'CLIENT', exact: true }).click();
+  await page.locator('th[aria-sort=descending]').waitFor();
+  const sorted = await names();
+  assert.deepEqual(sorted, [...sorted].sort((a, b) => a.localeCompare(b, 'en', { numeric: true })));
+  await page.getByRole('button', { name: 'CLIENT', exact: true }).click();
+  await page.locator('th[aria-sort=ascending]').waitFor();
+  assert.deepEqual(await names(), sorted.reverse());
+  await shoot(page, 'sorted');
+
+  await page.getByRole('link', { name: 'saw' }).click();
+  await page.getByRole('button', { name: 'Disconnect' }).waitFor();
+  await page.goto(`${pair.url}#/client/nobody`);
+  await page.getByText("'nobody'").first().waitFor();
+  assert.equal(await page.locator('section').getByRole('button').count(), 0);
+  assert.deepEqual(page.mistakes, []);
+  await page.close();
+});
+
+test('what the doctor has found on both machines', async () => {
+  const page = await browser.open(pair.link());
+  for (const node of pair.nodes) node.answers('doctor');
+  await page.getByRole('link', { name: 'Doctor' }).click();
+  for (const { name } of pair.nodes) {
+    await page.getByRole('cell', { name, exact: true }).first().waitFor();
+  }
+  await shoot(page, 'doctor');
+  assert.deepEqual(page.mistakes, []);
+  await page.close();
+});
+
+test('a page that is hidden asks for nothing', async () => {
+  const page = await browser.open(pair.link());
+  await page.getByRole('heading', { name: 'takes over if it fails' }).waitFor();
+  const hide = (isHidden) => page.evaluate((value) => {
+    Object.defineProperty(document, 'hidden', { configurable: true, get: () => value });
+    document.dispatchEvent(new Event('visibilitychange'));
+  }, isHidden);
+  await hide(true);
+  await page.waitForFunction(() => document.title === 'tandemq');
+  let asked = 0;
+  page.on('request', () => { ++asked; });
+  await page.evaluate(() => new Promise((resolve) => { setTimeout(resolve, 6000); }));
+  assert.equal(asked, 0);
+  await hide(false);
+  await page.waitForFunction(() => document.title.includes('takes over'));
+  assert.ok(asked > 0);
+  await page.close();
+});
+
 test('a switchover by the button', async () => {
   const page = await browser.open(pair.link());
   await page.getByRole('heading', { name: 'a serves the clients, b takes over if it fails' }).waitFor();
@@ -112,7 +177,7 @@ test('without a code there is nothing, and a viewer has no buttons', async () =>
   await second.getByRole('alert').waitFor();
   const viewer = await browser.open(pair.link('--view'));
   await viewer.getByRole('link', { name: 'Problems' }).waitFor();
-  assert.equal(await viewer.getByRole('button').count(), 0);
+  assert.equal(await viewer.locator('button:not(th button):not(details button)').count(), 0);
   assert.equal(await viewer.getByRole('link', { name: 'Settings' }).count(), 0);
   pair.leader().ctl('console', '--end');
   await viewer.getByRole('alert').waitFor();

@@ -72,19 +72,16 @@ namespace {
 
 // A primary without a lab around it, which decides by itself when a batch is at once.
 struct Bare {
-  explicit Bare(bool in_memory = false) {
-    Config config = quiet();
-    config.store.in_memory = in_memory;
-    has_tables = !in_memory;
+  Bare() {
     const auto access = std::make_shared<const Access>(Policy{Anonymous::everywhere, {}, {}});
-    primary = std::make_unique<Primary>(state, config, access, Term{1, 1}, Position{}, Lsn{0});
+    primary = std::make_unique<Primary>(state, quiet(), access, Term{1, 1}, Position{}, Lsn{0});
     primary->start(now);
     open(0, v5("c", 1'000));
     send(0, mqtt::Subscribe{1, {}, {entry("t", 1)}});
     open(1, v5("p"));
     seal();
     seal();
-    REQUIRE(take_round() == has_tables);
+    REQUIRE(take_round());
   }
 
   void open(std::uint32_t slot, mqtt::Connect packet) {
@@ -110,7 +107,6 @@ struct Bare {
   }
 
   Instant now{1'000'000};
-  bool has_tables = true;
   State state;
   std::unique_ptr<Primary> primary;
 };
@@ -218,32 +214,6 @@ TEST_CASE("a round begins early when there is much to write, but one at a time")
   CHECK(messages == 3'005);
 }
 
-TEST_CASE("with store.in_memory there are no rounds") {
-  Bare bare(true);
-  bare.primary->step(Closed{make_connection_id(0, 1, 0), "lost"}, bare.now);
-  for (std::uint16_t i = 1; i <= 3'000; ++i) bare.send(1, message("t", "x", 1, i));
-  bare.seal();
-  bare.now = bare.now.plus_ms(5'000);
-  bare.seal();
-  CHECK_FALSE(bare.primary->take_tables().has_value());
-  CHECK(bare.primary->next_due() > bare.now);
-}
-
-TEST_CASE("with store.in_memory nothing is remembered of clients and topics that are gone") {
-  Bare bare(true);
-  for (std::uint32_t i = 0; i < 5'000; ++i) {
-    const std::string name = "c" + std::to_string(i);
-    bare.open(2, with_will(v5(name, 1), will(name, "last")));
-    bare.send(2, retained(name, "x"));
-    bare.send(2, retained(name, ""));
-    bare.send(2, mqtt::Disconnect{});
-    bare.primary->step(Closed{make_connection_id(0, 1, 2), "closed"}, bare.now);
-    bare.seal();
-  }
-  const TableMarks& marks = bare.state.marks();
-  CHECK(marks.noted() < 5'000);
-}
-
 TEST_CASE("a queue that was empty at a restart goes on behind the same log") {
   Lab lab;
   Client& client = lab.join(v5("c", 1'000));
@@ -285,7 +255,7 @@ TEST_CASE("a primary that rests seals nothing, and what says goodbye leaves with
   const Position before = lab.primary().position();
   lab.primary().rest(true);
   CHECK(lab.primary().next_due().is_never());
-  lab.batch([&] { lab.primary().broker().say_goodbye(lab.now, lab.primary().effects()); });
+  lab.batch([&] { lab.primary().broker().disconnect_clients(lab.now, lab.primary().effects()); });
   CHECK(client.next().starts_with("DISCONNECT"));
   CHECK(lab.primary().position() == before);
 }

@@ -1,5 +1,6 @@
 #include "tests/core/standby_lab.hpp"
 
+#include "config/config.hpp"
 #include "tests/session/mutations.hpp"
 
 #include <utility>

@@ -2,6 +2,7 @@
 // of 6, its tables at 2. The primary's term is the one that begins with record 5.
 #pragma once
 
+#include "config/config.hpp"
 #include "core/standby.hpp"
 #include "tests/replication/sample_log.hpp"
 

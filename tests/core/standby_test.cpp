@@ -1,5 +1,6 @@
 #include "core/standby.hpp"
 
+#include "config/replication_config.hpp"
 #include "tests/core/standby_lab.hpp"
 #include "tests/session/mutations.hpp"
 
@@ -29,7 +30,7 @@ TEST_CASE("a hello says what the log says, and what the shell says of the proces
   CHECK(hello.term_seen == Term{1, 1});
   CHECK(hello.end == lab.log.position(3));
   CHECK(hello.tables_at == 2);
-  CHECK_FALSE(hello.wants_image);
+  CHECK_FALSE(hello.wants_snapshot);
   CHECK(hello.history == TermHistory{{{1, 1}, 1}});
   CHECK(lab.standby->phase() == Phase::greeting);
 }
@@ -142,23 +143,23 @@ TEST_CASE("a tail is cut off behind the tables only, and only if it is there") {
 TEST_CASE("the pieces of an image are the shell's to take, in their order") {
   StandbyLab lab;
   (void)lab.connect();
-  lab.take(lab.welcome(Welcome::Way::image, 2));
-  CHECK(lab.standby->phase() == Phase::image);
-  CHECK(lab.standby->image_fork() == 2);
+  lab.take(lab.welcome(Welcome::Way::snapshot, 2));
+  CHECK(lab.standby->phase() == Phase::snapshot);
+  CHECK(lab.standby->snapshot_fork() == 2);
   (void)lab.standby->take_demands();
-  ImageBegin begin;
-  begin.image = 9;
+  SnapshotBegin begin;
+  begin.snapshot = 9;
   lab.take(begin);
-  lab.take(ImageRows{Table::sessions, {{"k", "v"}}});
-  lab.take(ImageEnd{1, 5});
+  lab.take(SnapshotRows{Table::sessions, {{"k", "v"}}});
+  lab.take(SnapshotEnd{1, 5});
   const auto demands = lab.standby->take_demands();
   REQUIRE(demands.size() == 3);
-  CHECK(std::get<StartImage>(demands[0]).begin == begin);
-  CHECK(std::get<ImageRows>(demands[1]).rows.size() == 1);
-  CHECK(std::get<ImageEnd>(demands[2]) == ImageEnd{1, 5});
-  lab.standby->image_taken(1);
-  const auto taken = frames_of<ImageTaken>(lab.standby->take_frames());
-  CHECK(taken == std::vector{ImageTaken{1}});
+  CHECK(std::get<StartSnapshot>(demands[0]).begin == begin);
+  CHECK(std::get<SnapshotRows>(demands[1]).rows.size() == 1);
+  CHECK(std::get<SnapshotEnd>(demands[2]) == SnapshotEnd{1, 5});
+  lab.standby->snapshot_taken(1);
+  const auto taken = frames_of<SnapshotTaken>(lab.standby->take_frames());
+  CHECK(taken == std::vector{SnapshotTaken{1}});
   lab.take(Ping{4, false});  // The link lives while rows are written.
   CHECK(lab.answers().size() == 1);
   CHECK(lab.state.session_count() == 1);
@@ -167,9 +168,9 @@ TEST_CASE("the pieces of an image are the shell's to take, in their order") {
 TEST_CASE("rows that are taken after the link was lost are told to nobody") {
   StandbyLab lab;
   (void)lab.connect();
-  lab.take(lab.welcome(Welcome::Way::image, 2));
+  lab.take(lab.welcome(Welcome::Way::snapshot, 2));
   lab.standby->disconnected();
-  lab.standby->image_taken(1);
+  lab.standby->snapshot_taken(1);
   CHECK(lab.standby->take_frames().empty());
 }
 
@@ -185,13 +186,13 @@ TEST_CASE("a frame that does not belong to the phase ends the link and changes n
       frame = StateDigest{3, 0, 10, 1};
     }
     SUBCASE("an image") {
-      frame = ImageBegin{};
+      frame = SnapshotBegin{};
     }
     SUBCASE("rows") {
-      frame = ImageRows{};
+      frame = SnapshotRows{};
     }
     SUBCASE("the end of an image") {
-      frame = ImageEnd{};
+      frame = SnapshotEnd{};
     }
   }
   SUBCASE("while it follows") {
@@ -200,7 +201,7 @@ TEST_CASE("a frame that does not belong to the phase ends the link and changes n
       frame = lab.welcome(Welcome::Way::cut, 2);
     }
     SUBCASE("an image") {
-      frame = ImageBegin{};
+      frame = SnapshotBegin{};
     }
     SUBCASE("a hello") {
       frame = Hello{};
@@ -212,12 +213,12 @@ TEST_CASE("a frame that does not belong to the phase ends the link and changes n
       frame = Differs{};
     }
     SUBCASE("rows that were taken") {
-      frame = ImageTaken{};
+      frame = SnapshotTaken{};
     }
   }
   SUBCASE("while it takes an image") {
     (void)lab.connect();
-    lab.take(lab.welcome(Welcome::Way::image, 2));
+    lab.take(lab.welcome(Welcome::Way::snapshot, 2));
     (void)lab.standby->take_demands();
     SUBCASE("records") {
       frame = lab.log.frame(4, 6, 6);
@@ -330,7 +331,7 @@ TEST_CASE("a standby that differs says so, ends the link and wants an image from
   CHECK(lab.hang_up().alarm);
   CHECK(lab.standby->differs());
   CHECK_FALSE(lab.standby->in_sync());
-  CHECK(lab.connect().wants_image);
+  CHECK(lab.connect().wants_snapshot);
 }
 
 TEST_CASE("the same digest is no difference, and is answered by it") {

@@ -1,5 +1,7 @@
 #include "ctl/drill.hpp"
 
+#include "config/config.hpp"
+
 #include <algorithm>
 #include <string>
 
@@ -210,8 +212,8 @@ TEST_CASE("the rows name their step, and have the figures as numbers") {
   CHECK(std::all_of(moved.begin(), moved.end(), [](const Json& row) {
     return row["step"] == "there" && row.contains("what") && row.contains("value");
   }));
-  CHECK(std::count(moved.begin(), moved.end(), drill_row("there", "clients not served, ms", 80)) ==
-        1);
+  CHECK(std::count(moved.begin(), moved.end(),
+                   drill_row("there", "time without service, ms", 80)) == 1);
   CHECK(rows_of("between", drill.between).size() + 2 == rows_of("after", drill.after).size());
   const std::vector<Json> result = rows_of(judge(drill));
   REQUIRE(result.size() == 3);

@@ -1,5 +1,7 @@
 #include "ctl/keepalived_choice.hpp"
 
+#include "config/config.hpp"
+
 #include <doctest/doctest.h>
 
 using namespace tandemq;

@@ -148,6 +148,67 @@ TEST_CASE("another second node changes addresses only, and a node that is alone 
   CHECK(again.replication.peer == "192.0.2.2:7400");
 }
 
+TEST_CASE("a follower has the listeners, users and limits of the pair, and none of its addresses") {
+  const Config leading = config_of(
+      "cluster.id = plant\nlimits.max_packet_size = 64K\nauth.password_file = /etc/tandemq/users\n"
+      "listener = mqtt://127.0.0.1:1883\nlistener = mqtt://0.0.0.0:1884\n"
+      "listener = mqtt://192.0.2.10:1885\nvip.address = 192.0.2.10/24\n"
+      "replication.listen = 192.0.2.1:7400\nreplication.peer = 192.0.2.2:7400\n"
+      "replication.secret_file = /etc/tandemq/secret\nfollower.listen = 0.0.0.0:7402\n");
+  const auto text = follower_settings("far", {"192.0.2.10:7402"}, leading);
+  REQUIRE(text.has_value());
+  const Config far = config_of(*text);
+  CHECK(far.node_id == "far");
+  CHECK(far.cluster_id == "plant");
+  CHECK(far.follower.of == std::vector<std::string>{"192.0.2.10:7402"});
+  CHECK(far.follower.listen == "0.0.0.0:7402");
+  CHECK(far.replication.secret_file == kPairSecret);
+  CHECK(far.replication.peer.empty());
+  CHECK(far.failover.vip_address.empty());
+  CHECK(far.limits.max_packet_size == 65'536);
+  CHECK(far.auth.password_file == "/etc/tandemq/users");
+  REQUIRE(far.listeners.size() == 1);
+  CHECK(far.listeners[0].url == "mqtt://0.0.0.0:1884");
+  CHECK(config_of(without_pair(*text)).follower.of.empty());
+}
+
+TEST_CASE("a follower opens the ports of a pair that has listeners at its own addresses only") {
+  const Config leading = config_of(
+      "listener = mqtt://192.0.2.10:1885\nlistener = mqtt://192.0.2.1:1885\n"
+      "listener = mqtt://[2001:db8::10]:1886\n");
+  const Config far = config_of(follower_settings("far", {"[2001:db8::10]:7402"}, leading).value());
+  REQUIRE(far.listeners.size() == 2);
+  CHECK(far.listeners[0].url == "mqtt://0.0.0.0:1885");
+  CHECK(far.listeners[1].url == "mqtt://[::]:1886");
+}
+
+TEST_CASE("a follower that has joined by the address of one node also gets that of the other") {
+  Config config;
+  config.replication.peer = "192.0.2.2:7400";
+  config.failover.vip_address = kVip;
+  MachineFacts a = machine("a", "1");
+  a.addresses.push_back({"eth0", "192.0.2.10", 32});
+  using Addresses = std::vector<std::string>;
+  CHECK(followed_addresses("192.0.2.10", 7402, a, config) == Addresses{"192.0.2.10:7402"});
+  CHECK(followed_addresses("plant.example.com", 7402, a, config) ==
+        Addresses{"plant.example.com:7402"});
+  CHECK(followed_addresses("192.0.2.1", 7402, a, config) ==
+        Addresses{"192.0.2.1:7402", "192.0.2.2:7402"});
+}
+
+TEST_CASE("a follower needs no keepalived, but a name and a clock that fit the pair") {
+  MachineFacts far = machine("far", "3");
+  far.has_keepalived = false;
+  const MachineFacts a = machine("a", "1");
+  CHECK(follower_objections(a, "b", far, false).empty());
+  CHECK(pair_objections(kVip, a, far, false).size() == 1);
+  far.node = "b";
+  far.clock_ms = 5'000;
+  far.sessions = 1;
+  CHECK(follower_objections(a, "b", far, false).size() == 3);
+  CHECK(follower_objections(a, "b", far, true).size() == 2);
+}
+
 TEST_CASE("a virtual address is one that no machine has, and not that of a network") {
   const MachineFacts a = machine("a", "1");
   CHECK(machine_objections("192.0.2.10", a).empty());

@@ -26,4 +26,19 @@ TEST_CASE("a primary whose standby is away is not restarted") {
   CHECK(step("primary", false, false) == RestartStep::keep);
 }
 
+TEST_CASE("a restart is complete when the node answers and is in sync again") {
+  const auto lack = [](bool connected, bool in_sync) {
+    const Json status = {{"peer", {{"connected", connected}, {"in_sync", in_sync}}}};
+    return restart_lack(&status);
+  };
+  const Json alone = {{"role", "primary"}};
+  CHECK(restart_lack(&alone) == RestartLack::nothing);
+  CHECK(lack(true, true) == RestartLack::nothing);
+  CHECK(lack(true, false) == RestartLack::sync);
+  CHECK(lack(false, false) == RestartLack::other_node);
+  CHECK(restart_lack(nullptr) == RestartLack::answer);
+  for (const RestartLack one : {RestartLack::sync, RestartLack::other_node, RestartLack::answer})
+    CHECK(sentence_of(one).starts_with("Restarted, but "));
+}
+
 }  // namespace tandemq

@@ -19,6 +19,7 @@ Json pair_status() {
           {"sessions", 3},
           {"listeners", "mqtt on port 1883"},
           {"memory", {{"pressure", "none"}}},
+          {"vip", {{"address", "192.0.2.9/24"}}},
           {"failover", {{"role", "paired"}, {"if_peer_dies", "goes on alone"}}},
           {"peer",
            {{"node", "b"},
@@ -32,14 +33,21 @@ Json pair_status() {
 
 TEST_CASE("status begins with role, health and the other node, and leaves zeros out") {
   const std::string text = status_screen(pair_status(), {Json{{"sentence", "No problems."}}}, {});
-  CHECK(
-      text.starts_with("role:        primary, serves clients\n"
-                       "health:      good\n"
-                       "other node:  b at 192.0.2.2:7201, standby, in sync\n"
-                       "if it fails: goes on alone\n"));
+  CHECK(text.starts_with(
+      "role:        primary, serves clients\n"
+      "health:      good\n"
+      "other node:  b at 192.0.2.2:7201, standby, in sync\n"
+      "failover:    b takes over if this node fails. If b fails, this node goes on alone\n"));
   CHECK(text.find("clients:     2 connected, 1 away\n") != std::string::npos);
   CHECK(text.find("messages:") == std::string::npos);
   CHECK(text.find("queues:") == std::string::npos);
+}
+
+TEST_CASE("status says that clients need both addresses where there is no virtual one") {
+  Json status = pair_status();
+  status.erase("vip");
+  CHECK(status_screen(status, {}, {}).find("clients need the addresses of both nodes") !=
+        std::string::npos);
 }
 
 TEST_CASE("a standby that is away is in the health") {

@@ -63,7 +63,7 @@ TEST_CASE("logins that wait, and a device with an old password, are named") {
   Facts facts = sound_facts();
   facts.login_wait_ms = 999;
   facts.repeated_logins = 9;
-  CHECK(found(facts, "logins", Verdict::Level::ok, "do not wait"));
+  CHECK(found(facts, "logins", Verdict::Level::ok, "without delay"));
   facts.login_wait_ms = 1'000;
   CHECK(found(facts, "logins", Verdict::Level::warning, "logins wait 1000 ms"));
   facts.repeated_logins = 10;
@@ -122,9 +122,9 @@ TEST_CASE("a data.dir that is not there, and a disk that is nearly full, are tol
   CHECK(found(facts, "data", Verdict::Level::error, "does not exist"));
   facts.data_dir_exists = true;
   facts.disk_free_bytes = facts.config->store.low_bytes + 1;
-  CHECK(found(facts, "data", Verdict::Level::warning, "make room"));
+  CHECK(found(facts, "data", Verdict::Level::warning, "free some space"));
   facts.disk_free_bytes = facts.config->store.low_bytes - 1;
-  CHECK(found(facts, "data", Verdict::Level::error, "nothing new is taken"));
+  CHECK(found(facts, "data", Verdict::Level::error, "new messages are refused"));
   facts.disk_free_bytes = facts.config->store.floor_bytes - 1;
   CHECK(found(facts, "data", Verdict::Level::error, "does not start"));
 }
@@ -157,7 +157,7 @@ TEST_CASE("memory that is short is told, and if unknown nothing is said") {
   facts.memory_pressure = "publishers";
   CHECK(found(facts, "memory", Verdict::Level::warning, "not read from"));
   facts.memory_pressure = "connections";
-  CHECK(found(facts, "memory", Verdict::Level::error, "nobody is let in"));
+  CHECK(found(facts, "memory", Verdict::Level::error, "new clients are refused"));
   facts.memory_pressure = "";
   CHECK_FALSE(found(facts, "memory", Verdict::Level::ok, ""));
 }
@@ -184,7 +184,8 @@ TEST_CASE("a certificate of a listener that is bad, or will soon be, is told wit
   one.notes = {"the certificate lacks its chain"};
   CHECK(found(facts, "certificates", Verdict::Level::warning, "lacks its chain"));
   one.key_readable_by_all = true;
-  CHECK(found(facts, "certificates", Verdict::Level::warning, "/etc/key may be read by everybody"));
+  CHECK(
+      found(facts, "certificates", Verdict::Level::warning, "/etc/key can be read by every user"));
   one.expires_in_s = 14 * 86'400 - 1;
   CHECK(found(facts, "certificates", Verdict::Level::warning, "expires in 13 days"));
   one.expires_in_s = -1;
@@ -197,7 +198,7 @@ TEST_CASE("a peer that is this node itself is told before all else of it") {
   Facts facts = sound_facts();
   facts.peer_is_self = true;
   facts.no_answer = "Nobody answers.";
-  CHECK(found(facts, "peer", Verdict::Level::error, "is this node itself"));
+  CHECK(found(facts, "peer", Verdict::Level::error, "is the address of this node"));
 }
 
 TEST_CASE("a peer that is not connected is told with the reason, or with where to look") {
@@ -215,7 +216,7 @@ TEST_CASE("a node alone has nothing that is about a pair") {
   Facts facts = sound_facts();
   facts.config->replication = {};
   facts.config->failover = {};
-  CHECK(found(facts, "peer", Verdict::Level::ok, "is alone"));
+  CHECK(found(facts, "peer", Verdict::Level::ok, "single node"));
   for (const char* check : {"pair", "policy", "vip", "keepalived", "wake", "secrets"})
     CHECK_FALSE(found(facts, check, Verdict::Level::ok, ""));
 }
@@ -227,7 +228,7 @@ TEST_CASE("a pair without a leader, without a standby in sync or with held ackno
   facts.outdated = true;
   CHECK(found(facts, "pair", Verdict::Level::warning, "went on without this node"));
   facts.failover_role = "stalled";
-  CHECK(found(facts, "pair", Verdict::Level::error, "acknowledgements are held"));
+  CHECK(found(facts, "pair", Verdict::Level::error, "clients wait for their acknowledgements"));
   facts.phase = "nobody leads";
   CHECK(found(facts, "pair", Verdict::Level::error, "neither node leads"));
   facts.waits = "This node has no data";
@@ -261,11 +262,11 @@ TEST_CASE("of each policy it is said what it cannot promise") {
   failover.policy = FailoverPolicy::heartbeat;
   CHECK(found(facts, "policy", Verdict::Level::ok, "policy heartbeat"));
   failover.policy = FailoverPolicy::fence;
-  CHECK(found(facts, "policy", Verdict::Level::ok, "fence_command fails"));
+  CHECK(found(facts, "policy", Verdict::Level::ok, "only if failover.fence_command succeeds"));
   failover.policy = FailoverPolicy::gateway;
   CHECK(found(facts, "policy", Verdict::Level::ok, "both still reach a gateway"));
   failover.policy = FailoverPolicy::manual;
-  CHECK(found(facts, "policy", Verdict::Level::ok, "nobody takes over by itself"));
+  CHECK(found(facts, "policy", Verdict::Level::ok, "only after 'tandemqctl promote'"));
   facts.config->witness.etcd = {"http://192.0.2.3:2379"};
   CHECK_FALSE(found(facts, "policy", Verdict::Level::ok, ""));
 }

@@ -129,6 +129,29 @@ class Daemon:
         return client
 
 
+def pytest_addoption(parser):
+    parser.addoption("--symptoms", metavar="FILE",
+                     help="write a table of the symptoms that were played, with their answers")
+
+
+@pytest.hookimpl(tryfirst=True)  # Before -m chooses.
+def pytest_collection_modifyitems(items):
+    for item in items:
+        if "symptoms" in item.fixturenames:
+            item.add_marker("symptoms")
+    items.sort(key=lambda item: item.path.stem == "test_symptoms")  # It counts what others played.
+
+
+@pytest.fixture(scope="session")
+def symptoms(request):
+    """The table of symptoms, to which tests add rows."""
+    from symptoms import Symptoms  # pylint: disable=import-outside-toplevel  # It builds on this file.
+    table = Symptoms()
+    yield table
+    if path := request.config.getoption("--symptoms"):
+        pathlib.Path(path).write_text(table.table())
+
+
 @pytest.fixture
 def daemon():
     """A function that starts a daemon with options of the test's own."""

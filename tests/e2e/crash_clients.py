@@ -58,13 +58,10 @@ class Peer(asyncio.Protocol):
         }
 
     async def live(self):
-        loop = asyncio.get_running_loop()
         while not self.load.over:
             self.ended.clear()
             try:
-                await asyncio.wait_for(
-                    loop.create_connection(lambda: self, self.load.host, self.load.port),
-                    self.load.connect_s)
+                await asyncio.wait_for(self.load.dial(self), self.load.connect_s)
                 await self.ended.wait()
             except (OSError, asyncio.TimeoutError):
                 pass

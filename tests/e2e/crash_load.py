@@ -50,6 +50,10 @@ class Load:
         self.failure = None
         self.moved_at = self.started_at = now()
         self.tasks = []
+        self.retained, self.watchers = [], []
+        self.make_clients(rate)
+
+    def make_clients(self, rate):
         self.fence_topic = self.ledger.add_topic("fence", 1)
         self.publishers = [self._publisher(n, rate / PUBLISHERS) for n in range(PUBLISHERS)]
         self.subscribers = [self._subscriber(n, *row) for n, row in enumerate(SUBSCRIBERS)]
@@ -77,6 +81,9 @@ class Load:
     @property
     def host(self):
         return getattr(self.daemon, "host", "127.0.0.1")
+
+    async def dial(self, peer):
+        await asyncio.get_running_loop().create_connection(lambda: peer, self.host, self.port)
 
     # --- told by the clients
 

@@ -91,7 +91,7 @@ def with_epoch(package, epoch, folder):
 
 class Machine:
     def __init__(self, network, host, suite="bookworm"):
-        """Boots a new machine at `host`, which is a or b."""
+        """Boots a new machine at `host`, which is a, b or far."""
         self.network = network
         self.host = host
         self.debian = debian(suite)
@@ -193,7 +193,7 @@ class Machine:
     def install(self, package=None):
         """The package of this tree, or another one. Without a terminal, as a timer does it."""
         self.copy(package or built_package(), "/tmp/tandemq.deb")
-        return self.run("apt-get", "install", "--yes", "/tmp/tandemq.deb", timeout=120)
+        return self.run("sh", "-c", "apt-get install --yes /tmp/tandemq.deb 2>&1", timeout=120)
 
     def unit(self, *names, of="tandemq"):
         """Properties of a unit."""

@@ -1,5 +1,5 @@
-"""A pair in a network of its own: namespaces for node a, node b, a client and the witness, bridges
-between them in another one, and real keepalived. The machine's own network is not touched; all this
+"""A pair in a network of its own: namespaces for node a, node b, a client, the witness and a machine
+of another site (far), bridges between them in another one, and real keepalived. The machine's own network is not touched; all this
 goes with close(), or at the end of the process. Needs root."""
 
 import atexit
@@ -25,9 +25,9 @@ from conftest import ROOT, Daemon
 from pair import PATIENCE_S, Node, Pair, patient, write_secret
 import wire
 
-HOSTS = ("a", "b", "client", "witness")
+HOSTS = ("a", "b", "client", "witness", "far")
 # Each network is a bridge; the hosts on it, with the last number of their addresses.
-CLIENTS = {"a": 1, "b": 2, "client": 3}
+CLIENTS = {"a": 1, "b": 2, "client": 3, "far": 4}
 REPLICATION = {"a": 1, "b": 2}
 WITNESS = {"a": 1, "b": 2, "witness": 3}
 NETWORKS = {"clients": ("192.0.2", CLIENTS), "replication": ("198.51.100", REPLICATION),

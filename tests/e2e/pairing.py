@@ -24,19 +24,26 @@ def interrupt(one, signal="INT"):
 
 
 @contextlib.contextmanager
-def creating(one, *words):
-    """`pair create`, which waits; gives its process and the words to type on the other machine."""
-    words = words or ("create", f"{VIP}/24")
-    process = subprocess.Popen([*one.words(), "tandemqctl", "pair", *words],
-                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+def running(one, *words):
+    """A command of tandemqctl that waits. It is interrupted at the end."""
+    process = subprocess.Popen([*one.words(), "tandemqctl", *words], stdout=subprocess.PIPE,
+                               stderr=subprocess.STDOUT, text=True)
     try:
+        yield process
+    finally:
+        interrupt(one)
+        process.wait(timeout=60)
+
+
+@contextlib.contextmanager
+def creating(one, *words):
+    """`pair create`, or another command that shows a code; gives its process and the words to type
+    on the other machine."""
+    with running(one, "pair", *(words or ("create", f"{VIP}/24"))) as process:
         line = process.stdout.readline()
         join = re.search(r"tandemqctl (pair join \S+ \S+)$", line)
         assert join, line + process.stdout.read()
         yield process, join[1].split()
-    finally:
-        interrupt(one)
-        process.wait(timeout=60)
 
 
 def pair_up(a, b, *options):

@@ -111,7 +111,8 @@ def test_the_board_and_the_documentation_name_what_a_pair_exports(pair, tmp_path
                    f"--listener=wss://127.0.0.1:{free_port()}?cert={server.cert}"
                    f"&key={server.key}&proxy=127.0.0.1",
                    f"--heartbeat.listen=127.0.0.1:{beats[name]}",
-                   f"--heartbeat.peer=127.0.0.1:{beats[other[name]]}"])
+                   f"--heartbeat.peer=127.0.0.1:{beats[other[name]]}",
+                   f"--follower.listen=127.0.0.1:{free_port()}"])
     one.await_sync()
     board = json.loads((ROOT / "etc/grafana/tandemq.json").read_text())
     sources = [*board["annotations"]["list"], *(target for panel in board["panels"]

@@ -207,7 +207,7 @@ def test_a_point_in_time_is_brought_back(daemon, tmp_path):
     assert "take an older one" in ctl.refused(
         "backup", "restore", backup, data_dir(one), "--replace", f"--archive={archive}",
         "--until=2001-01-01T00:00:00Z")
-    assert "is no time" in ctl.refused("backup", "restore", backup, data_dir(one), "--replace",
+    assert "is not a time" in ctl.refused("backup", "restore", backup, data_dir(one), "--replace",
                                        f"--archive={archive}", "--until=yesterday")
     assert second > first
     one.start()
@@ -322,11 +322,3 @@ def test_the_store_is_shown_online_and_offline(started):
     assert offline["last_lsn"] == online["last_lsn"]
     assert set(offline["tables"]) >= {"sessions", "queue", "messages"}
     one.start()
-
-
-def test_a_store_in_memory_has_nothing_to_show(daemon):
-    one = daemon("--store.in_memory=true")
-    ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.run("status").returncode == 0)
-    assert "store.in_memory is on" in ctl.refused("store", "info")
-    assert "store.in_memory is on" in ctl.refused("backup", "create", "/nowhere")

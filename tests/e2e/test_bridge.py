@@ -10,6 +10,8 @@ from bridged import STATE, VERSIONS, Address, Edge, Sites, until
 from client import Client, unique
 from ports import free_port
 from rule import OLD, rule
+from symptoms import PROBLEMS
+from test_auth import scram_line
 from test_clients import Paho
 from wire import V5, V311
 
@@ -47,6 +49,18 @@ def test_a_bridge_needs_nothing_but_our_address(daemon, tmp_path, version):
         finally:
             edge.stop()
         watcher.take("0")
+
+
+def test_a_bridge_that_is_refused_is_a_problem(daemon, tmp_path, symptoms):
+    users = tmp_path / "users"
+    users.write_text(scram_line("site", "right"))
+    hub = daemon(f"--auth.password_file={users}")
+    edge = Edge(tmp_path, hub.port, "topic # both 1", "remote_username site", "remote_password old")
+    try:
+        symptoms.expect(hub, [(19, "Mosquitto bridge never gets in", PROBLEMS,
+                               ".site Cannot log in: the password of user 'site' is wrong")])
+    finally:
+        edge.stop()
 
 
 @BRIDGES

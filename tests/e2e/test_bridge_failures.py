@@ -11,9 +11,11 @@ from pair import Pair
 from ports import free_port
 from test_bridges import bridge_of, connected, write
 from test_ctl import Ctl
+from test_full_sync import start_with_long_log
 from wire import V5
 
 WEST = "$bridge/west"
+READER = {"client_id": "reader", "clean": False, "props": {"session_expiry": 1000}}
 
 
 def show(one):
@@ -167,6 +169,85 @@ def test_both_pairs_fail_over(pair, tmp_path):
         there.stop()
     finally:
         there.remove()
+
+
+def test_a_primary_that_hangs_and_wakes(pair, daemon, tmp_path):
+    """Row 1: the new primary has the bridge, and the old one does not connect again."""
+    there = daemon()
+    one = pair(f"--bridge.file={write(tmp_path / 'b.conf', there.port, 't out 2')}",
+               policy="heartbeat")
+    one.await_sync()
+    connected(one.primary)
+    with there.connected(**READER) as reader:
+        reader.subscribe(("t", 2))
+
+    def publish(first):
+        with one.connected() as client:
+            for n in range(first, first + 200):
+                client.publish("t", str(n), 2, n)
+
+    publish(1)
+    hung = one.primary
+    hung.pause()
+    one.await_takeover()
+    connected(one.primary)
+    publish(201)
+    hung.go_on()
+    one.until(lambda: not hung.leads(), "the old primary to step down")
+    one.await_sync()
+    publish(401)
+    with there.connected(**READER) as reader:
+        for n in range(1, 601):
+            reader.take(str(n))
+        reader.expect_silence()
+    assert there.text().count("client 'tandemq.west' connected") == 2
+
+
+def test_a_standby_that_got_everything_anew_has_the_bridge_too(pair, daemon, tmp_path):
+    """Row 14: a full sync."""
+    there = daemon()
+    file = write(tmp_path / "b.conf", there.port, "t out 2")
+    one, _ = start_with_long_log(pair, "1G", f"--bridge.file={file}")
+    connected(one.primary)
+    act(one.primary, "pause")
+    with one.connected() as client:
+        for n in range(1, 201):
+            client.publish("t", str(n), 2, n)
+    one.standby.launch()
+    one.await_sync()
+    one.kill()
+    one.launch()
+    with there.connected() as reader:
+        reader.subscribe(("t", 2))
+        assert bridge_of(one.primary)["state"] == "paused"
+        act(one.primary, "resume")
+        for n in range(1, 201):
+            reader.take(str(n))
+        reader.expect_silence()
+
+
+def test_a_restored_copy_does_not_take_the_place_of_the_original(daemon, tmp_path):
+    """Row 14: both have the same client id at the other site."""
+    there = daemon()
+    file = write(tmp_path / "b.conf", there.port, "t out 2")
+    one, copy = daemon(f"--bridge.file={file}"), daemon()
+    connected(one)
+    backup = str(tmp_path / "backup")
+    Ctl(one.folder / "admin.sock").text("backup", "create", backup)
+    copy.stop()
+    Ctl(copy.folder / "admin.sock").record("backup", "restore", backup,
+                                           f"--data-dir={copy.folder / 'data'}", "--replace")
+    copy.options = one.options
+    copy.start()
+    until(lambda: bridge_of(copy)["state"] == "paused", "the pause", copy.text)
+    assert "'west' is paused, because the data come from a backup" in copy.text()
+    assert show(one)["state"] == "connected"
+    one.stop()
+    act(copy, "resume")
+    connected(copy)
+    copy.restart()
+    connected(copy)
+    one.start()
 
 
 def test_the_doctor_sees_what_a_bridge_will_lack(daemon, tmp_path):

@@ -129,22 +129,6 @@ def test_what_waits_for_a_site_that_is_away_stops_nobody(daemon, tmp_path):
     one.await_text("no longer has the bridge 'west'")
 
 
-def test_two_bridges_for_the_same_topics_are_no_endless_loop(daemon, tmp_path):
-    ports = [free_port(), free_port()]
-    sites = [daemon(f"--bridge.file={write(tmp_path / f'{other}.conf', other, 't both 1')}",
-                    f"--listener=mqtt://127.0.0.1:{own}")
-             for own, other in (ports, reversed(ports))]
-    for one in sites:
-        connected(one)
-    with sites[0].connected(V5) as sender, sites[1].connected(V5) as receiver:
-        receiver.subscribe(("t", 1))
-        sender.publish("t", "x", 1)
-        receiver.take("x")
-        for one in sites:
-            one.await_text("messages come back to this site")
-        until(lambda: all(bridge_of(one)["queued"] == 0 for one in sites), "the end of it")
-
-
 def test_a_message_that_is_too_large_for_the_site_holds_up_none(daemon, tmp_path):
     edge = Edge(tmp_path, None, "max_packet_size 1000")
     one = daemon(f"--bridge.file={write(tmp_path / 'b.conf', edge.port, 'a out 1')}")

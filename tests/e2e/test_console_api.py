@@ -169,6 +169,44 @@ def test_a_stream_lasts_and_machines_do_not_wait(consoles):
         one.close()
 
 
+def test_names_are_found_by_a_part_of_them(consoles):
+    pair, browser_at = consoles
+    browser = browser_at(pair.primary)
+    browser.log_in(code_of(pair.primary, "--view"))
+    with pair.connected(client_id="Press-4") as press, pair.connected(client_id="saw"):
+        press.publish("hall/PRESS/4", "21.5", qos=1, retain=True)
+        rows = browser.call("find", text="press")[1]
+        assert [row.get("client") or row["topic"] for row in rows] == ["Press-4", "hall/PRESS/4"]
+        assert len(browser.call("find", text="press", limit=1)[1]) == 1
+        assert browser.call("find", text="lathe")[1] == []
+
+
+def test_the_status_comes_each_second_until_the_session_ends(consoles):
+    pair, browser_at = consoles
+    browser = browser_at(pair.primary)
+    browser.log_in(code_of(pair.primary))
+    stream = browser.open("POST", "/v1/watch", {})
+    since = time.monotonic()
+    states = [json.loads(stream.readline()) for _ in range(3)]
+    assert 1.5 < time.monotonic() - since < TIMEOUT_S
+    assert all(one["role"] == "primary" and one["peer"]["in_sync"] for one in states)
+    assert pair.primary.ask("console", "--end")["ended"]
+    while stream.readline():
+        assert time.monotonic() - since < TIMEOUT_S, "the stream goes on without a session"
+
+
+def test_both_nodes_show_what_the_doctor_has_found_on_both(consoles):
+    pair, browser_at = consoles
+    browser = browser_at(pair.standby)
+    browser.log_in(code_of(pair.primary, "--view"))
+    assert {row["state"] for row in browser.call("findings")[1]} == {"not checked"}
+    for node in pair.nodes:
+        node.ctl("doctor")
+    pair.until(lambda: {row["node"] for row in browser.call("findings")[1]} == {"a", "b"},
+               "the findings of both nodes")
+    assert all(row["finding"] and row["checked_at"] > 0 for row in browser.call("findings")[1])
+
+
 def test_the_history_goes_on_after_a_failover(consoles):
     pair, browser_at = consoles
     browser = browser_at(pair.standby)

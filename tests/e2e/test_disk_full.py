@@ -1,15 +1,20 @@
 """A disk that runs full, for real: a small one in memory, mounted in a namespace of the daemon."""
 
 import os
+import pathlib
 import shutil
 import time
 
 import pytest
 
+from bridged import until
 from conftest import Daemon
 from pair import Node, meeting, write_secret
 from ports import free_port
 from rule import NEW, rule
+from symptoms import PROBLEMS
+from test_bridge_failures import act, show
+from test_bridges import connected, write
 from test_operation import ctl_of
 
 MEGABYTE = 1_000_000
@@ -18,6 +23,8 @@ SETTINGS = ["--store.low_bytes=200M", "--store.floor_bytes=100M", "--store.log_b
 PAYLOAD = os.urandom(20_000)  # Which no compression makes smaller.
 QUOTA_EXCEEDED = 0x97
 PATIENCE_S = 60
+AWAY = {"client_id": "away", "clean": False, "props": {"session_expiry": 1000}}
+OUTGOING = 1_000
 
 
 @pytest.fixture
@@ -25,9 +32,9 @@ def small_disk():
     """A function that starts a daemon whose data.dir is a disk of its own of so many bytes."""
     started = []
 
-    def start(size):
+    def start(size, *options):
         mount = (f'mkdir -p "$0" && mount -t tmpfs -o size={size} tmpfs "$0" && exec "$@"')
-        started.append(Daemon(SETTINGS, lambda folder: [
+        started.append(Daemon([*SETTINGS, *options], lambda folder: [
             "unshare", "--map-root-user", "--mount", "sh", "-c", mount, str(folder / "data")]))
         return started[-1]
 
@@ -38,7 +45,7 @@ def small_disk():
 
 
 @rule("a full disk refuses what is new, loses nothing, and serves again when there is room", NEW)
-def test_full_and_back(small_disk, version):
+def test_full_and_back(small_disk, version, symptoms):
     one = small_disk(420 * MEGABYTE)
     with one.connected(version, client_id="away", clean=False, props={"session_expiry": 1000}) as away:
         away.subscribe(("t", 1))
@@ -52,6 +59,8 @@ def test_full_and_back(small_disk, version):
             assert puback.reason == 0 and count < 30_000, f"never full, after {count} messages"
             count += 1
         assert count > 1_000
+        symptoms.expect(one, [(39, "disk full", PROBLEMS,
+                               "Its disk is nearly full, so no new messages are stored. Make room")])
         # What needs no room goes on, and what would be new is refused.
         sender.publish("nobody/listens", b"", 1, 1)
         one.client(version).connect("new", QUOTA_EXCEEDED, clean=False, props={"session_expiry": 1000})
@@ -63,7 +72,38 @@ def test_full_and_back(small_disk, version):
                 assert time.monotonic() < deadline, ctl_of(one).record("store", "info")
                 time.sleep(0.1)
         away.take("again")
-    one.await_text("has room again")
+    one.await_text("has enough space again")
+
+
+def test_what_comes_over_a_bridge_waits_at_the_other_site(small_disk, daemon, tmp_path):
+    """Row 12 of docs/BRIDGES.md. What waits for that site still goes out: this makes room."""
+    there = daemon()
+    one = small_disk(420 * MEGABYTE, "--bridge.file="
+                     f"{write(tmp_path / 'b.conf', there.port, 'in/# in 2', 'out/# out 2')}")
+    connected(one)
+    with one.connected(**AWAY) as away, there.connected(**AWAY) as reader:
+        away.subscribe(("in/#", 2))
+        reader.subscribe(("out/#", 2))
+    act(one, "pause")
+    with one.connected() as here, there.connected() as sender:
+        for n in range(OUTGOING):
+            here.publish("out/a", str(n), 1, 1 + n)
+        filler = pathlib.Path(f"/proc/{one.process.pid}/root{one.folder}/data/filler")
+        with open(filler, "wb") as taken:
+            os.posix_fallocate(taken.fileno(), 0, 330 * MEGABYTE)
+        one.await_text("store.low_bytes")
+        for n in range(100):
+            sender.publish("in/a", str(n), 1 + n % 2, 1 + n)
+    act(one, "resume")
+    with there.connected(**AWAY) as reader:
+        for n in range(OUTGOING):
+            reader.take(str(n))
+    until(lambda: "no room" in show(one).get("last_error", ""), "the refusal", one.text)
+    filler.unlink()
+    with one.connected(**AWAY) as away:
+        for n in range(100):
+            away.take(str(n))
+        away.expect_silence()
 
 
 def test_a_node_of_a_pair_starts_although_its_disk_is_low(tmp_path):

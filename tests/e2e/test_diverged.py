@@ -110,7 +110,7 @@ def test_a_tail_is_named_without_its_folder_and_a_damaged_one_is_said_to_be(pair
     tail = diverge(one)
     for command in ("show", "replay", "delete"):
         node = one.primary if command == "replay" else a
-        assert "is no name" in refused(node, "diverged", command, f"../diverged/{tail['name']}")
+        assert "is not a name" in refused(node, "diverged", command, f"../diverged/{tail['name']}")
     # A tail is replayed on the other node when its file is copied there.
     whole = (a.data("diverged") / tail["name"]).read_bytes()
     b.data("diverged").mkdir()

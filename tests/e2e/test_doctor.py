@@ -86,7 +86,7 @@ def test_a_node_whose_peer_is_itself_is_told_so(node):
     port = free_port()
     one = node("a", port=port, peer=port)
     until(lambda: one.says("put the other node's there"), "its log", one)
-    assert has(one, "peer", ERROR, "is this node itself: put the address of the other node there")
+    assert has(one, "peer", ERROR, "is the address of this node: set the address of the other one")
 
 
 def test_two_clusters_are_told_apart(node):
@@ -120,7 +120,7 @@ def test_a_peer_that_is_away_and_a_pair_without_a_leader_are_told(node):
     first = node("a", port=ports[0], peer=ports[1])
     until(lambda: has(first, "peer", ERROR, "Connection refused"), "the doctor", first)
     second = node("b", port=ports[1], peer=ports[0])
-    until(lambda: has(second, "pair", ERROR, "has this one lead"), "the doctor", second)
+    until(lambda: has(second, "pair", ERROR, "run 'tandemqctl promote' here"), "the doctor", second)
 
 
 def test_clocks_apart_are_told(lone_primary):
@@ -131,7 +131,7 @@ def test_clocks_apart_are_told(lone_primary):
         until(lambda: node.says("ahead of the clock here"), "the log", node)
         assert has(node, "versions", WARNING, "the other node runs 0.0.1")
         standby.tell(about(int((time.time() - 5) * 1000)))
-        until(lambda: has(node, "clocks", WARNING, "have NTP (chrony) set both"), "the doctor", node)
+        until(lambda: has(node, "clocks", WARNING, "set both with NTP (chrony)"), "the doctor", node)
 
 
 def vip_options(folder, address):
@@ -186,7 +186,7 @@ def test_a_folder_of_the_role_file_that_is_missing_is_told_without_a_broker(tmp_
                for check, state, text in findings)
     assert any(check == "vip" and state == ERROR and "its folder does not exist" in text
                for check, state, text in findings)
-    assert any(check == "peer" and "is this node itself" in text for check, _, text in findings)
+    assert any(check == "peer" and "is the address of this node" in text for check, _, text in findings)
     done = subprocess.run([DAEMON, f"--config={path}",
                            f"--data.dir={tmp_path}/data", "--admin.http=",
                            f"--admin.socket={tmp_path}/x.sock"],

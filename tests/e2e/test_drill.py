@@ -42,7 +42,7 @@ def test_a_drill_under_load_ends_as_it_began(pair):
     print(rows)
     for step, to in (("there", "b"), ("back", "a")):
         assert rows[step]["leads"] == to
-        assert 0 < rows[step]["clients not served, ms"] < GAP_MS
+        assert 0 < rows[step]["time without service, ms"] < GAP_MS
         assert rows[step]["records lost"] == 0
         assert rows[step]["- answered"] > 0
     terms = [rows[step]["term"] for step in ("before", "there", "back")]
@@ -54,7 +54,7 @@ def test_a_drill_under_load_ends_as_it_began(pair):
     assert rows["after"]["log position of a"] > rows["before"]["log position of a"]
     result = rows["result"]
     assert result["RPO, records"] == 0 and result["as before"] is True
-    gaps = [rows[step]["clients not served, ms"] for step in ("there", "back")]
+    gaps = [rows[step]["time without service, ms"] for step in ("there", "back")]
     assert result["RTO, ms"] == max(gaps)
     assert "the leadership moves to b" in said and "moves back to a" in said
     queue.expect_all(one, flow)

@@ -55,7 +55,7 @@ def test_an_empty_node_does_not_lead_before_the_other_one_is_back(pair, policy, 
     good.launch()
     if good is one.standby:  # The one that led is gone with its data.
         one.until(lambda: good.status()["peer"]["role"] == "standby", "the two to have met")
-        assert "The peer has more" in empty.ctl("promote").stderr
+        assert "The other node has newer data" in empty.ctl("promote").stderr
         one.promote(good)
     one.until(good.leads, "the one with the data to lead")
     one.call_primary(good)

@@ -56,7 +56,7 @@ def test_a_person_reads_a_table_and_then_sentences(daemon):
     assert lines[0].split()[:2] == ["TIME", "RECORD"]
     assert any("SUBSCRIBE" in line for line in lines)
     assert "None of its 1 subscription matches 'b': it does not get it." in lines
-    assert lines[-1].startswith("Looked at: the broker's events since")
+    assert lines[-1].startswith("Searched: the events since")
 
 
 def test_limits_and_times_bound_the_rows(daemon):
@@ -71,7 +71,7 @@ def test_limits_and_times_bound_the_rows(daemon):
         rows, _ = explain(ctl, "c", "--limit=10")
         assert len(rows) == 10
         rows, _ = explain(ctl, "c")
-        assert len(events(rows, "PUBLISH in")) == len(events(rows, "PUBLISH out")) == 50
+        assert len(events(rows, "PUBLISH in")) == len(events(rows, "PUBLISH out")) == 10
         rows, _ = explain(ctl, "c", "--limit=1000")
         assert len(rows) == 102
         assert explain(ctl, "c", "--since=2100-01-01T00:00:00Z")[0] == []
@@ -82,4 +82,4 @@ def test_a_client_that_was_never_here_gets_a_clear_answer(daemon):
     one = daemon()
     rows, sentences = explain(ctl_of(one), "nobody")
     assert rows == []
-    assert "it was never here" in sentences[0]
+    assert "it has never connected" in sentences[0]

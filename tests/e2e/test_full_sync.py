@@ -36,10 +36,10 @@ def forgotten(node):
     return info["first_lsn"] > 1 and info["tables_at"] == info["last_lsn"]
 
 
-def start_with_long_log(pair, bytes_per_s, **how):
+def start_with_long_log(pair, bytes_per_s, *options, **how):
     """A pair whose standby has lost its disk while it was away; and a queue with its flow."""
     one = pair("--store.log_bytes_max=1M", "--replication.log_bytes_max=2M",
-               f"--replication.image_bytes_per_s={bytes_per_s}", **how)
+               f"--replication.image_bytes_per_s={bytes_per_s}", *options, **how)
     one.await_sync()
     one.standby.kill()
     shutil.rmtree(one.standby.folder / "data")
@@ -105,7 +105,7 @@ def test_after_a_long_absence_the_standby_gets_everything_under_load(pair):
 PHASES = {
     "early in the image": lambda one: has_come(one, 5),
     "late in the image": lambda one: has_come(one, 90),
-    "at its installation": lambda one: one.standby.says("the full sync is whole"),
+    "at its installation": lambda one: one.standby.says("the full sync is complete"),
     "right after it": lambda one: one.standby.says("this node is in sync"),
 }
 

@@ -21,7 +21,7 @@ from test_ctl import Ctl, wait_for
 
 TIMEOUT_S = 10
 ANY_PORT = "--admin.http=127.0.0.1:0"
-PORT = re.compile(r"HTTP for machines on port (\d+) of ")
+PORT = re.compile(r"HTTP for monitoring on port (\d+) of ")
 
 
 def http_port(one):

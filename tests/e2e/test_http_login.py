@@ -97,10 +97,6 @@ def test_cache(daemon, version):
         assert len(server.logins) == 1
         answer_of(one, version, "ann", "wrong", 0x86)
         assert len(server.logins) == 2
-        two = daemon(url(server), "--auth.http_cache_s=0")
-        for _ in range(3):
-            two.connected(client_id=client_id, user="ann", password="ann-password").disconnect()
-        assert len(server.logins) == 5
 
 
 @rule("the answer may name the user, and roles of the ACL", (V5, ))

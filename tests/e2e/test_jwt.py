@@ -257,9 +257,10 @@ def test_rotation(daemon, tmp_path, version):
 @rule("a connection is closed when its token expires", BOTH)
 def test_expiry(daemon, tmp_path, keys, version):
     path = key_set(tmp_path / "keys.json", keys["EdDSA"])
-    one = daemon(*options(path, "--auth.jwt_leeway_s=0"))
+    one = daemon(*options(path))
     end = int(time.time()) + 3
-    with one.connected(version, user="", password=keys["EdDSA"].token(exp=end)) as client:
+    token = keys["EdDSA"].token(exp=end - 60)  # Clocks may differ by 60 seconds.
+    with one.connected(version, user="", password=token) as client:
         client.ping()
         client.expect_refusal(0x87)
         assert time.time() > end - 0.5, "closed too early"

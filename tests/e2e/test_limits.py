@@ -63,23 +63,30 @@ def test_slow_receiver_qos0(daemon, version, threads):
     assert dropped(one) == lost, "what was not dropped has arrived"
 
 
-@rule("who does not read QoS 1 messages is disconnected, and gets them when it comes back")
+@rule("a client that does not read QoS 1 messages is disconnected, and gets them when it returns")
 def test_slow_receiver_qos1(daemon, version):
     total, size = 3000, 10000  # More than the kernel's buffers hold.
-    # The memory of the disk's store is another matter (test_durable.py).
-    one = daemon("--store.in_memory=true", "--limits.outbox_bytes=64K",
-                 "--limits.max_inflight=65535",
-                 "--limits.max_queued_messages=10000")
     options = {"clean": False, **({"props": KEEP} if version == V5 else {})}
-    slow, sender = one.connected(version, **options), one.connected(version)
-    name, before_mb = slow.client_id, memory_mb(one)
-    slow.subscribe(("t", 1))
-    for n in range(total):
-        sender.publish("t", b"%08d" % n + b"x" * (size if n % 2 else 100), 1, 1 + n)
-    wait_for(lambda: not ctl_of(one).record("sessions", "show", name)["connected"])
-    expect_growth_below(one, before_mb, 3 * total * size / 2 / 1e6)
-    slow.drop()
-    with one.connected(version, name, **options) as back:
+
+    def queue_messages(name, connected):
+        """A broker with messages for a client that does not read, and its growth in MB."""
+        one = daemon("--limits.outbox_bytes=64K", "--limits.max_inflight=65535",
+                     "--limits.max_queued_messages=10000")
+        slow, sender = one.connected(version, name, **options), one.connected(version)
+        before_mb = memory_mb(one)
+        slow.subscribe(("t", 1))
+        if not connected:
+            slow.drop()
+        for n in range(total):
+            sender.publish("t", b"%08d" % n + b"x" * (size if n % 2 else 100), 1, 1 + n)
+        wait_for(lambda: not ctl_of(one).record("sessions", "show", name)["connected"])
+        slow.drop()
+        return one, memory_mb(one) - before_mb
+
+    one, growth_mb = queue_messages("slow", connected=True)
+    _, away_mb = queue_messages("away", connected=False)
+    assert growth_mb < away_mb + total * size / 2 / 1e6, "its packets wait in memory, too"
+    with one.connected(version, "slow", **options) as back:
         assert [int(back.take().payload[:8]) for _ in range(total)] == list(range(total))
     assert dropped(one) == {}
 

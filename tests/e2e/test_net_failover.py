@@ -145,7 +145,7 @@ def test_a_drill_measures_the_virtual_address(net_pair):
     words = [CTL, f"--socket={leader.folder / 'admin.sock'}", "--json", "drill"]
     shown = pair.network.run(leader.name, words)  # It must not fail.
     rows = {(row["step"], row["what"]): row["value"] for row in map(json.loads, shown.splitlines())}
-    there, back = (rows[step, "clients not served, ms"] for step in ("there", "back"))
+    there, back = (rows[step, "time without service, ms"] for step in ("there", "back"))
     print(f"\nthe virtual address: there {there} ms, back {back} ms")
     assert 0 < there < 5000 and 0 < back < 5000
     assert rows["result", "RTO, ms"] == max(there, back)

@@ -1,6 +1,8 @@
 """Failover with a witness: the rows of the failure matrix (docs/FAILURES.md) about hosts, disks,
 keepalived and clients. See witnessed_pair for what each has to keep."""
 
+import time
+
 from test_wake import connect_all_anew, idle_clients
 from witnessed_pair import VIP, watched, witnessed
 
@@ -100,6 +102,24 @@ def test_row_22_without_keepalived_on_the_standby_its_log_says_why_no_client_com
     pair.await_leader(b)
     pair.write()
     a.launch()
+    pair.await_rest()
+
+
+def test_row_22_keepalived_that_starts_on_the_standby_alone_brings_the_lead_there(witnessed):
+    pair = witnessed()
+    a, b = pair.nodes
+    pair.write()
+    for name in "ba":  # The other way round b would take the lead.
+        pair.keepalived[name].stop()
+    pair.until(lambda: a.says("the standby leads if they reach it") == 6, "offers 16 s apart")
+    pair.keepalived["b"].start()
+    since = time.monotonic()
+    pair.until(b.leads, "b to lead")
+    assert time.monotonic() - since < 10
+    assert b.says("keepalived runs here again: this node asks to lead") == 1
+    pair.await_leader(b)
+    pair.write()
+    pair.keepalived["a"].start()
     pair.await_rest()
 
 

@@ -35,7 +35,7 @@ def test_the_status_says_why_a_node_has_its_role_and_what_it_would_do(pair):
     assert standby["if_peer_dies"].startswith("takes over: at once if only its process dies")
     text = subprocess.run([CTL, f"--socket={one.standby.folder / 'admin.sock'}", "status"],
                           capture_output=True, text=True, timeout=PATIENCE_S).stdout
-    assert "if it fails: takes over" in text
+    assert "fails, this node takes over" in text
 
 
 def test_a_pair_that_waits_for_its_operator_says_so(pair):
@@ -138,7 +138,7 @@ def test_wait_waits_for_a_broker_that_is_not_there_yet(daemon):
     assert json.loads(out)["failover"] == "solo"
     one.stop()
     done = Ctl(one.folder / "admin.sock").refused("wait", "--timeout=200ms")
-    assert "in vain" in done and "cannot talk to a broker" in done
+    assert "in vain" in done and "cannot connect to a broker" in done
     one.start()
 
 

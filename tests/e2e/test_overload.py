@@ -335,7 +335,7 @@ def test_memory(daemon, version, tmp_path):
     light.ping()
     one.connected(version).disconnect()
     assert hits(one, "memory_publishers") >= 1
-    one.await_text("the heaviest publishers are not read from")
+    one.await_text("the broker does not read from the clients that publish most")
 
     limit_to(110)
     wait_for(lambda: pressure(one) == "connections")
@@ -346,13 +346,13 @@ def test_memory(daemon, version, tmp_path):
     assert heavy.acknowledged <= held_at + 1
     assert hits(one, "memory_connections") >= 1
     assert metrics(one)["tandemq_memory_pressure"].samples[("", ())] == 2
-    one.await_text("nobody is let in")
+    one.await_text("new clients are refused")
 
     limit_to(20)
     wait_for(lambda: pressure(one) == "none")
     wait_for(lambda: heavy.acknowledged > held_at + 50)
     heavy.end()
-    one.await_text("all publishers are read from again")
+    one.await_text("the broker reads from all publishers again")
     with one.connected(version, name, **keep) as back:
         for _ in range(100):
             back.take(topic="ballast")

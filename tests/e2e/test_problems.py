@@ -1,12 +1,12 @@
-"""What operators of MQTT brokers meet, played on a real one: each symptom has one command whose answer
-names the cause, and mostly the remedy. The numbers are those of the list of 43 symptoms. Other tests play
-2 (test_readiness), 9 (test_doctor), 19 (test_bridge), 39 (test_disk_full), 35 (tests/node/problem_log_test),
-16, 29 and 38 (tests/broker/problem_notes_test and problem_watch_test)."""
+"""What operators of MQTT brokers meet, played on a real one. Each row of symptoms.expect() is one of the 43
+symptoms, with the command whose answer names the cause, and mostly the remedy: `problems`, if the operator
+need not know what to ask. Other files play some, too; test_symptoms.py counts them all."""
 
 import contextlib
-import json
 import socket
 import ssl
+import threading
+import time
 
 import pytest
 
@@ -14,8 +14,9 @@ import wire
 from certificates import PAST, Authority
 from client import Client, unique
 from ports import free_port
+from symptoms import PROBLEMS
 from test_auth import scram_line, written
-from test_ctl import Ctl, end, wait_for
+from test_ctl import Ctl, wait_for
 from test_http import ANY_PORT, metrics, value
 from tls_client import Door, TlsClient, context
 
@@ -54,9 +55,11 @@ class Plant:
             while plain.recv(4096):
                 pass
 
-    def says(self, *command):
-        """A function: the answer of tandemqctl as one text."""
-        return lambda: self.ctl.run(*command).stdout.decode()
+    def says(self, command, *texts):
+        """Waits for an answer of tandemqctl that has the texts."""
+        def answer():
+            return self.ctl.run(*command.split()).stdout.decode()
+        wait_for(lambda: all(text in answer() for text in texts))
 
 
 @pytest.fixture
@@ -64,19 +67,7 @@ def plant(daemon, tmp_path):
     return Plant(daemon, tmp_path)
 
 
-def expect(plant, rows):
-    """Each row: its number, the words of the command, and what the answer must say."""
-    missing = []
-    for number, command, *texts in rows:
-        answer = plant.says(*command)
-        try:
-            wait_for(lambda a=answer, t=texts: all(text in a() for text in t))
-        except AssertionError:
-            missing.append(f"{number}: {' '.join(command)} does not say {texts}:\n{answer()}")
-    assert not missing, "\n".join(missing)
-
-
-def test_connections_that_are_refused(plant):
+def test_connections_that_are_refused(plant, symptoms):
     hello = wire.connect("c")
     plant.raw(plant.one.port, b"\x16\x03\x01\x00\xa5\x01\x00\x00\xa1\x03\x03" + bytes(160), 11)
     plant.raw(plant.door.port, hello, 12)
@@ -103,29 +94,39 @@ def test_connections_that_are_refused(plant):
     with contextlib.suppress(ssl.SSLError, ConnectionError, AssertionError), \
             TlsClient(plant.strict.port, context(plant.strict.authority, expired)) as client:
         client.connect("press-7")
-    expect(plant, [
-        (1, ["status"], f"mqtt on port {plant.one.port}, mqtts on port {plant.door.port}"),
-        (3, ["problems", "127.0.0.11"], f"Speaks TLS on port {plant.one.port}", "Switch TLS off in the device, or set it to"),
-        (4, ["problems", "127.0.0.12"], f"without TLS on port {plant.door.port}"),
-        (4, ["problems", "127.0.0.13"], f"plain MQTT on port {plant.websocket}"),
-        (4, ["problems", "127.0.0.14"], "Speaks HTTP or WebSocket", str(plant.websocket)),
-        (5, ["problems", "old-pw"], "the password of user 'line4' is wrong", "passwd set"),
-        (5, ["problems", "typo"], "the user 'line5' does not exist"),
-        (7, ["problems", "too-many"], "limits.max_connections is reached"),
-        (8, ["problems", "one-more"], "limits.connections_per_address is reached"),
-        (8, ["explain", "one-more"], "limits.connections_per_address is reached"),
-        (10, ["problems", "127.0.0.17"], "Does not accept the certificate", "does not know the CA"),
-        (11, ["problems", "127.0.0.18"], "by a name that our certificate does not have"),
-        (12, ["problems"], "certificate has expired (/CN=press-7)"),
-        (13, ["problems", "127.0.0.17"], "127.0.0.17"),
+    symptoms.expect(plant.one, [
+        (1, "connection refused: closed port", "status",
+         f"listens for: mqtt on port {plant.one.port}, mqtts on port {plant.door.port}"),
+        (3, "TLS client on the plain port", PROBLEMS,
+         f"127.0.0.11 Speaks TLS on port {plant.one.port} ... Switch TLS off in the device, or set it to"),
+        (4, "plain client on the TLS port", PROBLEMS,
+         f"127.0.0.12 Speaks without TLS on port {plant.door.port} ... Switch TLS on"),
+        (4, "MQTT on the WebSocket port", PROBLEMS,
+         f"127.0.0.13 Speaks plain MQTT on port {plant.websocket}"),
+        (4, "WebSocket on the MQTT port", PROBLEMS,
+         f"127.0.0.14 Speaks HTTP or WebSocket ... port {plant.websocket}"),
+        (5, "wrong password", PROBLEMS,
+         "old-pw Cannot log in: the password of user 'line4' is wrong ... passwd set"),
+        (5, "unknown user", PROBLEMS, "typo Cannot log in: the user 'line5' does not exist"),
+        (7, "too many connections", PROBLEMS,
+         "too-many Was refused: limits.max_connections is reached"),
+        (8, "too many connections of one address", PROBLEMS,
+         "one-more Was refused: limits.connections_per_address is reached"),
+        (10, "client trusts another authority", PROBLEMS,
+         "127.0.0.17 Does not accept the certificate ... does not know the CA"),
+        (11, "the certificate does not have the name that clients use", PROBLEMS,
+         "127.0.0.18 Does not accept the certificate ... a host name that the certificate does not have"),
+        (12, "certificate of the client has expired", PROBLEMS,
+         "Its certificate was refused ... certificate has expired (/CN=press-7)"),
+        (13, "two devices fail at TLS", PROBLEMS, "127.0.0.17 Does not accept",
+         "127.0.0.18 Does not accept"),
     ])
+    plant.says("explain one-more", "limits.connections_per_address is reached")
     wait_for(lambda: "problem: 127.0.0.11: Speaks TLS on port" in plant.one.text())
-    families = metrics(plant.one)
-    assert value(families, "tandemq_problems", kind="wrong_login") == 2
-    assert value(families, "tandemq_connections_max") > 0  # 43
+    assert value(metrics(plant.one), "tandemq_problems", kind="wrong_login") == 2
 
 
-def test_a_neighbour_behind_the_same_router(plant):
+def test_a_neighbour_behind_the_same_router(plant, symptoms):
     number = 0
     with contextlib.ExitStack() as stack:
         def is_paused():
@@ -133,18 +134,20 @@ def test_a_neighbour_behind_the_same_router(plant):
             number += 1
             client = stack.enter_context(Client(plant.one.port, source="127.0.0.20"))
             client.send(wire.connect("bad-scale", user="line4", password=f"wrong {number}"))
-            return "login_wait" in plant.says("--json", "problems", "127.0.0.20")()
+            return any(row.get("kind") == "login_wait" for row in plant.ctl.rows("problems"))
         wait_for(is_paused)
-    expect(plant, [(6, ["problems", "127.0.0.20"], "because 'bad-scale' sends wrong passwords")])
+    symptoms.expect(plant.one, [
+        (6, "right password refused, because a neighbour has a wrong one", PROBLEMS,
+         "127.0.0.20 Logins from this address are refused ... because 'bad-scale' sends wrong passwords")])
 
 
-def test_clients_that_drop(plant):
+def test_clients_that_drop(plant, symptoms):
     with plant.device("quiet", 21, keep_alive=1) as quiet:
         fighting = [plant.device("press-7", 22 + n % 2) for n in range(4)]  # Two devices.
         for n in range(12):
             plant.device("flaps", 24).drop()
-            wait_for(lambda n=n: f'"count":{n + 1}' in plant.says("--json", "problems", "flaps")()
-                     or n < 9)
+            wait_for(lambda n=n: n < 9 or any(row.get("count") == n + 1
+                                              for row in plant.ctl.rows("problems", "flaps")))
         with plant.device("rude") as rude:
             rude.send(wire.connect("rude"))
             rude.expect_refusal(0x82)
@@ -157,21 +160,24 @@ def test_clients_that_drop(plant):
         quiet.expect_refusal(0x8D)
         for client in fighting:
             client.drop()
-    expect(plant, [
-        (14, ["problems", "quiet"], "every 1 s (Keep Alive) and was silent for"),
-        (14, ["explain", "quiet"], "and its Keep Alive is 1 s"),
-        (15, ["problems", "press-7"], "Two devices use this client id: 127.0.0.2",
-         "Give one of them another client id."),
-        (17, ["problems", "rude"], "Breaks a rule of MQTT"),
-        (18, ["problems", "filter"], "'hall/#/x' is not valid"),
-        (18, ["problems", "topic"], "the topic 'hall/+' of a PUBLISH has a wildcard"),
-        (20, ["explain", "flaps"], "closed by the client"),
-        ("loop", ["problems", "flaps"], "Connects again and again"),
-        ("doctor", ["doctor"], "flaps: Connects again and again"),
+    symptoms.expect(plant.one, [
+        (14, "drops: device is silent for longer than its Keep Alive", PROBLEMS,
+         "quiet Was disconnected: it must send something every 1 s (Keep Alive) and was silent for"),
+        (15, "drops: two devices have one client id", PROBLEMS,
+         "press-7 Two devices use this client id: 127.0.0.2 ... Give one of them another client id."),
+        (17, "drops: rule of MQTT broken", PROBLEMS, "rude Breaks a rule of MQTT"),
+        (18, "drops: malformed filter", PROBLEMS, "filter Breaks ... 'hall/#/x' is not valid"),
+        (18, "drops: message to a topic with + or #", PROBLEMS,
+         "topic Breaks ... the topic 'hall/+' of a PUBLISH has a wildcard"),
+        (20, "what happened to a device before", "explain flaps", "closed by the client"),
+        (40, "device died and no other client noticed: it has no will", PROBLEMS,
+         "quiet Was disconnected ... it has no will, so no other client was notified"),
     ])
+    plant.says("explain quiet", "and its Keep Alive is 1 s")
+    plant.says("doctor", "flaps: Connects again and again")
 
 
-def test_messages_that_do_not_arrive(plant):
+def test_messages_that_do_not_arrive(plant, symptoms):
     with plant.device("hmi-1") as hmi, plant.device("plc") as plc:
         hmi.subscribe("Hall/+/temp")
         plc.publish("hall/3/temp", b"21")
@@ -179,6 +185,9 @@ def test_messages_that_do_not_arrive(plant):
         with plant.device("forgets") as client:
             client.subscribe("x")
             client.disconnect()
+        with plant.device("display", props={"max_packet_size": 100}) as client:
+            client.subscribe(("recipes/#", 1))
+            plc.publish("recipes/1", bytes(200), 1)
         members = [plant.device(f"member-{n}") for n in range(2)]
         for member in members:
             member.subscribe("$share/g/shared")
@@ -189,65 +198,134 @@ def test_messages_that_do_not_arrive(plant):
             sleeper.subscribe(("x/#", 1), ("x/1", 1))
             plc.publish("x/1", b"on", 1, retain=True)
             sleeper.expect(wire.PUBLISH)
-        wait_for(lambda: "away since" in plant.says("explain", "sleeper")())
+        plant.says("explain sleeper", "away since")
         plc.publish("x/1", b"off", retain=True)
         sleeper = plant.device("sleeper", clean=False, props=KEEP)
         hmi.subscribe("late/t", "secret/#")
-        expect(plant, [
-            (26, ["explain", "sleeper"], "of QoS 0 came while it was not connected"),
-            (31, ["explain", "sleeper"], "again, with DUP"),
-            (32, ["explain", "sleeper", "--topic=x/1"], "'x/#' (QoS 1) matches",
-             "'x/1' (QoS 1) matches"),
-            (42, ["retained", "get", "x/1"], "plc", "off"),
-            (21, ["explain", "hmi-1", "--topic=hall/3/temp"],
-             "The closest one: 'Hall/+/temp' differs in upper case."),
-            (22, ["problems", "--topic=hall/3/temp"], "Does not reach hmi-1: its subscription 'Hall/+/temp' differs in upper case"),
-            (22, ["explain", "--topic=hall/3/temp"], "Published last by 'plc'", "No client gets it."),
-            (23, ["explain", "hmi-1", "--topic=late/t"], "before the client subscribed at"),
-            (24, ["explain", "forgets"], "it asks for a new one each time"),
-            (25, ["problems", "hmi-1"], "Has no right to subscribe to 'secret/#'", "acl test"),
-            (28, ["explain", "--topic=shared"], "client 'member-"),
-            (30, ["explain", "plc", "--topic=again"], "again, with DUP"),
-            (40, ["clients", "list", "--without-will"], "plc"),
-            (40, ["clients", "show", "plc"], "none"),
+        symptoms.expect(plant.one, [
+            (21, "not received: topic differs by a capital", PROBLEMS,
+             "hmi-1 Does not get 'hall/3/temp': its subscription 'Hall/+/temp' differs in upper "
+             "case."),
+            (22, "not received: nobody has subscribed", "explain --topic=hall/3/temp",
+             "No client gets it."),
+            (23, "not received: subscribed later, and it was not retained",
+             "explain hmi-1 --topic=late/t", "before the client subscribed at"),
+            (24, "not received: the session ended with the connection", "explain forgets",
+             "it asks for a new one each time"),
+            (25, "not received: no right to read", PROBLEMS,
+             "hmi-1 Has no right to subscribe to 'secret/#' ... acl test"),
+            (26, "not received: larger than the receiver takes", PROBLEMS,
+             "display Does not get messages of 'recipes/1', because they are larger than it accepts"),
+            (26, "not received: QoS 0 while away", "explain sleeper",
+             "of QoS 0 came while it was not connected"),
+            (28, "not received: another member of the shared subscription took it",
+             "explain --topic=shared", "PUBLISH out ... client 'member-"),
+            (30, "twice: the publisher sent it again", "explain plc --topic=again", "again, with DUP"),
+            (31, "twice: the broker sent it again after a reconnect", "explain sleeper",
+             "again, with DUP"),
+            (32, "twice: overlapping subscriptions", "explain sleeper --topic=x/1",
+             "'x/#' (QoS 1) matches", "'x/1' (QoS 1) matches"),
+            (42, "old value after a reconnect", "retained list x/1", "x/1 ... plc"),
         ])
+        plant.says("explain hmi-1 --topic=hall/3/temp",
+                   "The closest one: 'Hall/+/temp' differs in upper case.")
+        plant.says("explain --topic=hall/3/temp", "Published last by 'plc'")
+        plant.says("retained get x/1", "off")
+        plant.says("clients list --without-will", "plc")
         for client in (*members, sleeper):
             client.drop()
 
 
-def test_one_client_that_costs_all_others(plant):
+def test_one_client_that_costs_all_others(plant, symptoms):
     with plant.device("old-laptop", props=KEEP) as laptop:
         laptop.subscribe(("hall/#", 1))
     with plant.device("plc-b") as plc:
         plc.send(b"".join(wire.publish("hall/1", b"", 1, n) for n in range(1, 23)))
-        expect(plant, [
-            (27, ["problems", "old-laptop"], "Its queue is full: away for", "plc-b cannot publish",
-             "sessions delete old-laptop"),
-            (37, ["explain", "plc-b"], "because the queue of 'old-laptop' is full"),
+        symptoms.expect(plant.one, [
+            (27, "not received by anybody: one forgotten client has a full queue", PROBLEMS,
+             "old-laptop Its queue is full: away for ... sessions delete old-laptop"),
+            (37, "one publisher hangs", PROBLEMS, "old-laptop Its queue is full ... plc-b cannot publish"),
         ])
+        plant.says("explain plc-b", "because the queue of 'old-laptop' is full")
     assert plant.ctl.run("sessions", "delete", "old-laptop").returncode == 0
     with plant.device("fast", port=plant.slow) as fast:
         fast.send(b"".join(wire.publish("t", b"", 2, n) for n in range(1, 40)))
-        expect(plant, [(36, ["explain", "fast"], "held back by limits.message_rate"),
-                       (41, ["clients", "top"], "QOS 2/S", "fast")])
+        symptoms.expect(plant.one, [
+            (36, "one publisher is slow: its rate limit", PROBLEMS,
+             "fast Publishes too fast and is held back by limits.message_rate"),
+            (41, "everything is sent with QoS 2", "clients top", "QOS 2/S", "fast")])
+        plant.says("explain fast", "held back by limits.message_rate")
+
+
+def test_a_program_that_publishes_what_it_receives(plant, symptoms):
+    over = threading.Event()
+
+    def repeat():
+        while not over.is_set():
+            gateway.publish("line/echo", gateway.take().payload)
+
     with plant.device("gw-1") as gateway:
         gateway.subscribe("line/#")
         gateway.publish("line/echo", b"on")
-        top = plant.ctl.stream("clients", "top", "--follow")
+        thread = threading.Thread(target=repeat)
+        thread.start()
         try:
-            def is_seen():
-                for _ in range(100):
-                    gateway.publish("line/echo", gateway.take().payload)
-                return "a loop" in plant.says("problems", "gw-1")()
-            wait_for(is_seen)
-            busiest = json.loads(top.stdout.readline())
+            symptoms.expect(plant.one, [
+                (33, "thousands of times: a program publishes what it receives", PROBLEMS,
+                 "gw-1 Publishes to 'line/echo' what it receives from there: a loop"),
+                (34, "processor at 100 %", "clients top", "SHARE %", "gw-1")])
+            busiest = plant.ctl.rows("clients", "top")[0]
         finally:
-            end(top)
-    assert busiest["client"] == "gw-1" and busiest["share_percent"] > 50  # 34
-    expect(plant, [(33, ["problems", "gw-1"], "Publishes to 'line/echo' what it receives")])
+            over.set()
+            thread.join()
+    assert busiest["client"] == "gw-1" and busiest["share_percent"] > 50
 
 
-def test_problems_and_visits_survive_a_failover(pair):
+def test_clients_that_hang_or_read_slowly(plant, symptoms):
+    """This takes a minute, as the broker does not call a client hung before."""
+    with plant.device("hangs", props={"receive_max": 1}) as hangs, plant.device("plc") as plc, \
+            plant.device("slow") as slow, contextlib.ExitStack() as old:
+        hangs.subscribe(("state", 1))
+        for number in range(2):
+            plc.publish("state", b"%d" % number, 1)
+        slow.subscribe("flood")
+        known, connected_at = set(), 0
+        deadline = time.monotonic() + 120
+        while not known >= {"unconfirmed", "slow_reader", "half_open"}:
+            assert time.monotonic() < deadline, known
+            if "slow_reader" not in known:
+                plc.send(wire.publish("flood", bytes(10_000)) * 100)
+            if time.monotonic() > connected_at + 11:  # Its old connection stays open.
+                old.enter_context(plant.device("forklift", 25))
+                connected_at = time.monotonic()
+            known = {row.get("kind") for row in plant.ctl.rows("problems")}
+            time.sleep(0.1)
+        symptoms.expect(plant.one, [
+            (16, "drops: router forgot the connection, device comes again", PROBLEMS,
+             "forklift Comes back from 127.0.0.25 while its old connection is still open"),
+            (29, "not received: the client confirms nothing", PROBLEMS,
+             "hangs Is connected, but has not confirmed a message for 1 minute ... Restart its program."),
+            (38, "slow reader loses messages", PROBLEMS,
+             "slow Reads too slowly and has lost messages of QoS 0")])
+
+
+def test_what_is_about_to_run_out(daemon, tmp_path, symptoms):
+    door = Door(tmp_path)
+    old = door.authority.issue("old", dates=PAST)
+    door.parameters.update(cert=old.cert, key=old.key)
+    one = daemon(door.option(), "--limits.max_connections=10", ANY_PORT)
+    with contextlib.ExitStack() as stack:
+        for _ in range(9):
+            stack.enter_context(one.connected())
+        symptoms.expect(one, [
+            (9, "certificate of the broker has expired", PROBLEMS,
+             f"{door.port} The certificate of this listener has expired ... tls reload"),
+            (43, "alarm before the connections run out", PROBLEMS,
+             "a 9 of 10 possible clients are connected ... limits.max_connections")])
+        assert value(metrics(one), "tandemq_connections_max") == 10
+
+
+def test_problems_and_visits_survive_a_failover(pair, symptoms):
     both = pair()
     with both.connected(client_id="shouts") as client:
         client.send(wire.connect("shouts"))
@@ -258,6 +336,14 @@ def test_problems_and_visits_survive_a_failover(pair):
     both.switch_over(both.primary)
     assert "Breaks a rule" in standby.ctl("problems", "shouts").stdout
     assert "session opened" in standby.ctl("explain", "shouts").stdout
+    both.await_sync()
+    symptoms.expect(both.standby, [
+        (2, "connection refused: this is the standby", PROBLEMS,
+         "This node is the standby and takes no clients: they connect to node 'b'.")])
+    both.kill()
+    symptoms.expect(both.standby, [
+        (2, "connection refused: no node leads", PROBLEMS,
+         "a Serves no clients. ... 'tandemqctl promote")])
 
 
 def test_a_health_check_leaves_no_line_in_the_log(plant):
@@ -274,4 +360,4 @@ def test_a_health_check_leaves_no_line_in_the_log(plant):
     new = [line for line in plant.one.text()[len(before):].splitlines()
            if first not in line and last not in line]
     assert not new, new
-    assert "No problems." in plant.says("problems")()
+    assert plant.ctl.text("problems") == "No problems.\n"

@@ -124,7 +124,7 @@ def test_who_comes_from_elsewhere_is_refused_whatever_it_says(daemon):
         with Proxied(entry.port, header, "127.0.0.1") as stranger:
             stranger.expect_closed()
     wait_for(lambda: entry.refused("stranger") == 3)
-    entry.one.await_text("only the addresses of its parameter proxy may come")
+    entry.one.await_text("only the addresses of its parameter 'proxy' may connect")
 
 
 @pytest.mark.parametrize("header", [

@@ -106,6 +106,20 @@ def test_an_edit_after_a_push_wins_and_both_outlive_a_restart(two, tmp_path):
     await_alike(one)
 
 
+def test_rules_that_are_edited_after_a_push_replace_newer_ones_and_reload_says_so(two, tmp_path):
+    one = two()
+    a, b = one.nodes
+    for node, rules in ((a, "topic new"), (b, "topic old")):
+        (tmp_path / f"{node.name}.acl").write_text(f"{rules}\n")
+        add_line(tmp_path, node, f"auth.acl_file = {tmp_path / node.name}.acl")
+    push(a)
+    copied = value(b, "auth.acl_file")
+    assert "shared/now" in copied
+    (tmp_path / "b.acl").write_text("topic old\ntopic edited\n")
+    assert f"run: diff {copied} {tmp_path}/b.acl" in b.ctl("config", "reload").stdout
+    assert value(b, "auth.acl_file") == f"{tmp_path}/b.acl"
+
+
 def test_settings_that_do_not_fit_the_other_node_change_nothing_there(two, tmp_path):
     one = two("vip.address = 127.0.0.9/8\nvip.command = /bin/true\n")
     a, b = one.nodes

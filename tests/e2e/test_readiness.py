@@ -32,7 +32,7 @@ def test_a_standby_whose_port_is_taken_does_not_take_over(pair):
         term = a.status()["term"]
         a.kill()
         one.until(lambda: b.status()["failover"]["role"] == "reconciling", "b to give up")
-        assert b.status()["term"] == term and not b.says("starts anew")
+        assert b.status()["term"] == term and not b.says("restarts with its new role")
         assert "in use" in b.ctl("promote", "--force").stderr
         a.launch()
         one.until(a.leads, "a to lead again")

@@ -42,12 +42,12 @@ def restored(pair, tmp_path):
 def test_it_waits_and_says_which_commands_decide(restored):
     a, b = restored.nodes
     for _ in range(2):
-        assert "has the data of a backup" in waits(a)
+        assert "has a restored backup" in waits(a)
         assert "'tandemqctl promote --force'" in waits(a) and "'tandemqctl demote'" in waits(a)
-        assert a.says("has the data of a backup")
+        assert a.says("has a restored backup")
         assert waits(a) in a.ctl("doctor").stdout
         done = a.ctl("promote")
-        assert done.returncode == 1 and "come from a backup" in done.stderr
+        assert done.returncode == 1 and "has a restored backup" in done.stderr
         a.kill()
         a.launch()
     assert b.leads() and retained(b) == ["monday", "tuesday"]

@@ -5,6 +5,7 @@ so, and does not lead unless it is forced."""
 import pytest
 
 from flow import Flow
+from symptoms import PROBLEMS
 
 TIMEOUT_S = 1.0
 TIMEOUT = "--replication.timeout_ms=1000"
@@ -65,6 +66,17 @@ def test_a_link_slower_than_the_load_delays_acknowledgements_at_most_so_long(pai
         one.await_sync()
     assert flow.longest_s < TIMEOUT_S + SLACK_S, flow.longest_s
     one.await_equal()
+
+
+def test_a_standby_that_slows_publishers_down_is_a_problem(pair, proxy, symptoms):
+    one = pair(peer_ports=proxy.between)
+    one.await_sync()
+    proxy.to["b"].delay_s = 0.2
+    with Flow(one, retain=True):
+        symptoms.expect(one.primary, [
+            (35, "all publishers wait: the standby is slow", PROBLEMS,
+             "standby Acknowledgements take ... ms, because the standby confirms late")])
+    proxy.to["b"].delay_s = 0
 
 
 @pytest.mark.parametrize("lag_max", [MEGABYTE, 12 * MEGABYTE])
@@ -132,7 +144,7 @@ def test_a_standby_that_missed_something_leads_only_if_it_is_forced(pair, proxy)
     assert one.primary is new and new.status()["term"] == 1001
     names = sorted(path.name for path in old.data("diverged").iterdir())
     # The tail that only the old primary had, and all data if a full sync has replaced them.
-    replaced = [f"data-1-{there}"] if old.says("the full sync is whole") else []
+    replaced = [f"data-1-{there}"] if old.says("the full sync is complete") else []
     assert names == [*replaced, f"diverged-1-{here + 1}"], names
     assert old.says(f"records {here + 1} to {there} of term 1 are not in the log of b") == 1, (
         one.text())

@@ -91,7 +91,7 @@ def test_a_switchover_is_refused_while_no_standby_is_in_sync(pair):
     one.await_sync()
     one.primary.kill()
     one.until(lambda: not one.standby.status()["peer"]["connected"], "the link to end")
-    assert "follows nobody" in refusal(one.standby)
+    assert "has no primary" in refusal(one.standby)
     one.primary.launch()
     one.find_primary()
 
@@ -171,7 +171,7 @@ def test_a_node_that_is_stopped_between_two_lives_stops_in_order(pair):
     for _ in range(5):
         one.await_sync()
         old = one.primary
-        lives = old.says("starts anew") + 1
+        lives = old.says("restarts with its new role") + 1
         one.switch_over(old)
-        one.until(lambda: old.says("starts anew") >= lives, "the end of the life as a primary")
+        one.until(lambda: old.says("restarts with its new role") >= lives, "the end of the life as a primary")
         old.restart()

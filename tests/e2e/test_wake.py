@@ -126,7 +126,7 @@ def test_without_the_capability_idle_clients_sleep_on_and_the_node_says_so(net_p
     heir = take_over(pair)
     assert heir.status()["failover"]["wake"] == {"enabled": False,
                                                  "why_not": "it needs CAP_NET_RAW"}
-    assert heir.text().count("idle clients are not woken after a takeover") == 1
+    assert heir.text().count("after a takeover idle clients reconnect at their next keep-alive") == 1
     readable, _, _ = select.select(list(asleep), [], [], QUIET_S)
     assert not readable, f"{len(readable)} clients have noticed it"
     for client in asleep.values():
@@ -135,7 +135,7 @@ def test_without_the_capability_idle_clients_sleep_on_and_the_node_says_so(net_p
 
 # Of a node that has nothing: feature level, incarnation, boot id, three flags, term seen, position,
 # tables at, no image, no progress, no history.
-HELLO = (b"\x01\x01" + bytes(7) + b"\x07\x00" + bytes(3) + bytes(9) + bytes(9 + 1 + 8)
+HELLO = (b"\x01\x02" + bytes(7) + b"\x07\x00" + bytes(3) + bytes(9) + bytes(9 + 1 + 8)
          + bytes(1 + 1 + 1 + 1))
 PING, EPHEMERAL = 6, 16
 

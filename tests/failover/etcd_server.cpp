@@ -40,7 +40,7 @@ std::string text_of(const std::string& file) {
 EtcdServer::EtcdServer(const ReplicationConfig& certificates)
     : certificates_(certificates),
       port_(free_port()),
-      peer_port_(free_port()),
+      peer_connector_(free_port()),
       health_port_(free_port()),
       url_(url_of(certificates_.tls_cert.empty() ? "http" : "https", port_)) {
   start();
@@ -62,7 +62,7 @@ void EtcdServer::start() {
 }
 
 void EtcdServer::spawn() {
-  const std::string peer = url_of("http", peer_port_);
+  const std::string peer = url_of("http", peer_connector_);
   const std::string log = folder_.path() + "/log";
   // The fastest election and hashes that it has: a test waits for them.
   std::vector<std::string> arguments = {"etcd",

@@ -39,7 +39,7 @@ class EtcdServer {
   TempFolder folder_;
   ReplicationConfig certificates_;
   std::uint16_t port_ = 0;
-  std::uint16_t peer_port_ = 0;
+  std::uint16_t peer_connector_ = 0;
   std::uint16_t health_port_ = 0;
   std::string url_;
   pid_t pid_ = -1;

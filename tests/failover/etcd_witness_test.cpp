@@ -2,9 +2,9 @@
 #include "failover/etcd_witness.hpp"
 
 #include "tests/failover/etcd_server.hpp"
-#include "tests/failover/fake_http_server.hpp"
 #include "tests/free_port.hpp"
 #include "tests/replication/certificates.hpp"
+#include "tests/transport/fake_http_server.hpp"
 
 #include <chrono>
 #include <functional>

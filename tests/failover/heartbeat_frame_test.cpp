@@ -72,7 +72,7 @@ TEST_CASE("a heartbeat that is not taken says why") {
   HeartbeatCodec codec("secret");
   const std::string bytes = HeartbeatCodec("another").encode(frame_with_all());
   CHECK(codec.decode(bytes).error().text.find("replication.secret_file") != std::string::npos);
-  CHECK(codec.decode("hello").error().text == "it is no heartbeat");
+  CHECK(codec.decode("hello").error().text == "it is not a heartbeat");
   CHECK(codec.decode(std::string("TQBEAT\0\2", 8)).error().text ==
         "it has version 2, this node knows 1");
   CHECK(codec.decode(std::string("TQBEAT\0\1", 8)).error().text == "its size is wrong");

@@ -1,4 +1,5 @@
 #include "failover/machine.hpp"
+#include "config/config.hpp"
 
 #include <random>
 
@@ -24,10 +25,9 @@ Facts orphan(std::int64_t silent_ms) {
   return facts;
 }
 
-// Its gateways have answered without a gap for so long, up to now.
-Facts with_gateway(Facts facts, std::int64_t for_ms) {
+Facts with_gateway(Facts facts, std::int64_t answered_for_ms) {
   facts.gateway_at = kNow;
-  facts.gateway_since = kNow.plus_ms(-for_ms);
+  facts.gateway_since = kNow.plus_ms(-answered_for_ms);
   return facts;
 }
 
@@ -456,22 +456,22 @@ TEST_CASE(
 TEST_CASE("a planned move follows what the feed says, and the answer counts before the loss") {
   Facts facts;
   facts.serves = true;
-  facts.move = Feed::Move::draining;
+  facts.switchover = Switchover::Phase::draining;
   CHECK_FALSE(seen(Role::paired, facts));
-  facts.move = Feed::Move::drained;
+  facts.switchover = Switchover::Phase::drained;
   CHECK(seen(Role::paired, facts) == Event::drained);
   CHECK_FALSE(seen(Role::solo, facts));
-  facts.move = Feed::Move::offered;
+  facts.switchover = Switchover::Phase::offered;
   CHECK_FALSE(seen(Role::handing, facts));
   facts.witness.superseded = true;  // The standby has claimed, and is about to say so.
   CHECK_FALSE(seen(Role::handing, facts));
   CHECK(seen(Role::paired, facts) == Event::superseded);
   facts.wants_alone = true;
   CHECK(seen(Role::handing, facts) == Event::standby_lost);
-  facts.move = Feed::Move::taken;
+  facts.switchover = Switchover::Phase::accepted;
   CHECK(seen(Role::handing, facts) == Event::taken);
   facts.wants_alone = facts.witness.superseded = false;
-  facts.move = Feed::Move::none;
+  facts.switchover = Switchover::Phase::none;
   CHECK(seen(Role::handing, facts) == Event::declined);
 }
 

@@ -164,6 +164,35 @@ TEST_CASE("an offer is declined with its reason, or accepted with a term") {
   CHECK(node.controller.answer_to_offer(seen, {})->say == HandOver::Say::taken);
 }
 
+TEST_CASE("a standby whose keepalived starts asks to lead if the primary has no virtual IP") {
+  for (const bool primary_has_it : {false, true}) {
+    Node node;
+    node.view.peer_has_address = false;
+    node.view.address_gone_at = node.view.now;  // keepalived runs on neither node.
+    node.controller.look();
+    node.view.address_gone_at = Instant::never();
+    node.controller.look();
+    CHECK_FALSE(has<AskForLead>(node.actions()));  // That of the primary may start as well.
+    node.view.peer_has_address = primary_has_it;
+    node.view.now = node.view.standby.heard_at = node.view.now.plus_ms(2'000);
+    node.controller.look();
+    CHECK(has<AskForLead>(node.actions()) == !primary_has_it);
+    node.view.now = node.view.standby.heard_at = node.view.now.plus_ms(2'000);
+    node.controller.look();
+    CHECK_FALSE(has<AskForLead>(node.actions()));
+  }
+}
+
+TEST_CASE("a standby without the virtual IP does not ask to lead while its keepalived runs") {
+  Node node;
+  node.view.peer_has_address = false;
+  for (int i = 0; i < 5; ++i) {
+    node.view.now = node.view.standby.heard_at = node.view.now.plus_ms(2'000);
+    node.controller.look();
+  }
+  CHECK_FALSE(has<AskForLead>(node.actions()));
+}
+
 TEST_CASE("a second path asks a standby to write down that it is outdated, once it counts") {
   Node node;
   CHECK_FALSE(node.controller.must_note());

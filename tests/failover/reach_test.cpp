@@ -48,7 +48,7 @@ TEST_CASE("a primary without a carrier, or whose gateway is silent, offers the l
   facts.may_offer = false;
   CHECK_FALSE(seen(Role::paired, facts));
   facts = asked(500);
-  facts.move = Feed::Move::draining;
+  facts.switchover = Switchover::Phase::draining;
   CHECK_FALSE(seen(Role::paired, facts));
   CHECK(rule_for(Role::paired, Event::clients_lost).action == Action::hand_over);
 }

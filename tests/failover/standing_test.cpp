@@ -26,7 +26,7 @@ Standing in_sync() {
 }  // namespace
 
 TEST_CASE("a standby in sync may lead; what speaks against it is named") {
-  CHECK(objection_to_lead(in_sync()) == Objection::none);
+  CHECK(promotion_blocker(in_sync()) == Objection::none);
   struct Row {
     Objection objection;
     std::function<void(Standing&)> change;
@@ -45,18 +45,31 @@ TEST_CASE("a standby in sync may lead; what speaks against it is named") {
   for (const Row& row : rows) {
     Standing standing = in_sync();
     row.change(standing);
-    CHECK(objection_to_lead(standing) == row.objection);
+    CHECK(promotion_blocker(standing) == row.objection);
     CHECK_FALSE(sentence_of(row.objection).empty());
   }
 }
 
+TEST_CASE(
+    "a node that lacks acknowledged messages does not write the first record of the witness") {
+  CHECK(establish_blocker(in_sync()) == Objection::none);
+  CHECK(establish_blocker(Standing{}) == Objection::empty);
+  Standing standing = in_sync();
+  standing.in_sync = false;  // Nothing is known to be missing.
+  CHECK(establish_blocker(standing) == Objection::none);
+  standing.peer_end = at(3, 101);
+  CHECK(establish_blocker(standing) == Objection::peer_has_more);
+  standing.outdated = true;
+  CHECK(establish_blocker(standing) == Objection::outdated);
+}
+
 TEST_CASE("a node without data leads only if the other one has said that it has none either") {
   Standing empty;
-  CHECK(objection_to_lead(empty) == Objection::empty);
+  CHECK(promotion_blocker(empty) == Objection::empty);
   empty.peer_end = at(3, 100);
-  CHECK(objection_to_lead(empty) == Objection::peer_has_more);
+  CHECK(promotion_blocker(empty) == Objection::peer_has_more);
   empty.peer_end = Position{};
-  CHECK(objection_to_lead(empty) == Objection::none);
+  CHECK(promotion_blocker(empty) == Objection::none);
 }
 
 TEST_CASE("a node without data never leads by itself, whatever its node.state says") {
@@ -73,12 +86,12 @@ TEST_CASE("a node that led alone may lead") {
   Standing alone = in_sync();
   alone.in_sync = false;
   alone.was = Was::solo;
-  CHECK(objection_to_lead(alone) == Objection::none);
+  CHECK(promotion_blocker(alone) == Objection::none);
   // Records of its own term that it had not acknowledged are with the standby it had lost.
   alone.peer_end = at(3, 120);
-  CHECK(objection_to_lead(alone) == Objection::none);
+  CHECK(promotion_blocker(alone) == Objection::none);
   alone.peer_end = at(4, 90);
-  CHECK(objection_to_lead(alone) == Objection::peer_has_more);
+  CHECK(promotion_blocker(alone) == Objection::peer_has_more);
 }
 
 TEST_CASE("who led alone leads again unless somebody has led since") {
@@ -111,7 +124,7 @@ TEST_CASE("of two that have as much, who has begun a term leads, and alone it do
   began.was = Was::solo;
   began.term_seen = Term{4, 2};
   CHECK_FALSE(leads_again(began));  // It has let nothing out, so its peer may have led since.
-  CHECK(objection_to_lead(began) == Objection::unknown);
+  CHECK(promotion_blocker(began) == Objection::unknown);
   began.peer_end = at(3, 100);
   began.peer_term = Term{3, 1};
   CHECK(leads_again(began));
@@ -124,10 +137,10 @@ TEST_CASE("of two that have as much, who has begun a term leads, and alone it do
   led.peer_end = at(3, 100);
   led.peer_term = Term{4, 2};
   CHECK_FALSE(leads_again(led));
-  CHECK(objection_to_lead(led) == Objection::peer_has_more);
+  CHECK(promotion_blocker(led) == Objection::peer_has_more);
   led.end = at(3, 101);
   CHECK(leads_again(led));
-  CHECK(objection_to_lead(led) == Objection::none);
+  CHECK(promotion_blocker(led) == Objection::none);
 }
 
 TEST_CASE("a standby leads when the one it was in sync with comes back with less") {
@@ -145,10 +158,10 @@ TEST_CASE("a node whose data come from a backup waits for the operator, whatever
   Standing restored = in_sync();
   restored.restored = true;
   restored.was = Was::solo;
-  CHECK(objection_to_lead(restored) == Objection::restored);
+  CHECK(promotion_blocker(restored) == Objection::restored);
   CHECK_FALSE(leads_again(restored));
   restored.peer_end = at(3, 50);
-  CHECK(objection_to_lead(restored) == Objection::restored);
+  CHECK(promotion_blocker(restored) == Objection::restored);
   CHECK_FALSE(leads_again(restored));
 }
 

@@ -69,7 +69,7 @@ std::unique_ptr<mqtt::Will> will_of(std::uint8_t how, std::uint8_t which) {
   return will;
 }
 
-mqtt::Publish publish_of(const Step& step) {
+mqtt::Publish publish_of(const FuzzStep& step) {
   const auto& detail = step.detail;
   mqtt::Publish publish;
   publish.qos = qos_of(detail[0]);
@@ -83,7 +83,7 @@ mqtt::Publish publish_of(const Step& step) {
   return publish;
 }
 
-mqtt::Subscribe subscribe_of(const Step& step) {
+mqtt::Subscribe subscribe_of(const FuzzStep& step) {
   const auto& detail = step.detail;
   mqtt::Subscribe subscribe{packet_id_of(detail[4]), {}, {}};
   if ((detail[4] & 0x80U) != 0)
@@ -97,7 +97,7 @@ mqtt::Subscribe subscribe_of(const Step& step) {
   return subscribe;
 }
 
-mqtt::Ack ack_of(const Step& step) {
+mqtt::Ack ack_of(const FuzzStep& step) {
   constexpr std::array kTypes = {mqtt::PacketType::puback, mqtt::PacketType::pubrec,
                                  mqtt::PacketType::pubrel, mqtt::PacketType::pubcomp};
   constexpr std::array kReasons = {ReasonCode::success, ReasonCode::packet_identifier_not_found,
@@ -108,7 +108,7 @@ mqtt::Ack ack_of(const Step& step) {
   return {type, packet_id_of(step.detail[1]), step.detail[2] < 0x80U ? kReasons[0] : bad, {}};
 }
 
-mqtt::Packet other_of(const Step& step) {
+mqtt::Packet other_of(const FuzzStep& step) {
   const std::uint8_t how = step.detail[0];
   if (how < 0x60U) return mqtt::Ping{};
   if (how < 0xA0U) {
@@ -154,22 +154,22 @@ void FuzzClient::shut_output() const {
   ::shutdown(socket_, SHUT_WR);
 }
 
-void FuzzClient::add(const Step& step) {
+void FuzzClient::add(const FuzzStep& step) {
   switch (step.kind()) {
-    case Step::Kind::connect:
+    case FuzzStep::Kind::connect:
       return connect(step);
-    case Step::Kind::publish:
+    case FuzzStep::Kind::publish:
       return put(publish_of(step));
-    case Step::Kind::subscribe:
+    case FuzzStep::Kind::subscribe:
       return put(subscribe_of(step));
-    case Step::Kind::unsubscribe:
+    case FuzzStep::Kind::unsubscribe:
       return put(mqtt::Unsubscribe{
           packet_id_of(step.detail[1]), {}, {std::string(one_of(kFilters, step.detail[0]))}});
-    case Step::Kind::ack:
+    case FuzzStep::Kind::ack:
       return put(ack_of(step));
-    case Step::Kind::other:
+    case FuzzStep::Kind::other:
       return put(other_of(step));
-    case Step::Kind::damage:
+    case FuzzStep::Kind::damage:
       return damage(step);
     default:
       damaged_ = true;
@@ -177,7 +177,7 @@ void FuzzClient::add(const Step& step) {
   }
 }
 
-void FuzzClient::connect(const Step& step) {
+void FuzzClient::connect(const FuzzStep& step) {
   constexpr std::array kVersions = {mqtt::Version::v5, mqtt::Version::v5, mqtt::Version::v311,
                                     mqtt::Version::v31};
   constexpr std::array<std::uint32_t, 4> kExpiries = {30, 1'000, UINT32_MAX, 0};
@@ -232,7 +232,7 @@ void FuzzClient::put(const mqtt::Packet& packet, std::optional<mqtt::Version> ve
   unsent_ += tests::client_frame(tests::kFin | tests::kContinuation, bytes.substr(half.size()));
 }
 
-void FuzzClient::damage(const Step& step) {
+void FuzzClient::damage(const FuzzStep& step) {
   if (unsent_.empty()) return;
   damaged_ = true;
   const std::size_t at = (step.detail[0] * 256U + step.detail[1]) % unsent_.size();

@@ -17,7 +17,7 @@
 namespace tandemq {
 
 // Of a fixed size, so that a mutation of one step does not change the meaning of the others.
-struct Step {
+struct FuzzStep {
   enum class Kind : std::uint8_t {
     connect,
     publish,
@@ -59,14 +59,14 @@ class FuzzClient {
   void close();
   void shut_output() const;
 
-  void add(const Step& step);  // The step's packet, behind what has not left yet.
+  void add(const FuzzStep& step);  // The step's packet, behind what has not left yet.
   void write(std::size_t size_max);
   void answer(std::uint8_t how);
 
  private:
   void put(const mqtt::Packet& packet, std::optional<mqtt::Version> version = {});
-  void connect(const Step& step);
-  void damage(const Step& step);
+  void connect(const FuzzStep& step);
+  void damage(const FuzzStep& step);
   void read();
   void take(ByteView packet);
   void check_size(std::size_t size) const;

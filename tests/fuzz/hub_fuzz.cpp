@@ -6,9 +6,9 @@
 #include "core/primary.hpp"
 #include "net/hub.hpp"
 #include "store/bodies.hpp"
-#include "store/memory_store.hpp"
 #include "tests/core/replica.hpp"
 #include "tests/fuzz/fuzz_client.hpp"
+#include "tests/store/memory_store.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -34,8 +34,6 @@ Config fuzz_config(std::uint8_t variant) {
   Config config;
   config.limits.max_queued_messages = 6;
   config.limits.max_inflight = 3;
-  config.limits.history_events = 50;  // A new one for each input must cost little.
-  config.limits.drops_kept = 5;
   config.limits.outbox_bytes = 10'000;
   config.limits.max_packet_size = (variant & 0x01U) == 0 ? 25'000 : 500;
   config.limits.receive_maximum = (variant & 0x02U) == 0 ? 5 : 1;
@@ -71,20 +69,20 @@ class Server {
     begin();
   }
 
-  void play(const Step& step) {
+  void play(const FuzzStep& step) {
     switch (step.kind()) {
-      case Step::Kind::core:
+      case FuzzStep::Kind::core:
         held_ = step.detail[0];
         if (step.detail[1] < 0x80U) work_one();
         return work();
-      case Step::Kind::time:
+      case FuzzStep::Kind::time:
         now_ = now_.plus_s(step.detail[0]);
         primary_->tick(now_);
         return end_batch();
-      case Step::Kind::reload:
+      case FuzzStep::Kind::reload:
         variant_ = step.detail[0];
         return reload();
-      case Step::Kind::restart:
+      case FuzzStep::Kind::restart:
         return restart();
       default:
         return play_client(step);
@@ -109,8 +107,8 @@ class Server {
 
   // The sockets of a net thread with their loop, which goes last.
   struct NetThread {
-    NetThread(const ListenerLimits& limits, HubPorts ports)
-        : hub(io, 0, limits, std::move(ports)) {}
+    NetThread(const ListenerLimits& limits, HubCallbacks callbacks)
+        : hub(io, 0, limits, std::move(callbacks)) {}
     asio::io_context io{1};
     Hub hub;
   };
@@ -121,7 +119,7 @@ class Server {
     const Config config = fuzz_config(variant_);
     ++term_.counter;
     primary_.emplace(state_, config, fuzz_access(variant_), term_, replica_.position(), Lsn{0});
-    net_.emplace(config.limits, HubPorts{[this](std::vector<Event>& events) {
+    net_.emplace(config.limits, HubCallbacks{[this](std::vector<Event>& events) {
                    batches_.push_back(std::exchange(events, {}));
                    work();
                  }});
@@ -150,26 +148,26 @@ class Server {
   void reload() {
     const Config config = fuzz_config(variant_);
     primary_->broker().reload(config, fuzz_access(variant_), now_, primary_->effects());
-    primary_->broker().take_memory(variant_ % 3U * 50U, 100, now_, primary_->effects());
+    primary_->broker().check_memory(variant_ % 3U * 50U, 100, now_, primary_->effects());
     net_->hub.set_limits(config.limits);
     end_batch();
   }
 
-  void play_client(const Step& step) {
+  void play_client(const FuzzStep& step) {
     FuzzClient& client = *clients_[step.where & 0x07U];
-    if (step.kind() == Step::Kind::end) {
+    if (step.kind() == FuzzStep::Kind::end) {
       if (!client.is_open()) return;
       (step.detail[0] & 0x01U) != 0 ? client.close() : client.shut_output();
       return run();
     }
     if (!client.is_open()) open(client, step.where);
-    if (step.kind() == Step::Kind::answer) {
+    if (step.kind() == FuzzStep::Kind::answer) {
       client.answer(step.detail[0]);
-    } else if (step.kind() != Step::Kind::write) {
+    } else if (step.kind() != FuzzStep::Kind::write) {
       client.add(step);
     }
     if ((step.where & 0x08U) != 0) return;
-    client.write(step.kind() == Step::Kind::write ? step.detail[0] : SIZE_MAX);
+    client.write(step.kind() == FuzzStep::Kind::write ? step.detail[0] : SIZE_MAX);
     run();
   }
 
@@ -267,10 +265,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace tandemq;
   if (size == 0) return 0;
   Server server(data[0]);
-  const std::size_t count = std::min((size - 1) / sizeof(Step), kStepsMax);
+  const std::size_t count = std::min((size - 1) / sizeof(FuzzStep), kStepsMax);
   for (std::size_t i = 0; i < count; ++i) {
-    Step step;
-    std::memcpy(&step, data + 1 + i * sizeof(Step), sizeof(Step));
+    FuzzStep step;
+    std::memcpy(&step, data + 1 + i * sizeof(FuzzStep), sizeof(FuzzStep));
     server.play(step);
   }
   server.finish();
@@ -280,29 +278,30 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 // Mostly whole steps are added, doubled, moved or changed, so that a script keeps its meaning.
 extern "C" std::size_t LLVMFuzzerCustomMutator(std::uint8_t* data, std::size_t size,
                                                std::size_t size_max, unsigned int seed) {
-  using tandemq::Step;
+  using tandemq::FuzzStep;
   std::minstd_rand random(seed);
   const auto below = [&](std::size_t bound) { return std::size_t{random()} % bound; };
-  const std::size_t count = size > 0 ? (size - 1) / sizeof(Step) : 0;
+  const std::size_t count = size > 0 ? (size - 1) / sizeof(FuzzStep) : 0;
   if (count == 0 || below(8) == 0) return LLVMFuzzerMutate(data, size, size_max);
-  const auto at = [&](std::size_t index) { return data + 1 + index * sizeof(Step); };
+  const auto at = [&](std::size_t index) { return data + 1 + index * sizeof(FuzzStep); };
   std::uint8_t* const step = at(below(count));
   const std::size_t action = below(6);
   if (action == 0) {  // Without it.
-    std::memmove(step, step + sizeof(Step),
-                 static_cast<std::size_t>(at(count) - step) - sizeof(Step));
-    return 1 + (count - 1) * sizeof(Step);
+    std::memmove(step, step + sizeof(FuzzStep),
+                 static_cast<std::size_t>(at(count) - step) - sizeof(FuzzStep));
+    return 1 + (count - 1) * sizeof(FuzzStep);
   }
-  if (action <= 3 && 1 + (count + 1) * sizeof(Step) <= size_max) {
+  if (action <= 3 && 1 + (count + 1) * sizeof(FuzzStep) <= size_max) {
     const std::size_t copied = below(count);
-    std::array<std::uint8_t, sizeof(Step)> added;
-    std::memcpy(added.data(), at(copied), sizeof(Step));
+    std::array<std::uint8_t, sizeof(FuzzStep)> added;
+    std::memcpy(added.data(), at(copied), sizeof(FuzzStep));
     if (action > 1) std::generate(added.begin(), added.end(), [&] { return below(256); });
-    std::memmove(step + sizeof(Step), step, static_cast<std::size_t>(at(count) - step));
-    std::memcpy(step, added.data(), sizeof(Step));
-    return 1 + (count + 1) * sizeof(Step);
+    std::memmove(step + sizeof(FuzzStep), step, static_cast<std::size_t>(at(count) - step));
+    std::memcpy(step, added.data(), sizeof(FuzzStep));
+    return 1 + (count + 1) * sizeof(FuzzStep);
   }
-  std::uint8_t& changed = step[below(sizeof(Step))];  // Often by one bit: most are one choice each.
+  std::uint8_t& changed =
+      step[below(sizeof(FuzzStep))];  // Often by one bit: most are one choice each.
   changed = static_cast<std::uint8_t>(below(2) == 0 ? below(256) : changed ^ 1U << below(8));
-  return 1 + count * sizeof(Step);
+  return 1 + count * sizeof(FuzzStep);
 }

@@ -24,6 +24,7 @@ MessageRef sample_message() {
   message.payload = std::string("\0\xFF", 2);
   message.forwarded = "f";
   message.publisher = "p";
+  message.via = std::make_shared<const std::string>("5 1 far");
   return std::make_shared<const Message>(std::move(message));
 }
 
@@ -51,7 +52,8 @@ std::vector<Mutation> samples() {
           will,
           WillScheduled{"c", Instant{7}},
           WillCleared{"c"},
-          TermStart{{7, UINT64_MAX}, 300}};
+          TermStart{{7, UINT64_MAX}, 300},
+          SiteMessageTaken{UINT64_MAX, 1, Instant{9}, 3}};
 }
 
 std::string bytes_of(const Mutation& mutation) {

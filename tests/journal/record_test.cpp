@@ -70,6 +70,7 @@ TEST_CASE("any byte changed, left out or added is found") {
 TEST_CASE("the error says which record and what is wrong with it") {
   std::string unknown = record_of({}, "t").bytes;
   unknown[0] = 9;
-  CHECK(open_record(unknown, {}).error().text == "record 1: format 9 is not known; 1 is");
+  CHECK(open_record(unknown, {}).error().text ==
+        "record 1: format 9 is not known, only those up to 2");
   CHECK(open_record("", {}).error().text == "record 1: shorter than its header");
 }

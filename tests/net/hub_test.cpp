@@ -1,5 +1,6 @@
 #include "net/hub.hpp"
 
+#include "config/config.hpp"
 #include "mqtt/encode.hpp"
 #include "mqtt/frame.hpp"
 #include "tests/net/loopback.hpp"
@@ -72,7 +73,7 @@ TEST_CASE("a client that has just been accepted when the node stops is disconnec
   REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()) == 0);
   {
     asio::io_context io;
-    Hub hub(io, 0, ListenerLimits(Config{}), HubPorts{[](std::vector<Event>&) {}});
+    Hub hub(io, 0, ListenerLimits(Config{}), HubCallbacks{[](std::vector<Event>&) {}});
     hub.offer(ends[0], std::make_unique<Origin>());
   }
   char byte = 0;

@@ -25,12 +25,12 @@ std::uint16_t port_of(const Listener& listener) {
 
 constexpr std::uint32_t kNewcomers = 2;
 
-struct Door {
-  explicit Door(const LimitsConfig& limits)
+struct ListenSocket {
+  explicit ListenSocket(const LimitsConfig& limits)
       : loop(limits),
-        reception({&loop.hub}, limits, kNewcomers,
-                  [this](const std::string& text) { warning = text; }),
-        listener(loop.io, at("127.0.0.1", 0), reception) {
+        acceptor({&loop.hub}, limits, kNewcomers,
+                 [this](const std::string& text) { warning = text; }),
+        listener(loop.io, at("127.0.0.1", 0), acceptor) {
     REQUIRE(listener.open().has_value());
     listener.start();
   }
@@ -42,7 +42,7 @@ struct Door {
 
   tests::Loopback loop;
   std::string warning;
-  Reception reception;
+  Acceptor acceptor;
   Listener listener;
   asio::io_context clients;
 };
@@ -50,10 +50,10 @@ struct Door {
 }  // namespace
 
 TEST_CASE("a listener tells the hub who came, and over which listener") {
-  Door door({});
-  const tcp::socket client = door.connect();
-  REQUIRE(door.loop.run_until([&] { return door.loop.count<Opened>() == 1; }));
-  const Origin& origin = *door.loop.last<Opened>().origin;
+  ListenSocket listen_socket({});
+  const tcp::socket client = listen_socket.connect();
+  REQUIRE(listen_socket.loop.run_until([&] { return listen_socket.loop.count<Opened>() == 1; }));
+  const Origin& origin = *listen_socket.loop.last<Opened>().origin;
   CHECK(origin.address == "127.0.0.1:" + std::to_string(client.local_endpoint().port()));
   CHECK(origin.listener.text() == "mqtt://127.0.0.1:0");
   CHECK(origin.loopback);
@@ -62,71 +62,78 @@ TEST_CASE("a listener tells the hub who came, and over which listener") {
 }
 
 TEST_CASE("port 0 is shown as the port that was chosen") {
-  Door door({});
-  CHECK(port_of(door.listener) != 0);
+  ListenSocket listen_socket({});
+  CHECK(port_of(listen_socket.listener) != 0);
 }
 
 TEST_CASE("beyond the limit are places for newcomers, and those who say nothing lose them") {
   LimitsConfig limits;
   limits.max_connections = 1;
-  Door door(limits);
+  ListenSocket listen_socket(limits);
   std::vector<tcp::socket> clients;
-  for (std::uint32_t i = 0; i < 1 + kNewcomers; ++i) clients.push_back(door.connect());
-  REQUIRE(door.loop.run_until([&] { return door.loop.count<Opened>() == 1 + kNewcomers; }));
-  CHECK(door.loop.count<Closed>() == 0);
-  const tcp::socket another = door.connect();
-  REQUIRE(door.loop.run_until([&] { return door.loop.count<Opened>() == 2 + kNewcomers; }));
-  CHECK(door.loop.count<Closed>() > 0);
-  CHECK(door.loop.last<Closed>().why.find("others wait for its place") != std::string::npos);
+  for (std::uint32_t i = 0; i < 1 + kNewcomers; ++i) clients.push_back(listen_socket.connect());
+  REQUIRE(listen_socket.loop.run_until(
+      [&] { return listen_socket.loop.count<Opened>() == 1 + kNewcomers; }));
+  CHECK(listen_socket.loop.count<Closed>() == 0);
+  const tcp::socket another = listen_socket.connect();
+  REQUIRE(listen_socket.loop.run_until(
+      [&] { return listen_socket.loop.count<Opened>() == 2 + kNewcomers; }));
+  CHECK(listen_socket.loop.count<Closed>() > 0);
+  CHECK(listen_socket.loop.last<Closed>().why.find("others wait for its place") !=
+        std::string::npos);
 }
 
 TEST_CASE("a newcomer waits until a connection beyond the limit has ended") {
   LimitsConfig limits;
   limits.max_connections = 1;
-  Door door(limits);
+  ListenSocket listen_socket(limits);
   std::vector<tcp::socket> clients;
-  for (std::uint32_t i = 0; i < 1 + kNewcomers; ++i) clients.push_back(door.connect());
-  const tcp::socket another = door.connect();
-  REQUIRE(door.loop.run_until([&] { return door.loop.count<Opened>() == 1 + kNewcomers; }));
+  for (std::uint32_t i = 0; i < 1 + kNewcomers; ++i) clients.push_back(listen_socket.connect());
+  const tcp::socket another = listen_socket.connect();
+  REQUIRE(listen_socket.loop.run_until(
+      [&] { return listen_socket.loop.count<Opened>() == 1 + kNewcomers; }));
   clients.pop_back();
-  REQUIRE(door.loop.run_until([&] { return door.loop.count<Opened>() == 2 + kNewcomers; }));
-  CHECK(door.loop.count<Closed>() == 1);
+  REQUIRE(listen_socket.loop.run_until(
+      [&] { return listen_socket.loop.count<Opened>() == 2 + kNewcomers; }));
+  CHECK(listen_socket.loop.count<Closed>() == 1);
 }
 
 TEST_CASE("connections above the rate wait, and are accepted in the end") {
   LimitsConfig limits;
   limits.accept_rate = 200;  // 20 at once, then one every 5 ms.
-  Door door(limits);
+  ListenSocket listen_socket(limits);
   std::vector<tcp::socket> clients;
-  for (int i = 0; i < 30; ++i) clients.push_back(door.connect());
+  for (int i = 0; i < 30; ++i) clients.push_back(listen_socket.connect());
   const auto begin = std::chrono::steady_clock::now();
-  REQUIRE(door.loop.run_until([&] { return door.loop.count<Opened>() == 30; }));
+  REQUIRE(listen_socket.loop.run_until([&] { return listen_socket.loop.count<Opened>() == 30; }));
   CHECK(std::chrono::steady_clock::now() - begin >= std::chrono::milliseconds(40));
 }
 
 TEST_CASE("an address in use is an error that names it and says what to do") {
-  Door door({});
-  Listener second(door.loop.io, at("127.0.0.1", port_of(door.listener)), door.reception);
+  ListenSocket listen_socket({});
+  Listener second(listen_socket.loop.io, at("127.0.0.1", port_of(listen_socket.listener)),
+                  listen_socket.acceptor);
   const auto opened = second.open();
   REQUIRE_FALSE(opened.has_value());
   CHECK(opened.error().text.find("in use") != std::string::npos);
-  CHECK(opened.error().text.find(std::to_string(port_of(door.listener))) != std::string::npos);
+  CHECK(opened.error().text.find(std::to_string(port_of(listen_socket.listener))) !=
+        std::string::npos);
   CHECK(opened.error().text.find("another port") != std::string::npos);
 }
 
 TEST_CASE("an address of another machine is an error that names it") {
-  Door door({});
-  Listener listener(door.loop.io, at("192.0.2.1", 0), door.reception);
+  ListenSocket listen_socket({});
+  Listener listener(listen_socket.loop.io, at("192.0.2.1", 0), listen_socket.acceptor);
   const auto opened = listener.open();
   REQUIRE_FALSE(opened.has_value());
   CHECK(opened.error().text.find("192.0.2.1") != std::string::npos);
 }
 
 TEST_CASE("a listener that is closed accepts nobody") {
-  Door door({});
-  const std::uint16_t port = port_of(door.listener);
-  door.listener.close();
-  tcp::socket socket(door.clients);
+  ListenSocket listen_socket({});
+  const std::uint16_t port = port_of(listen_socket.listener);
+  listen_socket.listener.close();
+  tcp::socket socket(listen_socket.clients);
   asio::error_code error;
   socket.connect({asio::ip::make_address("127.0.0.1"), port}, error);
   CHECK(error == asio::error::connection_refused);

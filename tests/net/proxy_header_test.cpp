@@ -84,11 +84,11 @@ TEST_CASE("what is no PROXY header is refused as soon as that is clear") {
     const char* why;
   };
   const Row rows[] = {
-      {"\x10", "no PROXY header"},
-      {"\x16\x03\x01", "no PROXY header"},
-      {"P0", "no PROXY header"},
-      {"\r\n\r\n\r", "no PROXY header"},
-      {"GET / HTTP/1.1\r\n", "no PROXY header"},
+      {"\x10", "begin with a PROXY header"},
+      {"\x16\x03\x01", "begin with a PROXY header"},
+      {"P0", "begin with a PROXY header"},
+      {"\r\n\r\n\r", "begin with a PROXY header"},
+      {"GET / HTTP/1.1\r\n", "begin with a PROXY header"},
       {"PROXY \r\n", "names no two addresses"},
       {"PROXY UDP4 192.0.2.7 192.0.2.8 1 2\r\n", "names no two addresses"},
       {"PROXY UNKNOWNS\r\n", "names no two addresses"},

@@ -93,7 +93,7 @@ TEST_CASE("a socket on which nobody listens any more is replaced, another one ne
 TEST_CASE("what is no socket is left alone, and what cannot be made is told") {
   const SocketPlace place;
   std::ofstream(place.path) << "a letter";
-  CHECK(refusal_to_open(place.path) == "'" + place.path + "' is there and is no socket");
+  CHECK(refusal_to_open(place.path) == "'" + place.path + "' is there and is not a socket");
   CHECK(fs::file_size(place.path) == 8);
   const std::string missing = place.folder.path() + "/none/mqtt.sock";
   CHECK(refusal_to_open(missing) ==
@@ -116,13 +116,13 @@ TEST_CASE("the file of a successor stays when its predecessor goes") {
 TEST_CASE("a client on a unix socket is of this machine, and known by its user and process") {
   const SocketPlace place;
   tests::Loopback loop;
-  Reception reception({&loop.hub}, LimitsConfig{}, 8, [](const std::string&) {});
+  Acceptor acceptor({&loop.hub}, LimitsConfig{}, 8, [](const std::string&) {});
   ListenerConfig config;
   config.scheme = "unix";
   config.url = "unix://" + place.path + "?mode=0600";
   config.unix_path = place.path;
   config.unix_mode = 0600;
-  Listener listener(loop.io, config, reception);
+  Listener listener(loop.io, config, acceptor);
   REQUIRE(listener.open().has_value());
   listener.start();
   CHECK(listener.bound_urls() == std::vector<std::string>{"unix://" + place.path});

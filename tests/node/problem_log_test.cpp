@@ -13,18 +13,18 @@ TEST_CASE("slow acknowledgements are a problem of the disk or of the standby") {
   for (const std::uint64_t fsync_ms : {390U, 1U}) {
     Lab lab;
     lines.clear();
-    Measures measures;
+    CommitTimings timings;
     ProblemLog log(write, write);
-    log.look(lab.world(), measures, lab.now);
+    log.look(lab.context(), timings, lab.now);
     for (int i = 0; i < 10; ++i) {
-      measures.commit_ns.observe(400'000'000);
-      measures.fsync_ns.observe(fsync_ms * 1'000'000);
+      timings.commit_ns.observe(400'000'000);
+      timings.fsync_ns.observe(fsync_ms * 1'000'000);
     }
-    log.look(lab.world(), measures, lab.now.plus_s(10));
+    log.look(lab.context(), timings, lab.now.plus_s(10));
     REQUIRE(lines.size() == 1);
     CHECK(lines[0].find("Acknowledgements take 400 ms, because") != std::string::npos);
     CHECK((lines[0].find("the standby confirms late") != std::string::npos) == (fsync_ms == 1));
-    log.look(lab.world(), measures, lab.now.plus_s(200));
+    log.look(lab.context(), timings, lab.now.plus_s(200));
     REQUIRE(lines.size() == 2);
     CHECK(lines[1].starts_with("problem over, 1 time"));
   }
@@ -32,19 +32,100 @@ TEST_CASE("slow acknowledgements are a problem of the disk or of the standby") {
 
 TEST_CASE("a standby that stays away is a problem, one that comes back is none") {
   Problems problems;
-  PeerStatus peer;
-  peer.address = "192.0.2.2:7201";
+  PairStatus pair;
+  pair.peer.address = "192.0.2.2:7201";
   const Instant start{1'700'000'000'000};
-  for (int i = 0; i < 9; ++i) note_peer(problems, peer, start.plus_ms(i * 500));
+  for (int i = 0; i < 9; ++i) note_nodes(problems, pair, start.plus_ms(i * 500));
   CHECK(problems.list().empty());
-  note_peer(problems, peer, start.plus_ms(5'000));
+  note_nodes(problems, pair, start.plus_ms(5'000));
   REQUIRE(problems.list().size() == 1);
   CHECK(finding_of(problems.list()[0]) ==
         "The other node of the pair is not connected (it does not answer).");
-  peer.connected = true;
-  note_peer(problems, peer, start.plus_ms(20'000));
+  pair.peer.connected = true;
+  note_nodes(problems, pair, start.plus_ms(20'000));
   static_cast<void>(problems.look(start.plus_ms(20'000)));
   CHECK(problems.list()[0].over);
+}
+
+TEST_CASE("a node that serves no clients says so, with what to do, until there is a primary") {
+  Problems problems;
+  const Instant start{1'700'000'000'000};
+  const auto wait = [&](const std::string& waits, int from_s) {
+    for (int i = 0; i < 10; ++i)
+      note_waiting(problems, "b", waits, start.plus_s(from_s).plus_ms(i * 500));
+  };
+  wait("The other node has started again and leads in a moment.", 0);
+  CHECK(problems.list().empty());
+  wait("This node sees no primary. If the other node is off: run 'tandemqctl promote' here.", 10);
+  REQUIRE(problems.list().size() == 1);
+  CHECK(line_of(problems.list()[0]) ==
+        "b: Serves no clients. This node sees no primary. If the other node is off: run "
+        "'tandemqctl promote' here.");
+  CHECK_FALSE(problems.list()[0].over);
+  wait("", 20);
+  CHECK(problems.list()[0].over);
+}
+
+TEST_CASE("a disk that is nearly full is a problem of its node") {
+  Problems problems;
+  Config config;
+  config.node_id = "a";
+  config.data_dir = "/var/lib/tandemq";
+  const Instant now{1'700'000'000'000};
+  note_disk(problems, config, now);
+  REQUIRE(problems.list().size() == 1);
+  CHECK(line_of(problems.list()[0]) ==
+        "a: Its disk is nearly full, so no new messages are stored. Make room on the disk of "
+        "/var/lib/tandemq. 'tandemqctl doctor' shows how much is free.");
+}
+
+TEST_CASE("a certificate is a problem if it has expired or its renewal is late") {
+  constexpr std::int64_t kHourS = 3'600;
+  constexpr std::int64_t kDayS = 24 * kHourS;
+  const auto found = [](std::int64_t expires_in_s, std::int64_t validity_s) {
+    Problems problems;
+    note_certificates(problems, {{"mqtts://0.0.0.0:8883", expires_in_s, validity_s}},
+                      Instant{1'700'000'000'000});
+    return problems.list().empty() ? "" : finding_of(problems.list()[0]);
+  };
+  CHECK(found(15 * kDayS, 365 * kDayS).empty());
+  CHECK(found(13 * kDayS, 365 * kDayS)
+            .starts_with("The certificate of this listener expires in 13 "));
+  CHECK(found(0, 365 * kDayS).find("has expired") != std::string::npos);
+  // One of a day is renewed every few hours.
+  CHECK(found(7 * kHourS, kDayS).empty());
+  CHECK(found(5 * kHourS, kDayS).find("expires in 5 h") != std::string::npos);
+}
+
+TEST_CASE("a follower at another site that is away, behind or leads is a problem") {
+  const Instant start{1'700'000'000'000};
+  const auto found = [&](const PairStatus& pair) {
+    Problems problems;
+    for (int i = 0; i < 31; ++i) note_nodes(problems, pair, start.plus_s(i));
+    return problems.list().empty()
+               ? ""
+               : problems.list()[0].subject + ": " + finding_of(problems.list()[0]);
+  };
+  PairStatus pair;
+  pair.peer.connected = true;
+  CHECK(found(pair).empty());
+  pair.followers_at = "0.0.0.0:7402";
+  CHECK(found(pair) ==
+        "0.0.0.0:7402: No follower at another site is connected here: none has come since this "
+        "node leads.");
+  FollowerStatus& follower = pair.followers.emplace_back();
+  follower.node = "far";
+  follower.heard_ms = 90'000;
+  CHECK(
+      found(pair).starts_with("far: No follower at another site is connected here: it was here "));
+  follower.connected = true;
+  follower.lag_ms = 59'000;
+  CHECK(found(pair).empty());
+  follower.lag_ms = 61'000;
+  follower.lag_records = 700;
+  CHECK(found(pair).find("it lacks 700 records of the last ") != std::string::npos);
+  follower.newer_term = 1'007;
+  CHECK(found(pair).starts_with("far: Leads, too, at another site"));
 }
 
 }  // namespace tandemq

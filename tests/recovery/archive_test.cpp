@@ -1,7 +1,7 @@
 #include "recovery/archive.hpp"
 
-#include "store/memory_store.hpp"
 #include "tests/recovery/history.hpp"
+#include "tests/store/memory_store.hpp"
 #include "tests/store/samples.hpp"
 
 #include <filesystem>
@@ -12,6 +12,7 @@
 
 using namespace tandemq;
 using namespace tandemq::tests;
+using namespace tandemq::tests::in_history;
 namespace fs = std::filesystem;
 
 namespace {
@@ -230,7 +231,7 @@ TEST_CASE("a log that goes on otherwise than it was archived gets a segment of i
   CHECK(lab.error.empty());
   REQUIRE(other.news.size() == 2);
   CHECK(other.news[0].find("from record 3 on") != std::string::npos);
-  CHECK(other.news[1].find("2 segments") != std::string::npos);
+  CHECK(other.news[1].starts_with("the archive up to now is kept in " + lab.path + "/superseded-"));
 }
 
 TEST_CASE("two histories part within a segment too") {
@@ -244,6 +245,30 @@ TEST_CASE("two histories part within a segment too") {
   CHECK(lab.read() == Lsns{1, 2, 3, 4, 5, 6});
   CHECK(lab.error.empty());
   CHECK(lab.files().size() == 2);
+}
+
+TEST_CASE("a restore to a time finds the history that was in force then") {
+  for (const std::uint64_t segment_bytes : {Archive::kSegmentBytes, std::uint64_t{1}}) {
+    Lab lab;
+    for (int i = 0; i < 4; ++i) lab.record(10, i < 2 ? 1'000 : 1'111);
+    lab.archive_all(segment_bytes);
+    Lab other;
+    other.path = lab.path;
+    for (int i = 0; i < 3; ++i) other.record(10, i < 2 ? 1'000 : 2'222);
+    other.archive_all(segment_bytes);
+    std::string kept;
+    for (const auto& entry : fs::directory_iterator(lab.path))
+      if (entry.is_directory()) kept = entry.path();
+    REQUIRE_FALSE(kept.empty());
+    fs::rename(kept, lab.path + "/superseded-2000");
+    CHECK(archive_at(lab.path, Instant{2'000}, 0) == lab.path);
+    const std::string before = archive_at(lab.path, Instant{1'999}, 0);
+    CHECK(before == lab.path + "/superseded-2000");
+    CHECK(lab.read() == Lsns{1, 2, 3});
+    lab.path = before;
+    CHECK(lab.read() == Lsns{1, 2, 3, 4});
+    CHECK(lab.error.empty());
+  }
 }
 
 TEST_CASE("a folder that cannot be written is told once, and tried again") {
@@ -275,5 +300,5 @@ TEST_CASE("a file of another format is not read as an archive") {
   fs::create_directories(stranger.path);
   REQUIRE(write_file(segment_path(stranger.path, 1), "something else altogether"));
   CHECK(stranger.read().empty());
-  CHECK(stranger.error.ends_with("is no part of an archive"));
+  CHECK(stranger.error.ends_with("is not part of an archive"));
 }

@@ -15,6 +15,7 @@
 
 using namespace tandemq;
 using namespace tandemq::tests;
+using namespace tandemq::tests::in_history;
 namespace fs = std::filesystem;
 
 namespace {

@@ -2,8 +2,8 @@
 
 #include "recovery/backup.hpp"
 #include "recovery/files.hpp"
-#include "store/memory_store.hpp"
 #include "tests/recovery/history.hpp"
+#include "tests/store/memory_store.hpp"
 #include "tests/store/samples.hpp"
 
 #include <filesystem>
@@ -133,7 +133,7 @@ TEST_CASE("a damaged tail is listed with a sentence, and what stands before the 
   }
   SUBCASE("no segment at all") {
     rewrite(path, "not ours, whatever it is");
-    CHECK(read_all(path).damage == path + " is no part of an archive.");
+    CHECK(read_all(path).damage == path + " is not part of an archive.");
   }
   SUBCASE("empty") {
     rewrite(path, "");

@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 
 namespace tandemq::tests {
+namespace in_history {
 
 MessageStored stored(std::uint64_t id, const std::string& topic, std::string payload) {
   auto message = std::make_shared<Message>();
@@ -25,6 +26,10 @@ Queued queued(SessionId session, std::uint64_t sequence, std::uint64_t message) 
   out.qos = mqtt::QoS::at_least_once;
   return out;
 }
+
+}  // namespace in_history
+
+using namespace in_history;
 
 void History::record(const std::vector<Mutation>& mutations, std::int64_t at_ms) {
   for (const Mutation& mutation : mutations) {

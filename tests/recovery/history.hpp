@@ -11,12 +11,15 @@
 
 namespace tandemq::tests {
 
+// Mutations of this history. tests/session/mutations.hpp has others of these names.
+namespace in_history {
 // Of Ann, session 1, and Bob, session 2.
 inline constexpr auto kAnn = static_cast<SessionId>(1);
 inline constexpr auto kBob = static_cast<SessionId>(2);
 
 MessageStored stored(std::uint64_t id, const std::string& topic, std::string payload);
 Queued queued(SessionId session, std::uint64_t sequence, std::uint64_t message);
+}  // namespace in_history
 
 class History {
  public:

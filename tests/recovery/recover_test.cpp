@@ -1,8 +1,8 @@
 #include "recovery/recover.hpp"
 
 #include "session/rows.hpp"
-#include "store/memory_store.hpp"
 #include "tests/recovery/history.hpp"
+#include "tests/store/memory_store.hpp"
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
@@ -13,6 +13,7 @@
 
 using namespace tandemq;
 using namespace tandemq::tests;
+using namespace tandemq::tests::in_history;
 
 namespace {
 

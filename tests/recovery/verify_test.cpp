@@ -1,8 +1,8 @@
 #include "recovery/verify.hpp"
 
 #include "session/rows.hpp"
-#include "store/memory_store.hpp"
 #include "tests/recovery/history.hpp"
+#include "tests/store/memory_store.hpp"
 #include "tests/store/samples.hpp"
 
 #include <string>
@@ -12,6 +12,7 @@
 
 using namespace tandemq;
 using namespace tandemq::tests;
+using namespace tandemq::tests::in_history;
 
 namespace {
 

@@ -19,12 +19,12 @@ TEST_CASE("parts go one after the other, and the last one that is equal ends it"
   CHECK(one.wants_part());
   one.sent(kFirst, false);
   CHECK_FALSE(one.wants_part());
-  one.take(kFirst);
+  one.receive(kFirst);
   CHECK(one.wants_part());
   CHECK(one.next_session() == 256);
   one.sent(kSecond, true);
   CHECK(one.phase() == Phase::under_way);
-  one.take(kSecond);
+  one.receive(kSecond);
   CHECK(one.phase() == Phase::equal);
   CHECK(one.first_lsn() == 10);
   CHECK(one.last_lsn() == 12);
@@ -39,7 +39,7 @@ TEST_CASE("a part that differs ends it, with both digests and a sentence") {
   one.sent(kFirst, false);
   StateDigest other = kFirst;
   ++other.digest;
-  one.take(other);
+  one.receive(other);
   CHECK(one.phase() == Phase::differs);
   CHECK(one.ours() != one.theirs());
   CHECK(one.why().find("from 0 to 256") != std::string::npos);
@@ -49,13 +49,13 @@ TEST_CASE("a part that differs ends it, with both digests and a sentence") {
 
 TEST_CASE("what answers another question is no answer") {
   Comparison one;
-  one.take(kFirst);
+  one.receive(kFirst);
   CHECK(one.phase() == Phase::none);
   one.begin();
   one.sent(kFirst, true);
   for (StateDigest other : {StateDigest{11, 0, 256, 0xA1}, StateDigest{10, 1, 256, 0xA1},
                             StateDigest{10, 0, 255, 0xA1}}) {
-    one.take(other);
+    one.receive(other);
     CHECK(one.phase() == Phase::under_way);
   }
 }

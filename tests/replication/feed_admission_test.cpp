@@ -10,7 +10,6 @@ using namespace tandemq::tests;
 using Commit = CommitPoint::Phase;
 using Mode = ReplicationMode;
 using Phase = Feed::Phase;
-using Wish = Feed::Wish;
 
 namespace {
 
@@ -31,15 +30,15 @@ std::int64_t hold_down_after_return(FeedLab& lab) {
     waited += 500;
     lab.acknowledge();
   }
-  REQUIRE(lab.feed.wish() == Wish::pair);
-  lab.feed.grant(lab.now);
+  REQUIRE(lab.wanted_change() == QuorumChange::pair);
+  lab.feed.confirm_change(lab.now);
   return waited;
 }
 
 void lose_and_go_alone(FeedLab& lab) {
   lab.feed.disconnected(lab.now);
-  REQUIRE(lab.feed.wish() == Wish::alone);
-  lab.feed.grant(lab.now);
+  REQUIRE(lab.wanted_change() == QuorumChange::alone);
+  lab.feed.confirm_change(lab.now);
 }
 
 }  // namespace
@@ -52,15 +51,16 @@ TEST_CASE("a standby that is near is needed by each commit before it is called i
   CHECK(lab.feed.committed() == 5);  // Alone still.
   lab.acknowledge(5, 4, 4);
   CHECK(commit_phase(lab) == Commit::admitting);
-  CHECK(lab.feed.wish() == Wish::none);  // It has not written what was committed without it.
+  CHECK(lab.wanted_change() ==
+        QuorumChange::none);  // It has not written what was committed without it.
   lab.append();
   CHECK(lab.feed.committed() == 5);
   lab.acknowledge(6, 5, 4);
-  CHECK(lab.feed.wish() == Wish::pair);
+  CHECK(lab.wanted_change() == QuorumChange::pair);
   CHECK(lab.feed.committed() == 5);
   lab.frames();
-  lab.feed.grant(lab.now);
-  CHECK(lab.feed.wish() == Wish::none);
+  lab.feed.confirm_change(lab.now);
+  CHECK(lab.wanted_change() == QuorumChange::none);
   CHECK(commit_phase(lab) == Commit::paired);
   const auto pings = lab.frames<Ping>();
   REQUIRE(pings.size() == 1);
@@ -71,7 +71,7 @@ TEST_CASE("a standby is not called in sync before that is granted") {
   FeedLab lab;
   lab.connect();
   lab.acknowledge();
-  REQUIRE(lab.feed.wish() == Wish::pair);
+  REQUIRE(lab.wanted_change() == QuorumChange::pair);
   for (int i = 0; i < 5; ++i) {
     lab.pass(500);
     lab.acknowledge();
@@ -87,7 +87,7 @@ TEST_CASE("a standby that has said nothing yet is not needed") {
   lab.append();
   CHECK(lab.feed.committed() == 5);
   lab.pass(1'000);
-  CHECK(lab.feed.wish() == Wish::none);
+  CHECK(lab.wanted_change() == QuorumChange::none);
   CHECK(lab.feed.take_hang_up().has_value());
 }
 
@@ -116,7 +116,7 @@ TEST_CASE("a standby that writes slowly has its time-out from its admission on, 
   lab.pass(1'000);
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
   lab.acknowledge();
-  CHECK(lab.feed.wish() == Wish::pair);
+  CHECK(lab.wanted_change() == QuorumChange::pair);
 }
 
 TEST_CASE("what waits for a standby that was lost waits until this node may go on alone") {
@@ -126,14 +126,14 @@ TEST_CASE("what waits for a standby that was lost waits until this node may go o
   lab.frames();
   CHECK(lab.feed.committed() == 4);
   lab.feed.disconnected(lab.now);
-  CHECK(lab.feed.wish() == Wish::alone);
+  CHECK(lab.wanted_change() == QuorumChange::alone);
   lab.append();
   lab.pass(100'000);
   CHECK(lab.feed.committed() == 4);
-  lab.feed.grant(lab.now);
+  lab.feed.confirm_change(lab.now);
   CHECK(lab.feed.committed() == 6);
   CHECK(commit_phase(lab) == Commit::solo);
-  CHECK(lab.feed.needs_flush());
+  CHECK(lab.feed.quorum().needs_flush());
 }
 
 TEST_CASE("this node goes on alone only when all that was committed is on its own disk") {
@@ -144,11 +144,11 @@ TEST_CASE("this node goes on alone only when all that was committed is on its ow
   lab.acknowledge(5, 5, 4);
   REQUIRE(lab.feed.committed() == 5);
   lab.feed.disconnected(lab.now);
-  CHECK(lab.feed.wish() == Wish::none);
-  lab.feed.grant(lab.now);
+  CHECK(lab.wanted_change() == QuorumChange::none);
+  lab.feed.confirm_change(lab.now);
   CHECK(commit_phase(lab) == Commit::paired);
   lab.feed.local(5, 5);
-  CHECK(lab.feed.wish() == Wish::alone);
+  CHECK(lab.wanted_change() == QuorumChange::alone);
 }
 
 TEST_CASE("a standby that is lost is told so, if it still hears us, and so is somebody") {
@@ -170,7 +170,7 @@ TEST_CASE("a standby that was never needed is lost without a word") {
   lab.connect();
   lab.frames();
   lab.feed.disconnected(lab.now);
-  CHECK(lab.feed.wish() == Wish::none);
+  CHECK(lab.wanted_change() == QuorumChange::none);
   CHECK(lab.frames().empty());
   CHECK(lab.feed.take_alarms().empty());
   lab.append();
@@ -188,19 +188,19 @@ TEST_CASE("one that comes back before this node may go on alone is not called in
     lab.acknowledge();
     lab.feed.disconnected(lab.now);
   }
-  SUBCASE("it has connected anew") {
+  SUBCASE("it has connected again") {
     lab.pair();
   }
   lab.append();
   lab.connect(lab.hello(3));  // It may have lost what it had.
-  CHECK(lab.feed.wish() == Wish::alone);
+  CHECK(lab.wanted_change() == QuorumChange::alone);
   lab.pass(1'000);
-  CHECK(lab.feed.wish() == Wish::alone);
+  CHECK(lab.wanted_change() == QuorumChange::alone);
   lab.acknowledge();
-  CHECK(lab.feed.wish() == Wish::alone);
+  CHECK(lab.wanted_change() == QuorumChange::alone);
   for (const Ping& ping : lab.frames<Ping>()) CHECK_FALSE(ping.in_sync);
   CHECK(lab.feed.committed() == 5);  // It has that again.
-  lab.feed.grant(lab.now);
+  lab.feed.confirm_change(lab.now);
   CHECK(commit_phase(lab) == Commit::solo);
 }
 
@@ -270,7 +270,7 @@ TEST_CASE("a standby that is silent is lost after the time-out") {
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
   lab.pass(1);
   CHECK(lab.feed.take_hang_up().has_value());
-  CHECK(lab.feed.wish() == Wish::alone);
+  CHECK(lab.wanted_change() == QuorumChange::alone);
   CHECK(lab.feed.status(lab.now).phase == Phase::absent);
 }
 
@@ -285,7 +285,7 @@ TEST_CASE("a standby that answers pings but takes no record is lost after the ti
   }
   lab.pass(500);
   CHECK(lab.feed.take_hang_up().has_value());
-  CHECK(lab.feed.wish() == Wish::alone);
+  CHECK(lab.wanted_change() == QuorumChange::alone);
 }
 
 TEST_CASE("a slow standby is not lost as long as each record has its time") {
@@ -329,14 +329,14 @@ TEST_CASE("a promise counts from when the ping was sent that the standby has ans
   const Instant sent = lab.now;
   lab.pass(400);
   Durable answer{4, 4, 4, first[0].number};
-  lab.feed.take(answer, lab.now);
+  lab.feed.receive(answer, lab.now);
   CHECK(lab.feed.status(lab.now).promised_at == sent);
   lab.pass(300);
   answer.ping = 0;  // An answer to something older.
-  lab.feed.take(answer, lab.now);
+  lab.feed.receive(answer, lab.now);
   CHECK(lab.feed.status(lab.now).promised_at == sent);
   answer.ping = first[0].number + 10;
-  lab.feed.take(answer, lab.now);
+  lab.feed.receive(answer, lab.now);
   CHECK(lab.feed.take_hang_up() == "the standby acknowledges what was not sent");
 }
 
@@ -389,7 +389,7 @@ TEST_CASE("in async the standby lags when more than max_lag_bytes are on their w
   CHECK(lab.feed.is_lagging());  // Also when it has to be read from the log.
   lab.feed.disconnected(lab.now);
   CHECK(lab.feed.is_lagging());  // Until it is written down that it lags.
-  lab.feed.grant(lab.now);
+  lab.feed.confirm_change(lab.now);
   CHECK_FALSE(lab.feed.is_lagging());
 }
 
@@ -411,12 +411,12 @@ TEST_CASE("a pair that was granted too late pairs nobody") {
   FeedLab lab;
   lab.connect();
   lab.acknowledge();
-  REQUIRE(lab.feed.wish() == Wish::pair);
+  REQUIRE(lab.wanted_change() == QuorumChange::pair);
   lab.feed.disconnected(lab.now);
-  CHECK(lab.feed.wish() == Wish::alone);
-  lab.feed.grant(lab.now);
+  CHECK(lab.wanted_change() == QuorumChange::alone);
+  lab.feed.confirm_change(lab.now);
   CHECK(commit_phase(lab) == Commit::solo);
-  lab.feed.grant(lab.now);
+  lab.feed.confirm_change(lab.now);
   CHECK(commit_phase(lab) == Commit::solo);
 }
 
@@ -424,19 +424,19 @@ TEST_CASE("an acknowledgement that asks for both disks has both of them forced")
   FeedLab lab;
   lab.pair();
   lab.append();
-  CHECK_FALSE(lab.feed.needs_flush());
+  CHECK_FALSE(lab.feed.quorum().needs_flush());
   CHECK_FALSE(lab.frames<Records>().at(0).flush);
   lab.feed.await({UINT64_MAX, UINT64_MAX, 6});
   lab.append();
-  CHECK(lab.feed.needs_flush());
+  CHECK(lab.feed.quorum().needs_flush());
   CHECK(lab.frames<Records>().at(0).flush);
   lab.acknowledge(6, 6, 5);
-  CHECK(lab.feed.levels().at(CommitLevel::written) == 6);
-  CHECK(lab.feed.levels().at(CommitLevel::flushed) == 5);
+  CHECK(lab.feed.quorum().levels().at(CommitLevel::written) == 6);
+  CHECK(lab.feed.quorum().levels().at(CommitLevel::flushed) == 5);
   lab.acknowledge();
-  CHECK(lab.feed.levels().at(CommitLevel::flushed) == 6);
+  CHECK(lab.feed.quorum().levels().at(CommitLevel::flushed) == 6);
   lab.feed.await({});
-  CHECK_FALSE(lab.feed.needs_flush());
+  CHECK_FALSE(lab.feed.quorum().needs_flush());
 }
 
 TEST_CASE("one that asks for this node's disk has that forced, and waits for no standby") {
@@ -444,9 +444,9 @@ TEST_CASE("one that asks for this node's disk has that forced, and waits for no 
   lab.pair();
   lab.feed.await({5, UINT64_MAX, UINT64_MAX});
   lab.append();
-  CHECK(lab.feed.needs_flush());
+  CHECK(lab.feed.quorum().needs_flush());
   CHECK_FALSE(lab.frames<Records>().at(0).flush);
-  CHECK(lab.feed.levels().at(CommitLevel::local) == 5);
+  CHECK(lab.feed.quorum().levels().at(CommitLevel::local) == 5);
   CHECK(lab.feed.committed() == 4);
 }
 
@@ -462,9 +462,9 @@ TEST_CASE("a standby that keeps an acknowledgement waiting is lost, whatever the
     REQUIRE_FALSE(lab.feed.take_hang_up());
     lab.pass(1'000);
     CHECK(lab.feed.take_hang_up());
-    REQUIRE(lab.feed.wish() == Wish::alone);
-    lab.feed.grant(lab.now);
+    REQUIRE(lab.wanted_change() == QuorumChange::alone);
+    lab.feed.confirm_change(lab.now);
     lab.append();  // Flushes here.
-    CHECK(lab.feed.levels().at(CommitLevel::flushed) == 6);
+    CHECK(lab.feed.quorum().levels().at(CommitLevel::flushed) == 6);
   }
 }

@@ -31,12 +31,12 @@ struct CompareLab : FeedLab {
 
   // The digest that is sent now; it is answered with `wrong` added.
   StateDigest answer(std::uint64_t wrong = 0) {
-    feed.verify();
+    feed.send_comparison();
     const auto digests = frames<StateDigest>();
     REQUIRE(digests.size() == 1);
     StateDigest theirs = digests[0];
     theirs.digest += wrong;
-    feed.take(theirs, now);
+    feed.receive(theirs, now);
     return digests[0];
   }
 };
@@ -45,11 +45,11 @@ struct CompareLab : FeedLab {
 
 TEST_CASE("all sessions are compared when somebody asks, a part at a time, without a record") {
   CompareLab lab;
-  lab.feed.verify();
+  lab.feed.send_comparison();
   CHECK(lab.frames<StateDigest>().empty());
   REQUIRE(lab.feed.begin_comparison().has_value());
   std::uint32_t next = 0;
-  while (lab.feed.verifies()) {
+  while (lab.feed.comparison().wants_part()) {
     const StateDigest part = lab.answer();
     CHECK(part.first_session == next);
     CHECK(part.lsn == lab.log.end().lsn);
@@ -73,7 +73,7 @@ TEST_CASE("a comparison waits for records that are to be sent first, and ends wi
   REQUIRE(lab.feed.begin_comparison().has_value());
   CHECK_FALSE(lab.feed.begin_comparison().has_value());  // One at a time.
   for (int i = 0; i < 10; ++i) lab.append(kMegabyte);
-  lab.feed.verify();
+  lab.feed.send_comparison();
   CHECK(lab.frames<StateDigest>().empty());
   lab.feed.disconnected(lab.now);
   CHECK(lab.feed.comparison().phase() == Phase::broken);

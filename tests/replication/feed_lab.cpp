@@ -59,14 +59,14 @@ Hello FeedLab::hello(Lsn lsn) const {
 }
 
 void FeedLab::acknowledge(Lsn received, Lsn written, Lsn flushed) {
-  feed.take(Durable{received, written, flushed}, now);
+  feed.receive(Durable{received, written, flushed}, now);
 }
 
 void FeedLab::pair() {
   connect();
   acknowledge();
-  REQUIRE(feed.wish() == Feed::Wish::pair);
-  feed.grant(now);
+  REQUIRE(wanted_change() == QuorumChange::pair);
+  feed.confirm_change(now);
   frames();
 }
 

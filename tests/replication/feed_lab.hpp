@@ -31,6 +31,7 @@ class FeedLab {
   void acknowledge(Lsn received, Lsn written, Lsn flushed);
   void acknowledge(Lsn lsn) { acknowledge(lsn, lsn, lsn); }
   void acknowledge() { acknowledge(log.end().lsn); }
+  [[nodiscard]] QuorumChange wanted_change() const { return feed.quorum().wanted_change(); }
   // Connects, is admitted and called in sync.
   void pair();
   // The answer to the request that is under way.

@@ -1,8 +1,8 @@
 #include "replication/feed_source.hpp"
 
-#include "store/memory_store.hpp"
 #include "tests/replication/sample_log.hpp"
 #include "tests/session/mutations.hpp"
+#include "tests/store/memory_store.hpp"
 
 #include <optional>
 #include <string>
@@ -34,7 +34,7 @@ struct Lab {
     store.sync();
     log.state.tables_written();
   }
-  FeedAnswer::What read(std::variant<ReadLog, OpenImage, ReadImage, DropImage> what) {
+  FeedAnswer::What read(std::variant<ReadLog, OpenSnapshot, ReadSnapshot, DropSnapshot> what) {
     auto answer = source.read({7, std::move(what)});
     REQUIRE(answer.has_value());
     CHECK(answer->link == 7);
@@ -43,16 +43,17 @@ struct Lab {
   LogPiece read_log(Lsn from, std::uint64_t bytes_max) {
     return std::get<LogPiece>(read(ReadLog{from, bytes_max}));
   }
-  ImageBegin open(std::uint64_t image, std::optional<ImageProgress> progress = std::nullopt) {
-    return std::get<ImageBegin>(read(OpenImage{image, std::move(progress)}));
+  SnapshotBegin open(std::uint64_t snapshot,
+                     std::optional<SnapshotProgress> progress = std::nullopt) {
+    return std::get<SnapshotBegin>(read(OpenSnapshot{snapshot, std::move(progress)}));
   }
   // Up to `pieces` of them; all if there are fewer.
-  std::vector<ImageRows> pieces(std::size_t most) {
-    std::vector<ImageRows> found;
+  std::vector<SnapshotRows> pieces(std::size_t most) {
+    std::vector<SnapshotRows> found;
     while (found.size() < most) {
-      FeedAnswer::What answer = read(ReadImage{500});
-      if (std::holds_alternative<ImageEnd>(answer)) break;
-      found.push_back(std::get<ImageRows>(std::move(answer)));
+      FeedAnswer::What answer = read(ReadSnapshot{500});
+      if (std::holds_alternative<SnapshotEnd>(answer)) break;
+      found.push_back(std::get<SnapshotRows>(std::move(answer)));
     }
     return found;
   }
@@ -62,9 +63,9 @@ struct Lab {
   FeedSource source{store};
 };
 
-ImageProgress progress_of(std::uint64_t image, const std::vector<ImageRows>& pieces) {
-  ImageProgress progress{image, pieces.back().table, pieces.back().rows.back().first, 0};
-  for (const ImageRows& piece : pieces) progress.rows += piece.rows.size();
+SnapshotProgress progress_of(std::uint64_t snapshot, const std::vector<SnapshotRows>& pieces) {
+  SnapshotProgress progress{snapshot, pieces.back().table, pieces.back().rows.back().first, 0};
+  for (const SnapshotRows& piece : pieces) progress.rows += piece.rows.size();
   return progress;
 }
 
@@ -91,16 +92,16 @@ TEST_CASE("a piece has no records where the log holds none") {
 
 TEST_CASE("an image is the tables as they stood when it was opened") {
   Lab lab;
-  const ImageBegin begin = lab.open(3);
-  CHECK(begin.image == 3);
+  const SnapshotBegin begin = lab.open(3);
+  CHECK(begin.snapshot == 3);
   CHECK(begin.at == lab.log.end());
   CHECK_FALSE(begin.resumed);
   lab.log.add({opened(static_cast<SessionId>(60), "late")});
   lab.write_tables();
   MemoryStore copy;
-  ImageTarget target(copy, begin);
-  for (const ImageRows& piece : lab.pieces(1'000)) CHECK(target.take(piece).has_value());
-  const auto end = std::get<ImageEnd>(lab.read(ReadImage{500}));
+  SnapshotTarget target(copy, begin);
+  for (const SnapshotRows& piece : lab.pieces(1'000)) CHECK(target.take(piece).has_value());
+  const auto end = std::get<SnapshotEnd>(lab.read(ReadSnapshot{500}));
   CHECK(target.finish(end).has_value());
   std::size_t sessions = 0;
   REQUIRE(copy.read_table(Table::sessions, [&](ByteView, ByteView) { return ++sessions > 0; })
@@ -110,52 +111,52 @@ TEST_CASE("an image is the tables as they stood when it was opened") {
 
 TEST_CASE("an image goes on behind what was taken of it") {
   Lab lab;
-  const ImageBegin begin = lab.open(3);
+  const SnapshotBegin begin = lab.open(3);
   auto taken = lab.pieces(2);
   (void)lab.pieces(3);  // On their way when the link was lost.
-  const ImageBegin again = lab.open(3, progress_of(3, taken));
+  const SnapshotBegin again = lab.open(3, progress_of(3, taken));
   CHECK(again.resumed);
   CHECK(again.at == begin.at);
   MemoryStore copy;
-  ImageTarget target(copy, begin);
-  for (const ImageRows& piece : taken) REQUIRE(target.take(piece).has_value());
-  for (const ImageRows& piece : lab.pieces(1'000)) CHECK(target.take(piece).has_value());
-  CHECK(target.finish(std::get<ImageEnd>(lab.read(ReadImage{500}))).has_value());
+  SnapshotTarget target(copy, begin);
+  for (const SnapshotRows& piece : taken) REQUIRE(target.take(piece).has_value());
+  for (const SnapshotRows& piece : lab.pieces(1'000)) CHECK(target.take(piece).has_value());
+  CHECK(target.finish(std::get<SnapshotEnd>(lab.read(ReadSnapshot{500}))).has_value());
 }
 
 TEST_CASE("an image begins anew when what was taken is not of it") {
   Lab lab;
   (void)lab.open(3);
-  ImageProgress progress = progress_of(3, lab.pieces(2));
+  SnapshotProgress progress = progress_of(3, lab.pieces(2));
   SUBCASE("another number") {
-    progress.image = 2;
+    progress.snapshot = 2;
   }
   SUBCASE("rows that it does not have there") {
     ++progress.rows;
   }
   SUBCASE("the snapshot was let go") {
-    CHECK_FALSE(lab.source.read({7, DropImage{}}).has_value());
+    CHECK_FALSE(lab.source.read({7, DropSnapshot{}}).has_value());
   }
   SUBCASE("another one was opened") {
     (void)lab.open(4);
   }
-  const ImageBegin begin = lab.open(5, progress);
-  CHECK(begin.image == 5);
+  const SnapshotBegin begin = lab.open(5, progress);
+  CHECK(begin.snapshot == 5);
   CHECK_FALSE(begin.resumed);
 }
 
 TEST_CASE("without an image there is nothing to read of it") {
   Lab lab;
-  CHECK(std::holds_alternative<ReadFailed>(lab.read(ReadImage{500})));
+  CHECK(std::holds_alternative<ReadFailed>(lab.read(ReadSnapshot{500})));
   (void)lab.open(3);
-  CHECK_FALSE(lab.source.read({7, DropImage{}}).has_value());
-  CHECK(std::holds_alternative<ReadFailed>(lab.read(ReadImage{500})));
+  CHECK_FALSE(lab.source.read({7, DropSnapshot{}}).has_value());
+  CHECK(std::holds_alternative<ReadFailed>(lab.read(ReadSnapshot{500})));
 }
 
 TEST_CASE("a store whose tables were never written has no image") {
   MemoryStore store;
   FeedSource source(store);
-  const auto answer = source.read({7, OpenImage{1, {}}});
+  const auto answer = source.read({7, OpenSnapshot{1, {}}});
   REQUIRE(answer.has_value());
   CHECK_FALSE(std::get<ReadFailed>(answer->what).why.empty());
 }

@@ -27,12 +27,12 @@ Hello diverged(const FeedLab& lab, Lsn fork, Lsn tail, Lsn tables_at) {
   return hello;
 }
 
-void check_image(FeedLab& lab, Lsn fork) {
+void check_snapshot(FeedLab& lab, Lsn fork) {
   const Welcome welcome = lab.welcome();
-  CHECK(welcome.way == Way::image);
+  CHECK(welcome.way == Way::snapshot);
   CHECK(welcome.lsn == fork);
-  CHECK(lab.feed.status(lab.now).phase == Phase::image);
-  CHECK(std::holds_alternative<OpenImage>(lab.request().what));
+  CHECK(lab.feed.status(lab.now).phase == Phase::snapshot);
+  CHECK(std::holds_alternative<OpenSnapshot>(lab.request().what));
 }
 
 }  // namespace
@@ -92,17 +92,17 @@ TEST_CASE("a standby that needs what the log has lost gets an image") {
   FeedLab lab;
   SUBCASE("as is known at once") {
     lab.connect(lab.hello(1), 3);
-    check_image(lab, 1);
+    check_snapshot(lab, 1);
   }
   SUBCASE("as is found when the log is read") {
     lab.connect(lab.hello(1), 1);
     (void)lab.request();
     lab.answer(LogPiece{2, {}});
-    check_image(lab, 1);
+    check_snapshot(lab, 1);
   }
   SUBCASE("and without a log it is no other") {
     lab.connect(Hello{}, 2);
-    check_image(lab, 0);
+    check_snapshot(lab, 0);
   }
 }
 
@@ -125,13 +125,13 @@ TEST_CASE("a tail that is not in our log is to be cut off") {
 TEST_CASE("a tail that the standby's tables hold already cannot be cut off: it gets an image") {
   FeedLab lab;
   lab.connect(diverged(lab, 3, 2, 4));
-  check_image(lab, 3);
+  check_snapshot(lab, 3);
 }
 
 TEST_CASE("a tail is not cut off when the log behind the fork is not held any more") {
   FeedLab lab;
   lab.connect(diverged(lab, 3, 2, 3), 5);
-  check_image(lab, 3);
+  check_snapshot(lab, 3);
 }
 
 TEST_CASE("a standby of an older term that led in it is cut to where the terms part") {
@@ -170,7 +170,7 @@ TEST_CASE("another log at the same position is an alarm, and an image replaces i
     (void)lab.request();
     lab.answer_log(3, 3);
   }
-  check_image(lab, 0);
+  check_snapshot(lab, 0);
   const auto alarms = lab.feed.take_alarms();
   REQUIRE(alarms.size() == 1);
   CHECK(alarms[0].find("differs at position") != std::string::npos);
@@ -181,15 +181,15 @@ TEST_CASE("a record that cannot be opened does not prove the standby's chain") {
   lab.connect(lab.hello(2));
   (void)lab.request();
   lab.answer(LogPiece{3, {"damaged"}});
-  check_image(lab, 0);
+  check_snapshot(lab, 0);
 }
 
 TEST_CASE("a standby that wants an image gets one, whatever its log says") {
   FeedLab lab;
   Hello hello = lab.hello(4);
-  hello.wants_image = true;
+  hello.wants_snapshot = true;
   lab.connect(hello);
-  check_image(lab, 4);
+  check_snapshot(lab, 4);
 }
 
 TEST_CASE("a node that has seen a newer term is not served, and this one steps down") {
@@ -223,8 +223,8 @@ TEST_CASE("a primary that learns of a newer term does not ask to go on alone") {
   Hello hello = lab.hello(4);
   hello.term_seen = {3, 2};
   lab.connect(hello);
-  CHECK(lab.feed.wish() == Feed::Wish::none);
-  lab.feed.grant(lab.now);
+  CHECK(lab.wanted_change() == QuorumChange::none);
+  lab.feed.confirm_change(lab.now);
   lab.feed.local(5, 5);
   CHECK(lab.feed.committed() == 4);
 }
@@ -269,13 +269,13 @@ TEST_CASE("what comes behind a refusal is not looked at") {
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
   lab.append();
   CHECK(lab.frames().empty());
-  CHECK(lab.feed.wish() == Feed::Wish::none);
+  CHECK(lab.wanted_change() == QuorumChange::none);
 }
 
 TEST_CASE("a frame that is the primary's to send ends the link") {
   FeedLab lab;
   lab.connect();
-  lab.feed.take(Ping{}, lab.now);
+  lab.feed.receive(Ping{}, lab.now);
   CHECK(lab.feed.take_hang_up().has_value());
   CHECK(lab.feed.status(lab.now).phase == Phase::absent);
 }
@@ -293,10 +293,10 @@ TEST_CASE("an acknowledgement that cannot be true ends the link and commits noth
   }
   FeedLab lab;
   lab.pair();
-  lab.feed.take(durable, lab.now);
+  lab.feed.receive(durable, lab.now);
   CHECK(lab.feed.take_hang_up().has_value());
   CHECK(lab.feed.status(lab.now).phase == Phase::absent);
-  CHECK(lab.feed.wish() == Feed::Wish::alone);
+  CHECK(lab.wanted_change() == QuorumChange::alone);
   lab.append();
   CHECK(lab.feed.committed() == 4);
 }
@@ -304,7 +304,7 @@ TEST_CASE("an acknowledgement that cannot be true ends the link and commits noth
 TEST_CASE("the standby's finding that it differs is an alarm") {
   FeedLab lab;
   lab.connect();
-  lab.feed.take(Differs{4, "the digest is another one"}, lab.now);
+  lab.feed.receive(Differs{4, "the digest is another one"}, lab.now);
   const auto alarms = lab.feed.take_alarms();
   REQUIRE(alarms.size() == 1);
   CHECK(alarms[0].find("the digest is another one") != std::string::npos);

@@ -25,7 +25,7 @@ struct Pair {
     follower.begin({1, 1});
   }
   bool take(Lsn first, Lsn last, Lsn committed = 0) {
-    return follower.take(log.frame(first, last, committed)).has_value();
+    return follower.receive(log.frame(first, last, committed)).has_value();
   }
   // What a refused frame must leave as it was.
   void check_at(Lsn lsn) {
@@ -80,7 +80,7 @@ TEST_CASE("a gap, and what has come already, is refused and changes nothing") {
   SUBCASE("a record under another number") {
     Records frame = pair.log.frame(4, 4, 4);
     frame.first = 3;
-    CHECK_FALSE(pair.follower.take(std::move(frame)).has_value());
+    CHECK_FALSE(pair.follower.receive(std::move(frame)).has_value());
   }
   pair.check_at(2);
   CHECK(pair.follower.take_records().empty());
@@ -95,7 +95,7 @@ TEST_CASE("a record of another chain is refused") {
   other.begin_term({1, 1});
   other.add({opened(kBob, "bob")});
   other.add_idle();
-  const auto taken = pair.follower.take(other.frame(3, 3));
+  const auto taken = pair.follower.receive(other.frame(3, 3));
   REQUIRE_FALSE(taken.has_value());
   CHECK(taken.error().text.find("does not follow") != std::string::npos);
   pair.check_at(2);
@@ -105,7 +105,7 @@ TEST_CASE("a damaged record is refused, and those before it are taken") {
   Pair pair;
   Records frame = pair.log.frame(1, 3, 3);
   frame.records[2][30] = static_cast<char>(frame.records[2][30] ^ 1);
-  CHECK_FALSE(pair.follower.take(std::move(frame)).has_value());
+  CHECK_FALSE(pair.follower.receive(std::move(frame)).has_value());
   pair.check_at(2);
   CHECK(pair.follower.take_records().size() == 2);
   pair.follower.local(2, 2);
@@ -142,7 +142,7 @@ TEST_CASE("a record of an older term behind a newer one is refused") {
   RecordDraft draft;
   draft.add(RetainedCleared{"t"});
   const Record old = draft.seal(pair.log.end(), {1, 1}, Instant{1});
-  CHECK_FALSE(pair.follower.take(Records{6, 0, false, {old.bytes}}).has_value());
+  CHECK_FALSE(pair.follower.receive(Records{6, 0, false, {old.bytes}}).has_value());
   pair.check_at(5);
 }
 
@@ -152,7 +152,7 @@ TEST_CASE("a record that does not fit the State is refused with a sentence that 
   RecordDraft draft;
   draft.add(Sent{kBob, 1});
   const Record record = draft.seal(pair.log.end(), {1, 1}, Instant{1});
-  const auto taken = pair.follower.take(Records{5, 0, false, {record.bytes}});
+  const auto taken = pair.follower.receive(Records{5, 0, false, {record.bytes}});
   REQUIRE_FALSE(taken.has_value());
   CHECK(taken.error().text.find("record 5 does not fit") != std::string::npos);
   CHECK(taken.error().text.find("its session is missing") != std::string::npos);
@@ -195,9 +195,9 @@ TEST_CASE("settled is what is committed and written here, and never falls") {
   CHECK(pair.follower.settled() == 1);
   pair.follower.local(4, 1);
   CHECK(pair.follower.settled() == 2);
-  pair.follower.take(Ping{4, false});
+  pair.follower.receive(Ping{4, false});
   CHECK(pair.follower.settled() == 4);
-  pair.follower.take(Ping{3, true});
+  pair.follower.receive(Ping{3, true});
   pair.follower.local(2, 2);
   CHECK(pair.follower.settled() == 4);
   CHECK(pair.follower.progress() == Durable{4, 4, 2});
@@ -208,7 +208,7 @@ TEST_CASE("the frame says whether somebody waits for the disk") {
   CHECK_FALSE(pair.follower.wants_flush());
   Records frame = pair.log.frame(1, 1);
   frame.flush = true;
-  REQUIRE(pair.follower.take(std::move(frame)).has_value());
+  REQUIRE(pair.follower.receive(std::move(frame)).has_value());
   CHECK(pair.follower.wants_flush());
   REQUIRE(pair.take(2, 2));
   CHECK_FALSE(pair.follower.wants_flush());
@@ -228,7 +228,7 @@ TEST_CASE("a follower of a long random life has the primary's State at each reco
       if (!mutations.empty()) log.add(mutations);
       const Lsn from = follower.end().lsn + 1;
       if (from > log.end().lsn) continue;
-      REQUIRE(follower.take(log.frame(from, log.end().lsn)).has_value());
+      REQUIRE(follower.receive(log.frame(from, log.end().lsn)).has_value());
       const StateDigest theirs{log.end().lsn, 0, 100, log.state.digest(0, 100)};
       CHECK(follower.digest_like(theirs).value() == theirs);
     }

@@ -66,6 +66,15 @@ TEST_CASE("a node state is read as it was written, with every role and phase") {
   CHECK(read_node_state(folder.path()).value() == state);
 }
 
+TEST_CASE("a node state says whether the node is a follower at another site") {
+  NodeState state = sample();
+  for (const std::int64_t ahead_ms : {0, -7}) {
+    state.is_follower = true;
+    state.log_ahead_ms = ahead_ms;
+    CHECK(decode_node_state(encode(state)).value() == state);
+  }
+}
+
 TEST_CASE("the bytes of a node state are those of its first version") {
   const std::string fields(
       "TQNODE\0\1\4pair\1a\0\0\0\0\0\0\0\7\x11\x22\x33\x44\x55\x66\x77\x88\2\1\2", 34);
@@ -113,7 +122,7 @@ TEST_CASE("a node state that cannot be used is named, with what to do about it")
   const std::string path = folder.path() + "/node.state";
   write_bytes(path, encode(sample()).substr(1));
   const std::string error = read_error(folder.path());
-  CHECK(error.starts_with(path + " cannot be used: it is no node.state; if the other node is"));
+  CHECK(error.starts_with(path + " cannot be used: it is not a node.state; if the other node is"));
   CHECK(error.find("move " + folder.path() + " aside and start this one") != std::string::npos);
   write_bytes(path, "");
   CHECK(read_error(folder.path()).starts_with(path + " cannot be used: it is cut short"));

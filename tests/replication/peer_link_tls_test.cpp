@@ -141,7 +141,7 @@ TEST_CASE("a peer that speaks TLS 1.2 at most is refused") {
   nodes.dialler.tls->set_options(asio::ssl::context::no_tlsv1_3);
   nodes.acceptor.tls = context_of(files.authority.issue("b"));
   expect_refusals(nodes);
-  expect_text(nodes.acceptor.why, "does not get on with us in TLS 1.3");
+  expect_text(nodes.acceptor.why, "does not agree on TLS 1.3 with this node");
 }
 
 TEST_CASE("TLS on one side alone opens no link") {

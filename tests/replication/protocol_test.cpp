@@ -187,7 +187,7 @@ TEST_CASE("a length that the frame cannot hold is an error") {
 
 TEST_CASE("a field outside of its bounds is an error that names it") {
   expect_error(ByteView("\x04\x01\x01\x02\x00", 5), "Records", "flush");
-  expect_error(ByteView("\x08\x07\x00", 3), "ImageRows", "table");
+  expect_error(ByteView("\x08\x08\x00", 3), "ImageRows", "table");
   expect_error(frame_of([](Writer& w) {
                  w.u8(11);
                  w.varint(1);
@@ -244,15 +244,15 @@ TEST_CASE("of a long history the newest terms are told, of a long sentence its b
 }
 
 TEST_CASE("the checksum of an image tells rows apart by table, key, value and order") {
-  const std::uint64_t one = image_checksum(0, Table::retained, "ab", "c");
-  CHECK(one == image_checksum(0, Table::retained, "ab", "c"));
-  CHECK(one != image_checksum(1, Table::retained, "ab", "c"));
-  CHECK(one != image_checksum(0, Table::wills, "ab", "c"));
-  CHECK(one != image_checksum(0, Table::retained, "a", "bc"));
-  CHECK(one != image_checksum(0, Table::retained, "ab", "d"));
-  const std::uint64_t other = image_checksum(0, Table::retained, "x", "y");
-  CHECK(image_checksum(one, Table::retained, "x", "y") !=
-        image_checksum(other, Table::retained, "ab", "c"));
+  const std::uint64_t one = snapshot_checksum(0, Table::retained, "ab", "c");
+  CHECK(one == snapshot_checksum(0, Table::retained, "ab", "c"));
+  CHECK(one != snapshot_checksum(1, Table::retained, "ab", "c"));
+  CHECK(one != snapshot_checksum(0, Table::wills, "ab", "c"));
+  CHECK(one != snapshot_checksum(0, Table::retained, "a", "bc"));
+  CHECK(one != snapshot_checksum(0, Table::retained, "ab", "d"));
+  const std::uint64_t other = snapshot_checksum(0, Table::retained, "x", "y");
+  CHECK(snapshot_checksum(one, Table::retained, "x", "y") !=
+        snapshot_checksum(other, Table::retained, "ab", "c"));
 }
 
 }  // namespace tandemq

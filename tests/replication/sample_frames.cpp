@@ -32,8 +32,8 @@ std::vector<Frame> sample_frames() {
   hello.term_seen = {9, 0xB2};
   hello.end = end;
   hello.tables_at = 69'000;
-  hello.wants_image = true;
-  hello.image = ImageProgress{5, Table::queue, std::string("\0\0\0\7key", 7), 1'234};
+  hello.wants_snapshot = true;
+  hello.snapshot = SnapshotProgress{5, Table::queue, std::string("\0\0\0\7key", 7), 1'234};
   hello.history = {{{1, 0xA1}, 1}, {{4, 0xB2}, 200}, {{7, 0xA1}, 65'000}};
   const Term term{8, 0xB2};
   return {
@@ -43,10 +43,10 @@ std::vector<Frame> sample_frames() {
       Records{70'001, 70'000, true, {"one", std::string(300, 'r'), "three"}},
       Durable{70'003, 70'002, 70'001, 70'011},
       Ping{70'004, true, 70'012},
-      ImageBegin{6, end, 1'000'000, 1ULL << 33U, true},
-      ImageRows{Table::retained, {{"a/b", "value"}, {"a/c", std::string(200, 'v')}}},
-      ImageTaken{128},
-      ImageEnd{1'000'001, 0xFEDCBA9876543210},
+      SnapshotBegin{6, end, 1'000'000, 1ULL << 33U, true},
+      SnapshotRows{Table::retained, {{"a/b", "value"}, {"a/c", std::string(200, 'v')}}},
+      SnapshotTaken{128},
+      SnapshotEnd{1'000'001, 0xFEDCBA9876543210},
       StateDigest{70'005, 100, 200, 0x0123456789ABCDEF},
       Differs{70'005, "sessions 100 to 200"},
       Outdated{term, 70'006},
@@ -58,7 +58,7 @@ std::vector<Frame> sample_frames() {
       SettingsPart{5, true, {{"settings", "auth.acl_file = rules\n"}, {"rules", "topic a\n"}}},
       SettingsAnswer{6, true, {"auth.acl_file", "users"}},
       Observed{std::string(20, 'p'), std::string(200, 'v')},
-      ConsoleNews{std::string(56, 's'), 1'700'000'000'123, {1, 0xFEDCBA9876543210}},
+      ConsoleNews{std::string(56, 's'), 1'700'000'000'123, {1, 0xFEDCBA9876543210}, "{}"},
       BridgeTrials{7, 6, {{"west", "mqtts://w", "TLS", false, "its certificate is refused"}}},
   };
 }

@@ -40,6 +40,7 @@ WillSet will_of(std::string client_id) {
 std::vector<Mutation> RandomSteps::next(const State& state) {
   now_ms_ += luck_.below(50);
   if (luck_.once_in(12)) return of_will(state);
+  if (luck_.once_in(20)) return {of_site(state)};
   if (luck_.once_in(3)) return message(state);
   const std::string client = luck_.once_in(6) ? "heir" : client_id();
   if (const Session* session = state.find_session(client)) return of_session(state, *session);
@@ -102,11 +103,21 @@ std::vector<Mutation> RandomSteps::of_will(const State& state) {
   return {WillScheduled{client, Instant{now_ms_}}};
 }
 
+Mutation RandomSteps::of_site(const State& state) {
+  const std::uint64_t next = state.site_messages().size() + 1;
+  return SiteMessageTaken{next, luck_.below(100), Instant{now_ms_}, 0};
+}
+
 // Stored once for all who get it; kept as its topic's, or its topic's is cleared, now and then.
 std::vector<Mutation> RandomSteps::message(const State& state) {
   if (luck_.once_in(10)) return {RetainedCleared{topic()}};
   MessageStored store =
       stored(number(state.next_message_id()), topic(), std::string(1 + luck_.below(40), 'p'));
+  if (luck_.once_in(6)) {
+    auto from_elsewhere = std::make_shared<Message>(*store.message);
+    from_elsewhere->via = std::make_shared<const std::string>("5 1 far");
+    store.message = std::move(from_elsewhere);
+  }
   std::vector<Mutation> after;
   if (luck_.once_in(5)) after.emplace_back(RetainedSet{store.message->id});
   state.for_each_session([&](const Session& session) {

@@ -47,6 +47,7 @@ class RandomSteps {
   std::vector<Mutation> of_delivery(const Session& session);
   std::vector<Mutation> of_incoming(const Session& session);
   std::vector<Mutation> of_will(const State& state);
+  Mutation of_site(const State& state);
   std::vector<Mutation> message(const State& state);
   std::string topic() { return "t/" + std::to_string(luck_.below(5)); }
   bool durable() { return !volatile_too_ || !luck_.once_in(3); }

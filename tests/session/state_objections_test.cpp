@@ -28,7 +28,7 @@ State sample() {
   for (const Mutation& mutation : std::initializer_list<Mutation>{
            opened(kAnn, "ann"), opened(kBob, "bob"), stored(1, "t"), queued(kAnn, 1, 0, 1),
            queued(kAnn, 1, 1, 2), queued(kAnn, 1, 2), Released{kAnn, 2}, IncomingTaken{kAnn, 5},
-           will_of("ann"), TermStart{{3, 7}, 1}})
+           will_of("ann"), TermStart{{3, 7}, 1}, SiteMessageTaken{7, 7, {}, 0}})
     state.apply(mutation);
   return state;
 }
@@ -85,7 +85,9 @@ TEST_CASE("what does not fit is told, of each kind of mutation") {
            {WillScheduled{"bob", {}}, "its will is missing"},
            {TermStart{{3, 7}, 2}, "a later term has begun already"},
            {TermStart{{3, 6}, 2}, "a later term has begun already"},
-           {TermStart{{2, 8}, 2}, "a later term has begun already"}}) {
+           {TermStart{{2, 8}, 2}, "a later term has begun already"},
+           {SiteMessageTaken{7, 7, {}, 0}, "it was taken already"},
+           {SiteMessageTaken{8, 8, {}, 1}, "its blocks are missing"}}) {
     INFO("mutation ", row.mutation.index());
     CHECK(sample().objection_to(row.mutation) == row.objection);
   }
@@ -120,7 +122,8 @@ TEST_CASE("what fits has no objection and can be applied, of each kind of mutati
                                        WillCleared{"ann"},
                                        WillCleared{"nobody"},
                                        TermStart{{3, 8}, 2},
-                                       TermStart{{4, 1}, 2}}) {
+                                       TermStart{{4, 1}, 2},
+                                       SiteMessageTaken{7, 8, {}, 0}}) {
     INFO("mutation ", mutation.index());
     State state = sample();
     CHECK(state.objection_to(mutation).empty());

@@ -1,5 +1,5 @@
-#include "store/memory_store.hpp"
 #include "tests/session/mutations.hpp"
+#include "tests/store/memory_store.hpp"
 
 #include <algorithm>
 #include <array>
@@ -404,20 +404,6 @@ TEST_CASE("mark_all writes the whole State into tables that are empty") {
   fresh.state = std::move(books.state);
   fresh.state.mark_all();
   fresh.round();
-}
-
-TEST_CASE("where marks were forgotten the whole State can still be written") {
-  Books books;
-  RandomSteps steps(6);
-  for (int i = 0; i < 400; ++i) {
-    books.apply(steps.next(books.state));
-    if (steps.luck().once_in(20)) books.state.forget_marks();
-  }
-  CHECK_FALSE(nothing_to_write(books.state));
-  books.state.forget_marks();
-  CHECK(books.state.marks().noted() == 0);
-  books.state.mark_all();
-  books.round();
 }
 
 TEST_CASE("messages that nobody waits for are dropped at the end of a restore, and then for good") {

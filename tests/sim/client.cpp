@@ -19,13 +19,13 @@ constexpr std::uint16_t kUnsubscribeIds = 2'000;
 }  // namespace
 
 SimClient::SimClient(Role role, std::size_t reader, std::size_t window, Luck& luck, Ledger& ledger,
-                     Ports ports)
+                     Callbacks callbacks)
     : role_(std::move(role)),
       reader_(reader),
       window_(window),
       luck_(luck),
       ledger_(ledger),
-      ports_(std::move(ports)),
+      callbacks_(std::move(callbacks)),
       subscribed_(role_.filters.size(), Subscribing::off) {}
 
 bool SimClient::is_quiet() const {
@@ -41,8 +41,8 @@ void SimClient::find(const std::string& what) const {
 }
 
 void SimClient::tell(std::string_view what, const mqtt::Packet& packet) const {
-  if (ports_.story != nullptr)
-    *ports_.story << role_.id << ' ' << what << ' ' << describe(packet) << '\n';
+  if (callbacks_.story != nullptr)
+    *callbacks_.story << role_.id << ' ' << what << ' ' << describe(packet) << '\n';
 }
 
 void SimClient::act(Instant now, bool settling) {
@@ -59,7 +59,7 @@ void SimClient::act(Instant now, bool settling) {
 }
 
 void SimClient::come(Instant now) {
-  link_ = ports_.open();
+  link_ = callbacks_.open();
   if (link_ == nullptr) return;
   accepted_ = false;
   mqtt::Connect packet;
@@ -91,8 +91,8 @@ void SimClient::set_will(mqtt::Connect& packet) {
 }
 
 void SimClient::leave(Instant now, bool politely) {
-  if (ports_.story != nullptr)
-    *ports_.story << role_.id << (politely ? " disconnects\n" : " is cut off\n");
+  if (callbacks_.story != nullptr)
+    *callbacks_.story << role_.id << (politely ? " disconnects\n" : " is cut off\n");
   Link& link = *link_;
   if (politely && accepted_) {
     link.up.emplace_back(mqtt::Disconnect{});

@@ -23,14 +23,14 @@ namespace tandemq::sim {
 class SimClient {
  public:
   // What it needs of the world around it.
-  struct Ports {
+  struct Callbacks {
     std::function<Link*()> open;    // Null: nobody answers.
     std::ostream* story = nullptr;  // Null if nobody listens.
   };
 
   // `window`: QoS 1 and 2 messages that it may have unacknowledged. `reader`: its account.
   SimClient(Role role, std::size_t reader, std::size_t window, Luck& luck, Ledger& ledger,
-            Ports ports);
+            Callbacks callbacks);
 
   // Does what it feels like. When `settling` it comes back, acknowledges all and starts nothing.
   void act(Instant now, bool settling);
@@ -81,7 +81,7 @@ class SimClient {
   const std::size_t window_;
   Luck& luck_;
   Ledger& ledger_;
-  const Ports ports_;
+  const Callbacks callbacks_;
 
   Link* link_ = nullptr;
   bool accepted_ = false;

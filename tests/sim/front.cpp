@@ -1,8 +1,23 @@
 #include "tests/sim/front.hpp"
 
+#include <string>
 #include <utility>
 
 namespace tandemq::sim {
+namespace {
+
+mqtt::Properties properties_of(const std::string& forwarded) {
+  std::string bytes;
+  Writer writer(bytes);
+  writer.variable_u32(static_cast<std::uint32_t>(forwarded.size()));
+  writer.bytes(forwarded);
+  tandemq::Reader reader(bytes);
+  mqtt::Properties properties;
+  static_cast<void>(mqtt::read_properties(reader, mqtt::PropertyPlace::publish, properties));
+  return properties;
+}
+
+}  // namespace
 
 Link& Front::open() {
   links_.push_back(std::make_unique<Link>());
@@ -14,7 +29,7 @@ Link& Front::open() {
 void Front::feed(Primary& primary, Link& link, std::size_t count, Instant now) {
   if (link.closed_told) return;
   if (!std::exchange(link.opened, true)) {
-    auto origin = std::make_unique<Origin>();
+    auto origin = std::make_unique<Origin>(link.origin);
     origin->loopback = true;
     primary.step(Opened{link.id, std::move(origin)}, now);
   }
@@ -47,6 +62,7 @@ void Front::put_down(Link& link, Output& output, const Outputs& outputs) {
     packet.packet_id = delivery->packet_id;
     packet.topic = body.topic;
     packet.payload = body.payload;
+    if (!body.forwarded.empty()) packet.properties = properties_of(body.forwarded);
     link.down.emplace_back(std::move(packet));
   }
   if (auto* ack = std::get_if<mqtt::Ack>(&output.action)) link.down.emplace_back(std::move(*ack));

@@ -81,6 +81,16 @@ void Ledger::loses_session(std::size_t reader) {
   account.last.clear();
 }
 
+void Ledger::loses_queue(std::size_t reader, std::size_t filter) {
+  ++tick_;
+  std::vector<Span>& spans = accounts_[reader].spans;
+  std::erase_if(spans, [filter](const Span& span) {
+    return span.filter == filter && span.leaving_at != kNever;
+  });
+  for (Span& span : spans)
+    if (span.filter == filter) span.on_at = tick_;
+}
+
 void Ledger::receive(std::size_t reader, const mqtt::Publish& packet, bool again) {
   Account& account = accounts_[reader];
   const auto& filters = account.reader.filters;
@@ -134,7 +144,7 @@ bool Ledger::owes(const Account& account, const SentMessage& message) const {
 
 bool Ledger::must_be_in_order(const Account& account, const SentMessage& message) const {
   // Of two copies the first may have expired in the queue, and the other is behind the next one.
-  if (message.expires && message.sends > 1) return false;
+  if (message.expires && (has_paths_ || message.sends > 1)) return false;
   return std::any_of(account.spans.begin(), account.spans.end(), [&](const Span& span) {
     return span.on_at < message.sent_at && span.leaving_at == kNever &&
            matches(account.reader.filters[span.filter], message.topic);

@@ -50,6 +50,9 @@ class Ledger {
   // Messages to these topics are acknowledged before they are safe, so they may be missing.
   void forgive(std::string filter) { forgiven_.push_back(std::move(filter)); }
 
+  // Messages come by several paths. One that expires on a path is overtaken there.
+  void expect_paths() { has_paths_ = true; }
+
   // A message with this number is going to be sent, for the first time.
   MessageNumber send(SentMessage message);
   void send_again(MessageNumber number) { ++messages_[number].sends; }
@@ -63,6 +66,8 @@ class Ledger {
   void granted(std::size_t reader, std::size_t filter);
   void leaves(std::size_t reader, std::size_t filter);
   void loses_session(std::size_t reader);
+  // What was sent so far and waits for this filter may be missing.
+  void loses_queue(std::size_t reader, std::size_t filter);
 
   // `again` is said of what the receiver knows to be a repetition: its packet id is open.
   void receive(std::size_t reader, const mqtt::Publish& packet, bool again);
@@ -93,6 +98,7 @@ class Ledger {
   [[nodiscard]] bool must_be_in_order(const Account& account, const SentMessage& message) const;
   void check_copy(Account& account, MessageNumber number, const mqtt::Publish& packet);
 
+  bool has_paths_ = false;
   Tick tick_ = 0;
   std::deque<SentMessage> messages_;  // They stay where they are: keys point into them.
   std::vector<Account> accounts_;

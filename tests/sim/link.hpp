@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "broker/event.hpp"
 #include "mqtt/packet.hpp"
 
 #include <cstdint>
@@ -13,6 +14,7 @@ namespace tandemq::sim {
 
 struct Link {
   ConnectionId id{};
+  Origin origin;  // For the broker.
   std::deque<mqtt::Packet> up;
   std::deque<mqtt::Packet> down;
   std::uint32_t asked = 0;   // NotifyWhenSent that are not answered.

@@ -1,4 +1,4 @@
-// PairNode: what its PairController sees, and what it wants carried out: node/pair_service, over
+// PairNode: what its PairController sees, and what it wants carried out: pair/pair_service, over
 // fences that take their time and fail, and a witness whose answers come late or never.
 #include "tests/sim/pair_node.hpp"
 
@@ -38,7 +38,7 @@ PairView PairNode::see() const {
   view.has_link = life.link != 0;
   view.standby = life.standby->status();
   view.end = end();
-  view.takes_image = life.image.has_value();
+  view.takes_snapshot = life.snapshot.has_value();
   if (world_.port_taken[index_]) view.obstacle = "another process has its port";
   view.serves = life.primary != nullptr;
   view.stops = !life.again_at.is_never();
@@ -92,7 +92,7 @@ void PairNode::carry_out(const failover::GrantWish&) {
 
 bool PairNode::hand_over(const std::string& reach) {
   Result<void> begun = life_->controller->hand_over(reach);
-  if (begun) begun = life_->feed->begin_move(world_.now);
+  if (begun) begun = life_->feed->begin_switchover(world_.now);
   tell(begun ? "is to hand over" : "cannot hand over: " + begun.error().text);
   finish_batch();
   return begun.has_value();
@@ -103,8 +103,15 @@ void PairNode::carry_out(const failover::BeginHandover& order) {
 }
 
 void PairNode::carry_out(const failover::OfferLead& order) {
-  life_->feed->offer(order.reach);
+  life_->feed->offer_lead(order.reach);
   finish_batch();
+}
+
+void PairNode::carry_out(const failover::AskForLead&) {
+  tell("asks to lead");
+  if (life_->stopped || life_->link == 0) return;
+  life_->standby->ask_to_lead();
+  drain();
 }
 
 void PairNode::carry_out(const failover::DeclineOffer& order) {
@@ -121,11 +128,12 @@ void PairNode::restart(const std::string& why, bool aside) {
   tell("starts anew: " + why);
   life.again_at = world_.now.plus_ms(world_.luck.below(300));
   if (!leads()) return;
-  if (life.feed->move() == Feed::Move::offered && has(PairFault::forgets_its_offer))
+  if (life.feed->switchover_phase() == Switchover::Phase::offered &&
+      has(PairFault::forgets_its_offer))
     static_cast<void>(
         life.file->change([](NodeState& state) { state.role = NodeState::Role::solo; }));
   life.feed->end();
-  life.primary->broker().say_goodbye(world_.now, life.primary->effects());
+  life.primary->broker().disconnect_clients(world_.now, life.primary->effects());
   finish_batch();
 }
 
@@ -190,7 +198,7 @@ bool PairNode::is_about_to_lead() const {
 
 bool PairNode::stands_back() const {
   return follows() && file_.role == NodeState::Role::primary &&
-         objection_to_lead(life_->controller->facts().standing) ==
+         promotion_blocker(life_->controller->facts().standing) ==
              failover::Objection::peer_has_more;
 }
 

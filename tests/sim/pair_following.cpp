@@ -1,4 +1,4 @@
-// PairNode as the standby: node/following, node/image_receiver.
+// PairNode as the standby: pair/log_receiver, pair/snapshot_receiver.
 #include "tests/sim/pair_node.hpp"
 
 #include <algorithm>
@@ -10,7 +10,7 @@ void PairNode::greet(WireId wire, Hello&& hello) {
   Life& life = *life_;
   life.link = wire;
   tell("calls its peer, its log ends at " + std::to_string(hello.end.lsn));
-  if (life.image) hello.image = life.image->progress;
+  if (life.snapshot) hello.snapshot = life.snapshot->progress;
   hello = life.standby->connected(std::move(hello), world_.now);
   if (has(PairFault::forgets_term_start) && hello.history.size() > 1) hello.history.pop_back();
   world_.net->send(wire, index_, hello, world_.now);
@@ -56,13 +56,13 @@ void PairNode::obey(Demand&& demand) {
     require(life.controller->in_sync());
   } else if (const auto* cut = std::get_if<CutTail>(&demand)) {
     cut_tail(cut->lsn);
-  } else if (const auto* start = std::get_if<StartImage>(&demand)) {
-    start_image(start->begin);
-  } else if (auto* rows = std::get_if<ImageRows>(&demand)) {
-    life.image_work.push_back(
+  } else if (const auto* start = std::get_if<StartSnapshot>(&demand)) {
+    start_snapshot(start->begin);
+  } else if (auto* rows = std::get_if<SnapshotRows>(&demand)) {
+    life.snapshot_work.push_back(
         {std::move(*rows), world_.now.plus_ms(world_.luck.below(world_.plan.wire_lag_ms))});
-  } else if (const auto* end = std::get_if<ImageEnd>(&demand)) {
-    life.image_work.push_back({*end, world_.now});
+  } else if (const auto* end = std::get_if<SnapshotEnd>(&demand)) {
+    life.snapshot_work.push_back({*end, world_.now});
   } else if (const auto* offer = std::get_if<TakeOver>(&demand)) {
     life.controller->offered(offer->reach);
     act_soon();
@@ -89,7 +89,7 @@ void PairNode::stop_following() {
   life.stopped = true;
   life.standby->disconnected();
   drop_link();
-  life.image_work.clear();
+  life.snapshot_work.clear();
   life.writer->finish();
 }
 
@@ -107,59 +107,59 @@ void PairNode::cut_tail(Lsn lsn) {
   restart("a tail was cut off");
 }
 
-// ---------------------------------------------------------------- the image
+// ---------------------------------------------------------------- the snapshot
 
-void PairNode::start_image(const ImageBegin& begin) {
+void PairNode::start_snapshot(const SnapshotBegin& begin) {
   Life& life = *life_;
-  if (!begin.resumed || !life.image) {
+  if (!begin.resumed || !life.snapshot) {
     tell("takes an image of " + std::to_string(begin.at.lsn));
-    life.image = Image{begin, {begin.image, {}, {}, 0}};
+    life.snapshot = Snapshot{begin, {begin.snapshot, {}, {}, 0}};
     require(life.file->change([](NodeState& state) { state.sync = NodeState::Sync::receiving; }));
   }
-  life.image_work.push_back({begin, world_.now});
+  life.snapshot_work.push_back({begin, world_.now});
 }
 
 // What the receiver's thread does, in order, a piece at a time.
-void PairNode::work_on_image() {
+void PairNode::work_on_snapshot() {
   Life& life = *life_;
-  const ImageWork work = std::move(life.image_work.front().what);
-  life.image_work.pop_front();
-  if (const auto* begin = std::get_if<ImageBegin>(&work)) return open_image(*begin);
+  const SnapshotWork work = std::move(life.snapshot_work.front().what);
+  life.snapshot_work.pop_front();
+  if (const auto* begin = std::get_if<SnapshotBegin>(&work)) return open_snapshot(*begin);
   if (!life.target) return;
-  if (const auto* rows = std::get_if<ImageRows>(&work)) {
+  if (const auto* rows = std::get_if<SnapshotRows>(&work)) {
     if (const auto taken = life.target->take(*rows); !taken)
-      return image_failed(taken.error().text);
-    life.image->progress = life.target->progress();
-    life.standby->image_taken(life.image->progress.rows);
+      return snapshot_failed(taken.error().text);
+    life.snapshot->progress = life.target->progress();
+    life.standby->snapshot_taken(life.snapshot->progress.rows);
     return drain();
   }
-  if (const auto whole = life.target->finish(std::get<ImageEnd>(work)); !whole)
-    return image_failed(whole.error().text);
-  image_store_->sync();
+  if (const auto whole = life.target->finish(std::get<SnapshotEnd>(work)); !whole)
+    return snapshot_failed(whole.error().text);
+  snapshot_store_->sync();
   State state;
   RecoverOptions options;
   options.bodies_max_bytes = 0;
-  const Recovery recovery = recover(*image_store_, state, options);
+  const Recovery recovery = recover(*snapshot_store_, state, options);
   if (!recovery.damage.empty() || !recovery.broken.empty())
-    return image_failed(report_of(recovery));
-  if (recovery.position != life.image->begin.at) return image_failed("it stands elsewhere");
+    return snapshot_failed(report_of(recovery));
+  if (recovery.position != life.snapshot->begin.at) return snapshot_failed("it stands elsewhere");
   life.target.reset();
-  installed(life.image->begin.at);
+  installed(life.snapshot->begin.at);
 }
 
-void PairNode::open_image(const ImageBegin& begin) {
+void PairNode::open_snapshot(const SnapshotBegin& begin) {
   Life& life = *life_;
-  if (begin.resumed && life.target && life.target->progress().image == begin.image) return;
+  if (begin.resumed && life.target && life.target->progress().snapshot == begin.snapshot) return;
   life.target.reset();
-  image_store_ = std::make_unique<MemoryStore>();
-  life.target.emplace(*image_store_, begin);
+  snapshot_store_ = std::make_unique<MemoryStore>();
+  life.target.emplace(*snapshot_store_, begin);
 }
 
-void PairNode::image_failed(const std::string& why) {
+void PairNode::snapshot_failed(const std::string& why) {
   Life& life = *life_;
   tell("has no image: " + why);
   life.target.reset();
-  life.image.reset();
+  life.snapshot.reset();
   life.standby->disconnected();
   drop_link();
 }
@@ -169,7 +169,7 @@ void PairNode::installed(const Position& at) {
   tell("has an image of " + std::to_string(at.lsn));
   const Position end = life.standby->end();
   stop_following();
-  const Lsn from = std::max(life.standby->image_fork() + 1, store_->first_lsn());
+  const Lsn from = std::max(life.standby->snapshot_fork() + 1, store_->first_lsn());
   if (from <= end.lsn) world_.judge.exported(index_, end, from);
   static_cast<void>(
       life.file->change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));

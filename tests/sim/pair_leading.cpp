@@ -1,4 +1,4 @@
-// PairNode as the primary, and how it becomes one: node/node_roles, node/feeding, node/runner.
+// PairNode as the primary, and how it becomes one: node/node_roles, pair/log_sender, core/runner.
 #include "base/ensure.hpp"
 #include "tests/sim/pair_node.hpp"
 
@@ -47,7 +47,7 @@ Result<void> PairNode::lead() {
 void PairNode::lead_writer() {
   Life& life = *life_;
   life.writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_bytes_max, disk_lag_ms_);
-  life.flushing = life.feed->needs_flush();
+  life.flushing = life.feed->quorum().needs_flush();
   life.writer->set_flush(life.flushing, world_.now);
   if (!has(PairFault::trims_too_early))
     life.writer->set_followed([this] { return life_->feed->needed_from(); },
@@ -65,9 +65,9 @@ void PairNode::finish_batch() {
   Life& life = *life_;
   Primary& primary = *life.primary;
   const Instant now = world_.now;
-  primary.rest(life.feed->has_offered());
+  primary.rest(life.feed->switchover().has_offered_lead());
   if (primary.next_due() <= now) primary.tick(now);
-  auto record = primary.seal(now, life.feed->moves());
+  auto record = primary.seal(now, life.feed->switchover().is_under_way());
   life.feed->await(primary.awaited());
   if (record) {
     world_.judge.sealed(index_, *record, file_);
@@ -92,11 +92,11 @@ void PairNode::commit() {
   const bool alone = life.feed->status(world_.now).commit == CommitPoint::Phase::solo;
   const bool was_alone = std::exchange(life.alone, alone);
   const bool early = has(PairFault::acknowledges_early);
-  const Committed levels = early ? life.primary->position().lsn : life.feed->levels();
+  const Committed levels = early ? life.primary->position().lsn : life.feed->quorum().levels();
   const bool rises = levels != life.primary->gate().released();
   if (rises) release(levels, alone, was_alone);
   life.feed->await(life.primary->awaited());
-  if (life.feed->needs_flush() != life.flushing) {
+  if (life.feed->quorum().needs_flush() != life.flushing) {
     life.flushing = !life.flushing;
     life.writer->set_flush(life.flushing, world_.now);
   }
@@ -140,29 +140,29 @@ void PairNode::replicate() {
 
 void PairNode::fulfil() {
   Feed& feed = *life_->feed;
-  const Feed::Wish wish = feed.wish();
-  if (wish == Feed::Wish::none) return;
+  const QuorumChange wish = feed.quorum().wanted_change();
+  if (wish == QuorumChange::none) return;
   const auto granted = life_->controller->grants(wish);
   if (!granted) return tell("holds acknowledgements: " + granted.error().text);
   if (!*granted) {
     life_->look_at = world_.now;
     return;
   }
-  const bool alone = wish == Feed::Wish::alone;
+  const bool alone = wish == QuorumChange::alone;
   if (alone) world_.insync = {index_};
   if (!alone) world_.insync = {index_, other(index_)};
   // What it has answered may be gone with it already.
   if (!alone && world_.runs(other(index_))) world_.judge.paired();
   tell(alone ? "goes on alone" : "has a standby in sync");
-  feed.grant(world_.now);
+  feed.confirm_change(world_.now);
 }
 
 void PairNode::watch_move() {
   Feed& feed = *life_->feed;
-  const Feed::Move move = feed.move();
-  if (move == Feed::Move::drained || move != life_->moved) life_->look_at = world_.now;
+  const Switchover::Phase move = feed.switchover_phase();
+  if (move == Switchover::Phase::drained || move != life_->moved) life_->look_at = world_.now;
   life_->moved = move;
-  if (const auto why = feed.take_move_failure()) {
+  if (const auto why = feed.take_switchover_failure()) {
     tell(*why);
     life_->controller->handover_failed();
     act_soon();

@@ -46,7 +46,7 @@ Result<void> PairNode::write(const NodeState& next) {
   return {};
 }
 
-// As node/following: a node that cannot write down what it must know does not answer.
+// As pair/log_receiver: a node that cannot write down what it must know does not answer.
 bool PairNode::require(const Result<void>& written) {
   if (written) return true;
   tell("cannot write node.state: " + written.error().text);
@@ -57,20 +57,20 @@ bool PairNode::require(const Result<void>& written) {
 
 // ---------------------------------------------------------------- the process
 
-// As node/data does it.
-void PairNode::place_image() {
+// As core/data does it.
+void PairNode::place_snapshot() {
   if (file_.sync == NodeState::Sync::receiving) {
-    image_store_.reset();
+    snapshot_store_.reset();
     file_.sync = NodeState::Sync::none;
   } else if (file_.sync == NodeState::Sync::installing) {
-    store_ = std::move(image_store_);
-    ++images_;
+    store_ = std::move(snapshot_store_);
+    ++snapshots_;
     file_.sync = NodeState::Sync::installed;
   }
 }
 
 void PairNode::start() {
-  place_image();
+  place_snapshot();
   store_->sync();  // RocksDB writes what it replays to files.
   life_ = std::make_unique<Life>();
   life_->look_at = world_.now;
@@ -121,8 +121,8 @@ void PairNode::lose_power() {
   end_life(true);
   ++boots_;
   store_->lose_power(survivors);
-  if (image_store_ && file_.sync == NodeState::Sync::receiving)
-    image_store_->lose_power(world_.luck.below(image_store_->unsynced() + 1));
+  if (snapshot_store_ && file_.sync == NodeState::Sync::receiving)
+    snapshot_store_->lose_power(world_.luck.below(snapshot_store_->unsynced() + 1));
   tell("loses power, " + std::to_string(survivors) + " of " + std::to_string(unsynced) +
        " writes survive; its log ends at " + std::to_string(store_->last_lsn()));
 }
@@ -132,7 +132,7 @@ void PairNode::lose_power() {
 void PairNode::lose_data() {
   const std::string name = file_.node;
   store_ = std::make_unique<MemoryStore>();
-  image_store_.reset();
+  snapshot_store_.reset();
   file_ = {};
   file_.node = name;
   if (world_.luck.once_in(2)) file_.role = NodeState::Role::solo;
@@ -152,11 +152,11 @@ Instant PairNode::next_due() const {
   if (life.again_at.is_never())
     due = std::min({due, life.look_at, life.act_at, life.fence_at, life.question.at});
   if (!life.questions.empty()) due = std::min(due, life.questions.front().at);
-  if (!life.image_work.empty()) due = std::min(due, life.image_work.front().at);
+  if (!life.snapshot_work.empty()) due = std::min(due, life.snapshot_work.front().at);
   if (wants_to_dial() && !world_.net->is_dialling(index_)) due = std::min(due, life.dial_at);
   if (life.primary) {
     due = std::min({due, life.primary->next_due(), life.feed->next_due()});
-    if (!life.feed->has_offered()) due = std::min(due, life.reader->next_due());
+    if (!life.feed->switchover().has_offered_lead()) due = std::min(due, life.reader->next_due());
   } else if (!life.stopped) {
     due = std::min(due, life.standby->next_due());
   }
@@ -195,13 +195,14 @@ void PairNode::act() {
     look();
   } else if (!life.questions.empty() && life.questions.front().at <= now) {
     answer_question();
-  } else if (!life.image_work.empty() && life.image_work.front().at <= now) {
-    work_on_image();
+  } else if (!life.snapshot_work.empty() && life.snapshot_work.front().at <= now) {
+    work_on_snapshot();
   } else if (wants_to_dial() && !world_.net->is_dialling(index_) && life.dial_at <= now) {
     world_.net->dial(index_, now);
     life.dial_at = now.plus_ms(kDialEveryMs);
   } else if (life.primary) {
-    const bool reads = !life.feed->has_offered() && life.reader->next_due() <= now;
+    const bool reads =
+        !life.feed->switchover().has_offered_lead() && life.reader->next_due() <= now;
     if (!reads || life.reader->act(*life.primary, now)) finish_batch();
   } else if (!life.stopped) {
     life.standby->tick(now);
@@ -267,7 +268,7 @@ void PairNode::on_frame(WireId wire, Frame&& frame) {
   Life& life = *life_;
   if (wire == life.call && wire != 0) return on_call_answered(frame);
   if (wire == life.link && life.primary) {
-    life.feed->take(std::move(frame), world_.now);
+    life.feed->receive(std::move(frame), world_.now);
     return finish_batch();
   }
   if (wire == life.link) {
@@ -329,7 +330,7 @@ Position PairNode::kept() const {
 }
 
 const MemoryStore& PairNode::next_store() const {
-  return file_.sync == NodeState::Sync::installing ? *image_store_ : *store_;
+  return file_.sync == NodeState::Sync::installing ? *snapshot_store_ : *store_;
 }
 
 Lsn PairNode::stored_lsn() const {

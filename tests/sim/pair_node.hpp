@@ -1,6 +1,6 @@
 // PairNode: one node of two in the simulator: the real PairController, Primary and Standby over a
 // MemoryStore, wires that are slow, and threads that take their time. It carries actions out as
-// node/pair_service does, and decides nothing. What survives the process is the store, node.state
+// pair/pair_service does, and decides nothing. What survives the process is the store, node.state
 // and a full sync under way.
 // Owned by one PairSimulation.
 #pragma once
@@ -13,9 +13,8 @@
 #include "recovery/recover.hpp"
 #include "replication/feed.hpp"
 #include "replication/feed_source.hpp"
-#include "replication/image.hpp"
 #include "replication/node_file.hpp"
-#include "store/memory_store.hpp"
+#include "replication/snapshot.hpp"
 #include "tests/sim/faulty_controller.hpp"
 #include "tests/sim/front.hpp"
 #include "tests/sim/pair_judge.hpp"
@@ -23,6 +22,7 @@
 #include "tests/sim/peer_net.hpp"
 #include "tests/sim/slow_reader.hpp"
 #include "tests/sim/slow_writer.hpp"
+#include "tests/store/memory_store.hpp"
 
 #include <array>
 #include <deque>
@@ -107,7 +107,7 @@ class PairNode {
   void finish_batch();
   // Publishers are slowed down.
   [[nodiscard]] bool holds_back() const {
-    return life_->feed->is_lagging() || life_->feed->moves();
+    return life_->feed->is_lagging() || life_->feed->switchover().is_under_way();
   }
 
   // ---- The network.
@@ -119,7 +119,7 @@ class PairNode {
   [[nodiscard]] const MemoryStore& store() const { return *store_; }
   [[nodiscard]] const State& state() const { return life_->state; }
   [[nodiscard]] const Feed& feed() const { return *life_->feed; }
-  [[nodiscard]] bool takes_image() const { return life_ && life_->image.has_value(); }
+  [[nodiscard]] bool takes_snapshot() const { return life_ && life_->snapshot.has_value(); }
   // Its fence command is under way, and may still end the other node.
   [[nodiscard]] bool fences() const { return life_ && !life_->fence_at.is_never(); }
   // Nothing is under way, of a primary.
@@ -130,18 +130,18 @@ class PairNode {
   [[nodiscard]] Position kept() const;   // What it has, or the next process would find.
   [[nodiscard]] const Durable& disk() const { return disk_; }
   [[nodiscard]] std::string shown() const;
-  [[nodiscard]] int images() const { return images_; }
+  [[nodiscard]] int snapshots() const { return snapshots_; }
 
  private:
-  using ImageWork = std::variant<ImageBegin, ImageRows, ImageEnd>;
+  using SnapshotWork = std::variant<SnapshotBegin, SnapshotRows, SnapshotEnd>;
   template <class T>
   struct Due {
     T what;
     Instant at;
   };
-  struct Image {
-    ImageBegin begin;
-    ImageProgress progress;
+  struct Snapshot {
+    SnapshotBegin begin;
+    SnapshotProgress progress;
   };
   // One question to the witness is on its way there, or back.
   struct Question {
@@ -179,10 +179,10 @@ class PairNode {
     Instant fence_at = Instant::never();  // It ends.
     bool fence_failed = false;            // The last one.
     Question question;
-    Feed::Move moved{};  // When it was looked at last.
-    std::optional<Image> image;
-    std::optional<ImageTarget> target;
-    std::deque<Due<ImageWork>> image_work;
+    Switchover::Phase moved{};  // When it was looked at last.
+    std::optional<Snapshot> snapshot;
+    std::optional<SnapshotTarget> target;
+    std::deque<Due<SnapshotWork>> snapshot_work;
     std::optional<Heartbeat> heartbeat;  // Of the second path.
     Beat said;
     Instant beat_at = Instant::never();
@@ -194,7 +194,7 @@ class PairNode {
   void tell(const std::string& what) const;
   Result<void> write(const NodeState& next);
   bool require(const Result<void>& written);
-  void place_image();
+  void place_snapshot();
   void end_life(bool power);
   void run_writer();
   [[nodiscard]] const MemoryStore& next_store() const;  // That the next process would find.
@@ -226,6 +226,7 @@ class PairNode {
   void carry_out(const failover::BeginHandover& order);
   void carry_out(const failover::OfferLead& order);
   void carry_out(const failover::DeclineOffer& order);
+  void carry_out(const failover::AskForLead& order);
   void carry_out(const failover::OfferLapsed& order) { tell("does not lead: " + order.why); }
   void carry_out(const failover::Restart& order) { restart(order.why, order.aside); }
   void carry_out(const failover::RunFence&);
@@ -249,11 +250,11 @@ class PairNode {
   void drain();
   void obey(Demand&& demand);
   void cut_tail(Lsn lsn);
-  void start_image(const ImageBegin& begin);
-  void work_on_image();
-  void open_image(const ImageBegin& begin);
+  void start_snapshot(const SnapshotBegin& begin);
+  void work_on_snapshot();
+  void open_snapshot(const SnapshotBegin& begin);
   void installed(const Position& at);
-  void image_failed(const std::string& why);
+  void snapshot_failed(const std::string& why);
   void stop_following();
   bool outdate();
 
@@ -261,7 +262,7 @@ class PairNode {
   void apply_twice(const Record& record);
   void tamper(Frame& frame);
   void tamper_answer(FeedAnswer& answer);
-  void tamper_image(FeedAnswer& answer);
+  void tamper_snapshot(FeedAnswer& answer);
   static void tamper_record(Record& record);
 
   void on_frame(WireId wire, Frame&& frame);
@@ -275,15 +276,15 @@ class PairNode {
   PairWorld& world_;
   const Config& config_;
   std::unique_ptr<MemoryStore> store_;
-  std::unique_ptr<MemoryStore> image_store_;
+  std::unique_ptr<MemoryStore> snapshot_store_;
   NodeState file_;  // node.state, as it is on the disk.
   std::unique_ptr<Life> life_;
   bool hangs_ = false;
   std::uint32_t disk_lag_ms_;  // Between two things that its writer does, at the most.
   Durable disk_;  // What its log has ever had; a true answer may come when it is lost already.
-  int images_ = 0;
-  int boots_ = 0;         // Of the machine.
-  ImageEnd wrong_image_;  // What a wrong image must say at its end.
+  int snapshots_ = 0;
+  int boots_ = 0;               // Of the machine.
+  SnapshotEnd wrong_snapshot_;  // What a wrong snapshot must say at its end.
 };
 
 }  // namespace tandemq::sim

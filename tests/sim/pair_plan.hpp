@@ -40,12 +40,12 @@ enum class PairFault : std::uint8_t {
   trims_too_early,       // The log does not wait for the standby, and the primary hides it.
   ignores_the_term,      // A node follows and feeds any peer, in any term.
   forgets_term_start,    // The newest term is missing in the history of a Hello.
-  loses_incoming,        // The image lacks the QoS 2 packet ids that are open.
+  loses_incoming,        // The snapshot lacks the QoS 2 packet ids that are open.
   releases_unordered,    // Outputs leave in another order than their records.
   promotes_behind,       // A promoted node leads even if it lacks acknowledged messages.
   tables_unsettled,      // The standby's tables take what is not committed.
   alone_unnoted,         // The primary goes on alone before node.state says so.
-  skips_a_row,           // The image lacks a row, and counts and sums say otherwise.
+  skips_a_row,           // The snapshot lacks a row, and counts and sums say otherwise.
   flushed_too_early,     // The standby says flushed before it has written anything.
   keeps_the_tail,        // A tail that the primary does not have is not cut off.
   alone_unproven,        // A primary goes on alone although its standby may have taken over.

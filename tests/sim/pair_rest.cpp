@@ -26,7 +26,7 @@ bool PairSimulation::is_together() const {
     const PairNode& one = nodes_[node];
     const PairNode& rival = nodes_[other(node)];
     if (!one.serves() || !rival.follows()) continue;
-    bool quiet = one.is_idle() && !one.feed().moves();
+    bool quiet = one.is_idle() && !one.feed().switchover().is_under_way();
     one.state().for_each_session([&](const Session& session) {
       quiet = quiet && (judge_.may_miss() || session.outgoing.size() == 0);
     });
@@ -110,7 +110,7 @@ void PairSimulation::judge_at_rest() {
   static_cast<void>(left.read(from, keep));
   const std::vector<std::string> ours = std::exchange(records, {});
   static_cast<void>(right.read(from, keep));
-  const bool both = !ours.empty() && !records.empty();  // Behind an image there is no log.
+  const bool both = !ours.empty() && !records.empty();  // Behind a snapshot there is no log.
   if (both && ours != records) judge_.find("the logs of the two nodes differ");
   if (judge_.may_miss()) return;
   ledger_.judge();

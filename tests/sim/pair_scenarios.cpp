@@ -225,7 +225,7 @@ void row_28(PairStage& stage) {
   stage.start(kB);
   stage.in_sync_within(20'000);
   stage.keeps_leading(kA, 100);
-  stage.check(stage.parts().nodes[kB].images() > 0, "the standby got a full sync");
+  stage.check(stage.parts().nodes[kB].snapshots() > 0, "the standby got a full sync");
 }
 
 void row_29(PairStage& stage) {
@@ -233,11 +233,11 @@ void row_29(PairStage& stage) {
   leave_behind(stage);
   stage.start(kB);
   for (std::uint32_t times = 1 + stage.below(3); times > 0; --times) {
-    if (stage.parts().nodes[kB].images() > 0) break;
+    if (stage.parts().nodes[kB].snapshots() > 0) break;
     stage.within(10'000, "a full sync is under way",
-                 [&] { return stage.parts().nodes[kB].takes_image(); });
+                 [&] { return stage.parts().nodes[kB].takes_snapshot(); });
     stage.pass(stage.below(400));
-    if (!stage.parts().nodes[kB].takes_image()) break;  // It has all of it.
+    if (!stage.parts().nodes[kB].takes_snapshot()) break;  // It has all of it.
     const NodeIndex victim = stage.below(2);
     stage.once_in(2) ? stage.crash(victim) : stage.lose_power(victim);
     if (victim == kA) stage.nobody_leads_for(1'000);

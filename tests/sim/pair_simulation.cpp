@@ -61,8 +61,9 @@ PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream
         role.shares ? group
                     : ledger_.add_reader({role.id, role.qos, role.durable, false, role.filters});
     const std::size_t number = clients_.size();
-    clients_.emplace_back(role, reader, plan.config.limits.receive_maximum, luck_, ledger_,
-                          SimClient::Ports{[this, number] { return open_link(number); }, story_});
+    clients_.emplace_back(
+        role, reader, plan.config.limits.receive_maximum, luck_, ledger_,
+        SimClient::Callbacks{[this, number] { return open_link(number); }, story_});
     homes_.push_back(0);
   }
 }
@@ -97,7 +98,7 @@ PairOutcome PairSimulation::end() {
   outcome_.messages = ledger_.message_count();
   outcome_.counts = judge_.counts();
   for (const PairNode& node : nodes_) {
-    outcome_.images += node.images();
+    outcome_.snapshots += node.snapshots();
     outcome_.records = std::max(outcome_.records, node.store().last_lsn());
   }
   return outcome_;

@@ -28,7 +28,7 @@ struct PairOutcome {
   std::size_t messages = 0;
   Lsn records = 0;
   int crashes = 0;
-  int images = 0;
+  int snapshots = 0;
   int stalemates = 0;  // Times that nobody could lead without force.
   PairJudge::Counts counts;
 };

@@ -306,7 +306,7 @@ void PairStage::never_leads(NodeIndex node) {
 
 bool PairStage::leads(NodeIndex node) const {
   const PairNode& one = parts_.nodes[node];
-  return one.serves() && !one.feed().has_offered();
+  return one.serves() && !one.feed().switchover().has_offered_lead();
 }
 
 bool PairStage::are_in_sync() const {

@@ -8,7 +8,7 @@
 namespace tandemq::sim {
 namespace {
 
-void lose_incoming(ImageRows& rows) {
+void lose_incoming(SnapshotRows& rows) {
   if (rows.table != Table::sessions) return;
   for (auto& [key, value] : rows.rows) {
     const auto fields = open_row(rows.table, key, value);
@@ -41,7 +41,7 @@ void PairNode::tamper(Frame& frame) {
   if (auto* welcome = std::get_if<Welcome>(&frame)) {
     if (welcome->way == Welcome::Way::stream) world_.judge.welcomed(index_, welcome->term, file_);
     if (has(PairFault::ignores_the_term)) welcome->term = std::max(welcome->term, file_.term_seen);
-    if (has(PairFault::wrong_fork) && welcome->way != Welcome::Way::image) ++welcome->lsn;
+    if (has(PairFault::wrong_fork) && welcome->way != Welcome::Way::snapshot) ++welcome->lsn;
   } else if (auto* hello = std::get_if<Hello>(&frame)) {
     if (has(PairFault::ignores_the_term)) hello->term_seen = Term{};
   } else if (auto* records = std::get_if<Records>(&frame)) {
@@ -53,7 +53,7 @@ void PairNode::tamper(Frame& frame) {
 
 void PairNode::tamper_answer(FeedAnswer& answer) {
   auto* const piece = std::get_if<LogPiece>(&answer.what);
-  if (piece == nullptr) return tamper_image(answer);
+  if (piece == nullptr) return tamper_snapshot(answer);
   if (!has(PairFault::trims_too_early) || !piece->records.empty()) return;
   static_cast<void>(store_->read(store_->first_lsn(), [piece](Lsn, ByteView record) {
     piece->records.emplace_back(record);
@@ -62,19 +62,20 @@ void PairNode::tamper_answer(FeedAnswer& answer) {
 }
 
 // Its sum is made to fit what is left.
-void PairNode::tamper_image(FeedAnswer& answer) {
+void PairNode::tamper_snapshot(FeedAnswer& answer) {
   if (!has(PairFault::loses_incoming) && !has(PairFault::skips_a_row)) return;
-  if (const auto* begin = std::get_if<ImageBegin>(&answer.what)) {
-    if (!begin->resumed) wrong_image_ = {};
-  } else if (auto* rows = std::get_if<ImageRows>(&answer.what)) {
+  if (const auto* begin = std::get_if<SnapshotBegin>(&answer.what)) {
+    if (!begin->resumed) wrong_snapshot_ = {};
+  } else if (auto* rows = std::get_if<SnapshotRows>(&answer.what)) {
     const bool skips = has(PairFault::skips_a_row) && rows->table != Table::meta;
     if (skips && rows->rows.size() > 1) rows->rows.erase(rows->rows.begin());
     if (has(PairFault::loses_incoming)) lose_incoming(*rows);
-    wrong_image_.rows += rows->rows.size();
+    wrong_snapshot_.rows += rows->rows.size();
     for (const auto& [key, value] : rows->rows)
-      wrong_image_.checksum = image_checksum(wrong_image_.checksum, rows->table, key, value);
-  } else if (auto* end = std::get_if<ImageEnd>(&answer.what)) {
-    *end = wrong_image_;
+      wrong_snapshot_.checksum =
+          snapshot_checksum(wrong_snapshot_.checksum, rows->table, key, value);
+  } else if (auto* end = std::get_if<SnapshotEnd>(&answer.what)) {
+    *end = wrong_snapshot_;
   }
 }
 

@@ -71,7 +71,7 @@ TEST_CASE("a pair keeps what it acknowledged, whatever fails, and comes together
     sum.messages += outcome.messages;
     sum.records += outcome.records;
     sum.crashes += outcome.crashes;
-    sum.images += outcome.images;
+    sum.snapshots += outcome.snapshots;
     sum.stalemates += outcome.stalemates;
     sum.counts.leads += outcome.counts.leads;
     sum.counts.moves += outcome.counts.moves;
@@ -84,11 +84,11 @@ TEST_CASE("a pair keeps what it acknowledged, whatever fails, and comes together
   CHECK(sum.crashes > 2 * static_cast<int>(seeds));
   CHECK(sum.counts.leads > 2 * static_cast<int>(seeds));
   CHECK(sum.counts.moves > static_cast<int>(seeds / 10));
-  CHECK(sum.images > static_cast<int>(seeds / 10));
+  CHECK(sum.snapshots > static_cast<int>(seeds / 10));
   CHECK(sum.counts.cuts > static_cast<int>(seeds / 10));
   MESSAGE(seeds, " seeds: ", sum.messages, " messages, ", sum.records, " records, ", sum.crashes,
           " crashes, ", sum.counts.leads, " terms, ", sum.counts.moves, " switchovers, ",
-          sum.images, " full syncs, ", sum.counts.cuts, " tails cut, ", sum.counts.exports,
+          sum.snapshots, " full syncs, ", sum.counts.cuts, " tails cut, ", sum.counts.exports,
           " exported, ", sum.counts.losses, " permitted losses, ", sum.stalemates,
           " times nobody could lead without force");
 }

@@ -24,7 +24,7 @@ Simulation::Simulation(std::uint64_t seed, Fault fault, std::ostream* story)
         role.shares ? group
                     : ledger_.add_reader({role.id, role.qos, role.durable, false, role.filters});
     clients_.emplace_back(role, reader, plan_.config.limits.receive_maximum, luck_, ledger_,
-                          SimClient::Ports{[this] { return &front_->open(); }, story_});
+                          SimClient::Callbacks{[this] { return &front_->open(); }, story_});
   }
 }
 
@@ -114,7 +114,7 @@ void Simulation::run_reader() {
   finish_batch();
 }
 
-// As node/runner does it.
+// As core/runner does it.
 void Simulation::finish_batch() {
   if (primary_->next_due() <= now_) primary_->tick(now_);
   if (auto record = primary_->seal(now_, false)) {

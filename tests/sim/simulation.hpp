@@ -5,7 +5,6 @@
 
 #include "core/primary.hpp"
 #include "recovery/recover.hpp"
-#include "store/memory_store.hpp"
 #include "tests/core/replica.hpp"
 #include "tests/sim/client.hpp"
 #include "tests/sim/front.hpp"
@@ -14,6 +13,7 @@
 #include "tests/sim/plan.hpp"
 #include "tests/sim/slow_reader.hpp"
 #include "tests/sim/slow_writer.hpp"
+#include "tests/store/memory_store.hpp"
 
 #include <memory>
 #include <optional>

@@ -1,4 +1,4 @@
-// SlowReader: the thread that reads bodies back (node/body_reader) in virtual time: a request is
+// SlowReader: the thread that reads bodies back (core/body_reader) in virtual time: a request is
 // read from the tables at one time and answered at another, in order.
 // Owned by a simulation; ends with the process.
 #pragma once

@@ -1,6 +1,6 @@
 #include "store/bodies.hpp"
 
-#include "store/memory_store.hpp"
+#include "tests/store/memory_store.hpp"
 
 #include <cstdint>
 #include <initializer_list>

@@ -1,4 +1,4 @@
-#include "store/memory_store.hpp"
+#include "tests/store/memory_store.hpp"
 
 #include "tests/store/samples.hpp"
 

@@ -1,8 +1,8 @@
 // What store.hpp promises, over each implementation.
 #include "store/store.hpp"
 
-#include "store/memory_store.hpp"
 #include "store/rocks_store.hpp"
+#include "tests/store/memory_store.hpp"
 #include "tests/store/samples.hpp"
 
 #include <atomic>

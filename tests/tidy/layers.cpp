@@ -15,7 +15,7 @@ struct Library {
 };
 constexpr std::array kLibraries = {
     Library{"boost/program_options", "src/config/"},
-    Library{"boost/intrusive", "src/session/"},
+    Library{"boost/intrusive", "src/"},
     Library{"rocksdb/", "src/store/rocks_store"},
     Library{"sqlite3", "src/transfer/mosquitto_sqlite"},
     Library{"doctest/", "tests/"},
@@ -35,40 +35,40 @@ std::vector<std::string> split(std::string_view text, char separator) {
 }
 
 // yes, no, mostly, or mostly (unit, unit)
-bool parse_purity(std::string_view text, Floor& floor) {
-  floor.pure = text != "no";
+bool parse_purity(std::string_view text, Layer& layer) {
+  layer.pure = text != "no";
   if (text == "yes" || text == "no" || text == "mostly") return true;
   constexpr std::string_view kMostly = "mostly (";
   if (!text.starts_with(kMostly) || !text.ends_with(')')) return false;
-  floor.shells = split(text.substr(kMostly.size(), text.size() - kMostly.size() - 1), ',');
+  layer.shells = split(text.substr(kMostly.size(), text.size() - kMostly.size() - 1), ',');
   return true;
 }
 
-std::string floor_named_by(std::string_view include) {
+std::string layer_named_by(std::string_view include) {
   return std::string(include.substr(0, include.find('/')));
 }
 
 }  // namespace
 
-const Floor* Layers::find(std::string_view name) const {
-  const auto found = std::find_if(floors.begin(), floors.end(),
-                                  [&](const Floor& floor) { return floor.name == name; });
-  return found == floors.end() ? nullptr : &*found;
+const Layer* Layers::find(std::string_view name) const {
+  const auto found = std::find_if(rows.begin(), rows.end(),
+                                  [&](const Layer& layer) { return layer.name == name; });
+  return found == rows.end() ? nullptr : &*found;
 }
 
 bool Layers::reaches(std::string_view from, std::string_view to) const {
   if (from == to) return true;
-  const Floor* floor = find(from);
-  if (floor == nullptr) return false;
-  return std::any_of(floor->stands_on.begin(), floor->stands_on.end(),
+  const Layer* layer = find(from);
+  if (layer == nullptr) return false;
+  return std::any_of(layer->stands_on.begin(), layer->stands_on.end(),
                      [&](const std::string& below) { return reaches(below, to); });
 }
 
 bool Layers::is_pure(const Source& source) const {
-  const Floor* floor = find(source.floor());
-  if (floor == nullptr || !floor->pure) return false;
-  return std::find(floor->shells.begin(), floor->shells.end(), source.stem()) ==
-         floor->shells.end();
+  const Layer* layer = find(source.layer());
+  if (layer == nullptr || !layer->pure) return false;
+  return std::find(layer->shells.begin(), layer->shells.end(), source.stem()) ==
+         layer->shells.end();
 }
 
 Layers parse_layers(std::string_view table) {
@@ -81,23 +81,23 @@ Layers parse_layers(std::string_view table) {
     if (++number == 1) continue;  // The names of the columns.
     const std::vector<std::string> cells = split(line, '\t');
     if (cells.size() != 4) {
-      complain("a row is: floor, stands on, pure, holds");
+      complain("a row is: layer, stands on, pure, holds");
       continue;
     }
-    Floor floor;
-    floor.name = cells[0];
-    if (cells[1] != "-") floor.stands_on = split(cells[1], ',');
-    for (const std::string& below : floor.stands_on)
-      if (layers.find(below) == nullptr) complain(floor.name + " stands on no row above: " + below);
-    if (!parse_purity(cells[2], floor))
+    Layer layer;
+    layer.name = cells[0];
+    if (cells[1] != "-") layer.stands_on = split(cells[1], ',');
+    for (const std::string& below : layer.stands_on)
+      if (layers.find(below) == nullptr) complain(layer.name + " stands on no row above: " + below);
+    if (!parse_purity(cells[2], layer))
       complain("pure is yes, no, mostly or mostly (unit, unit), not " + cells[2]);
-    layers.floors.push_back(floor);
+    layers.rows.push_back(layer);
   }
-  if (layers.floors.empty()) complain("no floors");
+  if (layers.rows.empty()) complain("no rows");
   return layers;
 }
 
-Findings check_floors(const Layers& layers, const std::vector<std::string>& folders) {
+Findings check_folders(const Layers& layers, const std::vector<std::string>& folders) {
   Findings findings;
   for (const std::string& folder : folders)
     if (layers.find(folder) == nullptr)
@@ -107,19 +107,19 @@ Findings check_floors(const Layers& layers, const std::vector<std::string>& fold
 
 Findings check_includes(const Layers& layers, const Source& source) {
   Findings findings;
-  const std::string floor(source.floor());
-  if (floor.empty()) return findings;
+  const std::string layer(source.layer());
+  if (layer.empty()) return findings;
   const std::vector<Include> includes = includes_of(source);
   for (const Include& include : includes) {
     if (!include.ours) continue;
-    const std::string below = floor_named_by(include.name);
+    const std::string below = layer_named_by(include.name);
     if (layers.find(below) == nullptr) {
-      findings.push_back({source.path, include.line, "names no floor: " + include.name});
-    } else if (!layers.reaches(floor, below)) {
-      findings.push_back({source.path, include.line, floor + " does not stand on " + below});
+      findings.push_back({source.path, include.line, "names no layer: " + include.name});
+    } else if (!layers.reaches(layer, below)) {
+      findings.push_back({source.path, include.line, layer + " does not stand on " + below});
     }
   }
-  const std::string own = floor + "/" + std::string(source.stem()) + ".hpp";
+  const std::string own = layer + "/" + std::string(source.stem()) + ".hpp";
   for (const Include& include : includes)
     if (include.name == own && &include != &includes.front())
       findings.push_back({source.path, include.line, "its own header comes first"});

@@ -14,7 +14,9 @@ namespace {
 constexpr std::size_t kFileLinesMax = 500;
 constexpr std::size_t kFunctionLinesMax = 70;
 constexpr std::size_t kMembersMax = 30;
-constexpr std::string_view kToBeDivided[] = {"Feed", "Hub"};
+constexpr std::size_t kMethodsMax = 40;
+// Classes with more, until they are divided. State has a method for each mutation.
+constexpr std::string_view kLargeClasses[] = {"BridgeDialogue", "Hub", "PairController", "State"};
 constexpr std::size_t kLineCharactersMax = 100;
 
 constexpr std::array<std::string_view, 7> kEmptyNames = {"manager", "helper", "helpers", "util",
@@ -64,6 +66,12 @@ constexpr std::string_view kNotes[] = {
     "FIX"
     "ME"};  // In two parts, or found here.
 
+// Folders whose comments and texts are in plain words. A component is named, not a "who".
+constexpr std::string_view kPlainFolders[] = {"replication", "src/broker", "src/config", "src/net",
+                                              "src/transport"};
+constexpr std::string_view kVagueWords[] = {"who",  "whom",  "whoever", "nobody", "somebody",
+                                            "told", "tells", "heard",   "hears",  "life"};
+
 struct Exception {
   std::string_view path;
   std::string_view word;
@@ -72,7 +80,7 @@ constexpr Exception kExceptions[] = {
     {"src/base/mailbox.hpp", "std::mutex"},  // The one place where threads meet.
 };
 
-// Units of pure floors that have no test file of their own name, and what tests them.
+// Units of pure layers that have no test file of their own name, and what tests them.
 struct Elsewhere {
   std::string_view source;
   std::string_view tested_by;
@@ -145,25 +153,50 @@ bool tests_unit(std::string_view test_path, std::string_view folder, const Sourc
   return names_part_of(unit, source.stem()) || names_part_of(source.stem(), unit);
 }
 
-// Of the class that begins at `at`: declarations in its own body whose name ends with '_'.
-std::size_t data_members(std::string_view code, std::size_t at) {
-  std::size_t count = 0;
+struct Members {
+  std::size_t data = 0;  // Their names end with '_'.
+  std::size_t methods = 0;
+};
+
+// What the class that begins at `at` declares in its own body. It relies on the layout of
+// clang-format: a blank before the '=' of a value, and none in operator==.
+Members members_of(std::string_view code, std::size_t at) {
+  Members members;
   int depth = 0;
-  char last = ' ';        // Before the ';', without what is in braces.
-  bool is_value = false;  // Behind '='.
+  char last = ' ';           // Of the declaration, without what is in braces or behind '='.
+  bool has_value = false;    // '=' has come.
+  bool is_function = false;  // '(' has come before.
   for (std::size_t i = code.find_first_of(";{", at); i < code.size(); ++i) {
     const char c = code[i];
     if (c == '{' || c == '}') depth += c == '{' ? 1 : -1;
-    if (depth == 0) return count;  // Its end, or it was only declared.
-    if (depth > 1 || c == '}' || c == '{' || c == ' ' || c == '\n') continue;
-    if (c == ';') {
-      count += last == '_' ? 1 : 0;
-      is_value = false;
+    if (depth == 0) return members;  // Its end, or it was only declared.
+    if (depth > 1 || c == '{' || c == ' ' || c == '\n') continue;
+    // A body ends a function. Behind another '}' the declaration goes on.
+    const std::size_t next = std::min(code.find_first_not_of(" \n", i + 1), code.size() - 1);
+    const bool is_body =
+        c == '}' && is_function && std::string_view(",;){").find(code[next]) == code.npos;
+    if (c == '}' && !is_body) continue;
+    if (c == ';' || is_body) {
+      const bool is_data = !is_body && last == '_';
+      members.data += is_data ? 1 : 0;
+      members.methods += !is_data && is_function ? 1 : 0;
+      last = ' ';
+      has_value = is_function = false;
+      continue;
     }
-    is_value = is_value || c == '=';
-    if (!is_value) last = c;
+    has_value = has_value || (c == '=' && code[i - 1] == ' ');
+    if (has_value) continue;
+    last = c;
+    is_function = is_function || c == '(';
   }
-  return count;
+  return members;
+}
+
+// Of `class NAME`; false: it is the parameter of a template.
+bool is_class(std::string_view code, std::string_view name) {
+  const auto end = static_cast<std::size_t>(name.data() - code.data()) + name.size();
+  const std::size_t next = code.find_first_not_of(" \n", end);
+  return next != code.npos && code[next] != '>' && code[next] != ',';
 }
 
 }  // namespace
@@ -193,13 +226,18 @@ Findings check_members(const Source& source) {
   for (std::size_t at = find_word(code, "class"); at != std::string_view::npos;
        at = find_word(code, "class", at + 1)) {
     const std::string_view name = name_at(code, at + std::string_view("class").size());
-    const std::size_t count = data_members(code, at);
-    const bool waits =
-        std::find(std::begin(kToBeDivided), std::end(kToBeDivided), name) != std::end(kToBeDivided);
-    if ((count > kMembersMax) != waits && count > 0)
-      findings.push_back({source.path, line_of(code, at),
-                          "data members of " + std::string(name) + ": " + std::to_string(count) +
-                              ", at most " + std::to_string(kMembersMax)});
+    if (!is_class(code, name)) continue;
+    const Members members = members_of(code, at);
+    const bool is_large =
+        members.data > kMembersMax || (members.methods > kMethodsMax && !source.under("tests"));
+    const bool may = std::find(std::begin(kLargeClasses), std::end(kLargeClasses), name) !=
+                     std::end(kLargeClasses);
+    if (is_large == may || members.data + members.methods == 0) continue;
+    findings.push_back({source.path, line_of(code, at),
+                        std::string(name) + " has " + std::to_string(members.data) +
+                            " data members and " + std::to_string(members.methods) +
+                            " methods: at most " + std::to_string(kMembersMax) + " and " +
+                            std::to_string(kMethodsMax)});
   }
   return findings;
 }
@@ -241,6 +279,22 @@ Findings check_words(const Source& source) {
   return findings;
 }
 
+Findings check_plain_words(const Source& source) {
+  const bool is_done = std::any_of(std::begin(kPlainFolders), std::end(kPlainFolders),
+                                   [&](std::string_view folder) { return source.under(folder); });
+  if (!is_done) return {};
+  std::string text = source.text;
+  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  Findings findings;
+  for (const std::string_view word : kVagueWords) {
+    const std::size_t at = find_word(text, word);
+    if (at != std::string_view::npos)
+      findings.push_back({source.path, line_of(source.text, at),
+                          "'" + std::string(word) + "': name the thing, then say what it does"});
+  }
+  return findings;
+}
+
 Findings check_pure(const Source& source) {
   return find_banned(source, kBannedInPure);
 }
@@ -255,7 +309,7 @@ Findings check_mirror(const std::vector<Source>& pure_sources,
   Findings findings;
   for (const Source& source : pure_sources) {
     if (source.is_header()) continue;
-    const std::string folder = "tests/" + std::string(source.floor());
+    const std::string folder = "tests/" + std::string(source.layer());
     const bool tested =
         std::any_of(test_paths.begin(), test_paths.end(),
                     [&](const std::string& path) { return tests_unit(path, folder, source); });

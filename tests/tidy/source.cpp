@@ -83,7 +83,7 @@ std::string_view Source::folder() const {
   return std::string_view(path).substr(0, end_or(path.rfind('/'), 0));
 }
 
-std::string_view Source::floor() const {
+std::string_view Source::layer() const {
   const std::string_view below = under("src") ? std::string_view(path).substr(4) : path;
   if (!under("src") && !under("replication") && !under("failover")) return {};
   return below.substr(0, below.find('/'));

@@ -1,4 +1,4 @@
-// Source: one file of the repository as the rules of the house see it. `text` is the file; `code`
+// Source: one file of the repository as the rules see it. `text` is the file; `code`
 // has the same length and lines, but comments and the insides of literals are spaces, so that a
 // word in it is a word of the program. Read once at the start of the test; never written.
 #pragma once
@@ -19,7 +19,7 @@ struct Source {
 
   [[nodiscard]] bool under(std::string_view folder) const;
   [[nodiscard]] std::string_view folder() const;  // src/base
-  [[nodiscard]] std::string_view floor() const;   // base; replication; empty outside the floors.
+  [[nodiscard]] std::string_view layer() const;   // base; replication; empty outside the layers.
   [[nodiscard]] std::string_view stem() const;    // wire
   [[nodiscard]] bool is_header() const;
 };

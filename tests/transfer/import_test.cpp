@@ -357,8 +357,8 @@ TEST_CASE("nothing is taken while the disk is nearly full") {
   Lab lab;
   lab.primary().broker().set_disk_low(true);
   Importer importer(SessionHere::keep);
-  Turn turn(lab.world(), lab.now, lab.primary().effects());
-  CHECK_FALSE(importer.take(turn, {SessionLine{"c", "", 600, {}, {}, {}}}).has_value());
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  CHECK_FALSE(importer.take(step, {SessionLine{"c", "", 600, {}, {}, {}}}).has_value());
   CHECK(lab.state().session_count() == 0);
 }
 

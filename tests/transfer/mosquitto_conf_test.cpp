@@ -130,8 +130,8 @@ TEST_CASE("what the node has already lets nobody in who was refused, and its use
   const Config config = config_of(conf);
   CHECK(config.auth.password_file == "/old");
   CHECK(config.listeners.at(0).auth.acl_file == "");  // Mosquitto has no rules.
-  CHECK(has_note(conf, "These users of /here are not let in any more: line4.", "passwd set"));
-  CHECK(has_note(conf, "Clients without a user name are not let in any more", ""));
+  CHECK(has_note(conf, "These users of /here can no longer connect: line4.", "passwd set"));
+  CHECK(has_note(conf, "Clients without a user name can no longer connect", ""));
 }
 
 TEST_CASE("a limit of the payload leaves room for the rest of the packet") {

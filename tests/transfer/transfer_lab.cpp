@@ -39,8 +39,8 @@ ImportReport import_page(Lab& lab, Importer& importer, const std::vector<std::st
     REQUIRE_MESSAGE(line.has_value(), line.error().text);
     page.push_back(std::move(*line));
   }
-  Turn turn(lab.world(), lab.now, lab.primary().effects());
-  auto report = importer.take(turn, page);
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  auto report = importer.take(step, page);
   REQUIRE_MESSAGE(report.has_value(), report.error().text);
   lab.settle();
   return std::move(*report);

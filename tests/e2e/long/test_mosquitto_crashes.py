@@ -9,7 +9,7 @@ import paho.mqtt.client as paho
 import wire
 from bridged import Address, Edge, until
 from client import unique
-from test_bridge_failures import show
+from test_bridge_failures import act, show
 from test_bridges import bridge_of, connected, write
 
 KILLS = 20
@@ -33,7 +33,14 @@ class Seen:
         self.client.loop_stop()
 
 
-def packets_of(recorded, *types):
+def version_of(link):
+    """That of the CONNECT. If a crash leaves one unanswered, the bridge tries MQTT 3.1.1."""
+    connect = link.recorded["broker"]
+    name = connect.find(b"MQTT", 0, 20)
+    return connect[name + 4] if 0 <= name < len(connect) - 4 else wire.V5
+
+
+def packets_of(recorded, version, *types):
     """The whole packets of one direction that are of these types; the last one may have been cut."""
     at = 0
     while at + 1 < len(recorded):
@@ -46,16 +53,16 @@ def packets_of(recorded, *types):
         if end > len(recorded):
             return
         if recorded[at] >> 4 in types:
-            yield wire.parse(recorded[at], recorded[begin:end], wire.V5)
+            yield wire.parse(recorded[at], recorded[begin:end], version)
         at = end
 
 
 def acknowledged_by(link):
     """Payloads that the Mosquitto has taken over: PUBACK, or PUBREC. Packet ids come again."""
-    sent, acknowledged = collections.defaultdict(collections.deque), set()
-    for packet in packets_of(link.recorded["broker"], wire.PUBLISH):
+    sent, acknowledged, version = collections.defaultdict(collections.deque), set(), version_of(link)
+    for packet in packets_of(link.recorded["broker"], version, wire.PUBLISH):
         sent[packet.packet_id].append(packet.payload)
-    for packet in packets_of(link.recorded["client"], wire.PUBACK, wire.PUBREC):
+    for packet in packets_of(link.recorded["client"], version, wire.PUBACK, wire.PUBREC):
         if sent[packet.packet_id]:
             acknowledged.add(sent[packet.packet_id].popleft())
     return acknowledged
@@ -77,6 +84,7 @@ def test_twenty_crashes(daemon, tmp_path):
                         edge.kill()
                 if kill < KILLS:
                     edge.start()
+                    act(one, "retry")  # After each short connection the bridge waits longer.
                     connected(one)
         until(lambda: bridge_of(one).get("queued") == 0, "the end of the queue", one.text)
         shown = show(one)

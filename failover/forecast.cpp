@@ -1,0 +1,155 @@
+#include "failover/forecast.hpp"
+
+#include <algorithm>
+
+namespace tandemq::failover {
+namespace {
+
+constexpr const char* kGateway = "a failover.gateway answers";
+constexpr const char* kFence = "when failover.fence_command has ended the other node";
+
+// How soon, if it is the process that dies, and if it is the machine.
+std::string soon(std::uint32_t silent_ms, FailoverPolicy policy) {
+  const std::string when = "at once if only its process dies, after " + std::to_string(silent_ms) +
+                           " ms if its machine does";
+  switch (policy) {
+    case FailoverPolicy::fence:
+      return when + ", and then only " + kFence;
+    case FailoverPolicy::gateway:
+      return when + ", and then only if " + kGateway;
+    case FailoverPolicy::automatic:
+    case FailoverPolicy::heartbeat:
+    case FailoverPolicy::manual:
+      break;
+  }
+  return when;
+}
+
+constexpr const char* kNoWitness =
+    "the witness does not answer: 'tandemqctl witness show' says why";
+
+Forecast of_listed(const Facts& facts, const Settings& settings) {
+  if (!facts.witness.answers) return {false, std::string("does not take over, for ") + kNoWitness};
+  if (!facts.witness.may_claim)
+    return {false, "does not take over: the witness does not list it as in sync"};
+  if (settings.policy == FailoverPolicy::manual)
+    return {false, "does not take over by itself, because failover.policy is manual"};
+  const std::int64_t silent_ms = facts.witness.full
+                                     ? settings.alone_ms + kUnmoved_ms
+                                     : std::max<std::int64_t>(settings.silent_ms, kUnmoved_ms);
+  return {true, "takes over by the witness: " +
+                    soon(static_cast<std::uint32_t>(silent_ms), settings.policy)};
+}
+
+// Of a primary that has one.
+Forecast of_witnessed(const Facts& facts) {
+  if (facts.witness.answers) return {true, "goes on alone as soon as the witness agrees"};
+  return {false, std::string("stops, for ") + kNoWitness};
+}
+
+// With the policy `gateway`, a node takes over or continues alone only while a gateway answers. A
+// standby that has just started has to wait for the first answer.
+bool lacks_gateway(const Facts& facts, const Settings& settings, Instant now) {
+  const bool answers =
+      !facts.gateway_since.is_never() && ms_between(facts.gateway_at, now) < settings.silent_ms;
+  return settings.policy == FailoverPolicy::gateway && !answers;
+}
+
+constexpr const char* kNoGateway = "no failover.gateway answers it";
+
+Forecast of_standby(Role role, const Facts& facts, const Settings& settings, Instant now) {
+  if (!facts.standing.can_serve)
+    return {false, "does not take over: " + std::string(sentence_of(Objection::cannot_serve))};
+  if (settings.witness) return of_listed(facts, settings);
+  Standing standing = facts.standing;
+  standing.follows = false;
+  const Objection objection = promotion_blocker(standing);
+  if (objection != Objection::none)
+    return {false, "does not take over: " + std::string(sentence_of(objection))};
+  const bool manual = settings.policy == FailoverPolicy::manual;
+  if (lacks_gateway(facts, settings, now))
+    return {false, std::string("does not take over: ") + kNoGateway};
+  if (role == Role::insync && !manual)
+    return {true, "takes over: " + soon(settings.silent_ms, settings.policy)};
+  const char* why = manual ? "because failover.policy is manual" : "because it has no primary";
+  return {false, std::string("does not take over by itself, ") + why +
+                     ": 'tandemqctl promote' makes it lead"};
+}
+
+Forecast of_syncing(const Facts& facts) {
+  if (facts.standing.outdated)
+    return {false,
+            "does not take over: the primary went on without it, and it lacks acknowledged "
+            "messages until it is in sync"};
+  return {false, "does not take over: it is catching up, and not in sync yet"};
+}
+
+Forecast of_claiming(const Settings& settings) {
+  if (settings.policy == FailoverPolicy::fence) return {false, "takes over " + std::string(kFence)};
+  if (settings.policy == FailoverPolicy::gateway)
+    return {true, "takes over if " + std::string(kGateway)};
+  return {true, "is taking over"};
+}
+
+}  // namespace
+
+std::string waits_for(Role role, const Facts& facts, const Settings& settings, Instant now) {
+  const Standing& standing = facts.standing;
+  const bool asked = facts.tried_peer || standing.restored;
+  if (role != Role::reconciling || standing.follows || !asked) return {};
+  constexpr const char* kOtherFirst =
+      "Start the other node. Only if it is lost for good: 'tandemqctl promote --force' ";
+  switch (objection_to_promote(facts, settings, now)) {
+    case Objection::none:
+      if (settings.witness && !facts.witness.answers)
+        return "This node sees no primary, and the witness does not answer: 'tandemqctl witness "
+               "show' says why.";
+      return "This node sees no primary. If the other node does not serve clients either: "
+             "run 'tandemqctl promote' here.";
+    case Objection::restored:
+      return "This node has a restored backup and waits: 'tandemqctl promote --force' takes both "
+             "nodes back to it, 'tandemqctl demote' discards it.";
+    case Objection::peer_has_more:
+      return "No node leads, and the other one has newer data: 'tandemqctl promote' there.";
+    case Objection::peer_returns:
+      return "The other node has started again and leads in a moment.";
+    case Objection::empty:
+      return "This node has no data, and the other one does not answer. " +
+             std::string(kOtherFirst) + "begins here with nothing.";
+    default:
+      return "The last acknowledged messages may be missing here; the other node may have them. " +
+             std::string(kOtherFirst) + "leads here without them.";
+  }
+}
+
+Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, Instant now) {
+  switch (role) {
+    case Role::reconciling:
+    case Role::insync:
+      return of_standby(role, facts, settings, now);
+    case Role::syncing:
+      return of_syncing(facts);
+    case Role::claiming:
+      return of_claiming(settings);
+    case Role::promoting:
+      return {true, "is about to serve"};
+    case Role::solo:
+      return {true, "goes on alone, as it does now"};
+    case Role::paired:
+      if (settings.witness) return of_witnessed(facts);
+      if (lacks_gateway(facts, settings, now)) return {false, std::string("stops: ") + kNoGateway};
+      return {true, "goes on alone: " + soon(settings.alone_ms, settings.policy)};
+    case Role::stalled:
+      if (settings.witness) return of_witnessed(facts);
+      return {true, "holds its acknowledgements already, and goes on alone: " +
+                        soon(settings.alone_ms, settings.policy)};
+    case Role::handing:
+      return {false,
+              "stops and waits for the other node, which may lead already: it was offered that"};
+    case Role::demoting:
+      break;
+  }
+  return {false, "is stepping down, and follows the node that leads"};
+}
+
+}  // namespace tandemq::failover

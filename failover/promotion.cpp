@@ -1,0 +1,55 @@
+#include "failover/promotion.hpp"
+
+#include <utility>
+
+namespace tandemq::failover {
+namespace {
+
+using Kind = PromotionStep::Kind;
+
+PromotionStep refuse_promotion(std::string why, bool by_force = false) {
+  return {Kind::refuse, std::move(why), by_force};
+}
+
+PromotionStep step_against(const PromotionView& view) {
+  // The other node may be about to say that it has no data either, or to lead.
+  const bool passes =
+      view.objection == Objection::empty || view.objection == Objection::peer_returns;
+  if (passes && view.has_time) return {Kind::wait};
+  if (view.objection != Objection::follows)
+    return refuse_promotion(std::string(sentence_of(view.objection)), true);
+  if (view.is_follower)
+    return refuse_promotion(
+        "The site that this node follows leads, and is connected. For a drill beside it, run "
+        "'promote --force' with clients of the drill only: bridges are paused here then.");
+  return refuse_promotion(std::string(sentence_of(view.objection)));  // --force does not help.
+}
+
+PromotionStep first_step(const PromotionView& view) {
+  if (!view.obstacle.empty())
+    return refuse_promotion("This node could not serve clients: " + view.obstacle);
+  if (view.objection != Objection::none && !view.forced) return step_against(view);
+  if (view.differs)
+    return refuse_promotion("What is in memory is not what the log says: restart this node first.");
+  PromotionStep step{Kind::begin};
+  // The pair that a follower has followed may have begun terms that it has not seen.
+  step.forced = view.forced || view.is_follower;
+  step.drill = view.is_follower && view.objection == Objection::follows;
+  return step;
+}
+
+}  // namespace
+
+PromotionStep next_step(const PromotionView& view) {
+  if (view.stops) return refuse_promotion("This node is restarting: see 'tandemqctl status'.");
+  if (!view.leads && !view.begun) return first_step(view);
+  if (view.leads && view.serves) return {Kind::done};
+  if (!view.refusal.empty())
+    return refuse_promotion("The witness does not agree: " + view.refusal + ".", true);
+  if (view.has_time) return {Kind::wait};
+  return refuse_promotion(
+      "This node does not lead yet: the witness has not answered. It leads as soon as the witness "
+      "agrees: see 'tandemqctl witness show'.");
+}
+
+}  // namespace tandemq::failover

@@ -1,0 +1,133 @@
+#include "replication/commit_quorum.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::int64_t kHoldDownMs = 2'000;
+constexpr std::int64_t kHoldDownMaxMs = 300'000;
+// After this long in sync, earlier losses no longer count.
+constexpr std::int64_t kSteadyMs = 600'000;
+
+}  // namespace
+
+CommitQuorum::CommitQuorum(const ReplicationConfig& config, bool relaxed, const RecentLog& log)
+    : config_(config), log_(log), point_(config.mode, relaxed, log.end().lsn) {}
+
+// ---------------------------------------------------------------- this node
+
+void CommitQuorum::local(Lsn written, Lsn flushed) {
+  if (!is_over_) point_.local(written, flushed);
+}
+
+// A node that leads alone has no standby that could take over, and commits the last of its log.
+void CommitQuorum::stop_leading() {
+  is_over_ = is_over_ || phase() != CommitPoint::Phase::solo;
+}
+
+void CommitQuorum::supersede() {
+  is_over_ = true;
+  change_ = QuorumChange::none;
+}
+
+// ---------------------------------------------------------------- the standby
+
+void CommitQuorum::standby(const Durable& acknowledged) {
+  point_.standby(acknowledged);
+  limit_lag(acknowledged);
+}
+
+void CommitQuorum::limit_lag(const Durable& acknowledged) {
+  if (config_.mode != ReplicationMode::async) return;
+  point_.allow(log_.last_within(acknowledged.received + 1, config_.max_lag_bytes));
+}
+
+void CommitQuorum::admit(const Durable& acknowledged, bool is_near, Instant now) {
+  if (change_ == QuorumChange::alone || phase() == CommitPoint::Phase::paired) return;
+  if (phase() == CommitPoint::Phase::solo) {
+    if (!is_near) near_since_ = Instant::never();
+    if (is_near && near_since_.is_never()) near_since_ = now;
+    if (!is_near || now < admission_at()) return;
+    admitted_at_ = now;
+    point_.admit(log_.end().lsn);
+    limit_lag(acknowledged);
+    point_.standby(acknowledged);
+  }
+  if (point_.has_barrier()) change_ = QuorumChange::pair;
+}
+
+bool CommitQuorum::lose_standby(Instant now) {
+  near_since_ = Instant::never();
+  if (phase() == CommitPoint::Phase::solo || change_ == QuorumChange::alone) return false;
+  const bool steady = in_sync() && ms_between(paired_at_, now) >= kSteadyMs;
+  hold_down_ms_ = steady ? 0 : std::clamp(hold_down_ms_ * 2, kHoldDownMs, kHoldDownMaxMs);
+  change_ = QuorumChange::alone;
+  point_.leave();
+  return true;
+}
+
+// A node that goes on alone is taken to have all that was committed. Some of that may be on the
+// standby's disk and not yet on this one, so the change waits for this disk.
+QuorumChange CommitQuorum::wanted_change() const {
+  const bool has_all = point_.local().flushed >= committed();
+  return change_ == QuorumChange::alone && !has_all ? QuorumChange::none : change_;
+}
+
+bool CommitQuorum::confirm_change(Instant now) {
+  const QuorumChange change = wanted_change();
+  if (change == QuorumChange::none) return false;
+  change_ = QuorumChange::none;
+  if (change == QuorumChange::alone) {
+    point_.remove();
+    return false;
+  }
+  point_.pair();
+  paired_at_ = now;
+  return true;
+}
+
+// ---------------------------------------------------------------- what follows from it
+
+bool CommitQuorum::in_sync() const {
+  return phase() == CommitPoint::Phase::paired && change_ != QuorumChange::alone;
+}
+
+bool CommitQuorum::is_settled() const {
+  return committed() == log_.end().lsn &&
+         std::min({awaited_.local, awaited_.written, awaited_.flushed}) == UINT64_MAX;
+}
+
+bool CommitQuorum::needs_flush() const {
+  const bool is_awaited = std::min(awaited_.local, awaited_.flushed) != UINT64_MAX;
+  return change_ == QuorumChange::alone || is_awaited || point_.needs_flush();
+}
+
+bool CommitQuorum::needs_standby_flush() const {
+  return config_.mode == ReplicationMode::flushed || awaited_.flushed != UINT64_MAX;
+}
+
+// The first record on which an output waits until the standby has it.
+Lsn CommitQuorum::first_awaited() const {
+  Lsn lsn = config_.mode == ReplicationMode::async ? UINT64_MAX : point_.of_standby() + 1;
+  const Durable& standby = point_.standby();
+  if (awaited_.written > standby.written) lsn = std::min(lsn, awaited_.written);
+  if (awaited_.flushed > standby.flushed) lsn = std::min(lsn, awaited_.flushed);
+  return lsn;
+}
+
+Instant CommitQuorum::waiting_since() const {
+  if (phase() == CommitPoint::Phase::solo || change_ == QuorumChange::alone)
+    return Instant::never();
+  const Lsn lsn = first_awaited();
+  if (lsn > log_.end().lsn) return Instant::never();
+  return lsn < log_.first() ? admitted_at_ : std::max(admitted_at_, log_.appended_at(lsn));
+}
+
+Instant CommitQuorum::admission_at() const {
+  return phase() == CommitPoint::Phase::solo ? near_since_.plus_ms(hold_down_ms_)
+                                             : Instant::never();
+}
+
+}  // namespace tandemq

@@ -1,0 +1,28 @@
+#include "replication/follower_check.hpp"
+
+namespace tandemq {
+
+std::optional<FollowerRefusal> follower_refusal(const Hello& hello) {
+  if (hello.is_primary)
+    return FollowerRefusal{Refused::Why::superseded,
+                           "your term is over: a newer one has begun here"};
+  if (hello.feature_level < kFeatureLevel)
+    return FollowerRefusal{Refused::Why::feature_level,
+                           "this cluster is at feature level " + std::to_string(kFeatureLevel) +
+                               ", yours is " + std::to_string(hello.feature_level) +
+                               ": upgrade that node"};
+  return std::nullopt;
+}
+
+CatchUp catch_up_of(const Hello& hello, const TermHistory& terms, const Position& end,
+                    Lsn first_lsn) {
+  using Way = Welcome::Way;
+  if (hello.wants_snapshot) return {Way::snapshot, hello.end.lsn};
+  const Lsn fork = fork_of(terms, end, hello.history, hello.end);
+  if (fork + 1 < first_lsn) return {Way::snapshot, fork};
+  if (fork == hello.end.lsn) return {Way::stream, fork + 1};
+  // What the follower's tables hold cannot be undone, so it is not cut off.
+  return {fork >= hello.tables_at ? Way::cut : Way::snapshot, fork};
+}
+
+}  // namespace tandemq

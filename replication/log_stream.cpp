@@ -1,0 +1,218 @@
+#include "replication/log_stream.hpp"
+
+#include "base/ensure.hpp"
+#include "replication/follower_check.hpp"
+
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::uint64_t kWindowBytes = 8U << 20U;  // Sent and not received.
+constexpr std::uint64_t kPieceBytes = 1U << 20U;   // Of the log, about, a frame.
+constexpr std::uint64_t kNearBytes = 1U << 20U;
+
+}  // namespace
+
+LogStream::LogStream(const State& state, Term term, std::uint64_t seed,
+                     std::uint64_t snapshot_bytes_per_s, const Parts& parts)
+    : state_(state),
+      term_(term),
+      log_(parts.log),
+      quorum_(parts.quorum),
+      output_(parts.output),
+      snapshot_(seed, snapshot_bytes_per_s) {}
+
+// ---------------------------------------------------------------- the beginning
+
+void LogStream::begin(const Hello& hello, Lsn first_lsn, Instant now) {
+  ++link_;
+  forget_requests();
+  chain_ = hello.end.chain;
+  progress_ = hello.snapshot;
+  sent_.clear();
+  unreceived_bytes_ = 0;
+  acknowledged_ = {};
+  has_acknowledged_ = false;
+  phase_ = Phase::probing;
+  const CatchUp catch_up = catch_up_of(hello, state_.terms(), log_.end(), first_lsn);
+  if (catch_up.way == Welcome::Way::cut) return welcome(catch_up.way, catch_up.lsn);
+  if (catch_up.way == Welcome::Way::snapshot) return begin_snapshot(catch_up.lsn, now);
+  next_ = catch_up.lsn;
+  if (next_ > log_.end().lsn) return stream_or_replace(log_.end().chain == chain_, now);
+  const std::vector<std::string> records = log_.read(next_, 1);
+  if (!records.empty()) return compare_chain(records.front(), now);
+  request(ReadLog{next_, 1});
+}
+
+// The record behind the end of the standby's log says what must stand before it.
+void LogStream::compare_chain(const std::string& next_record, Instant now) {
+  const auto opened = open_record(next_record);
+  stream_or_replace(opened && opened->previous_chain == chain_, now);
+}
+
+void LogStream::stream_or_replace(bool is_same_log, Instant now) {
+  if (!is_same_log) {
+    output_.alarms.push_back("the standby's log differs at position " + std::to_string(next_ - 1) +
+                             ", where it should be the same: it gets an image; please report this");
+    return begin_snapshot(0, now);
+  }
+  welcome(Welcome::Way::stream, next_);
+  acknowledged_.received = next_ - 1;
+  phase_ = Phase::catching_up;
+  if (snapshot_.release()) request(DropSnapshot{});
+  send_records();
+}
+
+void LogStream::begin_snapshot(Lsn fork, Instant now) {
+  phase_ = Phase::snapshot;
+  welcome(Welcome::Way::snapshot, fork);
+  request(snapshot_.begin(progress_, now));
+}
+
+void LogStream::welcome(Welcome::Way way, Lsn lsn) {
+  output_.frames.emplace_back(
+      Welcome{kFeatureLevel, term_, way, lsn, log_.end(), quorum_.committed()});
+}
+
+void LogStream::end(Instant now) {
+  ++link_;
+  forget_requests();
+  if (is_followed()) resumes_at_ = acknowledged_.received + 1;
+  phase_ = Phase::absent;
+  snapshot_.disconnected(now);
+}
+
+// ---------------------------------------------------------------- records
+
+void LogStream::send_records() {
+  if (!sends_log()) return;
+  while (next_ <= log_.end().lsn && unreceived_bytes_ < kWindowBytes) {
+    std::vector<std::string> records = log_.read(next_, kPieceBytes);
+    if (records.empty()) {
+      phase_ = Phase::catching_up;
+      // What the disk has not taken yet cannot be read back.
+      if (!is_reading_ && next_ <= quorum_.written()) request(ReadLog{next_, kPieceBytes});
+      return;
+    }
+    send(std::move(records));
+  }
+  if (next_ <= log_.end().lsn) return;
+  phase_ = Phase::streaming;
+  snapshot_.caught_up();
+}
+
+void LogStream::send(std::vector<std::string>&& records) {
+  std::uint64_t bytes = 0;
+  for (const std::string& record : records) bytes += record.size();
+  const Lsn first = next_;
+  next_ += records.size();
+  sent_.push_back({next_ - 1, bytes});
+  unreceived_bytes_ += bytes;
+  output_.frames.emplace_back(
+      Records{first, quorum_.committed(), quorum_.needs_standby_flush(), std::move(records)});
+}
+
+bool LogStream::acknowledge(const Durable& durable) {
+  if (durable.received >= next_ || durable.written > durable.received ||
+      durable.flushed > durable.written)
+    return false;
+  acknowledged_ = durable;
+  has_acknowledged_ = true;
+  while (!sent_.empty() && sent_.front().last <= durable.received) {
+    unreceived_bytes_ -= sent_.front().bytes;
+    sent_.pop_front();
+  }
+  return true;
+}
+
+bool LogStream::is_near() const {
+  return phase_ == Phase::streaming && has_acknowledged_ && unreceived_bytes_ <= kNearBytes;
+}
+
+// ---------------------------------------------------------------- what the shell reads
+
+void LogStream::request(FeedRequest::What what) {
+  ENSURE(!is_reading_, "one request at a time");
+  is_reading_ = !std::holds_alternative<DropSnapshot>(what);
+  output_.requests.push_back({link_, std::move(what)});
+}
+
+// A DropSnapshot stays: without it the shell would hold the snapshot for ever.
+void LogStream::forget_requests() {
+  is_reading_ = false;
+  std::erase_if(output_.requests,
+                [](const auto& one) { return !std::holds_alternative<DropSnapshot>(one.what); });
+}
+
+Result<void> LogStream::answer(FeedAnswer&& answer, Instant now) {
+  if (answer.link != link_ || phase_ == Phase::absent) return {};
+  is_reading_ = false;
+  if (auto* piece = std::get_if<LogPiece>(&answer.what)) {
+    if (auto received = receive_piece(std::move(*piece), now); !received) return received;
+  } else if (auto* begin = std::get_if<SnapshotBegin>(&answer.what)) {
+    snapshot_.opened(*begin, progress_ ? progress_->rows : 0);
+    output_.frames.emplace_back(*begin);
+  } else if (auto* rows = std::get_if<SnapshotRows>(&answer.what)) {
+    snapshot_.sent(*rows, now);
+    output_.frames.emplace_back(std::move(*rows));
+  } else if (auto* end = std::get_if<SnapshotEnd>(&answer.what)) {
+    snapshot_.sent_all();
+    output_.frames.emplace_back(*end);
+  } else {
+    const std::string why = "it cannot be read: " + std::get<ReadFailed>(answer.what).why;
+    output_.alarms.push_back("replication: " + why);
+    return failure(why);
+  }
+  request_rows(now);
+  return {};
+}
+
+Result<void> LogStream::receive_piece(LogPiece&& piece, Instant now) {
+  if (phase_ == Phase::probing) {
+    if (piece.records.empty()) {
+      begin_snapshot(next_ - 1, now);
+    } else {
+      compare_chain(piece.records.front(), now);
+    }
+    return {};
+  }
+  if (piece.records.empty()) return failure("the log that the standby needs is gone");
+  if (phase_ == Phase::catching_up && piece.from == next_) send(std::move(piece.records));
+  send_records();
+  return {};
+}
+
+void LogStream::request_rows(Instant now) {
+  if (phase_ != Phase::snapshot || is_reading_) return;
+  if (const auto rows = snapshot_.next_request(now)) request(*rows);
+}
+
+// ---------------------------------------------------------------- what is kept
+
+void LogStream::expire(Instant now) {
+  if (snapshot_.expire(now)) request(DropSnapshot{});
+}
+
+Instant LogStream::next_due(Instant now) const {
+  if (phase_ == Phase::absent) return snapshot_.expires_at();
+  const bool waits = phase_ == Phase::snapshot && snapshot_.next_rows_at() > now;
+  return waits ? snapshot_.next_rows_at() : Instant::never();
+}
+
+Lsn LogStream::needed_from() const {
+  switch (phase_) {
+    case Phase::absent:
+      return snapshot_.keeps_log() ? snapshot_.log_needed_from() : resumes_at_;
+    case Phase::snapshot:
+      return snapshot_.log_needed_from();
+    case Phase::probing:
+      return next_;
+    case Phase::catching_up:
+    case Phase::streaming:
+      return acknowledged_.received + 1;
+  }
+  return UINT64_MAX;
+}
+
+}  // namespace tandemq

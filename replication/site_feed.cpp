@@ -1,0 +1,233 @@
+#include "replication/site_feed.hpp"
+
+#include "replication/follower_check.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+// A slow line moves a frame in less than the follower waits for the next one.
+constexpr std::uint64_t kSitePieceBytes = 64U << 10U;
+constexpr std::uint64_t kSiteWindowBytes = 4U << 20U;  // Sent and not received.
+constexpr std::size_t kSitePieces = 64;                // Of a snapshot, sent and not taken.
+constexpr std::int64_t kSitePingEvery_ms = 200;
+constexpr std::int64_t kSiteSilent_ms = 10'000;
+constexpr std::int64_t kSiteKept_ms = 600'000;  // After the link was lost: log and snapshot.
+
+}  // namespace
+
+SiteFeed::SiteFeed(const Store& store, Lead lead)
+    : store_(store), lead_(std::move(lead)), source_(store) {
+  snapshot_.snapshot = lead_.seed;
+}
+
+// ---------------------------------------------------------------- the link
+
+void SiteFeed::connected(const Hello& hello, Lsn committed, Instant now) {
+  frames_.clear();
+  hang_up_.reset();
+  sent_.clear();
+  pieces_.clear();
+  unreceived_bytes_ = 0;
+  pings_ = 0;
+  pinged_at_ = now;
+  committed_ = in_sync_at_ = std::min(committed, store_.last_lsn());
+  status_ = {true, false, false, hello.end.lsn, now, 0};
+  begin(hello);
+  advance(committed, now);
+}
+
+void SiteFeed::begin(const Hello& hello) {
+  if (lead_.term < hello.term_seen) {
+    status_.newer_term = hello.term_seen.counter;
+    return refuse(Refused::Why::not_primary,
+                  "this node leads, too, in an older term: one of the two sites has to stop");
+  }
+  if (auto refusal = follower_refusal(hello)) return refuse(refusal->why, std::move(refusal->text));
+  const CatchUp catch_up =
+      catch_up_of(hello, lead_.terms, Position{lead_.term, committed_, 0}, store_.first_lsn());
+  if (catch_up.way == Welcome::Way::cut) return welcome(Welcome::Way::cut, catch_up.lsn);
+  if (catch_up.way == Welcome::Way::snapshot) return begin_snapshot(hello, catch_up.lsn);
+  if (!continues(hello)) return begin_snapshot(hello, 0);
+  welcome(Welcome::Way::stream, catch_up.lsn);
+  next_ = catch_up.lsn;
+  phase_ = Phase::streaming;
+  holds_log_ = false;
+  drop_snapshot();
+}
+
+// Whether the log up to the follower's end is the same here: a record names the chain before it.
+bool SiteFeed::continues(const Hello& hello) const {
+  const Lsn end = hello.end.lsn;
+  const bool has_next = end < store_.last_lsn();
+  std::optional<std::uint64_t> chain;
+  const auto read = store_.read(has_next ? end + 1 : end, [&](Lsn, ByteView bytes) {
+    if (const auto record = open_record(bytes))
+      chain = has_next ? record->previous_chain : record->position.chain;
+    return false;
+  });
+  return read && chain == hello.end.chain;
+}
+
+void SiteFeed::welcome(Welcome::Way way, Lsn lsn) {
+  frames_.emplace_back(Welcome{kFeatureLevel, lead_.term, way, lsn,
+                               Position{lead_.term, committed_, 0}, committed_});
+}
+
+void SiteFeed::refuse(Refused::Why why, const std::string& text) {
+  frames_.emplace_back(Refused{why, lead_.term, Position{lead_.term, committed_, 0}, text});
+  hang_up("refused: " + text);
+}
+
+void SiteFeed::hang_up(std::string why) {
+  hang_up_ = std::move(why);
+}
+
+void SiteFeed::disconnected(Instant now) {
+  phase_ = Phase::absent;
+  status_.connected = status_.takes_snapshot = false;
+  absent_since_ = now;
+  frames_.clear();
+}
+
+void SiteFeed::take(const Frame& frame, Instant now) {
+  status_.heard_at = now;
+  if (const auto* durable = std::get_if<Durable>(&frame)) {
+    on(*durable);
+  } else if (const auto* taken = std::get_if<SnapshotTaken>(&frame)) {
+    while (!pieces_.empty() && pieces_.front() <= taken->rows) pieces_.pop_front();
+  } else if (const auto* differs = std::get_if<Differs>(&frame)) {
+    hang_up("it differs at position " + std::to_string(differs->lsn) + ": " + differs->text +
+            ": it gets an image; please report this");
+  } else {
+    hang_up("it has sent a frame that a follower does not send");
+  }
+}
+
+void SiteFeed::on(const Durable& durable) {
+  if (phase_ != Phase::streaming) return;
+  status_.received = std::max(status_.received, std::min(durable.received, next_ - 1));
+  while (!sent_.empty() && sent_.front().last <= status_.received) {
+    unreceived_bytes_ -= sent_.front().bytes;
+    sent_.pop_front();
+  }
+  if (status_.in_sync || status_.received < in_sync_at_) return;
+  status_.in_sync = true;
+  pinged_at_ = Instant{};  // It learns that at once.
+}
+
+// ---------------------------------------------------------------- what it gets
+
+void SiteFeed::advance(Lsn committed, Instant now) {
+  // What the disk has not taken yet cannot be read back.
+  committed_ = std::max(committed_, std::min(committed, store_.last_lsn()));
+  if (status_.connected && ms_between(status_.heard_at, now) >= kSiteSilent_ms)
+    return hang_up("it has not answered for " + std::to_string(kSiteSilent_ms / 1'000) + " s");
+  if (is_forgotten(now)) {
+    holds_log_ = false;
+    drop_snapshot();
+  }
+  if (phase_ == Phase::absent) return;
+  phase_ == Phase::snapshot ? send_snapshot(now) : send_records();
+  if (ms_between(pinged_at_, now) < kSitePingEvery_ms) return;
+  pinged_at_ = now;
+  frames_.emplace_back(Ping{committed_, status_.in_sync, ++pings_});
+}
+
+void SiteFeed::send_records() {
+  while (next_ <= committed_ && unreceived_bytes_ < kSiteWindowBytes) {
+    const auto answer = source_.read({0, ReadLog{next_, kSitePieceBytes}});
+    const auto* const piece = std::get_if<LogPiece>(&answer->what);
+    if (piece == nullptr) return hang_up("the log cannot be read");
+    if (piece->records.empty()) return hang_up("the log that it needs is gone");
+    Records records{next_, committed_, false, piece->records};
+    records.records.resize(std::min<std::size_t>(records.records.size(), committed_ - next_ + 1));
+    std::uint64_t bytes = 0;
+    for (const std::string& record : records.records) bytes += record.size();
+    next_ += records.records.size();
+    sent_.push_back({next_ - 1, bytes});
+    unreceived_bytes_ += bytes;
+    frames_.emplace_back(std::move(records));
+  }
+}
+
+void SiteFeed::begin_snapshot(const Hello& hello, Lsn fork) {
+  welcome(Welcome::Way::snapshot, fork);
+  const bool resumes =
+      snapshot_open_ && hello.snapshot && hello.snapshot->snapshot == snapshot_.snapshot;
+  const std::uint64_t number = resumes ? snapshot_.snapshot : snapshot_.snapshot + 1;
+  auto answer = source_.read(
+      {0, OpenSnapshot{number, resumes ? hello.snapshot : std::optional<SnapshotProgress>()}});
+  const auto* const begun = std::get_if<SnapshotBegin>(&answer->what);
+  if (begun == nullptr)
+    return hang_up("no image can be made: " + std::get<ReadFailed>(answer->what).why);
+  snapshot_ = *begun;
+  snapshot_rows_ = snapshot_.resumed ? hello.snapshot->rows : 0;
+  snapshot_open_ = holds_log_ = status_.takes_snapshot = true;
+  snapshot_sent_ = false;
+  phase_ = Phase::snapshot;
+  frames_.emplace_back(snapshot_);
+}
+
+void SiteFeed::send_snapshot(Instant now) {
+  while (!snapshot_sent_ && pieces_.size() < kSitePieces && now >= snapshot_next_at_) {
+    auto answer = source_.read({0, ReadSnapshot{kSitePieceBytes}});
+    if (const auto* end = std::get_if<SnapshotEnd>(&answer->what)) {
+      frames_.emplace_back(*end);
+      snapshot_sent_ = true;
+    } else if (auto* rows = std::get_if<SnapshotRows>(&answer->what)) {
+      std::uint64_t bytes = 0;
+      for (const auto& row : rows->rows) bytes += row.first.size() + row.second.size();
+      if (lead_.image_bytes_per_s > 0)
+        snapshot_next_at_ =
+            std::max(snapshot_next_at_, now)
+                .plus_ms(static_cast<std::int64_t>(bytes * 1'000 / lead_.image_bytes_per_s));
+      snapshot_rows_ += rows->rows.size();
+      pieces_.push_back(snapshot_rows_);
+      frames_.emplace_back(std::move(*rows));
+    } else {
+      return hang_up("the image cannot be read");
+    }
+  }
+}
+
+void SiteFeed::drop_snapshot() {
+  if (std::exchange(snapshot_open_, false)) source_.read({0, DropSnapshot{}});
+}
+
+// ---------------------------------------------------------------- what it needs
+
+Lsn SiteFeed::needed_from() const {
+  if (status_.newer_term != 0) return UINT64_MAX;
+  return holds_log_ ? snapshot_.at.lsn + 1 : status_.received + 1;
+}
+
+SiteFeed::Lag SiteFeed::lag(Instant now) const {
+  if (status_.received >= committed_) return {};
+  Lag lag;
+  lag.records = committed_ - status_.received;
+  const Lsn first = store_.first_lsn();
+  const Lsn count = std::max<Lsn>(store_.last_lsn() + 1 - first, 1);
+  lag.bytes = store_.log_bytes() / count * lag.records;
+  static_cast<void>(store_.read(std::max(first, status_.received + 1), [&](Lsn, ByteView bytes) {
+    if (const auto record = open_record(bytes)) lag.ms = ms_between(record->at, now);
+    return false;
+  }));
+  return lag;
+}
+
+bool SiteFeed::is_forgotten(Instant now) const {
+  return !status_.connected && ms_between(absent_since_, now) >= kSiteKept_ms;
+}
+
+std::vector<Frame> SiteFeed::take_frames() {
+  return std::exchange(frames_, {});
+}
+
+std::optional<std::string> SiteFeed::take_hang_up() {
+  return std::exchange(hang_up_, std::nullopt);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,113 @@
+// SiteFeed: sends the log to a follower at another site. It reads records and snapshots from the
+// store, on a thread that the core never waits for. Only committed records are sent, so a follower
+// never has a record that the pair takes back. No commit waits for a follower.
+//
+// It speaks the protocol of a standby, and core/standby is the other side. It never offers the
+// lead. There is one for each follower. It outlives the link for ten minutes, so that a full sync
+// goes on where the link broke. Never reads a clock. Pure over the Store; one thread.
+#pragma once
+
+#include "replication/feed_source.hpp"
+#include "replication/protocol.hpp"
+#include "store/store.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+class SiteFeed {
+ public:
+  // The term that this node leads in, and those before it.
+  struct Lead {
+    Term term;
+    TermHistory terms;
+    std::uint64_t seed = 0;               // Of the numbers of snapshots.
+    std::uint64_t image_bytes_per_s = 0;  // 0: no limit.
+  };
+  struct Status {
+    bool connected = false;
+    // It has received everything that was committed when it connected, so it may be promoted.
+    bool in_sync = false;
+    bool takes_snapshot = false;
+    Lsn received = 0;              // The end of its log, as far as it has said.
+    Instant heard_at;              // Zero: never.
+    std::uint64_t newer_term = 0;  // It leads in this one: an operator has promoted it. 0: no.
+  };
+
+  struct Lag {  // What is committed and not there.
+    std::uint64_t records = 0;
+    std::uint64_t bytes = 0;  // About.
+    std::int64_t ms = 0;      // The age of the oldest of them.
+  };
+
+  SiteFeed(const Store& store, Lead lead);
+
+  void connected(const Hello& hello, Lsn committed, Instant now);
+  void take(const Frame& frame, Instant now);
+  void disconnected(Instant now);
+  // Now and then, and when more is committed: sends what the follower can take.
+  void advance(Lsn committed, Instant now);
+
+  [[nodiscard]] std::vector<Frame> take_frames();
+  // The link is to be closed, after the frames: why, for the log.
+  [[nodiscard]] std::optional<std::string> take_hang_up();
+
+  [[nodiscard]] const Status& status() const { return status_; }
+  [[nodiscard]] Lag lag(Instant now) const;  // Reads a record.
+  // The log is needed from here on, as far as replication.log_bytes_max allows, and so many bytes
+  // more.
+  [[nodiscard]] Lsn needed_from() const;
+  [[nodiscard]] std::uint64_t log_allowance() const { return holds_log_ ? snapshot_.bytes : 0; }
+  // Nothing is kept for it any more.
+  [[nodiscard]] bool is_forgotten(Instant now) const;
+
+ private:
+  enum class Phase : std::uint8_t { absent, snapshot, streaming };
+  struct Sent {
+    Lsn last = 0;
+    std::uint64_t bytes = 0;
+  };
+
+  void begin(const Hello& hello);
+  [[nodiscard]] bool continues(const Hello& hello) const;
+  void welcome(Welcome::Way way, Lsn lsn);
+  void refuse(Refused::Why why, const std::string& text);
+  void begin_snapshot(const Hello& hello, Lsn fork);
+  void send_snapshot(Instant now);
+  void send_records();
+  void on(const Durable& durable);
+  void hang_up(std::string why);
+  void drop_snapshot();
+
+  const Store& store_;
+  const Lead lead_;
+  FeedSource source_;
+  Status status_;
+  Phase phase_ = Phase::absent;
+  Lsn committed_ = 0;
+  Lsn in_sync_at_ = 0;  // What was committed when it connected.
+
+  Lsn next_ = 0;           // The next record to send.
+  std::deque<Sent> sent_;  // And not received, frame by frame.
+  std::uint64_t unreceived_bytes_ = 0;
+  Instant pinged_at_;
+  std::uint64_t pings_ = 0;
+  Instant absent_since_;
+
+  SnapshotBegin snapshot_;      // The last one.
+  bool snapshot_open_ = false;  // A snapshot is held for it.
+  bool snapshot_sent_ = false;
+  bool holds_log_ = false;            // What is behind the snapshot is still needed.
+  std::deque<std::uint64_t> pieces_;  // Rows up to the end of each piece that is not taken.
+  std::uint64_t snapshot_rows_ = 0;
+  Instant snapshot_next_at_;
+
+  std::vector<Frame> frames_;
+  std::optional<std::string> hang_up_;
+};
+
+}  // namespace tandemq

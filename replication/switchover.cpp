@@ -1,0 +1,47 @@
+#include "replication/switchover.hpp"
+
+#include <utility>
+
+namespace tandemq {
+
+void Switchover::begin(Instant now) {
+  phase_ = Phase::draining;
+  began_at_ = now;
+  failure_.reset();
+}
+
+bool Switchover::receive(const HandOver& message) {
+  if (message.say == HandOver::Say::asked) {
+    is_requested_ = true;
+    return true;
+  }
+  if (phase_ != Phase::offered) return false;
+  if (message.say == HandOver::Say::taken) {
+    phase_ = Phase::accepted;
+    successor_begin_ = message.end;
+    return true;
+  }
+  if (message.say != HandOver::Say::declined) return false;
+  phase_ = Phase::none;
+  failure_ = "The standby does not lead: " + message.text;
+  return true;
+}
+
+void Switchover::fail(const std::string& why) {
+  if (phase_ == Phase::draining) {
+    phase_ = Phase::none;
+    failure_ = "This node leads as before: " + why + ".";
+  } else if (phase_ == Phase::offered) {
+    failure_ = "Whether the standby leads now is not known, so it is asked: " + why + ".";
+  }
+}
+
+bool Switchover::take_request() {
+  return std::exchange(is_requested_, false);
+}
+
+std::optional<std::string> Switchover::take_failure() {
+  return std::exchange(failure_, std::nullopt);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,33 @@
+// console_callbacks: what the web console asks of the node: who may use it. Plain values; the ports
+// are called on threads of the HTTP server, several at a time.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include <tl/expected.hpp>
+
+namespace tandemq {
+
+struct ConsoleSession {
+  std::string token;
+  std::string user;         // The system user that ran `tandemqctl console`.
+  bool may_change = false;  // An operator; otherwise a viewer.
+  std::int64_t ends_at_ms = 0;
+};
+
+struct ConsoleRefusal {
+  enum class Why : std::uint8_t { denied, paused, no_answer };
+  Why why{};
+  std::string text;  // A sentence.
+};
+
+struct ConsoleCallbacks {
+  using Answer = tl::expected<ConsoleSession, ConsoleRefusal>;
+  // `address`: "192.0.2.7:50123".
+  std::function<Answer(const std::string& code, const std::string& address)> log_in;
+  std::function<Answer(const std::string& token, const std::string& address)> find;
+};
+
+}  // namespace tandemq

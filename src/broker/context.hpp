@@ -1,0 +1,142 @@
+// BrokerContext: all that the rules of the broker work on, in groups of what changes together. The
+// State is replicated, and only Step::apply() changes it. Everything else ends with the process.
+// What each message needs comes first in its group. Owned by Broker; core thread.
+#pragma once
+
+#include "base/shared_text.hpp"
+#include "base/timers.hpp"
+#include "broker/admission.hpp"
+#include "broker/audit.hpp"
+#include "broker/client_notes.hpp"
+#include "broker/connect_queue.hpp"
+#include "broker/connection.hpp"
+#include "broker/counters.hpp"
+#include "broker/drops.hpp"
+#include "broker/ending.hpp"
+#include "broker/history.hpp"
+#include "broker/limit_hits.hpp"
+#include "broker/logins.hpp"
+#include "broker/memory_pressure.hpp"
+#include "broker/policy.hpp"
+#include "broker/queue_levels.hpp"
+#include "broker/resume_state.hpp"
+#include "broker/site.hpp"
+#include "broker/subscribe.hpp"
+#include "broker/sys.hpp"
+#include "broker/targets.hpp"
+#include "broker/topic_meter.hpp"
+#include "broker/trace.hpp"
+#include "broker/unmatched.hpp"
+#include "session/state.hpp"
+
+#include <compare>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+
+// What a timer is about; its handler checks whether it still holds.
+struct Due {
+  enum class Kind : std::uint8_t {
+    connect_timeout,  // A connection must have sent CONNECT by now.
+    keep_alive,       // A connection must have sent something.
+    login,            // The token of a connection expires.
+    blocked,          // A publisher waits for room in a queue.
+    refusal,          // The answer to a wrong login has waited long enough; name says why.
+    session,          // A session may have expired.
+    will,             // The will of a client may be due.
+    retained,         // A retained message may have expired.
+    sys,              // $SYS topics are published.
+    resumption,       // The next page of StateResumption.
+    connects,         // CONNECTs wait in the ConnectQueue.
+  };
+  Kind kind{};
+  std::uint64_t subject = 0;  // Connection or session.
+  SharedText name;            // Client id of a will, topic of a retained message.
+
+  auto operator<=>(const Due&) const = default;
+};
+
+// The clients that are connected, and those that want to be.
+struct Clients {
+  explicit Clients(const ListenerLimits& limits) : admission(limits) {}
+
+  Connections connections;
+  Admission admission;
+  ConnectQueue connect_queue;
+  std::vector<ConnectionId> accepted;  // In this batch, for the log.
+};
+
+// Working memory of route(), and what it remembers from message to message.
+struct Routing {
+  Matches matches;
+  TargetList targets;
+  std::vector<std::pair<DropReason, MessageRef>> dead_letters;     // Published after the step.
+  std::unordered_map<std::uint64_t, std::uint32_t> share_cursors;  // Round robin, by group key.
+};
+
+// What is short (disk, memory, room in queues), and the publishers that wait for it.
+struct Backpressure {
+  bool disk_low = false;   // Nothing new is taken that has to be stored.
+  bool room_made = false;  // A queue has shrunk since `blocked` were tried last.
+  MemoryPressure memory;
+  std::vector<ConnectionId> held;     // Not read from for lack of memory.
+  std::vector<ConnectionId> blocked;  // They wait for a full queue, the first one longest.
+};
+
+// Timers, and the times that they are set by.
+struct Deadlines {
+  Timers<Due> timers;
+  std::map<Due, Instant> watched;  // When the earliest timer of Step::watch() is set.
+  Instant wills_wait_until;        // The end of mqtt.will_grace_s, see broker/will.hpp.
+};
+
+// Work that is too long for one step. Each tick does another page of it.
+struct OngoingWork {
+  std::deque<ConnectionId> sending;                 // Clients with more messages to get.
+  LeavingSessions leaving;                          // Sessions that end or change hands.
+  std::map<ConnectionId, Subscribing> subscribing;  // Packets with very many filters.
+  std::optional<StateResumption> resumption;        // After a start or a promotion.
+  std::vector<ConnectionId> fetching;               // Clients whose messages are read from disk.
+  std::uint64_t next_fetch = 1;                     // Number of the next request for bodies.
+};
+
+// What operators see of the broker.
+struct Telemetry {
+  Counters counters;
+  Trace trace;
+  TopicMeter topic_meter;
+  History history;
+  QueueLevels queue_levels;
+  Drops drops;
+  Audit audit;
+  LimitHits limit_hits;
+  Unmatched unmatched;
+  ClientNotes notes;
+  SysState sys;
+  Instant started_at;  // Zero until the first step.
+};
+
+struct BrokerContext {
+  BrokerContext(State& state_, const Config& config, std::shared_ptr<const Access> access)
+      : state(state_), policy(config, std::move(access)), clients(policy.limits) {}
+
+  State& state;
+  BrokerPolicy policy;
+  Clients clients;
+  Routing routing;
+  Backpressure backpressure;
+  Deadlines deadlines;
+  OngoingWork ongoing;
+  Logins logins;
+  Sites sites;
+  Telemetry telemetry;
+};
+
+}  // namespace tandemq

@@ -1,0 +1,41 @@
+#include "broker/denied_subscriptions.hpp"
+
+#include "broker/audit.hpp"
+#include "broker/step.hpp"
+
+namespace tandemq {
+
+void DeniedSubscriptions::forget(SessionId session) {
+  if (index(session) >= known_.size()) return;
+  known_[index(session)] = false;
+  filters_.erase(session);
+}
+
+const DeniedSubscriptions::Filters* DeniedSubscriptions::of(const Step& step,
+                                                            const Session& session) {
+  if (!step.context.policy.access->has_rules()) return nullptr;
+  const std::size_t i = index(session.id);
+  if (known_.size() <= i) known_.resize(i + 1);
+  if (!known_[i]) {
+    known_[i] = true;
+    const Connection* connection = step.context.clients.connections.of(session.id);
+    for (const std::string& filter : session.filters) {
+      if (is_granted(step.context, session, connection, Action::subscribe, filter)) continue;
+      filters_[session.id].push_back(filter);
+      audit_revoked(step, session, filter);
+    }
+  }
+  if (filters_.empty()) return nullptr;
+  const auto found = filters_.find(session.id);
+  return found == filters_.end() ? nullptr : &found->second;
+}
+
+bool is_granted(const BrokerContext& context, const Session& session, const Connection* connection,
+                Action action, std::string_view topic) {
+  if (connection != nullptr)
+    return context.policy.access->check(connection->identity(), action, topic).allowed;
+  return context.policy.access->may_while_away({session.client_id, session.user_name}, action,
+                                               topic);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,111 @@
+// BrokerPolicy: the configuration, and all that the broker derives from it. A reload replaces it as
+// a whole; until then all but `denied` is read only. Owned by BrokerContext; core thread.
+#pragma once
+
+#include "access/access.hpp"
+#include "access/rule_tree.hpp"
+#include "base/commit_level.hpp"
+#include "broker/denied_subscriptions.hpp"
+#include "config/ack_rule.hpp"
+#include "config/config.hpp"
+#include "config/listener_limits.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+
+// A setting that rules can change for single topics. The first rule that matches counts, in the
+// order in which they were added.
+template <class Value>
+class TopicChoice {
+ public:
+  void add(std::string_view filter, Value value) {
+    tree_.add_topic(filter, RuleKind::read, static_cast<std::uint32_t>(values_.size()));
+    values_.push_back(value);
+  }
+  [[nodiscard]] Value find(std::string_view topic, Value otherwise) const {
+    return values_.empty() ? otherwise : look_up(topic, otherwise);
+  }
+
+ private:
+  [[nodiscard]] Value look_up(std::string_view topic, Value otherwise) const {
+    RuleHits hits;
+    tree_.match(topic, {}, hits);
+    return hits.read == RuleHits::kNoLine ? otherwise : values_[hits.read];
+  }
+
+  RuleTree tree_;  // Its lines are indices of values_.
+  std::vector<Value> values_;
+};
+
+// What the acknowledgement of a PUBLISH waits for. A rule for its topic comes first, then one for
+// its user, its listener and the node. Of several rules for topics the first that matches counts.
+// It is about PUBACK and PUBREC; a PUBCOMP ends a handshake that a failover must not repeat, so it
+// waits at least for the level of the node.
+class AckPolicy {
+ public:
+  enum class By : std::uint8_t { node, listener, user };
+  struct Choice {
+    CommitLevel level{};
+    By by = By::node;
+  };
+
+  explicit AckPolicy(const Config& config);
+
+  // Of a client, whatever it publishes to. `listener` is its URL.
+  [[nodiscard]] Choice of_client(std::string_view listener, std::string_view user) const;
+  // Of a message, whose client has this level.
+  [[nodiscard]] CommitLevel of_topic(std::string_view topic, CommitLevel of_client) const {
+    return of_topics_.find(topic, of_client);
+  }
+
+ private:
+  using Levels = std::unordered_map<std::string, CommitLevel, TextHash, std::equal_to<>>;
+
+  CommitLevel of_node_;
+  Levels of_listeners_;
+  Levels of_users_;
+  TopicChoice<CommitLevel> of_topics_;
+};
+
+// What to do with a message when the queue of a receiver is full: a rule for its topic (queue_full)
+// comes before the one for all (limits.queue_full).
+class QueueFullPolicy {
+ public:
+  explicit QueueFullPolicy(const Config& config) : usual_(config.limits.queue_full) {
+    for (const QueueFullRule& rule : config.queue_full_rules) topics_.add(rule.filter, rule.policy);
+  }
+  [[nodiscard]] QueueFull of_topic(std::string_view topic) const {
+    return topics_.find(topic, usual_);
+  }
+
+ private:
+  QueueFull usual_;
+  TopicChoice<QueueFull> topics_;
+};
+
+struct BrokerPolicy {
+  BrokerPolicy(const Config& config_, std::shared_ptr<const Access> access_)
+      : access(std::move(access_)),
+        level(node_level(config_)),
+        ack(config_),
+        queue_full(config_),
+        limits(config_),
+        config(config_) {}
+
+  std::shared_ptr<const Access> access;
+  DeniedSubscriptions denied;  // By `access`.
+  CommitLevel level;           // Of everything without a rule of its own.
+  AckPolicy ack;
+  QueueFullPolicy queue_full;
+  ListenerLimits limits;  // A connection refers to those of its listener.
+  Config config;
+};
+
+}  // namespace tandemq

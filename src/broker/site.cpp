@@ -1,0 +1,170 @@
+#include "broker/site.hpp"
+
+#include "access/digest.hpp"
+#include "base/checksum.hpp"
+#include "broker/operate.hpp"
+#include "broker/problem_notes.hpp"
+#include "mqtt/via.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+// Those that are not in the log pass by at once, or are lost with their path.
+constexpr std::size_t kPassingMax = 65'536;
+constexpr std::int64_t kPassingMax_ms = 600'000;
+constexpr std::size_t kDigestedBytes = 65'536;  // Of a payload: a large one must not stop the core.
+
+bool is_via(const mqtt::Property& one) {
+  return one.id == mqtt::PropertyId::user_property && one.text == mqtt::kViaProperty;
+}
+
+bool claims(const mqtt::Connect& packet, std::string_view property) {
+  const auto& list = packet.properties.list();
+  return std::any_of(list.begin(), list.end(), [property](const mqtt::Property& one) {
+    return one.id == mqtt::PropertyId::user_property && one.text == property;
+  });
+}
+
+SiteDigest digest_of(std::string_view identity, const mqtt::Publish& packet) {
+  std::string bytes;
+  Writer writer(bytes);
+  writer.varint_bytes(identity);
+  writer.varint_bytes(packet.topic);
+  // Of QoS 0 it may have missed a client that is away, and not have been retained.
+  writer.u8(packet.qos == mqtt::QoS::at_most_once ? 0 : 1);
+  writer.u8(packet.retain ? 1 : 0);
+  writer.varint(packet.payload.size());
+  writer.bytes(ByteView(packet.payload).substr(0, kDigestedBytes));
+  const std::string hash = sha256(bytes);
+  Reader reader(hash);
+  const std::uint64_t high = reader.u64();
+  return {high, reader.u64()};
+}
+
+std::uint64_t content_of(const std::string& topic, const std::string& payload) {
+  return checksum(payload, checksum(topic));
+}
+
+void note_repeated(Step& step, const Connection& connection, const std::string& topic,
+                   HistoryKind what) {
+  step.record_event(what, connection.session, mqtt::ReasonCode::success, topic);
+  ++step.context.telemetry.counters.messages_repeated;
+  if (connection.origin->bridge) ++step.context.sites.repeated[connection.client_id];
+}
+
+// All copies of a message that is not in the log leave in one step, so a look at the last message
+// is enough.
+std::uint64_t id_of(BrokerContext& context, const MessageRef& message) {
+  constexpr std::uint64_t kUnlogged = 1ULL << 63U;  // Above those of the log.
+  if (message->id != MessageId::none) return number(message->id);
+  if (context.sites.last_unlogged != message) {
+    context.sites.last_unlogged = message;
+    ++context.sites.unlogged;
+  }
+  return kUnlogged + context.sites.unlogged;
+}
+
+}  // namespace
+
+bool claims_bridge(const mqtt::Connect& packet) {
+  return claims(packet, mqtt::kBridgeProperty);
+}
+
+void release_old_packet_ids(Step& step, const Connection& connection, const mqtt::Connect& packet) {
+  if (!connection.origin->bridge || !claims(packet, mqtt::kNewSessionProperty)) return;
+  // A copy: each mutation removes one.
+  const auto incoming = step.state.session(connection.session)->incoming;
+  for (const std::uint16_t packet_id : incoming)
+    step.apply(IncomingReleased{connection.session, packet_id});
+}
+
+// In the log, so that both nodes have the same one.
+void name_site(Step& step, const std::array<std::uint8_t, 16>& entropy) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string& name = step.context.sites.own;
+  if (const MessageRef known = step.state.find_retained(kBridgeSite)) {
+    name = known->payload;
+    return;
+  }
+  for (std::size_t i = name.size() / 2; i < entropy.size() / 2; ++i) {
+    name.push_back(kDigits[entropy[i] >> 4U]);
+    name.push_back(kDigits[entropy[i] & 0x0FU]);
+  }
+  Message message;
+  message.topic = kBridgeSite;
+  message.payload = name;
+  message.retain = true;
+  message.qos = mqtt::QoS::at_least_once;
+  // Without room on the disk it has another one after a restart.
+  static_cast<void>(publish_message(step, std::move(message)));
+}
+
+void note_departure(Step& step, const Message& message, SessionId publisher) {
+  const auto& targets = step.context.routing.targets.list();
+  const bool leaves = std::any_of(targets.begin(), targets.end(), [](const Target& target) {
+    return target.session->bridge || (target.connection != nullptr && target.connection->bridge);
+  });
+  if (leaves)
+    step.context.sites.loops.leaves(content_of(message.topic, message.payload), publisher,
+                                    step.now);
+}
+
+Arrival arrive(Step& step, const Connection& connection, const mqtt::Publish& packet) {
+  const auto& list = packet.properties.list();
+  // The last one: a client there may have set another one itself.
+  const auto found = std::find_if(list.rbegin(), list.rend(), is_via);
+  const auto via = found == list.rend() ? std::nullopt : mqtt::read_via(found->value);
+  if (!via) {
+    Arrival arrival;
+    arrival.repeated = step.context.sites.loops.comes_back(content_of(packet.topic, packet.payload),
+                                                           connection.session, step.now);
+    if (arrival.repeated) note_ring(step, connection, packet.topic);
+    if (arrival.repeated) note_repeated(step, connection, packet.topic, HistoryKind::returned);
+    return arrival;
+  }
+  Arrival arrival{std::make_shared<const std::string>(found->value),
+                  digest_of(via->identity, packet)};
+  const bool returned = mqtt::has_been_at(*via, step.context.sites.own);
+  arrival.repeated = returned || step.state.site_messages().contains(*arrival.digest) ||
+                     step.context.sites.passing.contains(*arrival.digest);
+  if (arrival.repeated)
+    note_repeated(step, connection, packet.topic,
+                  returned ? HistoryKind::returned : HistoryKind::repeated);
+  return arrival;
+}
+
+mqtt::Properties without_via(const mqtt::Properties& properties) {
+  mqtt::Properties others;
+  for (const mqtt::Property& one : properties.list())
+    if (!is_via(one)) others.add(one);
+  return others;
+}
+
+void take_site_message(Step& step, const SiteDigest& digest, bool logged) {
+  SiteMessages& passing = step.context.sites.passing;
+  if (!logged) {
+    passing.forget(passing.surplus(kPassingMax, step.now.plus_ms(-kPassingMax_ms)));
+    return passing.add(digest, step.now);
+  }
+  const std::uint32_t forgotten =
+      step.state.site_messages().surplus(kSiteMessagesMax, step.now.plus_ms(-kSiteMessageMax_ms));
+  step.apply(SiteMessageTaken{digest.high, digest.low, step.now, forgotten});
+}
+
+MessageRef with_via(BrokerContext& context, const MessageRef& message) {
+  const std::string& own = context.sites.own;
+  const std::string value =
+      message->via ? *message->via + " " + own
+                   : mqtt::first_via(message->published_at.ms, id_of(context, message), own);
+  auto copy = std::make_shared<Message>(*message);
+  Writer writer(copy->forwarded);
+  mqtt::write_property(
+      writer, {mqtt::PropertyId::user_property, 0, std::string(mqtt::kViaProperty), value});
+  return copy;
+}
+
+}  // namespace tandemq

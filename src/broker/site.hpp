@@ -1,0 +1,74 @@
+// Site: rules for messages from and to other sites, over a bridge of either side. Each site accepts
+// a message once, by the path on which it arrives first (mqtt/via.hpp).
+//
+// Any client may claim to be a bridge. That gives it no power over the messages of others: one is a
+// repetition only if its topic and payload are the same, too, so all that it could suppress is what
+// it has published here itself. For the same reason another site can suppress nothing.
+//
+// The window has 1,000,000 messages and 7 days: as many as a bridge queues by default, so that an
+// interrupted path delivers nothing twice when it works again. Each takes 24 to 32 bytes. A message
+// that arrives later is accepted again, because twice is better than never.
+#pragma once
+
+#include "broker/site_loops.hpp"
+#include "journal/message.hpp"
+#include "mqtt/packet.hpp"
+#include "session/site_messages.hpp"
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace tandemq {
+
+class Step;
+struct BrokerContext;
+struct Connection;
+
+inline constexpr std::size_t kSiteMessagesMax = 1'000'000;
+inline constexpr std::int64_t kSiteMessageMax_ms = 7LL * 24 * 3'600 * 1'000;
+
+// What is remembered between steps. Owned by BrokerContext; core thread.
+struct Sites {
+  std::string own;             // The name of this site; empty: it had no bridge yet.
+  SiteMessages passing;        // Received ones that are not in the log.
+  SiteLoops loops;             // Of those without a tandemq-via.
+  MessageRef last_unlogged;    // The last message to a bridge that is not in the log,
+  std::uint64_t unlogged = 0;  // and its number.
+  // Messages that a bridge of this broker has brought again, by its client id.
+  std::map<std::string, std::uint64_t, std::less<>> repeated;
+};
+
+// The client says with MQTT 5 that it is a bridge.
+bool claims_bridge(const mqtt::Connect& packet);
+// A bridge of this broker says that the other site has lost its session: the packet ids of QoS 2
+// messages from there are free again. Only now, because the earlier connection has ended: the
+// broker may have taken messages from it until then.
+void release_old_packet_ids(Step& step, const Connection& connection, const mqtt::Connect& packet);
+// Gives this broker a name among the sites, if it has none.
+void name_site(Step& step, const std::array<std::uint8_t, 16>& entropy);
+
+// What the broker learns from a PUBLISH of a bridge.
+struct Arrival {
+  std::shared_ptr<const std::string> via;  // Null: the sender does not support it.
+  std::optional<SiteDigest> digest;
+  bool repeated = false;  // It was received before, and is only acknowledged.
+};
+Arrival arrive(Step& step, const Connection& connection, const mqtt::Publish& packet);
+// Its properties without that one.
+mqtt::Properties without_via(const mqtt::Properties& properties);
+
+// The message was taken; `logged`: with a record.
+void take_site_message(Step& step, const SiteDigest& digest, bool logged);
+
+// Remembers a message if a bridge is among its Routing::targets, because it may come back.
+void note_departure(Step& step, const Message& message, SessionId publisher);
+
+// A copy for a bridge, with the property.
+MessageRef with_via(BrokerContext& context, const MessageRef& message);
+
+}  // namespace tandemq

@@ -1,0 +1,92 @@
+// Step: what Broker does for one event, timer or command. It has the BrokerContext, the time and
+// the effects, and each rule takes it as its first argument. A rule changes the State with
+// Step::apply() and sends with Step::send() or Step::deliver(), never in another way. Made for one
+// call, core thread.
+#pragma once
+
+#include "broker/context.hpp"
+#include "broker/effects.hpp"
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace tandemq {
+
+class Step {
+ public:
+  Step(BrokerContext& context_, Instant now_, Effects& effects_)
+      : context(context_), now(now_), effects(effects_), state(context_.state) {}
+
+  BrokerContext& context;
+  const Instant now;
+  Effects& effects;
+  const State& state;
+  std::size_t members_asked = 0;  // By pass_on(), see broker/share.cpp.
+
+  // Changes the State, and records the change if it is durable.
+  void apply(const Mutation& mutation);
+
+  // Sends an output. It waits if this step has recorded anything before, or if earlier outputs of
+  // the connection wait, so that what goes to one client stays in order.
+  template <class Action>
+  void send(Connection& connection, Action action) {
+    send_at(context.policy.level, connection, std::move(action));
+  }
+  // The same, with another level than the node's at which the record must be committed.
+  template <class Action>
+  void send_at(CommitLevel level, Connection& connection, Action action) {
+    Outputs& outputs = outputs_for(connection, recorded_ ? level : CommitLevel::memory);
+    outputs.list.emplace_back(connection.id, std::move(action));
+  }
+  void send_packet(Connection& connection, mqtt::Packet packet);
+  // Sends a message. It waits for its record, unless it has QoS 0 or is not in the log.
+  void deliver(Connection& connection, const MessageRef& message, Deliver&& delivery);
+
+  // A Reason String, if the client wants them and it fits beside `payload` bytes [MQTT-3.2.2-19].
+  [[nodiscard]] mqtt::Properties reason_string(const Connection& connection, std::string_view why,
+                                               std::size_t payload = 0) const;
+
+  // Sets a timer for a deadline that moves often, unless an earlier one is set, whose handler then
+  // sets the next. So there is one timer, not one for each move.
+  void watch(Instant at, const Due& due);
+
+  // Counts and remembers a message that is not delivered, and publishes it as a dead letter if that
+  // is configured. Null: it is on disk only, and not read back for its topic.
+  void drop(DropReason reason, std::string_view client_id, const MessageRef& message);
+  void note_drop(Drop drop);  // Counts and remembers, no more.
+  void trace(const Connection& connection, std::string_view topic, std::string text) const;
+
+  // Adds to the history of a session, for `tandemqctl explain`. That a client connects or
+  // disconnects is also kept apart from messages, which cannot push it out.
+  void record_event(HistoryKind what, SessionId session, mqtt::ReasonCode reason,
+                    std::string_view text);
+  void record_event(HistoryKind what, SessionId session, mqtt::ReasonCode reason,
+                    std::uint16_t packet_id, MessageId message);
+  void record_event(HistoryKind what, SessionId session, Wait wait, mqtt::QoS qos,
+                    const Message& message);
+  // Until end_routing(), all events about this message share one copy of its topic.
+  void begin_routing(const Message& message, SessionId publisher, std::uint16_t packet_id,
+                     bool dup);
+  void end_routing() { routed_ = nullptr; }
+
+  // The outputs that follow in this step wait for all that was recorded so far of the session, by
+  // any step. One that is not durable has nothing in the log, and had no connection before.
+  void wait_for_log(const Connection& connection) {
+    if (state.session(connection.session)->durable) wait_for_log();
+  }
+  // The same for what was recorded of others.
+  void wait_for_log() { recorded_ = true; }
+
+ private:
+  // Where the connection's next output belongs.
+  Outputs& outputs_for(Connection& connection, CommitLevel level);
+  [[nodiscard]] std::uint32_t lsn() const { return static_cast<std::uint32_t>(effects.next_lsn); }
+  [[nodiscard]] HistoryText topic_of(const Message& message) const;
+
+  const Message* routed_ = nullptr;  // Alive as long as it is set.
+  HistoryText topic_{};              // Where the history has its topic.
+  bool recorded_ = false;            // This step has added to the record, or waits for it.
+};
+
+}  // namespace tandemq

@@ -1,0 +1,27 @@
+// The settings auth.*: which clients may connect.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace tandemq {
+
+struct AuthConfig {
+  // "loopback": clients without credentials only on listeners bound to loopback addresses.
+  std::string anonymous = "loopback";  // loopback | true | false
+  std::string password_file;
+  std::string acl_file;
+  bool sessions_by_user = true;  // Only the user that opened a session may continue or end it.
+  std::string jwt_keys;          // A file; empty: tokens are passwords like others.
+  std::string jwt_issuer;
+  std::string jwt_audience;
+  std::string jwt_user_claim = "sub";
+  std::string jwt_roles_claim;     // Empty: tokens bring no roles.
+  std::uint32_t failures_max = 5;  // Of an address, before it has to wait; 0: it never has.
+  std::uint32_t failure_pause_max_s = 60;
+  std::string http_url;  // Empty: no server is asked.
+  std::string http_ca;   // PEM; empty: the authorities that this machine trusts.
+  std::uint32_t http_timeout_ms = 2'000;
+};
+
+}  // namespace tandemq

@@ -1,0 +1,56 @@
+// The settings limits.*: what a client, a session and the node may have. A listener may have its
+// own, see listener_limits.hpp.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace tandemq {
+
+// What happens to a new message when a session's queue is full. See etc/tandemq.conf.
+enum class QueueFull : std::uint8_t { reject, drop_oldest, drop_newest, block };
+
+// The versions of MQTT that a listener takes.
+struct MqttVersions {
+  bool v31 = true;
+  bool v311 = true;
+  bool v5 = true;
+};
+
+struct LimitsConfig {
+  std::uint8_t max_qos = 2;  // mqtt.max_qos
+  MqttVersions versions{};   // Of a listener, as the next one: see ListenerConfig.
+  std::string mount_point{};
+  std::string client_id_prefix{};
+  std::uint32_t max_connections = 0;          // 0: what files and memory of the process allow.
+  std::uint32_t accept_rate = 0;              // New connections a second; 0: no limit.
+  std::uint32_t max_packet_size = 2'000'000;  // Bytes of a whole packet from a client.
+  std::uint16_t receive_maximum = 65'535;     // QoS 1 and 2 messages a client may have unanswered.
+  std::uint16_t max_inflight = 100;           // The same towards a client, unless it asks for less.
+  std::uint32_t max_queued_messages = 100'000;        // A session.
+  std::uint64_t max_queued_bytes = 268'435'456;       // A session.
+  std::uint32_t bridge_queued_messages = 1'000'000;   // The same of a bridge.
+  std::uint64_t bridge_queued_bytes = 4'294'967'296;  // The same.
+  QueueFull queue_full = QueueFull::drop_oldest;
+  std::uint32_t block_max_ms = 30'000;  // A publisher held this long for a full queue is closed.
+  std::uint16_t topic_alias_max = 10;   // Both directions.
+  std::uint16_t max_keepalive_s = 65'535;
+  std::uint32_t session_expiry_max_s = 0xFFFFFFFF;  // 0xFFFFFFFF: no limit.
+  std::uint32_t session_expiry_v3_s = 2'592'000;    // Of MQTT 3, 30 days; 0: never.
+  std::uint32_t connect_timeout_ms = 10'000;        // From accept to CONNECT.
+  std::uint32_t topic_levels_max = 200;
+  std::uint32_t subscriptions_max = 100'000;  // A session.
+  std::uint32_t outbox_bytes = 4'194'304;     // Unsent output of a connection.
+  std::uint64_t retained_messages_max = 10'000'000;
+  std::uint64_t retained_bytes_max = 4'294'967'296;
+  std::uint32_t sessions_max = 1'000'000;       // That outlive their connection; 0: no limit.
+  std::uint32_t sessions_per_user = 0;          // The same of one user.
+  std::uint64_t wills_bytes_max = 268'435'456;  // Of all wills that are kept.
+  std::uint32_t connections_per_address = 0;    // 0: no limit, as for those that follow.
+  std::uint32_t connections_per_user = 0;       // User names; clients without one are not counted.
+  std::uint32_t connect_rate_per_address = 0;   // New connections a second.
+  std::uint32_t message_rate = 0;               // PUBLISH packets of a client a second,
+  std::uint64_t byte_rate = 0;                  // and their bytes.
+};
+
+}  // namespace tandemq

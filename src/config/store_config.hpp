@@ -1,0 +1,23 @@
+// The settings store.* and memory.*: the log, the tables, and what of them is in memory.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace tandemq {
+
+struct StoreConfig {
+  std::string sync = "commit";               // See config/sync_policy.hpp.
+  std::string on_damage = "stop";            // stop | quarantine
+  std::uint64_t log_bytes_max = 67'108'864;  // Of the log that the tables hold already.
+  std::uint64_t low_bytes = 536'870'912;     // Free on the disk: below it nothing new is taken.
+  std::uint64_t floor_bytes = 134'217'728;   // Free on the disk: below it a node does not start.
+  std::string archive_dir;                   // Empty: the log is not archived.
+};
+
+struct MemoryConfig {
+  std::uint64_t max_bytes = 0;                     // 0: what the cgroup or the machine has.
+  std::uint64_t bodies_max_bytes = 1'073'741'824;  // Of messages that the tables hold too.
+};
+
+}  // namespace tandemq

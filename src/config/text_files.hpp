@@ -1,0 +1,25 @@
+// text_files: reads a whole file, or the secret on its first line. The errors name the file and say
+// what to do.
+#pragma once
+
+#include "base/result.hpp"
+
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+Result<std::string> read_text_file(const std::string& path);
+
+// The first line of replication.secret_file, without its end. The error names the file and says how
+// to make one.
+Result<std::string> read_secret(const std::string& path);
+// The same; then the old one, if the second line has it: while both nodes get a new secret, either
+// will do.
+Result<std::vector<std::string>> read_secrets(const std::string& path);
+// What the error proposes; `denied`: the file is there, but this user must not read it.
+std::string secret_remedy(const std::string& path, bool denied);
+// The first line, of any length.
+Result<std::string> read_first_line(const std::string& path);
+
+}  // namespace tandemq

@@ -1,0 +1,73 @@
+#include "control/client_filter.hpp"
+
+#include "admin/time_format.hpp"
+#include "broker/admission.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+bool is_at(std::string_view address, std::string_view wanted) {
+  const std::string_view host = host_of(address);
+  const bool is_prefix = wanted.ends_with('.') || wanted.ends_with(':');
+  return is_prefix ? host.starts_with(wanted) : host == wanted;
+}
+
+bool subscribes(const BrokerContext& context, const std::string& client_id,
+                std::string_view topic) {
+  const Session* session = context.state.find_session(client_id);
+  return session != nullptr &&
+         std::any_of(session->filters.begin(), session->filters.end(), [&](const auto& filter) {
+           const auto shared = split_shared(filter);
+           return matches(shared ? shared->filter : std::string_view(filter), topic);
+         });
+}
+
+}  // namespace
+
+Result<ClientFilter> ClientFilter::from(const Json& arguments) {
+  ClientFilter filter;
+  filter.user = arguments.value("user", std::string());
+  filter.address = arguments.value("address", std::string());
+  filter.topic = arguments.value("topic", std::string());
+  filter.without_will = arguments.value("without_will", false);
+  if (!filter.topic.empty() && !is_valid_name(filter.topic))
+    return failure("'" + filter.topic + "' is not a topic name.");
+  if (!arguments.contains("idle")) return filter;
+  const auto idle_ms = parse_age(arguments.value("idle", std::string()));
+  if (!idle_ms) return tl::unexpected(idle_ms.error());
+  filter.idle_ms = *idle_ms;
+  return filter;
+}
+
+bool ClientFilter::takes(const BrokerContext& context, const ClientReport& client,
+                         Instant now) const {
+  return (user.empty() || client.user_name == user) &&
+         (address.empty() || is_at(client.address, address)) &&
+         (!without_will || client.will_topic.empty()) &&
+         ms_between(client.received_at, now) >= idle_ms &&
+         (topic.empty() || subscribes(context, client.client_id, topic));
+}
+
+void TopRows::add(Json row) {
+  constexpr std::size_t kSpare = 1'000;
+  rows_.push_back(std::move(row));
+  if (rows_.size() >= most_ + kSpare) cut();
+}
+
+std::vector<Json> TopRows::take() {
+  cut();
+  return std::exchange(rows_, {});
+}
+
+void TopRows::cut() {
+  std::stable_sort(rows_.begin(), rows_.end(), [this](const Json& a, const Json& b) {
+    return a.value(column_, std::uint64_t{0}) > b.value(column_, std::uint64_t{0});
+  });
+  if (rows_.size() > most_) rows_.resize(most_);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,45 @@
+// ClientFilter: which rows `clients list` shows, and in which order. Plain values; any thread.
+#pragma once
+
+#include "admin/json.hpp"
+#include "base/result.hpp"
+#include "broker/inspect.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace tandemq {
+
+struct ClientFilter {
+  std::string user;     // Empty: any; so are the next two.
+  std::string address;  // Without a port; "192.0.2." is the beginning of many.
+  std::string topic;    // That one of its subscriptions matches.
+  std::int64_t idle_ms = 0;
+  bool without_will = false;
+
+  // Of the arguments of the command. The error names a wrong duration.
+  static Result<ClientFilter> from(const Json& arguments);
+  [[nodiscard]] bool takes(const BrokerContext& context, const ClientReport& client,
+                           Instant now) const;
+};
+
+// Keeps the rows with the largest numbers of a column; the largest is first.
+class TopRows {
+ public:
+  TopRows(std::string column, std::size_t most) : column_(std::move(column)), most_(most) {}
+
+  void add(Json row);
+  [[nodiscard]] std::vector<Json> take();
+
+ private:
+  void cut();
+
+  std::string column_;
+  std::size_t most_;
+  std::vector<Json> rows_;
+};
+
+}  // namespace tandemq

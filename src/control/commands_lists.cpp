@@ -1,0 +1,400 @@
+#include "admin/time_format.hpp"
+#include "broker/inspect.hpp"
+#include "config/options.hpp"
+#include "control/ask.hpp"
+#include "control/client_filter.hpp"
+#include "control/commands.hpp"
+#include "control/reports.hpp"
+#include "core/body_reader.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <thread>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+// A page of a list, and where the next one begins.
+template <class Item, class Cursor>
+struct Page {
+  std::vector<Item> items;
+  Cursor cursor;
+};
+
+bool is_done(const SessionCursor& cursor) {
+  return cursor.done;
+}
+bool is_done(const SubscriptionCursor& cursor) {
+  return cursor.session.done;
+}
+bool is_done(const TopicCursor& cursor) {
+  return cursor.done;
+}
+
+Json row_of(const MessageRef& message) {
+  return retained_json(*message);
+}
+Json row_of(const QueueReport& queue) {
+  Json json{{"client", queue.client_id},
+            {"queued", queue.messages},
+            {"queued_bytes", queue.bytes},
+            {"percent", queue.percent},
+            {"per_hour", queue.per_hour}};
+  if (!queue.away_since.is_never()) json["away_since"] = queue.away_since.ms;
+  return json;
+}
+template <class Report>
+Json row_of(const Report& report) {
+  return to_json(report);
+}
+
+std::uint64_t limit_of(const Json& arguments) {
+  return arguments.value("limit", std::uint64_t{UINT64_MAX});
+}
+
+// The rows of a list: each call asks the core for the next page. `list` is called there with the
+// BrokerContext and the cursor, and moves it.
+template <class Cursor, class List>
+RowSource pages(Runner& runner, std::uint64_t limit, List list) {
+  return [&runner, left = limit, cursor = Cursor{}, list](std::vector<Json>& rows) mutable {
+    if (left == 0) return false;
+    using Items = std::invoke_result_t<List, const BrokerContext&, Cursor&>;
+    using Item = typename Items::value_type;
+    auto page = ask(runner, [list, cursor](Primary& primary, Instant) {
+      Page<Item, Cursor> next{{}, cursor};
+      next.items = list(std::as_const(primary.broker()).context(), next.cursor);
+      return next;
+    });
+    if (!page) {
+      rows.push_back(Json{{"error", page.error().text}});
+      return false;
+    }
+    cursor = std::move(page->cursor);
+    for (const Item& item : page->items) {
+      if (left == 0) return false;
+      rows.push_back(row_of(item));
+      --left;
+    }
+    return !is_done(cursor) && left > 0;
+  };
+}
+
+Result<RowSource> list_subscriptions(const CommandCallbacks& callbacks, const Json& arguments) {
+  if (!arguments.contains("client"))
+    return pages<SubscriptionCursor>(callbacks.runner, limit_of(arguments),
+                                     [](const BrokerContext& context, SubscriptionCursor& cursor) {
+                                       return tandemq::list_subscriptions(context, cursor);
+                                     });
+  return pages<SubscriptionCursor>(callbacks.runner, limit_of(arguments),
+                                   [client_id = arguments.value("client", std::string())](
+                                       const BrokerContext& context, SubscriptionCursor& cursor) {
+                                     return list_subscriptions_of(context, client_id, cursor);
+                                   });
+}
+
+Result<RowSource> list_sessions(const CommandCallbacks& callbacks, const Json& arguments) {
+  if (!arguments.contains("idle"))
+    return pages<SessionCursor>(callbacks.runner, limit_of(arguments),
+                                [](const BrokerContext& context, SessionCursor& cursor) {
+                                  return tandemq::list_sessions(context, cursor);
+                                });
+  const auto idle_ms = parse_age(arguments.value("idle", std::string()));
+  if (!idle_ms) return tl::unexpected(idle_ms.error());
+  const auto now = ask(callbacks.runner, [](Primary&, Instant at) { return at; });
+  if (!now) return tl::unexpected(now.error());
+  return pages<SessionCursor>(
+      callbacks.runner, limit_of(arguments),
+      [before = now->plus_ms(-*idle_ms)](const BrokerContext& context, SessionCursor& cursor) {
+        auto sessions = tandemq::list_sessions(context, cursor);
+        std::erase_if(sessions,
+                      [&](const SessionReport& one) { return one.suspended_at > before; });
+        return sessions;
+      });
+}
+
+// All rows at once, the largest first, where an order is wished; otherwise as they come.
+RowSource in_order(RowSource source, const Json& arguments, const std::string& usual) {
+  constexpr std::uint64_t kTopUsual = 20;
+  constexpr std::uint64_t kTopMax = 10'000;
+  const std::string column = arguments.value("sort", usual);
+  if (column.empty() && !arguments.contains("top")) return source;
+  const std::uint64_t most = arguments.value("top", arguments.value("limit", kTopUsual));
+  return [source = std::move(source), column = column.empty() ? "queued" : column,
+          most = std::min(most, kTopMax)](std::vector<Json>& rows) mutable {
+    TopRows top(column, most);
+    for (bool more = true; more;) {
+      std::vector<Json> page;
+      more = source(page);
+      if (!page.empty() && page.back().contains("error")) {
+        rows.push_back(page.back());
+        return false;
+      }
+      for (Json& row : page) top.add(std::move(row));
+    }
+    rows = top.take();
+    return false;
+  };
+}
+
+Result<RowSource> list_clients(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto filter = ClientFilter::from(arguments);
+  if (!filter) return tl::unexpected(filter.error());
+  const auto now = ask(callbacks.runner, [](Primary&, Instant at) { return at; });
+  if (!now) return tl::unexpected(now.error());
+  const bool sorts = arguments.contains("sort") || arguments.contains("top");
+  return in_order(pages<SessionCursor>(callbacks.runner, sorts ? UINT64_MAX : limit_of(arguments),
+                                       [filter = *filter, now = *now](const BrokerContext& context,
+                                                                      SessionCursor& cursor) {
+                                         auto clients = tandemq::list_clients(context, cursor);
+                                         std::erase_if(clients, [&](const ClientReport& one) {
+                                           return !filter.takes(context, one, now);
+                                         });
+                                         return clients;
+                                       }),
+                  arguments, "");
+}
+
+// The clients for which messages wait.
+Result<RowSource> list_queues(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto now = ask(callbacks.runner, [](Primary&, Instant at) { return at; });
+  if (!now) return tl::unexpected(now.error());
+  return in_order(
+      pages<SessionCursor>(callbacks.runner, UINT64_MAX,
+                           [now = *now](const BrokerContext& context, SessionCursor& cursor) {
+                             std::vector<QueueReport> queues;
+                             for (const auto& one : tandemq::list_sessions(context, cursor))
+                               if (one.queued_count > 0)
+                                 queues.push_back(inspect_queue(
+                                     context, *context.state.find_session(one.client_id), now));
+                             return queues;
+                           }),
+      arguments, "queued");
+}
+
+Result<RowSource> list_retained(const CommandCallbacks& callbacks, const Json& arguments) {
+  const std::string filter = arguments.value("filter", std::string("#"));
+  if (!is_valid_filter(filter)) return failure("'" + filter + "' is not a topic filter.");
+  return pages<TopicCursor>(callbacks.runner, limit_of(arguments),
+                            [filter](const BrokerContext& context, TopicCursor& cursor) {
+                              return tandemq::list_retained(context, filter, cursor);
+                            });
+}
+
+bool has_text(std::string_view name, const std::string& text) {
+  const auto same = [](unsigned char a, unsigned char b) {
+    return std::tolower(a) == std::tolower(b);
+  };
+  return std::search(name.begin(), name.end(), text.begin(), text.end(), same) != name.end();
+}
+
+// Topics without a retained message that clients have published to, as far as they are counted.
+Result<std::vector<Json>> find_live_topics(Runner& runner, const std::string& text) {
+  return ask(runner, [text](Primary& primary, Instant) {
+    const BrokerContext& context = std::as_const(primary.broker()).context();
+    std::vector<Json> rows;
+    for (const auto& [topic, count] : context.telemetry.topic_meter.counts())
+      if (has_text(topic, text) && !topic.empty() && !context.state.find_retained(topic))
+        rows.push_back(Json{{"topic", topic}});
+    return rows;
+  });
+}
+
+// Clients that were refused, or whose session has ended.
+Result<std::vector<Json>> find_past_clients(Runner& runner, const std::string& text) {
+  return ask(runner, [text](Primary& primary, Instant) {
+    const BrokerContext& context = std::as_const(primary.broker()).context();
+    std::vector<Json> rows;
+    for (const std::string& id : context.telemetry.notes.visits.client_ids())
+      if (has_text(id, text) && context.state.find_session(id) == nullptr)
+        rows.push_back(Json{{"client", id}});
+    return rows;
+  });
+}
+
+// Clients, connected or not, then topics.
+Result<RowSource> find_names(const CommandCallbacks& callbacks, const Json& arguments) {
+  const std::string text = text_of(arguments, "text");
+  const auto live = find_live_topics(callbacks.runner, text);
+  if (!live) return tl::unexpected(live.error());
+  const auto past = find_past_clients(callbacks.runner, text);
+  if (!past) return tl::unexpected(past.error());
+  std::vector<RowSource> sources = {
+      pages<SessionCursor>(callbacks.runner, UINT64_MAX,
+                           [text](const BrokerContext& context, SessionCursor& cursor) {
+                             auto sessions = tandemq::list_sessions(context, cursor);
+                             std::erase_if(sessions, [&](const auto& one) {
+                               return !has_text(one.client_id, text);
+                             });
+                             return sessions;
+                           }),
+      at_once(*past), at_once(*live),
+      pages<TopicCursor>(
+          callbacks.runner, UINT64_MAX, [text](const BrokerContext& context, TopicCursor& cursor) {
+            auto messages = tandemq::list_retained(context, "#", cursor);
+            std::erase_if(messages, [&](const auto& one) { return !has_text(one->topic, text); });
+            return messages;
+          })};
+  return RowSource([sources = std::move(sources), at = std::size_t{0},
+                    left = limit_of(arguments)](std::vector<Json>& rows) mutable {
+    const bool more = sources[at](rows);
+    if (!rows.empty() && rows.back().contains("error")) return false;
+    if (rows.size() > left) rows.resize(left);
+    left -= rows.size();
+    if (!more) ++at;
+    return left > 0 && at < sources.size();
+  });
+}
+
+constexpr std::size_t kPeekPage = 100;  // Each may be large.
+
+Result<RowSource> peek(const CommandCallbacks& callbacks, const Json& arguments) {
+  constexpr std::uint64_t kUsual = 10;
+  const std::string client_id = arguments.value("client", std::string());
+  const auto known = ask(callbacks.runner, [client_id](Primary& primary, Instant) {
+    return primary.broker().state().find_session(client_id) != nullptr;
+  });
+  if (!known) return tl::unexpected(known.error());
+  if (!*known) return failure("There is no session of a client '" + client_id + "'.");
+  return RowSource([callbacks, client_id, skip = arguments.value("skip", std::size_t{0}),
+                    left = arguments.value("limit", kUsual)](std::vector<Json>& rows) mutable {
+    const std::size_t count = std::min<std::uint64_t>(left, kPeekPage);
+    auto page = ask(callbacks.runner, [client_id, skip, count](Primary& primary, Instant) {
+      const Session* session = primary.broker().state().find_session(client_id);
+      return session == nullptr ? std::vector<DeliveryReport>() : peek_queue(*session, skip, count);
+    });
+    if (!page) {
+      rows.push_back(Json{{"error", page.error().text}});
+      return false;
+    }
+    read_missing(callbacks, *page);
+    for (const DeliveryReport& delivery : *page) rows.push_back(to_json(delivery));
+    skip += page->size();
+    left -= page->size();
+    return page->size() == kPeekPage && left > 0;
+  });
+}
+
+// What has been dropped, and with --follow what is dropped from now on.
+Result<RowSource> list_drops(const CommandCallbacks& callbacks, const Json& arguments) {
+  struct Seen {
+    std::vector<Drop> drops;
+    std::uint64_t since = 0;
+    bool all = false;
+    Instant started_at;
+  };
+  return RowSource(
+      [&runner = callbacks.runner, client_id = arguments.value("client", std::string()),
+       follow = arguments.value("follow", false), left = limit_of(arguments),
+       since = std::uint64_t{0}, wait = false, none = true](std::vector<Json>& rows) mutable {
+        if (wait) std::this_thread::sleep_for(std::chrono::milliseconds(kRowsWait_ms));
+        const auto seen = ask(runner, [client_id, since](Primary& primary, Instant) {
+          const BrokerContext& context = primary.broker().context();
+          Seen page{{}, since, false, context.telemetry.started_at};
+          page.drops = tandemq::list_drops(context, client_id, page.since);
+          const auto& latest = context.telemetry.drops.latest();
+          page.all = latest.empty() || latest.back().sequence < page.since;
+          return page;
+        });
+        if (!seen) {
+          rows.push_back(Json{{"error", seen.error().text}});
+          return false;
+        }
+        since = seen->since;
+        wait = seen->all;
+        for (const Drop& drop : seen->drops) {
+          if (left == 0) return false;
+          rows.push_back(to_json(drop));
+          none = false;
+          --left;
+        }
+        if (none && seen->all && !follow)
+          rows.push_back(Json{{"sentence", "No message was dropped since " +
+                                               show_log_time(seen->started_at.ms) + "."}});
+        return left > 0 && (follow || !seen->all);
+      });
+}
+
+Result<RowSource> show_config(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto config = callbacks.config();
+  if (!config) return tl::unexpected(config.error());
+  std::vector<Json> rows;
+  for (const ConfigOption& option : config_options()) {
+    const std::string value = value_of(*config, option);
+    const std::string usual = default_of(option);
+    if (value == usual && arguments.value("changed", false)) continue;
+    Json row{
+        {"key", option.key}, {"value", value}, {"default", usual}, {"changed", value != usual}};
+    if (is_repeatable(option)) row["values"] = values_of(*config, option);
+    rows.push_back(std::move(row));
+  }
+  return at_once(std::move(rows));
+}
+
+Result<RowSource> reload_config(const CommandCallbacks& callbacks) {
+  const auto lines = callbacks.reload();
+  if (!lines) return failure("Nothing was changed. " + lines.error().text);
+  std::vector<Json> rows;
+  for (const std::string& line : *lines) rows.push_back(Json{{"change", line}});
+  return at_once(std::move(rows));
+}
+
+Result<RowSource> list_certificates(const CommandCallbacks& callbacks) {
+  auto rows = callbacks.certificates();
+  if (!rows) return tl::unexpected(rows.error());
+  return at_once(std::move(*rows));
+}
+
+Result<RowSource> reload_certificates(const CommandCallbacks& callbacks) {
+  const auto lines = callbacks.reload_certificates();
+  if (!lines) return failure("The certificates stay as they were. " + lines.error().text);
+  std::vector<Json> rows;
+  for (const std::string& line : *lines) rows.push_back(Json{{"change", line}});
+  return at_once(std::move(rows));
+}
+
+}  // namespace
+
+RowSource at_once(std::vector<Json> all) {
+  return [all = std::move(all)](std::vector<Json>& rows) {
+    rows = all;
+    return false;
+  };
+}
+
+void read_missing(const CommandCallbacks& callbacks, std::vector<DeliveryReport>& deliveries) {
+  std::vector<MessageId> ids;
+  for (const DeliveryReport& delivery : deliveries)
+    if (delivery.id != MessageId::none && !delivery.message) ids.push_back(delivery.id);
+  if (ids.empty()) return;
+  for (const MessageRef& body : read_bodies(*callbacks.store, ids).bodies)
+    for (DeliveryReport& delivery : deliveries)
+      if (delivery.id == body->id) delivery.message = body;
+}
+
+void add_list_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
+  handlers.rows["clients list"] = [callbacks](const Json& a) { return list_clients(callbacks, a); };
+  handlers.rows["queue list"] = [callbacks](const Json& a) { return list_queues(callbacks, a); };
+  handlers.rows["sessions list"] = [callbacks](const Json& a) {
+    return list_sessions(callbacks, a);
+  };
+  handlers.rows["subscriptions list"] = [callbacks](const Json& a) {
+    return list_subscriptions(callbacks, a);
+  };
+  handlers.rows["retained list"] = [callbacks](const Json& a) {
+    return list_retained(callbacks, a);
+  };
+  handlers.rows["find"] = [callbacks](const Json& a) { return find_names(callbacks, a); };
+  handlers.rows["queue peek"] = [callbacks](const Json& a) { return peek(callbacks, a); };
+  handlers.rows["drops"] = [callbacks](const Json& a) { return list_drops(callbacks, a); };
+  handlers.rows["config show"] = [callbacks](const Json& a) { return show_config(callbacks, a); };
+  handlers.rows["config reload"] = [callbacks](const Json&) { return reload_config(callbacks); };
+  handlers.rows["tls list"] = [callbacks](const Json&) { return list_certificates(callbacks); };
+  handlers.rows["tls reload"] = [callbacks](const Json&) { return reload_certificates(callbacks); };
+}
+
+}  // namespace tandemq

@@ -1,0 +1,60 @@
+// ConsoleService: lets people into the web console. `tandemqctl console` gets a code from it, the
+// HTTP server asks it about codes and tokens. What they are signed with comes from the secret of
+// the pair, or of a node without a peer from the file `console` in data.dir, which also says when
+// all sessions were ended last. Owned by ControlService; the core thread, but for the ports that it
+// makes.
+#pragma once
+
+#include "access/console_logins.hpp"
+#include "admin/console_callbacks.hpp"
+#include "admin/json.hpp"
+#include "base/result.hpp"
+#include "config/config.hpp"
+#include "control/findings.hpp"
+#include "core/clock.hpp"
+#include "net/entropy.hpp"
+#include "replication/protocol.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <asio/io_context.hpp>
+
+namespace tandemq {
+
+class ConsoleService {
+ public:
+  // The settings outlive it. `changed`: the other node has to get the news().
+  ConsoleService(asio::io_context& io, const Clock& clock, const Config& config,
+                 std::function<void()> changed);
+
+  // `port`: where the HTTP server listens. The error is for the operator.
+  Result<void> open(std::uint16_t port);
+  [[nodiscard]] ConsoleCallbacks callbacks();     // They ask the core thread.
+  Result<Json> carry_out(const Json& arguments);  // `tandemqctl console`
+  [[nodiscard]] ConsoleNews news() const;
+  void take(const ConsoleNews& news);  // Of the other node.
+  [[nodiscard]] std::vector<Json> findings() const;
+  Result<Json> take_findings(const Json& arguments);  // Of the doctor on this machine.
+
+ private:
+  Result<void> end_sessions(Instant until);
+  Result<void> write_file(std::int64_t ended_ms) const;
+  [[nodiscard]] std::string origin() const;
+  [[nodiscard]] LoginBrake::Rules brake_rules() const;
+
+  asio::io_context& io_;
+  const Clock& clock_;
+  const Config& config_;
+  const std::function<void()> changed_;
+  Entropy entropy_;
+  std::string own_secret_;  // Of the file; a pair has one already.
+  std::optional<ConsoleLogins> logins_;
+  std::uint16_t port_ = 0;
+  Findings findings_;
+};
+
+}  // namespace tandemq

@@ -1,0 +1,161 @@
+#include "control/control_service.hpp"
+#include "broker/refused_messages.hpp"
+
+#include "admin/socket_group.hpp"
+#include "base/version.hpp"
+#include "config/admin_address.hpp"
+#include "config/files.hpp"
+#include "config/options.hpp"
+#include "control/ask.hpp"
+#include "control/health.hpp"
+#include "core/disk_guard.hpp"
+#include "core/process_limits.hpp"
+#include "topic/name.hpp"
+
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kTokenSizeMin = 16;  // Bytes.
+constexpr int kGlances = 10;  // A second: a load balancer has less patience than an operator.
+
+}  // namespace
+
+ControlService::ControlService(Parts parts, Callbacks callbacks)
+    : parts_(std::move(parts)),
+      callbacks_(std::move(callbacks)),
+      config_(parts_.config),
+      audit_log_(config_.audit, config_.node_id,
+                 {[this] { return parts_.clock.now(); },
+                  [log = parts_.log](const std::string& text) { log->error("{}", text); }}),
+      console_(parts_.io, parts_.clock, config_, [this] {
+        if (parts_.pair != nullptr) parts_.pair->renew_about();
+      }) {}
+
+Result<void> ControlService::open() {
+  if (auto opened = audit_log_.open(); !opened) return opened;
+  return open_http();
+}
+
+Result<void> ControlService::start() {
+  streams_ = std::make_unique<AdminStreams>(parts_.runner);
+  if (config_.admin_socket.empty()) return {};
+  CommandCallbacks callbacks{parts_.runner, *streams_};
+  add_callbacks(callbacks);
+  CommandHandlers handlers = make_command_handlers(callbacks);
+  CallReport told;
+  if (audit_log_.active()) {
+    told = [this](AdminCall&& call) {
+      call.at = parts_.clock.now();
+      audit_log_.put(std::move(call));
+    };
+  }
+  start_http(handlers, told);
+  admin_server_ =
+      std::make_unique<AdminServer>(config_.admin_socket, std::move(handlers), std::move(told));
+  if (auto started = admin_server_->start(); !started) return started;
+  const bool is_default = config_.admin_group == Config{}.admin_group;
+  if (const auto given = give_to_group(config_.admin_socket, config_.admin_group, is_default);
+      !given)
+    parts_.log->warn("{}", given.error().text);
+  return {};
+}
+
+// ---------------------------------------------------------------- HTTP
+
+Result<void> ControlService::open_http() {
+  if (config_.admin_http.empty()) return {};
+  const auto address = parse_admin_address(config_.admin_http);
+  if (!address) return failure("admin.http = " + address.error().text);
+  const bool is_v6 = address->host.find(':') != std::string::npos;
+  HttpConfig http{(is_v6 ? "[" + address->host + "]" : address->host) + ":" +
+                  std::to_string(address->port)};
+  http.tls = parts_.certificates.admin();
+  if (const std::string& path = config_.admin_http_token_file; !path.empty()) {
+    auto token = read_first_line(path);
+    if (!token) return failure("admin.http_token_file = " + token.error().text);
+    if (token->size() < kTokenSizeMin)
+      return failure("admin.http_token_file = " + path + ": its first line has " +
+                     std::to_string(token->size()) +
+                     " bytes, expected 16 or more; 'openssl rand -hex 32' makes one");
+    http.token = std::move(*token);
+  }
+  http_server_ = std::make_unique<HttpServer>(std::move(http));
+  if (auto opened = http_server_->open(); !opened) return opened;
+  return console_.open(http_server_->port());
+}
+
+void ControlService::set_certificate() {
+  if (http_server_ != nullptr) http_server_->set_tls(parts_.certificates.admin());
+}
+
+void ControlService::start_http(const CommandHandlers& handlers, const CallReport& report) {
+  if (http_server_ == nullptr) return;
+  // Copies of the settings: a reload writes them in the core thread.
+  NodeFigures figures;
+  figures.version = kVersion;
+  figures.node_id = config_.node_id;
+  figures.cluster_id = config_.cluster_id;
+  figures.mode = value_of(config_, *find_option("replication.mode"));
+  figures.policy = value_of(config_, *find_option("failover.policy"));
+  figures.disk_low_bytes = config_.store.low_bytes;
+  HttpServer::Callbacks callbacks;
+  callbacks.metrics = [this, figures, folder = config_.data_dir] {
+    return metrics(figures, folder);
+  };
+  callbacks.status = [status = handlers.records.at("status")] { return status(Json::object()); };
+  callbacks.health = [this] { return health(); };
+  callbacks.console = console_.callbacks();
+  callbacks.commands = handlers;
+  callbacks.report = report;
+  parts_.log->info("HTTP for monitoring on port {} of {}", http_server_->port(),
+                   config_.admin_http.substr(0, config_.admin_http.find('?')));
+  http_server_->start(std::move(callbacks));
+}
+
+std::string ControlService::metrics(NodeFigures figures, const std::string& folder) {
+  figures.resident_bytes = resident_bytes();
+  figures.disk_free_bytes = free_disk_bytes(folder);
+  const auto ask = [this] { return callbacks_.figures(); };
+  if (auto core = ask_core(parts_.io, ask, kGlances)) figures.core = std::move(*core);
+  figures.bridges = bridges();
+  if (audit_log_.active()) {
+    figures.audit_lines = audit_log_.counts().lines;
+    figures.audit_lost = audit_log_.counts().lost;
+  }
+  return metrics_text(figures, parts_.runner.timings());
+}
+
+// A standby has none.
+std::vector<BridgeReport> ControlService::bridges() {
+  std::vector<BridgeReport> reports;
+  for (BridgeStatus& status : callbacks_.bridges()) reports.push_back({std::move(status)});
+  if (reports.empty()) return reports;
+  const auto asked = ask(parts_.runner, [reports](Primary& primary, Instant) {
+    std::vector<BridgeReport> all = reports;
+    for (BridgeReport& one : all) {
+      const State& state = primary.broker().state();
+      const std::string client_id = std::string(kBridgePrefix) + one.status.name;
+      if (const Session* const refused = state.find_session(refused_session_of(client_id)))
+        one.refused_kept = refused->outgoing.size();
+      const Session* const session = state.find_session(client_id);
+      const auto& repeated = primary.broker().context().sites.repeated;
+      if (const auto found = repeated.find(client_id); found != repeated.end())
+        one.repeated = found->second;
+      if (session == nullptr) continue;
+      one.queued = session->outgoing.size();
+      one.queued_bytes = session->outgoing.queued_bytes();
+    }
+    return all;
+  });
+  return asked ? *asked : reports;
+}
+
+HealthReport ControlService::health() {
+  const auto ask = [this] { return health_of(callbacks_.status(), callbacks_.stops()); };
+  const auto health = ask_core(parts_.io, ask, kGlances);
+  return health ? *health : health_of(tl::unexpected(health.error()), false);
+}
+
+}  // namespace tandemq

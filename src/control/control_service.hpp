@@ -1,0 +1,97 @@
+// ControlService: how operators and monitoring reach a node: the admin socket of tandemqctl, the
+// HTTP server, the audit trail. Their threads ask the core thread, and wait for its answer.
+// Owned by node; core thread.
+#pragma once
+
+#include "admin/http_server.hpp"
+#include "admin/server.hpp"
+#include "base/result.hpp"
+#include "bridge/bridge_link.hpp"
+#include "config/config.hpp"
+#include "control/admin_streams.hpp"
+#include "control/audit_log.hpp"
+#include "control/commands.hpp"
+#include "control/console_service.hpp"
+#include "control/metrics.hpp"
+#include "core/archiver.hpp"
+#include "core/clock.hpp"
+#include "core/data.hpp"
+#include "core/log.hpp"
+#include "core/runner.hpp"
+#include "failover/role_history.hpp"
+#include "net/certificates.hpp"
+#include "pair/node_status.hpp"
+#include "pair/pair_service.hpp"
+#include "replication/feed.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <asio/io_context.hpp>
+
+namespace tandemq {
+
+class ControlService {
+ public:
+  struct Parts {
+    asio::io_context& io;  // The core's.
+    const Clock& clock;
+    const Config& config;
+    const Certificates& certificates;
+    const Data& data;
+    const Archiver* archiver = nullptr;  // Null: the log is not archived.
+    const failover::RoleHistory& history;
+    Runner& runner;
+    PairService* pair = nullptr;  // Null: there is no peer.
+    std::shared_ptr<spdlog::logger> log;
+  };
+  struct Callbacks {  // Called by the core thread.
+    std::function<NodeStatus()> status;
+    std::function<CoreFigures()> figures;
+    std::function<bool()> stops;
+    std::function<void(std::function<void(const Result<std::vector<std::string>>&)>)> reload;
+    std::function<Result<std::vector<std::string>>()> reload_certificates;
+    std::function<std::vector<Json>()> certificates;
+    std::function<Feed&()> feed;                         // Only of a node that leads.
+    std::function<std::vector<BridgeStatus>()> bridges;  // Any thread.
+    std::function<std::vector<BridgeSettings>()> bridge_settings;
+    std::function<void(const std::string& name)> bridge_changed;  // Any thread.
+  };
+
+  ControlService(Parts parts, Callbacks callbacks);
+
+  // The audit trail and the port of the HTTP server. The error is for the operator.
+  Result<void> open();
+  // From now on requests are answered, as soon as the core thread runs.
+  Result<void> start();
+  [[nodiscard]] AuditLog& audit() { return audit_log_; }
+  [[nodiscard]] ConsoleService& console() { return console_; }
+  void set_certificate();  // It has been read again.
+
+ private:
+  // control_service_callbacks.cpp
+  void add_callbacks(CommandCallbacks& callbacks);
+  void add_pair_callbacks(CommandCallbacks& callbacks);
+  void add_store_callbacks(CommandCallbacks& callbacks);
+  void add_reload_callbacks(CommandCallbacks& callbacks);
+
+  Result<void> open_http();
+  void start_http(const CommandHandlers& handlers, const CallReport& report);
+  // Any thread. `folder`: data.dir.
+  std::string metrics(NodeFigures figures, const std::string& folder);
+  HealthReport health();                // Any thread.
+  std::vector<BridgeReport> bridges();  // Any thread.
+
+  const Parts parts_;
+  const Callbacks callbacks_;
+  const Config& config_;
+  AuditLog audit_log_;
+  ConsoleService console_;
+  std::unique_ptr<AdminStreams> streams_;
+  std::unique_ptr<AdminServer> admin_server_;  // Null: no admin.socket.
+  std::unique_ptr<HttpServer> http_server_;    // Null: no admin.http.
+};
+
+}  // namespace tandemq

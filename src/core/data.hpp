@@ -1,0 +1,44 @@
+// Data: what a node finds in its data.dir: the store, the State that was recovered from it, and
+// what the node knows of itself, as Node takes them over. Owner: main until then.
+#pragma once
+
+#include "base/result.hpp"
+#include "broker/client_notes.hpp"
+#include "config/config.hpp"
+#include "core/log.hpp"
+#include "replication/node_state.hpp"
+#include "session/state.hpp"
+#include "store/rocks_store.hpp"
+#include "store/store.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace tandemq {
+
+struct Data {
+  std::unique_ptr<Store> store;
+  RocksStore* on_disk = nullptr;  // The same store.
+  std::unique_ptr<State> state;   // Refers to nothing of the store.
+  Position position;              // Where the log ends.
+  Lsn tables_at = 0;
+  NodeState node;
+  ClientNotes notes{};    // Until this node leads: of the primary.
+  bool restored = false;  // From a backup, and the operator has not decided yet.
+};
+
+// Removes the mark of a restored backup, when the operator has decided or this node leads.
+Result<void> end_restore(Data& data, const std::string& folder);
+
+// An empty node.id becomes the name that data.dir belongs to, or that of the host.
+void name_node(Config& config);
+
+// Opens data.dir and recovers. The data of another node.id or cluster.id are refused, unless they
+// hold no session and no message: a broker may have run before it was configured. Damage is an
+// error, which says what to do, unless `repair` or store.on_damage wants it set aside. If a full
+// sync has been taken, it replaces the store first. A slow recovery reports to `progress`.
+Result<Data> open_data(const Config& config, bool repair, spdlog::logger& log,
+                       const std::function<void(const std::string&)>& progress);
+
+}  // namespace tandemq

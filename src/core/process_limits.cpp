@@ -1,0 +1,58 @@
+#include "core/process_limits.hpp"
+
+#include "base/file_shares.hpp"
+
+#include <algorithm>
+#include <cstdio>
+
+#include <linux/capability.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+// Of a client without TLS, in the process and in the kernel, with some messages on their way.
+constexpr std::uint64_t kClientBytes = 32 << 10;
+
+}  // namespace
+
+std::uint64_t resident_bytes() {
+  unsigned long long pages = 0;
+  std::FILE* file = std::fopen("/proc/self/statm", "r");
+  if (file == nullptr) return 0;
+  const int read = std::fscanf(file, "%*u %llu", &pages);
+  std::fclose(file);
+  return read == 1 ? pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)) : 0;
+}
+
+std::uint64_t open_files_max() {
+  rlimit limit{};
+  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : 0;
+}
+
+void raise_open_files_max() {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max;
+  static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));  // It was allowed, or stays as it is.
+}
+
+std::uint32_t clients_max(std::uint32_t wanted, std::uint64_t files_max,
+                          std::uint64_t memory_bytes) {
+  std::uint64_t most = files_max > 0 ? share_files(files_max).clients : UINT32_MAX;
+  if (wanted > 0) return static_cast<std::uint32_t>(std::min<std::uint64_t>(wanted, most));
+  if (memory_bytes > 0) most = std::min(most, memory_bytes / kClientBytes);
+  return static_cast<std::uint32_t>(std::max<std::uint64_t>(most, 1));
+}
+
+std::optional<bool> may_send_raw() {
+  __user_cap_header_struct head{};
+  head.version = _LINUX_CAPABILITY_VERSION_3;
+  __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {};
+  if (::syscall(SYS_capget, &head, data) != 0) return std::nullopt;
+  return (data[0].effective & 1U << CAP_NET_RAW) != 0;
+}
+
+}  // namespace tandemq

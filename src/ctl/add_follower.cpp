@@ -1,0 +1,204 @@
+#include "ctl/add_follower.hpp"
+
+#include "config/files.hpp"
+#include "config/host_port.hpp"
+#include "config/vip_addresses.hpp"
+#include "ctl/client.hpp"
+#include "ctl/invitation.hpp"
+#include "ctl/pair_files.hpp"
+#include "ctl/pair_plan.hpp"
+#include "ctl/service.hpp"
+#include "ctl/settings_source.hpp"
+#include "ctl/status.hpp"
+
+#include <chrono>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr std::uint16_t kNextFollowerPort = 7403;  // The broker has follower.listen.
+constexpr std::chrono::seconds kConnectPatience{60};
+constexpr std::chrono::seconds kSayEvery{10};
+constexpr std::chrono::milliseconds kFollowerLook{200};
+
+// FollowerPort: both nodes of the pair take followers. Undone unless kept.
+class FollowerPort {
+ public:
+  explicit FollowerPort(const AdminClient& client) : client_(client) {}
+  ~FollowerPort() {
+    if (!changed_) return;
+    files_.undo();
+    static_cast<void>(client_.ask("pair push", Json::object()));
+  }
+  FollowerPort(const FollowerPort&) = delete;
+  FollowerPort& operator=(const FollowerPort&) = delete;
+
+  Result<void> open() {
+    const std::string before = read_text_file(kPairConf).value_or("");
+    const std::string line = "follower.listen = " + with_port("0.0.0.0", kFollowerPort) + "\n";
+    if (auto put = files_.put({{kPairConf, before + line}}); !put) return put;
+    const LoadedConfig read = read_settings(kConfigFile, "");
+    if (any_error(read.findings)) return failure(report_of(read.findings));
+    if (read.config.follower.listen.empty())
+      return failure(std::string(kPairConf) +
+                     " is not read: add the line 'include conf.d/*.conf' to " + kConfigFile + ".");
+    changed_ = true;
+    const auto pushed = client_.ask("pair push", Json::object());
+    if (!pushed) return failure(pushed.error().text);
+    return {};
+  }
+  void keep() {
+    files_.keep();
+    changed_ = false;
+  }
+
+ private:
+  const AdminClient& client_;
+  ConfigFiles files_;
+  bool changed_ = false;
+};
+
+// The virtual one, which leads to the primary also after a failover.
+std::string shown_address(const Config& config) {
+  const std::vector<std::string> virtual_ones = vip_addresses(config.failover.vip_address);
+  if (!virtual_ones.empty()) return without_prefix(virtual_ones.front());
+  for (const NetworkAddress& one : network_addresses().value_or(std::vector<NetworkAddress>()))
+    if (!is_loopback(one.address)) return one.address;
+  return config.node_id;
+}
+
+class AddFollower {
+ public:
+  AddFollower(const std::string& socket, Config config)
+      : socket_(socket), client_(socket), config_(std::move(config)) {}
+
+  int run();
+
+ private:
+  Result<std::string> add(PairWire& wire);
+  Result<void> send_files(PairWire& wire, const JoiningMachine& follower, const MachineFacts& first,
+                          const std::vector<std::string>& followed);
+  Result<void> await_sync(PairWire& wire, const std::string& node);
+
+  const std::string& socket_;
+  const AdminClient client_;
+  const Config config_;
+  std::string other_node_;
+};
+
+int AddFollower::run() {
+  if (config_.replication.peer.empty())
+    return complain(kRefused,
+                    "This machine is not a node of a pair: 'tandemqctl pair create' makes "
+                    "one.");
+  if (!config_.replication.tls_cert.empty())
+    return complain(kRefused,
+                    "The pair has certificates of its own (replication.tls.*), and this command "
+                    "cannot make one for the follower. 'A follower at another site' in "
+                    "docs/REPLICATION.md says how to set it up by hand.");
+  const auto status = client_.ask("status", Json::object());
+  if (!status) return complain(status.error());
+  const Json peer = part_of(*status, "peer");
+  other_node_ = text_of(peer, "node");
+  if (text_of(*status, "role") != "primary")
+    return complain(kRefused, other_node_ + " leads: run this command there.");
+  if (!peer.value("in_sync", false))
+    return complain(kRefused, "The nodes of the pair are not in sync: try again when they are.");
+  if (const auto fit = follower_settings("", {}, config_); !fit)
+    return complain(kRefused, fit.error().text);
+
+  return invite(shown_address(config_),
+                config_.follower.listen.empty() ? kFollowerPort : kNextFollowerPort,
+                [this](PairWire& wire) { return add(wire); });
+}
+
+Result<std::string> AddFollower::add(PairWire& wire) {
+  const auto follower = receive_machine(wire);
+  if (!follower) return tl::unexpected(follower.error());
+  const std::string& node = follower->facts.node;
+  const MachineFacts first = look_at_machine(socket_, config_.node_id, {});
+  const std::vector<std::string> objections =
+      follower_objections(first, other_node_, follower->facts, follower->discard);
+  if (!objections.empty()) return turn_away(wire, objections);
+
+  const auto door = parse_host_port(config_.follower.listen);
+  const std::vector<std::string> followed =
+      followed_addresses(follower->host, door ? door->port : kFollowerPort, first, config_);
+  FollowerPort port(client_);
+  Result<void> done;
+  if (!door) done = port.open();
+  if (done) done = send_files(wire, *follower, first, followed);
+  if (done) done = await_sync(wire, node);
+  if (!done) {
+    // Tell the other side before this one is undone.
+    static_cast<void>(wire.send({{"failed", done.error().text}}));
+    return tl::unexpected(done.error());
+  }
+  port.keep();
+  const std::string text = node + " follows the pair and has all its data. If this site is lost, " +
+                           "run 'tandemqctl promote' on " + node + ".";
+  static_cast<void>(wire.send({{"done", text}}));
+  return text;
+}
+
+Result<void> AddFollower::send_files(PairWire& wire, const JoiningMachine& follower,
+                                     const MachineFacts& first,
+                                     const std::vector<std::string>& followed) {
+  const std::string& node = follower.facts.node;
+  auto files = common_files(config_, {first.node, node});
+  if (!files) return tl::unexpected(files.error());
+  auto settings = follower_settings(node, followed, config_);
+  if (!settings) return tl::unexpected(settings.error());
+  files->push_back({kPairConf, std::move(*settings)});
+  if (auto sent = wire.send({{"files", to_json(*files)}}); !sent) return sent;
+  say(node + " has joined, and gets its configuration.");
+  const auto ready = wire.receive(kStepPatience);
+  if (!ready) return tl::unexpected(ready.error());
+  if (!ready->value("ready", false)) return failure(node + ": " + text_of(*ready, "failed"));
+  return {};
+}
+
+// All data go over the line first, which may take hours.
+Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node) {
+  Clock::time_point connected_at = Clock::now();
+  Clock::time_point said_at = Clock::now();
+  bool is_first = true;
+  while (!is_interrupted()) {
+    const auto status = client_.ask("status", Json::object());
+    const Json followers = status ? part_of(*status, "followers") : Json::array();
+    for (const Json& one : followers) {
+      if (text_of(one, "node") != node || !one.value("connected", false)) continue;
+      if (one.value("in_sync", false)) return {};
+      connected_at = Clock::now();
+    }
+    if (auto good = wire.check_waiting(); !good) return good;
+    if (Clock::now() - connected_at > kConnectPatience)
+      return failure(node + " does not connect to this pair: 'journalctl -u tandemq' on " + node +
+                     " says why.");
+    if (Clock::now() - said_at > kSayEvery) {
+      said_at = Clock::now();
+      if (auto sent = wire.send({{"waits", true}}); !sent) return sent;
+      if (std::exchange(is_first, false))
+        say(node + " fetches the data of the pair. 'tandemqctl status --all' shows how far it is.");
+    }
+    std::this_thread::sleep_for(kFollowerLook);
+  }
+  return failure("Interrupted.");
+}
+
+}  // namespace
+
+int run_add_follower(const std::string& socket) {
+  LoadedConfig read = read_settings(kConfigFile, "");
+  if (any_error(read.findings)) return complain(kRefused, "\n" + report_of(read.findings));
+  // 'pair push' of the other node may have set it here.
+  read.config.follower.listen = read_settings(kConfigFile).config.follower.listen;
+  return AddFollower(socket, std::move(read.config)).run();
+}
+
+}  // namespace tandemq

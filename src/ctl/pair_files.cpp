@@ -1,0 +1,87 @@
+#include "ctl/pair_files.hpp"
+
+#include "config/config.hpp"
+#include "config/shared_settings.hpp"
+#include "config/text_files.hpp"
+#include "ctl/pair_certificate.hpp"
+#include "ctl/pair_plan.hpp"
+
+#include <algorithm>
+
+#include <openssl/rand.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::string_view kRules =
+    "# Who may publish and subscribe, in the syntax of Mosquitto's ACL files. Every user may do\n"
+    "# everything until you replace this line.\n"
+    "pattern readwrite #\n";
+
+Result<std::string> random_hex() {
+  constexpr std::size_t kSize = 32;
+  std::string bytes(kSize, '\0');
+  if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), kSize) != 1)
+    return failure("OpenSSL has no random bytes.");
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string text;
+  for (const char one : bytes) {
+    text += kDigits[static_cast<unsigned char>(one) >> 4U];
+    text += kDigits[static_cast<unsigned char>(one) & 0xFU];
+  }
+  return text + "\n";
+}
+
+}  // namespace
+
+Result<std::vector<ConfigFile>> common_files(const Config& config,
+                                             const std::vector<std::string>& names) {
+  std::vector<ConfigFile> files;
+  const auto keep = [&](const std::string& path, const Result<std::string>& fresh) {
+    const auto old = read_text_file(path);
+    files.push_back({path, old ? *old : fresh.value_or("")});
+    return old || fresh;
+  };
+  const auto secret = read_text_file(config.replication.secret_file);  // Of a pair made by hand.
+  if (secret) files.push_back({kPairSecret, *secret});
+  if ((!secret && !keep(kPairSecret, random_hex())) || !keep(kPairToken, random_hex()))
+    return failure("OpenSSL has no random bytes.");
+  const auto made = make_pair_certificate(names);
+  if (!made) return tl::unexpected(made.error());
+  keep(kPairCert, made->certificate);
+  keep(kPairKey, made->key);
+  keep(kPairUsers, std::string());
+  keep(kPairRules, std::string(kRules));
+  for (const std::string& path : shared_files(config)) {
+    const auto is_it = [&](const ConfigFile& one) { return one.path == path; };
+    if (std::any_of(files.begin(), files.end(), is_it)) continue;
+    auto text = read_text_file(path);
+    if (!text) return tl::unexpected(text.error());
+    files.push_back({path, std::move(*text)});
+  }
+  return files;
+}
+
+Json to_json(const std::vector<ConfigFile>& files) {
+  Json all = Json::array();
+  for (const ConfigFile& one : files)
+    all.push_back({{"path", one.path},
+                   {"content", one.content},
+                   {"for_all", one.readers == ConfigFile::Readers::all}});
+  return all;
+}
+
+Result<std::vector<ConfigFile>> files_of(const Json& message) {
+  std::vector<ConfigFile> files;
+  for (const Json& one : part_of(message, "files")) {
+    const std::string path = text_of(one, "path");
+    const bool sound = path.starts_with("/etc/tandemq/") && path.find("/../") == std::string::npos;
+    if (!sound) return failure("'" + path + "' is not a file of tandemq.");
+    files.push_back(
+        {path, text_of(one, "content"),
+         one.value("for_all", false) ? ConfigFile::Readers::all : ConfigFile::Readers::broker});
+  }
+  return files;
+}
+
+}  // namespace tandemq

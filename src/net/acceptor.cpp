@@ -1,0 +1,110 @@
+#include "net/acceptor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::int64_t kFullPauseMs = 2;  // Until newcomers have been let in or refused.
+
+}  // namespace
+
+Acceptor::Acceptor(std::vector<Hub*> hubs, const ListenerLimits& limits,
+                   std::uint32_t newcomers_max, std::function<void(const std::string&)> warn)
+    : hubs_(std::move(hubs)),
+      limits_(limits),
+      newcomers_max_(newcomers_max),
+      warn_(std::move(warn)) {
+  set_limits(limits);
+}
+
+void Acceptor::set_limits(const ListenerLimits& limits) {
+  limits_ = limits;
+  budgets_.clear();
+  for (std::size_t i = 0; i < limits.size(); ++i)
+    budgets_.emplace_back(limits.of(static_cast<std::uint16_t>(i)).accept_rate);
+}
+
+Instant Acceptor::next_at(std::uint16_t listener, Instant now) {
+  for (const std::uint16_t one : {std::uint16_t{0}, listener}) {
+    if (!is_full(one)) continue;
+    for (Hub* hub : hubs_) hub->make_room(one);
+    return now.plus_ms(kFullPauseMs);
+  }
+  return std::max(budget_of(0).next_at(now), budget_of(listener).next_at(now));
+}
+
+void Acceptor::welcome(int socket, std::unique_ptr<Origin> origin, Transport transport) {
+  const std::uint16_t listener = origin->listener_number;
+  take_budget(listener);
+  origin->entropy = entropy_.take();
+  hubs_[next_hub_]->offer(socket, std::move(origin), std::move(transport));
+  next_hub_ = (next_hub_ + 1) % hubs_.size();
+}
+
+void Acceptor::refuse_unlisted(int socket, const Origin& origin, Instant now) {
+  take_budget(origin.listener_number);
+  unlisted_.fetch_add(1, std::memory_order_relaxed);
+  ::close(socket);
+  report_full("a connection from " + origin.address + " to " + origin.listener.text() +
+                  " is refused: only the addresses of its parameter 'proxy' may connect",
+              now);
+}
+
+void Acceptor::take_budget(std::uint16_t listener) {
+  budget_of(0).take();
+  if (&budget_of(listener) != &budget_of(0)) budget_of(listener).take();
+}
+
+bool Acceptor::is_full(std::uint16_t listener) const {
+  const std::uint64_t most = limits_.of(listener).max_connections;
+  return most > 0 &&
+         (listener == 0 ? connections() : connections_of(listener)) >= most + newcomers_max_;
+}
+
+std::uint64_t Acceptor::connections_of(std::uint16_t listener) const {
+  std::uint64_t count = 0;
+  for (const Hub* hub : hubs_) {
+    const HubCounters& counters = hub->counters();
+    count += counters.by_listener[counters.place_of(listener)].load(std::memory_order_relaxed);
+  }
+  return count;
+}
+
+void Acceptor::report_full(const std::string& why, Instant now) {
+  if (ms_between(warned_at_, now) < 1'000) return;
+  warned_at_ = now;
+  warn_(why);
+}
+
+std::uint64_t Acceptor::connections() const {
+  std::uint64_t count = 0;
+  for (const Hub* hub : hubs_) {
+    count += hub->counters().connections.load(std::memory_order_relaxed);
+  }
+  return count;
+}
+
+Traffic Acceptor::traffic() const {
+  Traffic all;
+  for (const Hub* hub : hubs_) {
+    const HubCounters& counters = hub->counters();
+    all.bytes_received += counters.bytes_received.load(std::memory_order_relaxed);
+    all.bytes_sent += counters.bytes_sent.load(std::memory_order_relaxed);
+    all.packets_sent += counters.packets_sent.load(std::memory_order_relaxed);
+  }
+  return all;
+}
+
+NetCounts Acceptor::events() const {
+  NetCounts counts{};
+  for (std::size_t i = 0; i < counts.size(); ++i)
+    for (const Hub* hub : hubs_) counts[i] += hub->counters().count(static_cast<NetEvent>(i));
+  counts[index(NetEvent::proxy_unlisted)] += unlisted_.load(std::memory_order_relaxed);
+  return counts;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,129 @@
+#include "net/access_loader.hpp"
+
+#include "config/files.hpp"
+#include "net/entropy.hpp"
+#include "recovery/files.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+tl::unexpected<Error> in_file(const std::string& key, const std::string& path, Error error) {
+  return failure(key + " = " + path + ": " + std::move(error.text));
+}
+
+// Salts of users that do not exist come from it. Those of real users stay when the password file
+// changes, so it has to stay too; and a client must not see which node it talks to.
+Result<std::string> load_decoy_key(const Config& config) {
+  if (!config.replication.secret_file.empty()) return read_secret(config.replication.secret_file);
+  const std::string path = config.data_dir + "/decoy.key";
+  if (!std::filesystem::exists(path)) {
+    std::string key;
+    for (const std::uint8_t byte : Entropy().take()) key.push_back(static_cast<char>(byte));
+    if (const auto written = write_file(path, key); !written)
+      return tl::unexpected(written.error());
+  }
+  return read_file(path);
+}
+
+// Reads each file once, also if several listeners name it.
+class Loader {
+ public:
+  explicit Loader(const Config& config) : config_(config) {}
+
+  // Null for an empty path.
+  Result<std::shared_ptr<const PasswordFile>> passwords(const std::string& key,
+                                                        const std::string& path) {
+    std::shared_ptr<const PasswordFile>& kept = passwords_[path];
+    if (path.empty() || kept) return kept;
+    auto read = read_text_file(path).and_then(
+        [](const std::string& text) { return PasswordFile::parse(text); });
+    if (!read) return in_file(key, path, std::move(read.error()));
+    if (decoy_key_.empty()) {
+      auto decoy_key = load_decoy_key(config_);
+      if (!decoy_key) return tl::unexpected(std::move(decoy_key.error()));
+      decoy_key_ = std::move(*decoy_key);
+    }
+    read->set_decoy_key(decoy_key_);
+    return kept = std::make_shared<const PasswordFile>(std::move(*read));
+  }
+
+  Result<std::shared_ptr<const Acl>> rules(const std::string& key, const std::string& path) {
+    std::shared_ptr<const Acl>& kept = rules_[path];
+    if (path.empty() || kept) return kept;
+    auto read =
+        read_text_file(path).and_then([](const std::string& text) { return Acl::parse(text); });
+    if (!read) return in_file(key, path, std::move(read.error()));
+    return kept = std::make_shared<const Acl>(std::move(*read));
+  }
+
+ private:
+  const Config& config_;
+  std::string decoy_key_;
+  std::map<std::string, std::shared_ptr<const PasswordFile>> passwords_;
+  std::map<std::string, std::shared_ptr<const Acl>> rules_;
+};
+
+Result<ListenerPolicy> load_listener(Loader& loader, const ListenerConfig& listener) {
+  const std::string place = "listener = '" + listener.url + "': ";
+  ListenerPolicy policy;
+  if (const auto& own = listener.auth.anonymous) {
+    const auto anonymous = parse_anonymous(*own);
+    if (!anonymous) return failure(place + anonymous.error().text);
+    policy.anonymous = *anonymous;
+  }
+  if (const auto& own = listener.auth.password_file) {
+    auto passwords = loader.passwords(place + "auth.password_file", *own);
+    if (!passwords) return tl::unexpected(std::move(passwords.error()));
+    policy.passwords = std::move(*passwords);
+  }
+  if (const auto& own = listener.auth.acl_file) {
+    auto rules = loader.rules(place + "auth.acl_file", *own);
+    if (!rules) return tl::unexpected(std::move(rules.error()));
+    policy.acl = std::move(*rules);
+  }
+  return policy;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<const Access>> load_access(const Config& node_config) {
+  const AuthConfig& config = node_config.auth;
+  Policy policy;
+  auto anonymous = parse_anonymous(config.anonymous);
+  if (!anonymous) return tl::unexpected(std::move(anonymous.error()));
+  policy.anonymous = *anonymous;
+  Loader loader(node_config);
+  auto passwords = loader.passwords("auth.password_file", config.password_file);
+  if (!passwords) return tl::unexpected(std::move(passwords.error()));
+  policy.passwords = std::move(*passwords);
+  if (!config.jwt_keys.empty()) {
+    auto keys = read_text_file(config.jwt_keys).and_then([](const std::string& text) {
+      return parse_jwt_keys(text);
+    });
+    if (!keys) return in_file("auth.jwt_keys", config.jwt_keys, std::move(keys.error()));
+    policy.tokens = std::make_shared<const TokenRules>(
+        TokenRules{std::move(*keys), JwtPolicy{.issuer = config.jwt_issuer,
+                                               .audience = config.jwt_audience,
+                                               .user_claim = config.jwt_user_claim,
+                                               .roles_claim = config.jwt_roles_claim}});
+  }
+  auto rules = loader.rules("auth.acl_file", config.acl_file);
+  if (!rules) return tl::unexpected(std::move(rules.error()));
+  policy.acl = std::move(*rules);
+  policy.asks_http = !config.http_url.empty();
+  policy.dead_letter_topic = node_config.mqtt.dead_letter_topic;
+  for (const ListenerConfig& listener : node_config.listeners) {
+    auto own = load_listener(loader, listener);
+    if (!own) return tl::unexpected(std::move(own.error()));
+    policy.listeners.push_back(std::move(*own));
+  }
+  return std::make_shared<const Access>(std::move(policy));
+}
+
+}  // namespace tandemq

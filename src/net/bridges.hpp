@@ -1,0 +1,68 @@
+// Bridges: the links of this node to other sites, on a thread of their own. A node has them while
+// it serves clients. Without bridge.file there is no thread.
+// Owned by MqttServer; core thread, but for status().
+#pragma once
+
+#include "bridge/bridge_link.hpp"
+#include "core/clock.hpp"
+#include "core/log.hpp"
+#include "core/runner.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include <asio/executor_work_guard.hpp>
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+
+namespace tandemq {
+
+// Of data that come from a backup: the broker that they are a copy of may still be connected, and
+// both have the same client id. Returns their names.
+std::vector<std::string> pause_bridges(Primary& primary,
+                                       const std::vector<BridgeSettings>& settings, Instant now);
+
+class Bridges {
+ public:
+  // `open_here`: see BridgeCallbacks.
+  Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::logger> log,
+          std::uint32_t packet_size_max, std::function<Result<int>()> open_here);
+  ~Bridges();
+  Bridges(const Bridges&) = delete;
+  Bridges& operator=(const Bridges&) = delete;
+
+  // Starts new bridges, and restarts changed ones; stops the others.
+  void apply(std::vector<BridgeSettings> settings);
+  // An operator has paused, resumed or removed it. Any thread.
+  void look_again(const std::string& name);
+  // Ends all of them and does not wait: the destructor does, a second at most.
+  void leave();
+
+  [[nodiscard]] std::vector<BridgeStatus> status();  // Any thread.
+
+ private:
+  using Links = std::vector<std::unique_ptr<BridgeLink>>;
+
+  void take_over(std::vector<BridgeSettings> settings);
+  void let_go(std::unique_ptr<BridgeLink> link);
+  void add(BridgeSettings settings);
+  void watch();  // Those without a connection are problems.
+  void report_orphans(const std::vector<BridgeSettings>& settings);
+
+  Runner& runner_;
+  BridgeCallbacks callbacks_;
+  asio::io_context io_{1};
+  asio::executor_work_guard<asio::io_context::executor_type> work_;
+  asio::steady_timer watch_timer_;
+  Links links_;                    // The thread's own.
+  Links leaving_;                  // The same; they say goodbye.
+  std::atomic<bool> runs_{false};  // The thread does.
+  std::thread thread_;
+};
+
+}  // namespace tandemq

@@ -1,0 +1,307 @@
+#include "net/connection_setup.hpp"
+
+#include "net/proxy_header.hpp"
+#include "net/tls_stream.hpp"
+#include "net/websocket_stream.hpp"
+#include "net/websocket_upgrade.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include <sys/socket.h>
+
+namespace tandemq {
+namespace {
+
+using Phase = ClientSocket::Phase;
+using SetupClock = std::chrono::steady_clock;
+
+constexpr std::size_t kStepsMax = 4;               // Of one turn; others have theirs in between.
+constexpr std::chrono::seconds kHesitationMax{1};  // Of a client while others wait for its place.
+constexpr std::chrono::seconds kRefusalLogInterval{1};
+constexpr std::chrono::seconds kRefusalMax{1};  // For a client to read why it was refused.
+
+}  // namespace
+
+ConnectionSetup::ConnectionSetup(const LimitsConfig& limits, Callbacks callbacks)
+    : limits_(limits), callbacks_(std::move(callbacks)) {}
+
+// ---------------------------------------------------------------- stages
+
+void ConnectionSetup::begin(ClientSocket& socket, std::unique_ptr<Origin> origin,
+                            const Transport& transport) {
+  if (!socket.tls && !socket.websocket && transport.proxy == ProxyUse::none)
+    return callbacks_.serve(socket, std::move(origin));
+  Newcomer& newcomer = newcomers_[socket.id];
+  newcomer.origin = std::move(origin);
+  newcomer.accepted_at = newcomer.progress_at = SetupClock::now();
+  newcomer.proxy = transport.proxy;
+  newcomer.websocket = transport.websocket;
+  if (transport.proxy != ProxyUse::none) return begin_stage(socket, Phase::announcing);
+  end_header(socket);
+}
+
+void ConnectionSetup::begin_stage(ClientSocket& socket, Phase stage) {
+  socket.phase = stage;
+  callbacks_.watch(socket);
+  callbacks_.update_interest(socket);
+}
+
+void ConnectionSetup::end_header(ClientSocket& socket) {
+  if (socket.tls) return begin_stage(socket, Phase::handshaking);
+  end_handshake(socket);
+}
+
+void ConnectionSetup::end_handshake(ClientSocket& socket) {
+  if (socket.websocket) return begin_stage(socket, Phase::upgrading);
+  finish(socket);
+}
+
+void ConnectionSetup::finish(ClientSocket& socket) {
+  const auto waited = SetupClock::now() - newcomer_of(socket).accepted_at;
+  std::unique_ptr<Origin> origin = std::move(newcomer_of(socket).origin);
+  newcomers_.erase(socket.id);
+  origin->waited_ms = static_cast<std::uint32_t>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(waited).count());
+  socket.phase = Phase::serving;
+  callbacks_.serve(socket, std::move(origin));
+  callbacks_.update_interest(socket);
+}
+
+bool ConnectionSetup::go_on(ClientSocket& socket, bool has_ended) {
+  if (socket.phase == Phase::handshaking) return go_on_with_handshake(socket, has_ended);
+  read_header(socket);
+  return false;
+}
+
+bool ConnectionSetup::wants_input(const ClientSocket& socket) const {
+  if (socket.phase != Phase::handshaking) return true;
+  return !socket.send_waiting && !newcomers_.at(socket.id).queued;
+}
+
+void ConnectionSetup::check(ClientSocket& socket, TimePoint now) {
+  const Newcomer& late = newcomer_of(socket);
+  const bool is_late =
+      now - late.accepted_at >= std::chrono::milliseconds(limits_.connect_timeout_ms);
+  const bool hesitates = late.has_place && now - late.progress_at >= kHesitationMax;
+  if (is_late && socket.phase == Phase::announcing)
+    return refuse_header(socket, "it took longer than limits.connect_timeout_ms");
+  if (is_late && socket.phase == Phase::handshaking)
+    return refuse_handshake(socket, "the handshake took longer than limits.connect_timeout_ms");
+  if (is_late) return refuse_upgrade(socket, answer_too_late());
+  if (hesitates && !handshakes_queued_.empty())
+    return refuse_handshake(socket, "the client sent nothing for a second while others waited");
+  callbacks_.watch(socket);
+}
+
+bool ConnectionSetup::forget(const ClientSocket& socket) {
+  const auto found = newcomers_.find(socket.id);
+  if (found == newcomers_.end()) return false;
+  Newcomer gone = std::move(found->second);
+  newcomers_.erase(found);
+  leave_place(gone);
+  return true;
+}
+
+void ConnectionSetup::log_refusal(const std::string& what, const Origin& origin,
+                                  const std::string& why) {
+  const TimePoint now = SetupClock::now();
+  if (!callbacks_.log || now - refusal_logged_at_ < kRefusalLogInterval) return;
+  refusal_logged_at_ = now;
+  callbacks_.log(what + origin.address + ": " + why);
+}
+
+void ConnectionSetup::begin_end(ClientSocket& socket, Phase phase, const std::string& why) {
+  socket.phase = phase;
+  socket.ending = std::make_unique<ClientSocket::Ending>(
+      ClientSocket::Ending{SetupClock::now() + kRefusalMax, why});
+  callbacks_.watch(socket);
+}
+
+// ---------------------------------------------------------------- PROXY header
+
+// The header is taken from the socket to the byte, so that what follows goes its usual way, through
+// TLS too.
+void ConnectionSetup::read_header(ClientSocket& socket) {
+  std::array<char, kProxyHeaderSizeMax> buffer;
+  std::string& bytes = newcomer_of(socket).bytes;
+  const std::size_t before = bytes.size();
+  const ssize_t seen =
+      ::recv(socket.descriptor, buffer.data(), kProxyHeaderSizeMax - before, MSG_PEEK);
+  if (seen < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
+  if (seen < 0) return refuse_header(socket, std::strerror(errno));
+  // A look at the port alone, as checks of health without a header are.
+  if (seen == 0 && before == 0)
+    return callbacks_.remove(socket, "the connection ended without data");
+  if (seen == 0) return refuse_header(socket, "the connection ended within it");
+  bytes.append(buffer.data(), static_cast<std::size_t>(seen));
+  const auto header = parse_proxy_header(bytes);
+  if (!header) return refuse_header(socket, header.error().text);
+  // All that was looked at is of a header that is not whole yet: it must not be reported again.
+  const std::size_t end = *header ? (*header)->size : bytes.size();
+  if (::recv(socket.descriptor, buffer.data(), end - before, 0) !=
+      static_cast<ssize_t>(end - before))
+    return refuse_header(socket, "the connection ended within it");
+  if (*header) take_header(socket, **header);
+}
+
+void ConnectionSetup::take_header(ClientSocket& socket, const ProxyHeader& header) {
+  Newcomer& client = newcomer_of(socket);
+  Origin& origin = *client.origin;
+  // A client from elsewhere is none of this machine because its proxy is.
+  if (header.from != ProxyHeader::From::proxy) origin.loopback = origin.loopback && header.loopback;
+  if (header.from == ProxyHeader::From::client) origin.address = header.address;
+  if (client.proxy == ProxyUse::address_and_user && header.certificate_user)
+    origin.certificate_user = std::make_shared<const std::string>(*header.certificate_user);
+  std::string().swap(client.bytes);
+  end_header(socket);
+}
+
+void ConnectionSetup::refuse_header(ClientSocket& socket, const std::string& why) {
+  callbacks_.count(NetEvent::proxy_header);
+  log_refusal("no PROXY header from ", *newcomer_of(socket).origin, why);
+  callbacks_.remove(socket, why);
+}
+
+// ---------------------------------------------------------------- TLS handshake
+
+bool ConnectionSetup::go_on_with_handshake(ClientSocket& socket, bool has_ended) {
+  TlsStream& tls = *socket.tls;
+  Newcomer& client = newcomer_of(socket);
+  if (handshake_steps_ >= kStepsMax || client.queued) return false;  // It is ready again later.
+  if (!client.has_place) {
+    // Its client has not had our part of the handshake, so nothing can come of it.
+    if (has_ended) {
+      callbacks_.count(NetEvent::tls_failed);
+      callbacks_.remove(socket, "closed by the client");
+      return false;
+    }
+    if (handshakes_ >= kHandshakesMax) {
+      client.queued = true;
+      handshakes_queued_.push_back(socket.id);
+      callbacks_.update_interest(socket);
+      return false;
+    }
+    take_place(client);
+  }
+  ++handshake_steps_;
+  callbacks_.schedule_turn();  // Its end allows for more steps.
+  client.progress_at = SetupClock::now();
+  const TlsStream::Step step = tls.handshake();
+  if (step == TlsStream::Step::failed) {
+    refuse_handshake(socket, tls.failure());
+    return false;
+  }
+  socket.send_waiting = step == TlsStream::Step::wants_output;
+  if (step != TlsStream::Step::done) {
+    callbacks_.update_interest(socket);
+    return false;
+  }
+  leave_place(client);
+  callbacks_.count(tls.resumed() ? NetEvent::tls_resumed : NetEvent::tls_full);
+  // A user that a proxy has named stays.
+  std::shared_ptr<const std::string>& user = client.origin->certificate_user;
+  if (auto certified = user ? std::nullopt : tls.certificate_user())
+    user = std::make_shared<const std::string>(std::move(*certified));
+  end_handshake(socket);
+  return tls.holds_input();
+}
+
+void ConnectionSetup::refuse_handshake(ClientSocket& socket, const std::string& why) {
+  TlsStream& tls = *socket.tls;
+  Newcomer& client = newcomer_of(socket);
+  callbacks_.count(NetEvent::tls_failed);
+  if (!tls.was_silent() || tls.failed_because() != TurnedAway::Why::other) {
+    log_refusal("no TLS with ", *client.origin, why);
+    callbacks_.report(TurnedAway{socket.id, tls.failed_because(), client.origin->address,
+                                 client.origin->listener.text(), why});
+  }
+  leave_place(client);
+  client.queued = false;
+  tls.give_up();
+  socket.send_waiting = false;
+  begin_end(socket, Phase::lingering, why);
+  socket.shut_output();
+  callbacks_.update_interest(socket);
+}
+
+void ConnectionSetup::take_place(Newcomer& newcomer) {
+  ++handshakes_;
+  newcomer.has_place = true;
+  newcomer.queued = false;
+  newcomer.progress_at = SetupClock::now();
+}
+
+void ConnectionSetup::leave_place(Newcomer& newcomer) {
+  if (!std::exchange(newcomer.has_place, false)) return;
+  --handshakes_;
+  // The client that came last is the likeliest to be there still, and to have time left.
+  while (!handshakes_queued_.empty()) {
+    ClientSocket* const next = callbacks_.find(handshakes_queued_.back());
+    handshakes_queued_.pop_back();
+    if (next == nullptr || next->phase != Phase::handshaking) continue;
+    take_place(newcomer_of(*next));
+    return callbacks_.update_interest(*next);
+  }
+}
+
+void ConnectionSetup::forget_queued() {
+  std::erase_if(handshakes_queued_, [this](ConnectionId id) {
+    const auto found = newcomers_.find(id);
+    return found == newcomers_.end() || !found->second.queued;
+  });
+}
+
+// ---------------------------------------------------------------- upgrade to WebSocket
+
+std::span<char> ConnectionSetup::take_upgrade(ClientSocket& socket, std::span<char> bytes) {
+  Newcomer& client = newcomer_of(socket);
+  std::string& request = client.bytes;
+  const std::size_t seen = request.size();
+  const std::size_t room = std::min(bytes.size(), kUpgradeSizeMax - seen);
+  request.append(bytes.data(), room);
+  const std::size_t size = upgrade_size(request, seen);
+  if (size > 0) {
+    UpgradeAnswer answer = answer_upgrade(ByteView(request).substr(0, size), *client.websocket,
+                                          client.origin->loopback);
+    if (answer.accepted) {
+      end_upgrade(socket, std::move(answer));
+      return bytes.subspan(size - seen);
+    }
+    refuse_upgrade(socket, std::move(answer));
+  } else if (!may_become_upgrade({bytes.data(), room})) {
+    refuse_upgrade(socket, answer_no_upgrade());
+  } else if (request.size() == kUpgradeSizeMax) {
+    refuse_upgrade(socket, answer_too_large());
+  }
+  return {};
+}
+
+void ConnectionSetup::end_upgrade(ClientSocket& socket, UpgradeAnswer answer) {
+  callbacks_.count(NetEvent::websocket_done);
+  Origin& origin = *newcomer_of(socket).origin;
+  origin.foreign_page = answer.foreign_page;
+  if (answer.forwarded) origin.loopback = false;  // The client is somewhere else.
+  finish(socket);
+  socket.websocket->output.put(std::move(answer.bytes));
+  callbacks_.send(socket);
+}
+
+void ConnectionSetup::refuse_upgrade(ClientSocket& socket, UpgradeAnswer answer) {
+  Newcomer& client = newcomer_of(socket);
+  constexpr char kConnect = 0x10;  // The first byte of MQTT.
+  callbacks_.count(NetEvent::websocket_refused);
+  log_refusal("no WebSocket with ", *client.origin, answer.why);
+  if (client.bytes.starts_with(kConnect))
+    callbacks_.report(TurnedAway{socket.id, TurnedAway::Why::no_websocket, client.origin->address,
+                                 client.origin->listener.text(), answer.why});
+  std::string().swap(client.bytes);
+  begin_end(socket, Phase::flushing, answer.why);
+  socket.websocket->output.put(std::move(answer.bytes));
+  callbacks_.send(socket);
+}
+
+}  // namespace tandemq

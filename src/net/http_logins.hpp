@@ -1,0 +1,78 @@
+// HttpLogins: asks auth.http_url about logins, on a thread of its own: a few at a time, each within
+// auth.http_timeout_ms, an answer of 64 KB at the most. Without an answer a login is refused. The
+// others wait in the core, see broker/logins.hpp.
+// Owned by node; core thread.
+#pragma once
+
+#include "access/http_login.hpp"
+#include "base/result.hpp"
+#include "broker/effects.hpp"
+#include "broker/event.hpp"
+#include "config/auth_config.hpp"
+#include "config/service_url.hpp"
+#include "transport/http_client.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include <asio/executor_work_guard.hpp>
+#include <asio/io_context.hpp>
+
+namespace tandemq {
+
+class HttpLogins {
+ public:
+  static constexpr std::size_t kAtOnce = 16;  // Requests.
+
+  struct Callbacks {
+    std::function<void(PasswordChecked)> answer;   // Called by any thread.
+    std::function<Instant()> now;                  // The same.
+    std::function<void(const std::string&)> warn;  // Once, until it has answered again.
+  };
+
+  // The error names the key.
+  static Result<std::unique_ptr<HttpLogins>> make(const AuthConfig& config, std::string cache_key,
+                                                  Callbacks callbacks);
+  ~HttpLogins();  // Drops what waits.
+  HttpLogins(const HttpLogins&) = delete;
+  HttpLogins& operator=(const HttpLogins&) = delete;
+
+  // About a RemoteLogin; kAtOnce at the most may lack their answer.
+  void check(LoginToCheck&& login);
+
+ private:
+  struct Job {
+    LoginToCheck login;
+    std::string key;
+    std::chrono::steady_clock::time_point deadline;
+    bool again = false;  // The first connection was one that the server had given up.
+    std::size_t endpoint = 0;
+  };
+
+  HttpLogins(const AuthConfig& config, HttpLoginUrl url,
+             const std::shared_ptr<asio::ssl::context>& tls, std::string cache_key,
+             Callbacks callbacks);
+  void take(const std::shared_ptr<Job>& job);
+  void ask(const std::shared_ptr<Job>& job);
+  void conclude(const Job& job, CheckResult result);
+
+  const AuthConfig config_;
+  const HttpLoginUrl url_;
+  const Callbacks callbacks_;
+  asio::io_context io_{1};
+  asio::executor_work_guard<asio::io_context::executor_type> work_;
+  // The thread's own.
+  HttpLoginCache cache_;
+  std::vector<HttpClient> endpoints_;
+  std::vector<std::size_t> free_;  // Of them.
+  bool failing_ = false;
+  std::thread thread_;
+};
+
+}  // namespace tandemq

@@ -1,0 +1,215 @@
+// The hub's way in: from a socket that is ready to the events of the core.
+#include "base/ensure.hpp"
+#include "mqtt/frame.hpp"
+#include "net/hub.hpp"
+#include "net/mount_point.hpp"
+#include "net/tls_stream.hpp"
+#include "net/websocket_stream.hpp"
+
+#include <string>
+#include <system_error>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr int kLastReadsMax = 16;  // Of a client that has hung up, before it is served.
+// Before the login and after it.
+constexpr std::array<std::size_t, 2> kHeldBytesMax{32U << 20U, 256U << 20U};
+constexpr std::array<std::uint32_t, 2> kHeldBytesFree{4'096, 65'536};  // Of one client.
+
+}  // namespace
+
+bool Hub::wants_input(const ClientSocket& socket) const {
+  if (socket.phase == ClientSocket::Phase::serving)
+    return socket.may_read && !socket.awaits_answer() && !socket.deferred && !socket.throttled &&
+           !socket.inbox.broken() && socket.outbox.size() <= limits_.outbox_bytes;
+  return socket.phase == ClientSocket::Phase::lingering ||
+         (socket.in_setup() && setup_.wants_input(socket));
+}
+
+void Hub::update_interest(ClientSocket& socket) {
+  const bool wants_end = socket.awaits_answer() && !socket.end_known && !socket.deferred;
+  const Interest wanted{wants_input(socket), socket.send_waiting, wants_end};
+  if (wanted == socket.interest) return;
+  // A connection that cannot be watched is closed by its peer, or at a deadline.
+  if (poller_.set(socket.descriptor, number(socket.id), socket.interest, wanted))
+    socket.interest = wanted;
+}
+
+void Hub::ready(ConnectionId id, Interest ready) {
+  ClientSocket* socket = find(id);
+  if (socket != nullptr && socket->in_setup() && socket->phase != ClientSocket::Phase::upgrading) {
+    if (setup_.go_on(*socket, ready.end)) read(*socket);
+    return;
+  }
+  if (socket != nullptr && ready.output && socket->send_waiting) {
+    flush(*socket);
+    socket = find(id);
+    if (socket != nullptr && socket->tls && socket->tls->holds_input()) ready.input = true;
+  }
+  if (socket == nullptr || !(ready.input || ready.end)) return;
+  const bool is_last = ready.end && socket->awaits_answer() && !socket->end_known;
+  if (!wants_input(*socket) && !is_last) return update_interest(*socket);
+  if (!congested() || socket->phase != ClientSocket::Phase::serving)
+    return read(*socket, ready.end);
+  socket->deferred = true;
+  deferred_.push_back(id);
+  update_interest(*socket);
+}
+
+ClientSocket::ReadResult Hub::read_once(ClientSocket& socket) {
+  const ClientSocket::ReadResult result = socket.read({buffer_.get(), kBufferBytes});
+  if (socket.websocket) {
+    take_frames(socket, {buffer_.get(), result.size});
+  } else if (result.size > 0) {
+    take_packets(socket, {buffer_.get(), result.size});
+  }
+  return result;
+}
+
+void Hub::note_hang_up(ClientSocket& socket, std::size_t at) {
+  socket.end_known = true;
+  events_.insert(events_.begin() + static_cast<std::ptrdiff_t>(at), HungUp{socket.id});
+  schedule_turn();
+  update_interest(socket);
+}
+
+void Hub::read(ClientSocket& socket, bool has_ended) {
+  // The end of an upgrade to WebSocket puts an Opened before all else.
+  const bool upgrades = socket.phase == ClientSocket::Phase::upgrading;
+  const std::size_t count = events_.size() + (upgrades ? 1 : 0);
+  const bool had_connect = socket.inbox.has_connect();
+  ClientSocket::ReadResult result = read_once(socket);
+  if (has_ended && socket.awaits_answer()) {
+    for (int i = 0; i < kLastReadsMax && !result.ended && result.size > 0; ++i)
+      result = read_once(socket);
+    // Its end is found again when the CONNECT has been answered.
+    if (result.ended) return note_hang_up(socket, had_connect ? events_.size() : count);
+    socket.end_known = true;  // It has much to say, so it has not given up.
+  }
+  const bool serving = socket.phase == ClientSocket::Phase::serving;
+  if (result.ended && !(serving && socket.throttled)) {  // It is found again when all is taken.
+    std::string why =
+        result.error == 0 ? "closed by the client" : std::generic_category().message(result.error);
+    if (socket.ending) why = std::move(socket.ending->why);
+    return remove(socket, std::move(why));
+  }
+  if (result.wants_output) socket.send_waiting = true;
+  update_interest(socket);
+}
+
+void Hub::take_frames(ClientSocket& socket, std::span<char> bytes) {
+  if (socket.phase == ClientSocket::Phase::upgrading) {
+    const std::size_t size = bytes.size();
+    bytes = setup_.take_upgrade(socket, bytes);
+    add_to(counters_.bytes_received, size - bytes.size());
+  }
+  if (socket.phase != ClientSocket::Phase::serving || bytes.empty()) return;
+  WebSocketInput::Taken taken = socket.websocket->input.take(bytes);
+  add_to(counters_.bytes_received, bytes.size() - taken.size);
+  take_packets(socket, {bytes.data(), taken.size});
+  if (!taken.ping && taken.close == 0) return;
+  if (taken.ping && !socket.output_lost) {
+    socket.websocket->output.pong(std::move(*taken.ping));
+    mark_dirty(socket);
+  }
+  if (taken.close != 0) {
+    socket.websocket->end = std::make_unique<WebSocketStream::End>(
+        WebSocketStream::End{taken.close, std::move(taken.why)});
+    if (!socket.throttled) end_behind_packets(socket);
+  }
+  schedule_turn();  // It sends them.
+}
+
+void Hub::end_behind_packets(ClientSocket& socket) {
+  if (!socket.websocket || !socket.websocket->end) return;
+  const auto end = std::move(socket.websocket->end);
+  begin_close(socket, std::move(end->why), end->code);
+  schedule_turn();
+}
+
+void Hub::take_packets(ClientSocket& socket, ByteView bytes) {
+  if (socket.phase != ClientSocket::Phase::serving) return;
+  add_to(counters_.bytes_received, bytes.size());
+  const std::size_t count = events_.size();
+  // What a bridge brings was within the limit, and has got another name since.
+  const std::uint32_t packet_size_max =
+      socket.inside ? mqtt::kPacketSizeMax
+                    : limits_by_listener_.of(socket.listener).max_packet_size;
+  if (socket.gate) {
+    socket.gate->open(PublishThrottle::now());
+    socket.inbox.take(bytes, socket.id, packet_size_max, events_, socket.gate.get());
+    if (socket.gate->is_shut()) throttle(socket);
+  } else {
+    socket.inbox.take(bytes, socket.id, packet_size_max, events_);
+  }
+  if (const std::string& mount_point = limits_by_listener_.of(socket.listener).mount_point;
+      !mount_point.empty())
+    for (std::size_t i = count; i < events_.size(); ++i)
+      if (auto* received = std::get_if<Received>(&events_[i]))
+        add_mount_point(received->packet, mount_point);
+  const bool is_busy = events_.size() == count && socket.logged_in && socket.inbox.is_in_packet();
+  if (is_busy) events_.emplace_back(Receiving{socket.id});
+  if (events_.size() > count) schedule_turn();
+  const std::size_t decoded = (events_.size() - count) * sizeof(mqtt::Packet);
+  hold(socket,
+       socket.logged_in ? socket.inbox.kept_bytes() : socket.held_bytes + bytes.size() + decoded);
+  if (!holds_too_much(socket)) return;
+  socket.inbox.stop();
+  begin_close(socket, socket.logged_in ? "unfinished packets take too much memory"
+                                       : "clients that have not logged in take too much memory");
+  schedule_turn();
+}
+
+void Hub::hold(ClientSocket& socket, std::size_t bytes) {
+  std::size_t& all = held_bytes_[socket.logged_in ? 1 : 0];
+  all -= std::exchange(socket.held_bytes, static_cast<std::uint32_t>(bytes));
+  all += bytes;
+}
+
+bool Hub::holds_too_much(const ClientSocket& socket) const {
+  const std::size_t of = socket.logged_in ? 1 : 0;
+  return held_bytes_[of] > kHeldBytesMax[of] && socket.held_bytes > kHeldBytesFree[of];
+}
+
+void Hub::events_taken(std::size_t count) {
+  ENSURE(count <= under_way_, "the core cannot take more events than it was given");
+  under_way_ -= count;
+  if (congested()) return;
+  for (const ConnectionId id : std::exchange(deferred_, {})) {
+    ClientSocket* socket = find(id);
+    if (socket == nullptr) continue;
+    socket->deferred = false;
+    update_interest(*socket);
+  }
+}
+
+// ---------------------------------------------------------------- publishers that are too fast
+
+void Hub::set_gate(ClientSocket& socket) {
+  const LimitsConfig& limits = limits_by_listener_.of(socket.listener);
+  const bool needs_one = !socket.inside && PublishGate::is_needed(limits);
+  socket.gate = needs_one ? std::make_unique<PublishGate>(limits) : nullptr;
+}
+
+void Hub::throttle(ClientSocket& socket) {
+  socket.throttled = true;
+  const std::int64_t pause_ms = throttle_.pause(socket.id, socket.gate->opens_at());
+  add_event(Throttled{socket.id, pause_ms, socket.gate->lacks_bytes()});
+}
+
+// What the client has sent before its pause goes first.
+bool Hub::resume(ConnectionId id) {
+  ClientSocket* const socket = find(id);
+  if (socket == nullptr || !socket->throttled) return true;
+  if (socket->phase != ClientSocket::Phase::serving) return true;
+  if (congested() || !socket->may_read) return false;
+  socket->throttled = false;
+  take_packets(*socket, {});
+  if (!socket->throttled) end_behind_packets(*socket);
+  update_interest(*socket);
+  return true;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,241 @@
+#include "net/mqtt_server.hpp"
+
+#include "base/ensure.hpp"
+#include "base/file_shares.hpp"
+#include "config/files.hpp"
+#include "config/net_threads.hpp"
+#include "core/memory_guard.hpp"
+#include "core/process_limits.hpp"
+#include "net/entropy.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <future>
+#include <thread>
+#include <utility>
+
+#include <asio/post.hpp>
+#include <sys/socket.h>
+
+namespace tandemq {
+
+Config with_clients_max(const Config& config) {
+  Config known = config;
+  const std::uint64_t memory =
+      config.memory.max_bytes > 0 ? config.memory.max_bytes : memory_available();
+  known.limits.max_connections =
+      clients_max(config.limits.max_connections, open_files_max(), memory);
+  return known;
+}
+
+MqttServer::MqttServer(Parts parts)
+    : parts_(std::move(parts)),
+      config_(parts_.config),
+      password_workers_(
+          [this](PasswordChecked answer) { parts_.runner.put_answer(std::move(answer)); }),
+      bridges_(parts_.runner, parts_.clock, parts_.log, config_.limits.max_packet_size,
+               [this] { return connect_bridge(); }) {}
+
+MqttServer::~MqttServer() {
+  for (const auto& thread : net_threads_) thread->stop();  // They use what goes next.
+  listeners_.clear();
+}
+
+Result<void> MqttServer::start() {
+  if (!config_.auth.http_url.empty()) {
+    const auto random = Entropy().take();
+    auto made = HttpLogins::make(
+        config_.auth, std::string(random.begin(), random.end()),
+        {[this](PasswordChecked answer) { parts_.runner.put_answer(std::move(answer)); },
+         [this] { return parts_.clock.now(); },
+         [log = parts_.log](const std::string& text) {
+           log->warn("{}: logins are refused", text);
+         }});
+    if (!made) return tl::unexpected(std::move(made.error()));
+    http_logins_ = std::move(*made);
+  }
+  build_hubs();
+  for (const auto& thread : net_threads_) thread->start();
+  return {};
+}
+
+void MqttServer::build_hubs() {
+  std::vector<Hub*> hubs;
+  const ListenerLimits limits(with_clients_max(config_));
+  const auto threads = parse_net_threads(config_.threads_net, std::thread::hardware_concurrency());
+  ENSURE(threads, "the settings were checked");
+  for (std::uint32_t i = 0; i < *threads; ++i) {
+    const auto number = static_cast<std::uint8_t>(i);
+    net_threads_.push_back(
+        std::make_unique<NetThread>(number, limits, hub_callbacks(number, true)));
+    NetThread& thread = *net_threads_.back();
+    const std::uint8_t sink = parts_.runner.add_sink(
+        {[&thread](Outputs&& outputs) { thread.carry_out(std::move(outputs)); },
+         [&thread](std::size_t count) { thread.events_taken(count); }});
+    ENSURE(sink == number, "the hubs are the first sinks");
+    hubs.push_back(&thread.hub());
+  }
+  if (hubs.empty()) {
+    core_hub_ = std::make_unique<Hub>(parts_.io, std::uint8_t{0}, limits, hub_callbacks(0, false));
+    Hub& hub = *core_hub_;
+    const std::uint8_t sink =
+        parts_.runner.add_sink({[&hub](Outputs&& outputs) { hub.carry_out(std::move(outputs)); },
+                                [&hub](std::size_t count) { hub.events_taken(count); }});
+    ENSURE(sink == 0, "the hub is the first sink");
+    hubs.push_back(&hub);
+  }
+  acceptor_ = std::make_unique<Acceptor>(
+      std::move(hubs), limits, share_files(open_files_max()).newcomers,
+      [log = parts_.log](const std::string& text) { log->warn("{}", text); });
+}
+
+HubCallbacks MqttServer::hub_callbacks(std::uint8_t sink, bool own_thread) {
+  HubCallbacks callbacks;
+  Runner& runner = parts_.runner;
+  if (own_thread) {
+    callbacks.put_events = [&runner, sink](std::vector<Event>& events) {
+      runner.put_events(sink, events);
+    };
+  } else {
+    callbacks.put_events = [&runner, sink](std::vector<Event>& events) {
+      runner.run_events(sink, events);
+    };
+  }
+  if (ClientRoll* const clients = parts_.clients) {
+    callbacks.opened = [clients](ConnectionId id, const FourTuple& ends) {
+      clients->opened(id, ends);
+    };
+    callbacks.closed = [clients](ConnectionId id) { clients->closed(id); };
+  }
+  callbacks.handshake_failed = [log = parts_.log](const std::string& text) {
+    log->info("{}", text);
+  };
+  return callbacks;
+}
+
+// ---------------------------------------------------------------- listeners
+
+void MqttServer::at_listeners(const std::function<void()>& work) {
+  if (net_threads_.empty()) return work();
+  std::promise<void> done;
+  asio::post(net_threads_.front()->io(), [&] {
+    work();
+    done.set_value();
+  });
+  done.get_future().wait();
+}
+
+Result<void> MqttServer::open() {
+  Result<void> opened;
+  at_listeners([&] {
+    opened = open_all();
+    if (!opened) listeners_.clear();
+  });
+  return opened;
+}
+
+Result<void> MqttServer::open_all() {
+  asio::io_context& accept_io = net_threads_.empty() ? parts_.io : net_threads_.front()->io();
+  for (const ListenerConfig& config : config_.listeners) {
+    ListenerConfig numbered = config;
+    numbered.number = static_cast<std::uint16_t>(listeners_.size() + 1);
+    listeners_.push_back(std::make_unique<Listener>(
+        accept_io, numbered, *acceptor_, parts_.certificates.contexts()[listeners_.size()]));
+    if (auto opened = listeners_.back()->open(); !opened) return opened;
+  }
+  return {};
+}
+
+void MqttServer::serve() {
+  at_listeners([this] {
+    for (const auto& listener : listeners_) listener->start();
+  });
+  for (const std::string& url : bound_urls()) parts_.log->info("listening on {}", url);
+  serves_ = true;
+}
+
+std::string MqttServer::try_to_open() {
+  std::string obstacle;
+  for (const ListenerConfig& config : config_.listeners)
+    if (const auto tried = Listener(parts_.io, config, *acceptor_).try_to_open(); !tried)
+      obstacle = tried.error().text;
+  return obstacle;
+}
+
+void MqttServer::close() {
+  bridges_.leave();
+  at_listeners([this] {
+    for (const auto& listener : listeners_) listener->close();
+  });
+}
+
+Result<int> MqttServer::connect_bridge() {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return failure(std::string("this broker has no socket left: ") + std::strerror(errno));
+  auto origin = std::make_unique<Origin>();
+  origin->address = "bridge";
+  origin->listener = "bridge";
+  origin->admin = origin->bridge = true;
+  Hub& hub = core_hub_ ? *core_hub_ : net_threads_.front()->hub();
+  hub.offer(ends[0], std::move(origin));
+  return ends[1];
+}
+
+std::vector<std::string> MqttServer::bound_urls() const {
+  std::vector<std::string> urls;
+  for (const auto& listener : listeners_)
+    for (std::string& url : listener->bound_urls()) urls.push_back(std::move(url));
+  return urls;
+}
+
+// ---------------------------------------------------------------- logins, and changed settings
+
+void MqttServer::check_login(LoginToCheck&& check) {
+  if (http_logins_ && check.second->remote() != nullptr)
+    return http_logins_->check(std::move(check));
+  password_workers_.check(std::move(check));
+}
+
+std::size_t MqttServer::password_checks_max() const {
+  return password_workers_.threads() + 1;  // One waits for a free thread.
+}
+
+void MqttServer::set_limits() {
+  const ListenerLimits limits(with_clients_max(config_));
+  if (core_hub_) core_hub_->set_limits(limits);
+  for (const auto& thread : net_threads_) thread->set_limits(limits);
+  at_listeners([&] { acceptor_->set_limits(limits); });
+}
+
+std::vector<std::string> MqttServer::set_certificates() {
+  const Certificates& certificates = parts_.certificates;
+  if (!certificates.any()) return {};
+  at_listeners([&] {
+    for (std::size_t i = 0; i < listeners_.size(); ++i)
+      listeners_[i]->set_tls(certificates.contexts()[i]);
+  });
+  std::vector<std::string> lines = certificates.warnings();
+  lines.emplace_back("certificates were read again");
+  return lines;
+}
+
+NetFigures MqttServer::figures() const {
+  NetFigures figures;
+  const auto has = [&figures](NetPart part) -> bool& {
+    return figures.has[static_cast<std::size_t>(part)];
+  };
+  for (const ListenerConfig& one : config_.listeners) {
+    has(NetPart::websocket) = has(NetPart::websocket) || one.websocket.has_value();
+    has(NetPart::proxy) = has(NetPart::proxy) || !one.proxies.empty();
+  }
+  has(NetPart::tls) = parts_.certificates.any();
+  figures.counts = acceptor_->events();
+  if (parts_.certificates.any())
+    figures.certificates = parts_.certificates.figures(parts_.clock.wall());
+  return figures;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,96 @@
+// MqttServer: connects MQTT clients to the core: listeners, hubs with their threads, and slow login
+// checks. If threads.net is 0, the core thread runs the sockets; only this class knows that.
+// Owned by node; core thread.
+#pragma once
+
+#include "base/result.hpp"
+#include "config/config.hpp"
+#include "core/clock.hpp"
+#include "core/log.hpp"
+#include "core/runner.hpp"
+#include "net/acceptor.hpp"
+#include "net/bridges.hpp"
+#include "net/certificates.hpp"
+#include "net/client_roll.hpp"
+#include "net/http_logins.hpp"
+#include "net/hub.hpp"
+#include "net/listener.hpp"
+#include "net/net_figures.hpp"
+#include "net/net_thread.hpp"
+#include "net/password_workers.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <asio/io_context.hpp>
+
+namespace tandemq {
+
+class MqttServer {
+ public:
+  struct Parts {
+    asio::io_context& io;  // The core's.
+    const Clock& clock;
+    const Config& config;
+    Certificates& certificates;
+    Runner& runner;
+    ClientRoll* clients = nullptr;  // Gets each connection. Null: there is no standby for it.
+    std::shared_ptr<spdlog::logger> log;
+  };
+
+  explicit MqttServer(Parts parts);
+  ~MqttServer();
+  MqttServer(const MqttServer&) = delete;
+  MqttServer& operator=(const MqttServer&) = delete;
+
+  // Threads, and all that is ready before a listener is open. The hubs are the first sinks of the
+  // runner. The error is for the operator.
+  Result<void> start();
+  // Binds all listeners, or none. Nothing is accepted before serve().
+  Result<void> open();
+  void serve();
+  [[nodiscard]] bool serves() const { return serves_; }
+  // Why open() would fail now; empty: it would succeed. Clients notice nothing.
+  [[nodiscard]] std::string try_to_open();
+  void close();  // The listeners and the bridges. Connected clients stay.
+  [[nodiscard]] Bridges& bridges() { return bridges_; }
+
+  void check_login(LoginToCheck&& check);
+  [[nodiscard]] std::size_t password_checks_max() const;  // Under way at once.
+
+  void set_limits();  // The configuration has changed.
+  // The certificates have been read again. Returns lines for the operator.
+  std::vector<std::string> set_certificates();
+
+  [[nodiscard]] std::uint64_t connections() const { return acceptor_->connections(); }
+  [[nodiscard]] Traffic traffic() const { return acceptor_->traffic(); }
+  [[nodiscard]] NetFigures figures() const;
+
+ private:
+  void build_hubs();
+  Result<int> connect_bridge();  // The other end of the socket. Any thread.
+  HubCallbacks hub_callbacks(std::uint8_t sink, bool own_thread);
+  // Listeners and Acceptor belong to the thread that accepts. Waits until it has done `work`.
+  void at_listeners(const std::function<void()>& work);
+  Result<void> open_all();
+  [[nodiscard]] std::vector<std::string> bound_urls() const;
+
+  const Parts parts_;
+  const Config& config_;
+  PasswordWorkers password_workers_;
+  std::unique_ptr<HttpLogins> http_logins_;  // Null: no auth.http_url.
+  std::unique_ptr<Hub> core_hub_;            // With threads.net = 0.
+  std::vector<std::unique_ptr<NetThread>> net_threads_;
+  std::unique_ptr<Acceptor> acceptor_;
+  std::vector<std::unique_ptr<Listener>> listeners_;
+  Bridges bridges_;
+  bool serves_ = false;
+};
+
+// The settings with what limits.max_connections comes to in this process.
+Config with_clients_max(const Config& config);
+
+}  // namespace tandemq

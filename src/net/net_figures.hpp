@@ -1,0 +1,25 @@
+// net_figures: what the threads that serve MQTT clients count, for the metrics. Plain values.
+#pragma once
+
+#include "net/net_event.hpp"
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+struct CertificateFigures {
+  std::string listener;
+  std::int64_t expires_in_s = 0;  // Less than 0: it has expired.
+  std::int64_t validity_s = 0;    // From its first to its last moment.
+};
+
+struct NetFigures {
+  std::array<bool, 3> has{};  // By NetPart: a listener has it.
+  NetCounts counts{};
+  std::vector<CertificateFigures> certificates{};
+};
+
+}  // namespace tandemq

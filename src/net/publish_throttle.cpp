@@ -1,0 +1,57 @@
+#include "net/publish_throttle.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::int64_t kPauseMinMs = 100;
+constexpr std::int64_t kLookAgainMs = 100;  // At one that cannot be read from for another reason.
+
+}  // namespace
+
+PublishThrottle::PublishThrottle(asio::io_context& io, std::function<bool(ConnectionId)> resume)
+    : resume_(std::move(resume)), timer_(io) {}
+
+Instant PublishThrottle::now() {
+  const auto since = std::chrono::steady_clock::now().time_since_epoch();
+  return {std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
+}
+
+std::int64_t PublishThrottle::pause(ConnectionId id, Instant opens_at) {
+  const Instant begin = now();
+  const Instant until = std::max(opens_at, begin.plus_ms(kPauseMinMs));
+  set(id, until, begin);
+  return ms_between(begin, until);
+}
+
+void PublishThrottle::end_pause(ConnectionId id) {
+  const Instant at = now();
+  set(id, at, at);
+}
+
+void PublishThrottle::set(ConnectionId id, Instant until, Instant now) {
+  pauses_.set(until, id);
+  set_timer(now);
+}
+
+void PublishThrottle::set_timer(Instant now) {
+  const Instant next = pauses_.next();
+  if (next >= timer_at_) return;  // It is set already, or there is no pause.
+  timer_at_ = next;
+  timer_.expires_after(std::chrono::milliseconds(std::max<std::int64_t>(0, ms_between(now, next))));
+  timer_.async_wait([this](const asio::error_code& error) {
+    if (!error) end_pauses();
+  });
+}
+
+void PublishThrottle::end_pauses() {
+  const Instant at = now();
+  timer_at_ = Instant::never();
+  while (const auto id = pauses_.take_due(at))
+    if (!resume_(*id)) pauses_.set(at.plus_ms(kLookAgainMs), *id);
+  set_timer(at);
+}
+
+}  // namespace tandemq

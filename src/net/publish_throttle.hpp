@@ -1,0 +1,44 @@
+// PublishThrottle: the pauses of publishers that are faster than limits.message_rate and
+// limits.byte_rate. During its pause a client is not read from, and what it sends waits in the
+// kernel and with the client. It loses nothing.
+// Owned by a Hub; its thread.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "base/timers.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+
+namespace tandemq {
+
+class PublishThrottle {
+ public:
+  // `resume` is called at the end of a pause. It returns false if the client cannot be read from
+  // yet for another reason, and is then called again.
+  PublishThrottle(asio::io_context& io, std::function<bool(ConnectionId)> resume);
+
+  // Until its PublishGate opens, but 100 ms at least: less would be work without effect. Returns
+  // the length in milliseconds.
+  std::int64_t pause(ConnectionId id, Instant opens_at);
+  void end_pause(ConnectionId id);  // Soon: its limits have changed.
+
+  static Instant now();  // As a PublishGate counts it.
+
+ private:
+  void set(ConnectionId id, Instant until, Instant now);
+  void set_timer(Instant now);
+  void end_pauses();
+
+  const std::function<bool(ConnectionId)> resume_;
+  Timers<ConnectionId> pauses_;  // When they end.
+  Instant timer_at_ = Instant::never();
+  asio::steady_timer timer_;
+};
+
+}  // namespace tandemq

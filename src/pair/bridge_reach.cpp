@@ -1,0 +1,99 @@
+#include "pair/bridge_reach.hpp"
+
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::int64_t kEvery_ms = 3'600'000;
+
+std::string sentence_of(const BridgeTrials::Step& step) {
+  return "the standby does not reach " + step.address + " of bridge '" + step.bridge +
+         "': " + step.step + ": " + step.found;
+}
+
+}  // namespace
+
+void BridgeReach::ask(Answered answered) {
+  reset();
+  answered_ = std::move(answered);
+  asks_ = true;
+  ++asked_;
+}
+
+void BridgeReach::reset() {
+  if (const Answered answered = std::exchange(answered_, nullptr))
+    answered(failure("the connection to the standby was lost before its answer"));
+}
+
+std::vector<std::string> BridgeReach::troubles() const {
+  std::vector<std::string> sentences;
+  for (const BridgeTrials::Step& step : known_)
+    if (!step.passed) sentences.push_back(sentence_of(step));
+  return sentences;
+}
+
+std::vector<Frame> BridgeReach::due(std::uint16_t version, bool follows) {
+  if (version < BridgeTrials::kSince) {
+    if (const Answered answered = std::exchange(answered_, nullptr))
+      answered(failure("its tandemqd is an older version that does not try bridges: upgrade it"));
+    return {};
+  }
+  if (!follows) {
+    trial_.reset();
+    if (!std::exchange(asks_, false)) return {};
+    return {BridgeTrials{asked_, 0, {}}};
+  }
+  go_on();
+  if (!std::exchange(unsent_, false)) return {};
+  return {BridgeTrials{0, std::exchange(answers_, 0), known_}};
+}
+
+void BridgeReach::go_on() {
+  if (!trial_) {
+    if (callbacks_.now() < due_at_) return;
+    due_at_ = callbacks_.now().plus_ms(kEvery_ms);
+    left_ = callbacks_.bridges();
+    found_.clear();
+    return begin_next();
+  }
+  for (BridgeStep& step : trial_->take_steps())
+    found_.push_back({left_.back().name, std::move(step.address), std::move(step.step), step.passed,
+                      std::move(step.found)});
+  if (!trial_->done()) return;
+  left_.pop_back();
+  begin_next();
+}
+
+void BridgeReach::begin_next() {
+  trial_.reset();
+  if (left_.empty()) return keep(std::exchange(found_, {}));
+  trial_ = std::make_unique<BridgeTrial>(core_, left_.back(), BridgeTrial::Depth::as_far_as_tls,
+                                         callbacks_.now);
+}
+
+void BridgeReach::keep(Steps steps) {
+  const std::vector<std::string> before = troubles();
+  known_ = std::move(steps);
+  unsent_ = true;
+  const std::vector<std::string> now = troubles();
+  if (now == before) return;
+  for (const std::string& trouble : now) callbacks_.warn(trouble);
+}
+
+bool BridgeReach::take(const Frame& frame) {
+  const auto* trials = std::get_if<BridgeTrials>(&frame);
+  if (trials == nullptr) return false;
+  if (trials->asks != 0) {
+    answers_ = trials->asks;
+    if (!trial_) renew();
+    return true;
+  }
+  keep(trials->steps);
+  unsent_ = false;
+  if (trials->answers != asked_) return true;  // It was not requested.
+  if (const Answered answered = std::exchange(answered_, nullptr)) answered(known_);
+  return true;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,70 @@
+// BridgeReach: whether the standby of a pair reaches the other sites of the bridges, so that a
+// missing file or a firewall is known before a failover. The standby tries each hour, after its
+// settings were read again, and when the primary asks: as far as TLS, without a login.
+// Owned by PairService; core thread.
+#pragma once
+
+#include "base/result.hpp"
+#include "base/time.hpp"
+#include "bridge/bridge_settings.hpp"
+#include "bridge/bridge_trial.hpp"
+#include "replication/protocol.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <asio/io_context.hpp>
+
+namespace tandemq {
+
+class BridgeReach {
+ public:
+  using Steps = std::vector<BridgeTrials::Step>;
+  using Answered = std::function<void(const Result<Steps>&)>;
+  struct Callbacks {
+    std::function<Instant()> now;
+    std::function<const std::vector<BridgeSettings>&()> bridges;
+    std::function<void(const std::string&)> warn;
+  };
+
+  BridgeReach(asio::io_context& core, Callbacks callbacks)
+      : core_(core), callbacks_(std::move(callbacks)) {}
+
+  void renew() { due_at_ = Instant{}; }  // The settings were read again.
+  // The primary wants to know it now. `answered` gets the steps of all bridges.
+  void ask(Answered answered);
+  void reset();  // The link was lost.
+  // What is to be sent now, in this version of the protocol. `follows`: this node is the standby.
+  std::vector<Frame> due(std::uint16_t version, bool follows);
+  // False: the frame is about something else.
+  bool take(const Frame& frame);
+
+  // Why the standby would not reach a site, a sentence for each step that failed.
+  [[nodiscard]] std::vector<std::string> troubles() const;
+
+ private:
+  void begin_next();
+  void go_on();
+  void keep(Steps steps);
+
+  asio::io_context& core_;
+  const Callbacks callbacks_;
+  Instant due_at_;
+  // Of a standby, while it tries.
+  std::vector<BridgeSettings> left_;    // The last one is tried.
+  std::unique_ptr<BridgeTrial> trial_;  // Null: it does not.
+  Steps found_;
+  std::uint64_t answers_ = 0;  // The question of the primary; 0: none.
+  // Of the standby, whichever node it is.
+  Steps known_;
+  bool unsent_ = false;
+  // Of a primary.
+  std::uint64_t asked_ = 0;  // Number of the last question.
+  bool asks_ = false;        // It has to be sent.
+  Answered answered_;        // Null: cancelled.
+};
+
+}  // namespace tandemq

@@ -1,0 +1,60 @@
+#include "pair/fence_command.hpp"
+
+#include "config/command_words.hpp"
+
+#include <cstdint>
+#include <sstream>
+
+namespace tandemq {
+namespace {
+
+// A machine that is switched off by its power strip takes a while.
+constexpr std::uint32_t kFenceTimeout_ms = 30'000;
+
+// A line each, for a table has no room for their ends.
+Json lines_of(const std::string& text) {
+  Json lines = Json::array();
+  std::istringstream in(text);
+  for (std::string line; std::getline(in, line);) lines.push_back(line);
+  return lines;
+}
+
+}  // namespace
+
+Result<void> FenceCommand::start() {
+  auto words = parse_command("failover.fence_command", node_.config().failover.fence_command);
+  if (!words) return tl::unexpected(words.error());
+  words_ = std::move(*words);
+  return {};
+}
+
+// If the other node is in sync, this costs the pair its standby or its primary.
+void FenceCommand::ask(bool force, Answered answered) {
+  if (words_.empty()) return answered(failure("failover.fence_command is not set."));
+  if (links_.is_in_sync() && !force)
+    return answered(failure("The node " + controller_.peer().node +
+                            " is connected and in sync: 'tandemqctl switchover' moves the "
+                            "leadership without ending it, 'fence --force' ends it."));
+  const auto begun = controller_.fence();
+  callbacks_.act();
+  if (!begun) return answered(tl::unexpected(begun.error()));
+  answered_ = std::move(answered);
+}
+
+void FenceCommand::run() {
+  command_.run(words_, kFenceTimeout_ms, [this](const CommandEnd& ended) { end(ended); });
+}
+
+void FenceCommand::end(const CommandEnd& done) {
+  callbacks_.log({done.succeeded ? failover::Severity::info : failover::Severity::error,
+                  "failover.fence_command: " + done.what + " " + done.output});
+  if (const Answered answered = std::exchange(answered_, nullptr)) {
+    callbacks_.note("the operator ordered it: " + done.what);
+    answered(
+        Json{{"succeeded", done.succeeded}, {"end", done.what}, {"output", lines_of(done.output)}});
+  }
+  controller_.fence_ended(done.succeeded, done.what);
+  callbacks_.act();
+}
+
+}  // namespace tandemq

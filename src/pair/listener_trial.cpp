@@ -1,0 +1,21 @@
+#include "pair/listener_trial.hpp"
+
+namespace tandemq {
+namespace {
+
+constexpr std::int64_t kTryListenersEvery_ms = 1'000;
+
+}  // namespace
+
+void ListenerTrial::look(Instant now) {
+  if (ms_between(tried_at_, now) < kTryListenersEvery_ms) return;
+  tried_at_ = now;
+  const std::string before = std::exchange(obstacle_, callbacks_.try_listeners());
+  if (before == obstacle_) return;
+  if (obstacle_.empty())
+    return callbacks_.changed({failover::Severity::info, "this node could serve clients now"});
+  callbacks_.changed({failover::Severity::error,
+                      "this node could not serve clients, so it does not lead: " + obstacle_});
+}
+
+}  // namespace tandemq

@@ -1,0 +1,358 @@
+#include "pair/log_receiver.hpp"
+
+#include "core/disk_guard.hpp"
+#include "recovery/diverged.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include <asio/post.hpp>
+
+namespace tandemq {
+namespace {
+
+constexpr std::uint64_t kReceivedBacklogBytes = 32U << 20U;  // Received, and not taken by the disk.
+constexpr std::int64_t kRoomAgain_ms = 10'000;
+
+}  // namespace
+
+LogReceiver::LogReceiver(asio::io_context& io, const Clock& clock, const Config& config, Data& data,
+                         NodeFile& file, failover::PairController& controller,
+                         std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
+    : io_(io),
+      clock_(clock),
+      config_(config),
+      data_(data),
+      file_(file),
+      controller_(controller),
+      log_(std::move(log)),
+      callbacks_(std::move(callbacks)),
+      standby_(*data.state, config, data.position, data.tables_at, file.state().term_seen),
+      timer_(io),
+      committer_(*data.store, config,
+                 {[this](Lsn written, Lsn flushed) {
+                    post([this, written, flushed] { standby_.local(written, flushed); });
+                  },
+                  [this] { post([this] { standby_.tables_written(); }); }, callbacks_.archived,
+                  nullptr, nullptr, &callbacks_.timings}) {
+  flushing_ = config.replication.mode == ReplicationMode::flushed;
+  committer_.set_flush(flushing_);
+}
+
+LogReceiver::~LogReceiver() {
+  stop();
+}
+
+void LogReceiver::post(std::function<void()> work) {
+  asio::post(io_, [this, work = std::move(work)] {
+    if (stopped_) return;
+    work();
+    if (!stopped_) drain();
+  });
+}
+
+// ---------------------------------------------------------------- the link
+
+bool LogReceiver::wants_link() const {
+  return !link_ && !stopped_ && !disk_low_ && clock_.now() >= room_again_at_;
+}
+
+void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
+  link_ = std::move(link);
+  peer_ = link_->peer();
+  PeerLink::Handlers handlers;
+  handlers.opened = [] {};
+  handlers.frame = [this](Frame&& frame) {
+    if (const auto* news = std::get_if<ConsoleNews>(&frame))
+      data_.notes.samples.learn(news->samples);
+    if (callbacks_.about.take(frame, peer_, clock_.now()) || callbacks_.push.take(frame) ||
+        callbacks_.reach.take(frame))
+      return;
+    if (const auto* piece = std::get_if<Ephemeral>(&frame)) return clients_.take(*piece);
+    if (std::holds_alternative<Refused>(frame) || std::holds_alternative<Welcome>(frame))
+      callbacks_.answered(frame);
+    if (stopped_) return;  // It has been promoted.
+    if (const auto* logins = std::get_if<KnownLogins>(&frame)) {
+      if (logins->begins) callbacks_.logins.set_salt(logins->salt);
+      return callbacks_.logins.learn(logins->digests);
+    }
+    if (const auto* observed = std::get_if<Observed>(&frame)) {
+      data_.notes.problems.learn(observed->problems);
+      return data_.notes.visits.learn(observed->visits);
+    }
+    standby_.take(std::move(frame), clock_.now());
+    drain();
+  };
+  handlers.closed = [this](const std::string& why, bool) {
+    const bool followed = standby_.phase() != Standby::Phase::greeting;
+    if (followed) log_->warn("replication: the link to {} has ended: {}", peer_, why);
+    link_.reset();
+    offered_ = false;
+    standby_.disconnected();
+    if (followed) closed_at_ = clock_.now();
+    if (followed) callbacks_.link_lost();
+  };
+  link_->set_handlers(std::move(handlers));
+  if (snapshot_) hello.snapshot = snapshot_->progress;
+  link_->send(standby_.connected(std::move(hello), clock_.now()));
+  callbacks_.about.renew();
+  callbacks_.push.reset();
+  drain();
+}
+
+void LogReceiver::drop_link(const std::string& why) {
+  standby_.disconnected();
+  offered_ = false;
+  if (const PeerConnector::Link link = std::exchange(link_, nullptr)) {
+    // Each of two standbys asks the other one again and again: that is logged once.
+    if (std::exchange(last_words_, why) != why)
+      log_->info("replication: the link to {} is closed: {}", peer_, why);
+    link->close();
+  }
+}
+
+Result<void> LogReceiver::ask_to_lead() {
+  if (!link_ || standby_.phase() != Standby::Phase::following)
+    return failure("This node has no primary: see 'tandemqctl promote'.");
+  standby_.ask_to_lead();
+  drain();
+  return {};
+}
+
+void LogReceiver::decline(const std::string& why) {
+  if (stopped_ || !std::exchange(offered_, false)) return;
+  log_->warn("replication: {} wants this node to lead, and it does not: {}", peer_, why);
+  standby_.decline(why);
+  drain();
+}
+
+PeerConnector::Link LogReceiver::give_link() {
+  standby_.disconnected();
+  PeerConnector::Link link = std::exchange(link_, nullptr);
+  PeerLink::Handlers handlers;
+  handlers.opened = [] {};
+  handlers.frame = [](Frame&&) {};
+  handlers.closed = [](const std::string&, bool) {};
+  if (link) link->set_handlers(std::move(handlers));
+  return link;
+}
+
+void LogReceiver::set_disk_low(bool low) {
+  disk_low_ = low;
+  if (low) drop_link("the disk is nearly full");
+}
+
+bool LogReceiver::outdate() {
+  if (stopped_) return false;
+  standby_.outdated();
+  drain();
+  return file_.state().outdated;
+}
+
+// ---------------------------------------------------------------- carry out
+
+void LogReceiver::drain() {
+  for (Record& record : standby_.take_records()) committer_.append(std::move(record));
+  if (standby_.wants_flush() != flushing_) {
+    flushing_ = !flushing_;
+    committer_.set_flush(flushing_);
+  }
+  if (auto changes = standby_.take_tables()) committer_.write_tables(std::move(*changes));
+  for (Demand& demand : standby_.take_demands()) {
+    if (stopped_) return;
+    obey(std::move(demand));
+  }
+  set_timer();
+  // What the disk does not keep up with is not acknowledged, so no more of it comes.
+  if (committer_.backlog_bytes() > kReceivedBacklogBytes) return;
+  send_frames();
+}
+
+void LogReceiver::send_frames() {
+  const std::vector<Frame> frames = standby_.take_frames();
+  if (link_ && link_->is_open())
+    for (const Frame& frame : frames) link_->send(frame);
+  if (!link_ || !link_->is_open() || standby_.phase() == Standby::Phase::greeting) return;
+  for (const Frame& frame : callbacks_.push.due(link_->version(), link_->unsent_bytes()))
+    link_->send(frame);
+  for (const Frame& frame : callbacks_.about.due(clock_.now(), link_->version()))
+    link_->send(frame);
+  for (const Frame& frame : callbacks_.reach.due(link_->version(), true)) link_->send(frame);
+}
+
+void LogReceiver::obey(Demand&& demand) {
+  if (const auto* term = std::get_if<NoteTerm>(&demand)) {
+    require(controller_.follows(term->term));
+  } else if (std::holds_alternative<NoteOutdated>(demand)) {
+    log_->warn("replication: the primary goes on alone: this node may lack what it acknowledges");
+    require(controller_.outdated());
+  } else if (std::holds_alternative<NoteInSync>(demand)) {
+    note_in_sync();
+  } else if (const auto* cut = std::get_if<CutTail>(&demand)) {
+    obey(*cut);
+  } else if (const auto* start = std::get_if<StartSnapshot>(&demand)) {
+    obey(*start);
+  } else if (auto* rows = std::get_if<SnapshotRows>(&demand)) {
+    if (receiver_) receiver_->take(std::move(*rows));
+  } else if (const auto* end = std::get_if<SnapshotEnd>(&demand)) {
+    if (receiver_) receiver_->finish(*end, keeper());
+  } else if (const auto* offer = std::get_if<TakeOver>(&demand)) {
+    offered_ = true;
+    // It ends this object's work.
+    post([take_over = callbacks_.take_over, reach = offer->reach] { take_over(reach); });
+  } else if (const auto* refused = std::get_if<MoveRefused>(&demand)) {
+    callbacks_.move_refused(refused->why);
+  } else {
+    obey(std::get<HangUp>(demand));
+  }
+}
+
+// A node that cannot write down what it must know before it answers does not answer.
+void LogReceiver::require(const Result<void>& written) {
+  if (written) return;
+  log_->error("replication: {}", written.error().text);
+  drop_link("node.state cannot be written");
+}
+
+void LogReceiver::note_in_sync() {
+  trouble_.clear();
+  last_words_.clear();
+  const bool was_installed = file_.state().sync == NodeState::Sync::installed;
+  log_->info("replication: this node is in sync with {}", peer_);
+  require(controller_.in_sync());
+  if (!was_installed) return;
+  std::error_code error;  // What stays is removed with the next snapshot.
+  std::filesystem::remove_all(config_.data_dir + "/store.old", error);
+}
+
+// What only this node has is exported before it goes; if it cannot be, it stays.
+bool LogReceiver::export_tail(Lsn from, const Position& end) {
+  log_->error(
+      "replication: records {} to {} of term {} are not in the log of {}: they are exported and "
+      "cut off",
+      from, end.lsn, end.term.counter, peer_);
+  const auto exported = export_diverged(*data_.store, from, end, config_.data_dir + "/diverged");
+  if (exported) {
+    log_->warn("replication: see 'tandemqctl diverged list': {}", *exported);
+  } else {
+    log_->error("replication: the tail is not cut off: {}", exported.error().text);
+    callbacks_.again("the tail could not be exported");
+  }
+  return exported.has_value();
+}
+
+void LogReceiver::obey(const CutTail& cut) {
+  const Position end = standby_.end();
+  stop();
+  if (!export_tail(cut.lsn + 1, end)) return;
+  data_.store->cut(cut.lsn + 1);
+  data_.store->sync();
+  callbacks_.again("a tail was cut off");
+}
+
+// What the snapshot replaces is kept whole if the primary lacks any of it. Null: it lacks nothing.
+std::function<Result<void>()> LogReceiver::keeper() const {
+  const Position end = standby_.end();
+  if (data_.on_disk == nullptr || standby_.snapshot_fork() >= end.lsn) return nullptr;
+  return
+      [store = data_.on_disk, end, folder = config_.data_dir + "/diverged", node = config_.node_id,
+       now = clock_.now()] { return keep_data(*store, end, folder, node, now); };
+}
+
+// The old data stay until the new ones are whole, so there has to be room for both.
+bool LogReceiver::has_room(const SnapshotBegin& snapshot) {
+  const std::uint64_t free = free_disk_bytes(config_.data_dir);
+  const std::uint64_t wanted = snapshot.bytes + config_.store.low_bytes;
+  if (data_.on_disk == nullptr || free >= wanted) {
+    trouble_.clear();
+    return true;
+  }
+  room_again_at_ = clock_.now().plus_ms(kRoomAgain_ms);
+  const bool is_new = trouble_.empty();
+  trouble_ =
+      "it waits for room for a full sync beside its own data: " + std::to_string(wanted >> 20U) +
+      " MB have to be free on the disk of data.dir, and " + std::to_string(free >> 20U) +
+      " MB are: make room ('tandemqctl diverged list', "
+      "data.dir/quarantine, old backups)";
+  if (is_new) log_->error("replication: this node does not follow yet: {}", trouble_);
+  drop_link("there is no room for a full sync");
+  return false;
+}
+
+void LogReceiver::obey(const StartSnapshot& start) {
+  const bool resumed = start.begin.resumed && snapshot_;
+  if (!resumed && !has_room(start.begin)) return;
+  if (!resumed) {
+    log_->info("replication: a full sync from {} begins: about {} rows, {} MB", peer_,
+               start.begin.rows, start.begin.bytes / 1'000'000);
+    snapshot_ = Snapshot{start.begin, {start.begin.snapshot, {}, {}, 0}, clock_.now()};
+    require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::receiving; }));
+  }
+  if (!receiver_) {
+    receiver_.emplace(config_.data_dir + "/store.image",
+                      SnapshotReceiver::Callbacks{
+                          [this](const SnapshotProgress& progress) {
+                            post([this, progress] {
+                              if (snapshot_) snapshot_->progress = progress;
+                              standby_.snapshot_taken(progress.rows);
+                            });
+                          },
+                          [this](const Position& at) { post([this, at] { installed(at); }); },
+                          [this](const std::string& why) {
+                            post([this, why] {
+                              log_->error("replication: the full sync has failed: {}", why);
+                              snapshot_.reset();
+                              drop_link("the full sync starts again");
+                            });
+                          }});
+  }
+  receiver_->begin(start.begin);
+}
+
+void LogReceiver::installed(const Position& at) {
+  log_->info("replication: the full sync is complete, at log position {}", at.lsn);
+  const Position end = standby_.end();
+  if (keeper())
+    log_->warn(
+        "replication: {} lacks some of what this node had: all of it is kept, see 'tandemqctl "
+        "diverged list'",
+        peer_);
+  stop();
+  const Lsn from = std::max(standby_.snapshot_fork() + 1, data_.store->first_lsn());
+  if (from <= end.lsn && !export_tail(from, end)) return;
+  require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));
+  callbacks_.again("a full sync was taken");
+}
+
+void LogReceiver::obey(const HangUp& hang_up) {
+  if (hang_up.alarm) log_->error("replication: {}", hang_up.why);
+  send_frames();  // The primary may need the reason.
+  drop_link(hang_up.why);
+}
+
+void LogReceiver::stop() {
+  if (std::exchange(stopped_, true)) return;
+  drop_link("this node stops following");
+  timer_.cancel();
+  committer_.stop();
+}
+
+void LogReceiver::set_timer() {
+  const Instant due = standby_.next_due();
+  if (due >= timer_at_) return;
+  timer_at_ = due;
+  const Instant now = clock_.now();
+  timer_.expires_after(std::chrono::milliseconds(std::max<std::int64_t>(0, ms_between(now, due))));
+  timer_.async_wait([this](const asio::error_code& error) {
+    if (error || stopped_) return;
+    timer_at_ = Instant::never();
+    // If this process stood still, the deadline is over and what the primary has sent is unread. It
+    // may say that this node is outdated. Two rounds of the loop read it before tick() hangs up.
+    post([this] { post([this] { standby_.tick(clock_.now()); }); });
+  });
+}
+
+}  // namespace tandemq

@@ -1,0 +1,135 @@
+// LogReceiver: what a Standby wants, carried out: its records and table changes to the writer, its
+// frames over the link to the primary, its demands on the disk. It decides nothing.
+//
+// A change that cannot be made to a State in memory restarts the node: a tail that is cut off, an
+// snapshot that was taken. The next one recovers from what is on the disk then.
+// Owned by node; core thread, as long as this node follows.
+#pragma once
+
+#include "access/login_memory.hpp"
+#include "core/clock.hpp"
+#include "core/committer.hpp"
+#include "core/data.hpp"
+#include "core/log.hpp"
+#include "core/standby.hpp"
+#include "failover/pair_controller.hpp"
+#include "pair/bridge_reach.hpp"
+#include "pair/peer_about.hpp"
+#include "pair/peer_connector.hpp"
+#include "pair/settings_push.hpp"
+#include "pair/snapshot_receiver.hpp"
+#include "replication/client_tuples.hpp"
+#include "replication/node_file.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+
+namespace tandemq {
+
+class LogReceiver {
+ public:
+  struct Callbacks {
+    std::function<Lsn()> archived;                  // See Committer.
+    std::function<void(const std::string&)> again;  // The node must restart: why.
+    std::function<void(const Frame&)> answered;     // Welcome or Refused, before it is obeyed.
+    std::function<void()> link_lost;                // The primary has closed it.
+    // It offers that this node leads. `reach`: see TakeOver.
+    std::function<void(const std::string& reach)> take_over;
+    std::function<void(const std::string& why)> move_refused;
+    PeerAbout& about;
+    SettingsPush& push;
+    BridgeReach& reach;
+    LoginMemory& logins;  // Gets what the primary has verified.
+    CommitTimings& timings;
+  };
+
+  LogReceiver(asio::io_context& io, const Clock& clock, const Config& config, Data& data,
+              NodeFile& file, failover::PairController& controller,
+              std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
+  ~LogReceiver();
+
+  [[nodiscard]] bool wants_link() const;
+  void take(PeerConnector::Link link, Hello&& about_us);  // See PairController::greet().
+  void set_disk_low(bool low);
+  // The primary has said on another path that it goes on alone. True: that is written down.
+  bool outdate();
+  // The operator wants this node to lead: the primary is asked. The error says why it cannot be.
+  Result<void> ask_to_lead();
+  void decline(const std::string& why);  // Of Callbacks::take_over, if its link is there still.
+  // The link stays open, and is the caller's: nothing is followed any more.
+  [[nodiscard]] PeerConnector::Link give_link();
+  // Before a promotion or the end: the link is closed, all that was received is on the disk, and
+  // the State stands at the Standby's end().
+  void stop();
+
+  [[nodiscard]] Standby& standby() { return standby_; }
+  [[nodiscard]] const Standby& standby() const { return standby_; }
+  [[nodiscard]] bool has_link() const { return link_ != nullptr; }
+  // When the primary was noticed last: by what it has sent, or by the end of its connection, which
+  // its kernel reports when the process dies. Zero: never.
+  [[nodiscard]] Instant last_sign() const { return std::max(standby_.heard_at(), closed_at_); }
+  // Why it does not take what the primary has; empty: it does.
+  [[nodiscard]] const std::string& trouble() const { return trouble_; }
+  [[nodiscard]] const std::string& peer() const { return peer_; }
+  // Of the primary that is followed, or was.
+  [[nodiscard]] const ClientMirror& clients() const { return clients_; }
+  struct Snapshot {
+    SnapshotBegin begin;
+    SnapshotProgress progress;
+    Instant began_at;
+  };
+  [[nodiscard]] const std::optional<Snapshot>& snapshot() const { return snapshot_; }
+
+ private:
+  void drain();
+  void obey(Demand&& demand);
+  bool export_tail(Lsn from, const Position& end);
+  [[nodiscard]] std::function<Result<void>()> keeper() const;
+  bool has_room(const SnapshotBegin& snapshot);
+  void obey(const CutTail& cut);
+  void obey(const StartSnapshot& start);
+  void obey(const HangUp& hang_up);
+  void require(const Result<void>& written);
+  void note_in_sync();
+  void installed(const Position& at);
+  void send_frames();
+  void drop_link(const std::string& why);
+  void set_timer();
+  // To the core thread, as long as this object works.
+  void post(std::function<void()> work);
+
+  asio::io_context& io_;
+  const Clock& clock_;
+  const Config config_;
+  Data& data_;
+  NodeFile& file_;
+  failover::PairController& controller_;
+  std::shared_ptr<spdlog::logger> log_;
+  Callbacks callbacks_;
+  Standby standby_;
+  PeerConnector::Link link_;
+  std::string peer_;
+  ClientMirror clients_;
+  std::string last_words_;  // Why the last link was closed.
+  std::string trouble_;
+  Instant closed_at_;      // The last link, by the primary.
+  Instant room_again_at_;  // Not sooner, a full sync that had no room.
+  bool stopped_ = false;
+  bool disk_low_ = false;
+  bool offered_ = false;  // On this link, that this node leads.
+  bool flushing_ = false;
+  std::optional<Snapshot> snapshot_;
+  asio::steady_timer timer_;
+  Instant timer_at_ = Instant::never();
+  // The last ones: their threads call what stands above.
+  std::optional<SnapshotReceiver> receiver_;
+  Committer committer_;
+};
+
+}  // namespace tandemq

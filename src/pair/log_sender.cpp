@@ -1,0 +1,174 @@
+#include "pair/log_sender.hpp"
+
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kUnsentBytesMax = 256U
+                                        << 10U;  // Bytes; records are not kept waiting for longer.
+constexpr std::size_t kLoginsOfFrame = 4'096;
+constexpr std::size_t kNotesOfFrame = 64U << 10U;  // Bytes of each kind.
+constexpr std::int64_t kNotesEvery_ms = 1'000;
+
+}  // namespace
+
+LogSender::LogSender(Runner& runner, Feed& feed, const Store& store, ClientRoll& clients,
+                     Shared known, std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
+    : runner_(runner),
+      feed_(feed),
+      store_(store),
+      clients_(clients),
+      logins_(known.logins),
+      notes_(known.notes),
+      log_(std::move(log)),
+      callbacks_(std::move(callbacks)),
+      reader_(store, [this](FeedAnswer answer) {
+        const auto shared = std::make_shared<FeedAnswer>(std::move(answer));
+        runner_.post(
+            [this, shared](Primary&, Instant now) { feed_.answer(std::move(*shared), now); });
+      }) {}
+
+LogSender::~LogSender() {
+  drop_link();
+  if (call_) call_->close();
+}
+
+void LogSender::take(PeerConnector::Link link, Hello&& hello) {
+  drop_link();
+  link_ = std::move(link);
+  clients_.begin();
+  logins_.begin_sharing();
+  logins_begin_ = true;
+  notes_.problems.share_all();
+  notes_.visits.share_all();
+  notes_.samples.share_all();
+  peer_ = link_->peer();
+  peer_end_ = hello.end;
+  callbacks_.about.renew();
+  callbacks_.push.reset();
+  PeerLink::Handlers handlers;
+  handlers.opened = [] {};
+  handlers.frame = [this](Frame&& frame) {
+    if (callbacks_.about.take(frame, peer_, runner_.clock().now()) || callbacks_.push.take(frame) ||
+        callbacks_.reach.take(frame))
+      return;
+    const auto shared = std::make_shared<Frame>(std::move(frame));
+    runner_.run([this, shared](Primary&, Instant now) { feed_.receive(std::move(*shared), now); });
+  };
+  handlers.closed = [this](const std::string& why, bool) {
+    log_->warn("replication: the link to the standby {} has ended: {}", peer_, why);
+    link_.reset();
+    clients_.end();
+    logins_.end_sharing();
+    runner_.run([this](Primary&, Instant now) { feed_.disconnected(now); });
+    callbacks_.link_lost();
+  };
+  link_->set_handlers(std::move(handlers));
+  log_->info("replication: {} has connected from {}, its log ends at {}", peer_, link_->address(),
+             hello.end.lsn);
+  runner_.run(
+      [this, &hello](Primary&, Instant now) { feed_.connected(hello, store_.first_lsn(), now); });
+}
+
+void LogSender::drop_link() {
+  if (const PeerConnector::Link link = std::exchange(link_, nullptr)) link->close();
+  clients_.end();
+  logins_.end_sharing();
+}
+
+void LogSender::replicate(Instant now) {
+  fulfil(now);
+  const Switchover::Phase phase = feed_.switchover_phase();
+  if (phase == Switchover::Phase::drained || phase != moved_) callbacks_.wishes();
+  moved_ = phase;
+  if (feed_.take_switchover_request()) callbacks_.move_wished();
+  send(feed_.take_frames());
+  if (link_ && link_->is_open()) {
+    send(callbacks_.push.due(link_->version(), link_->unsent_bytes()));
+    send(callbacks_.about.due(now, link_->version()));
+    send(callbacks_.reach.due(link_->version(), false));
+  }
+  clients_.tell(link_.get());
+  share_logins();
+  share_notes(now);
+  for (FeedRequest& request : feed_.take_requests()) reader_.read(std::move(request));
+  for (const std::string& alarm : feed_.take_alarms()) log_->error("replication: {}", alarm);
+  if (const auto why = feed_.take_hang_up()) {
+    log_->warn("replication: the link to the standby {} is closed: {}", peer_, *why);
+    drop_link();
+  }
+  if (feed_.superseded_by() && !std::exchange(told_, true))
+    callbacks_.superseded("the node " + peer_ + " has seen a newer term");
+}
+
+void LogSender::fulfil(Instant now) {
+  const QuorumChange wish = feed_.quorum().wanted_change();
+  if (wish == QuorumChange::none) return;
+  const auto granted = callbacks_.grants(wish);
+  if (!granted) {
+    if (std::exchange(complaint_, granted.error().text) != granted.error().text)
+      log_->error("replication: acknowledgements are held: {}", complaint_);
+    return;
+  }
+  if (!*granted) return callbacks_.wishes();
+  complaint_.clear();
+  feed_.confirm_change(now);
+  if (wish == QuorumChange::alone) {
+    log_->warn("replication: this node goes on alone; each commit waits for its own disk");
+  } else {
+    log_->info("replication: {} is in sync", peer_);
+  }
+}
+
+void LogSender::send(std::vector<Frame>&& frames) {
+  if (!link_ || !link_->is_open()) return;
+  for (const Frame& frame : frames) link_->send(frame);
+}
+
+void LogSender::share_logins() {
+  if (!link_ || !link_->is_open() || link_->version() < KnownLogins::kSince) return;
+  while (link_->unsent_bytes() < kUnsentBytesMax) {
+    KnownLogins logins{std::exchange(logins_begin_, false), "",
+                       logins_.take_unshared(kLoginsOfFrame)};
+    if (logins.begins) logins.salt = logins_.salt();
+    if (!logins.begins && logins.digests.empty()) return;
+    link_->send(logins);
+  }
+}
+
+void LogSender::share_notes(Instant now) {
+  if (!link_ || !link_->is_open() || link_->version() < Observed::kSince) return;
+  if (ms_between(notes_at_, now) < kNotesEvery_ms || link_->unsent_bytes() > kUnsentBytesMax)
+    return;
+  notes_at_ = now;
+  Observed observed{notes_.problems.take_unshared(kNotesOfFrame),
+                    notes_.visits.take_unshared(kNotesOfFrame)};
+  if (!observed.problems.empty() || !observed.visits.empty()) link_->send(std::move(observed));
+  if (link_->version() < ConsoleNews::kSince) return;
+  if (std::string samples = notes_.samples.take_unshared(kNotesOfFrame); !samples.empty())
+    link_->send(ConsoleNews{std::move(samples), 0, {}, {}});
+}
+
+void LogSender::call(const PeerConnector::Link& link, Hello&& about_us) {
+  if (call_) call_->close();
+  call_ = link;
+  PeerLink::Handlers handlers;
+  handlers.opened = [] {};
+  handlers.frame = [this](Frame&& frame) {
+    const PeerConnector::Link one = std::exchange(call_, nullptr);
+    one->close();
+    const auto* refused = std::get_if<Refused>(&frame);
+    if (refused == nullptr) return;
+    peer_ = one->peer();
+    peer_end_ = refused->end;
+    callbacks_.answered();
+    if (refused->why == Refused::Why::superseded && !std::exchange(told_, true))
+      callbacks_.superseded("the node " + peer_ + " leads in a newer term");
+  };
+  handlers.closed = [this](const std::string&, bool) { call_.reset(); };
+  call_->set_handlers(std::move(handlers));
+  call_->send(std::move(about_us));
+}
+
+}  // namespace tandemq

@@ -1,0 +1,88 @@
+// LogSender: what the primary's Feed wants, carried out: its frames over the link of the standby,
+// its questions to the reader, its wishes into node.state. It decides nothing. Owned by node; core
+// thread, as long as this node leads.
+#pragma once
+
+#include "access/login_memory.hpp"
+#include "broker/client_notes.hpp"
+#include "core/log.hpp"
+#include "core/runner.hpp"
+#include "net/client_roll.hpp"
+#include "pair/bridge_reach.hpp"
+#include "pair/feed_reader.hpp"
+#include "pair/peer_about.hpp"
+#include "pair/peer_connector.hpp"
+#include "pair/settings_push.hpp"
+#include "replication/feed.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace tandemq {
+
+class LogSender {
+ public:
+  struct Callbacks {
+    std::function<Result<bool>(QuorumChange)> grants;  // See PairController::grants().
+    std::function<void()>
+        wishes;  // The Feed has a wish, or a switchover has progressed. Only schedules.
+    std::function<void()>
+        move_wished;  // The standby's operator wants a switchover. Only schedules.
+    std::function<void()> link_lost;
+    std::function<void()> answered;  // The node called by call() has said whether it leads on.
+    // Another node leads in a newer term; must not end this object.
+    std::function<void(const std::string& why)> superseded;
+    PeerAbout& about;
+    SettingsPush& push;
+    BridgeReach& reach;
+  };
+  // What the broker knows, and the standby gets too.
+  struct Shared {
+    LoginMemory& logins;
+    ClientNotes& notes;
+  };
+  LogSender(Runner& runner, Feed& feed, const Store& store, ClientRoll& clients, Shared known,
+            std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
+  ~LogSender();
+
+  // The peer has called. It replaces an earlier connection.
+  void take(PeerConnector::Link link, Hello&& hello);
+  // Once a batch of the runner.
+  void replicate(Instant now);
+  // This node has called the peer while it led: the answer tells whether it still may.
+  void call(const PeerConnector::Link& link, Hello&& about_us);
+
+  [[nodiscard]] bool has_link() const { return link_ != nullptr; }
+  [[nodiscard]] const std::string& peer() const { return peer_; }  // Node id; empty: never seen.
+  [[nodiscard]] Position peer_end() const { return peer_end_; }
+
+ private:
+  void drop_link();
+  void fulfil(Instant now);
+  void send(std::vector<Frame>&& frames);
+  // What the standby does not know, as far as the link takes it at once.
+  void share_logins();
+  void share_notes(Instant now);
+
+  Runner& runner_;
+  Feed& feed_;
+  const Store& store_;
+  ClientRoll& clients_;
+  LoginMemory& logins_;
+  bool logins_begin_ = false;  // The standby has got none yet.
+  ClientNotes& notes_;
+  Instant notes_at_;  // Sent last.
+  std::shared_ptr<spdlog::logger> log_;
+  Callbacks callbacks_;
+  PeerConnector::Link link_;  // Of the standby.
+  PeerConnector::Link call_;  // By which we have called.
+  std::string peer_;
+  Position peer_end_;
+  Switchover::Phase moved_{};  // When it was looked at last.
+  bool told_ = false;          // the port was called.
+  std::string complaint_;      // The last one about node.state.
+  FeedReader reader_;
+};
+
+}  // namespace tandemq

@@ -1,0 +1,84 @@
+#include "pair/network_probes.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace tandemq {
+namespace {
+
+// Fractions of heartbeat.timeout_ms: the longest interval between two requests to the gateways, and
+// the longest gap between two requests that were answered.
+constexpr std::uint32_t kAsksOfTimeout = 8;
+constexpr std::uint32_t kGapOfTimeout = 2;
+
+}  // namespace
+
+Result<void> NetworkProbes::start(std::uint32_t silent_ms) {
+  const Config& config = node_.config();
+  if (!config.failover.heartbeat_listen.empty())
+    if (auto opened = open_second_path(); !opened) return opened;
+  if (config.failover.gateways.empty()) return {};
+  const std::uint32_t every_ms =
+      std::min(config.replication.heartbeat_ms, silent_ms / kAsksOfTimeout);
+  gateways_ = std::make_unique<GatewayProbe>(
+      node_.io,
+      GatewayProbe::Config{config.failover.gateways, every_ms, silent_ms / kGapOfTimeout,
+                           node_.incarnation},
+      GatewayProbe::Callbacks{[this] { return node_.clock.now(); },
+                              [this](const std::string& text) { node_.log->warn("{}", text); }});
+  return gateways_->start();
+}
+
+Result<void> NetworkProbes::open_second_path() {
+  const Config& config = node_.config();
+  const Heartbeat::Identity us{cluster_number_of(config.cluster_id), term_number_of(config.node_id),
+                               node_.incarnation};
+  second_path_ = std::make_unique<HeartbeatSocket>(
+      node_.io,
+      HeartbeatSocket::Config{config.failover.heartbeat_listen, config.failover.heartbeat_peer,
+                              config.replication.heartbeat_ms},
+      Heartbeat(node_.settings.secrets.front(), us),
+      HeartbeatSocket::Callbacks{[this] { return node_.clock.now(); }, callbacks_.about_us,
+                                 [this] { take_heartbeat(); },
+                                 [this](const std::string& text) { node_.log->warn("{}", text); }});
+  second_path_->heartbeat().set_secrets(node_.settings.secrets);
+  return second_path_->start();
+}
+
+void NetworkProbes::take_heartbeat() {
+  const bool noted = callbacks_.notes();
+  if (noted) second_path_->heartbeat().note();
+  callbacks_.look();
+  if (noted) second_path_->send();
+}
+
+void NetworkProbes::stop() {
+  if (second_path_) second_path_->stop();
+  if (gateways_) gateways_->stop();
+}
+
+void NetworkProbes::reload() {
+  if (second_path_) second_path_->heartbeat().set_secrets(node_.settings.secrets);
+}
+
+void NetworkProbes::tell() {
+  if (second_path_) second_path_->tell();
+}
+
+void NetworkProbes::add_to(failover::PairView& view) const {
+  if (second_path_) view.heartbeat = &second_path_->heartbeat();
+  if (gateways_) view.gateway = &gateways_->record();
+}
+
+void NetworkProbes::add_to(FailoverStatus& status) const {
+  const Instant now = node_.clock.now();
+  status.has_second_path = second_path_ != nullptr;
+  if (second_path_ && second_path_->heartbeat().peer() != nullptr)
+    status.second_path_ms = ms_between(second_path_->heartbeat().heard_at(), now);
+  if (!gateways_) return;
+  status.gateway_answers = gateways_->answers();
+  const GatewayRecord& record = gateways_->record();
+  if (!record.since().is_never()) status.gateway_ms = ms_between(record.answered_at(), now);
+}
+
+}  // namespace tandemq

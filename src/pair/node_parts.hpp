@@ -1,0 +1,39 @@
+// NodeParts: what the node owns and the parts of PairService work with. Node makes it, PairService
+// keeps it. Core thread.
+#pragma once
+
+#include "access/login_memory.hpp"
+#include "core/clock.hpp"
+#include "core/data.hpp"
+#include "core/log.hpp"
+#include "core/runner.hpp"
+#include "failover/role_history.hpp"
+#include "pair/node_settings.hpp"
+#include "replication/node_file.hpp"
+
+#include <cstdint>
+#include <memory>
+
+#include <asio/io_context.hpp>
+
+namespace tandemq {
+
+struct NodeParts {
+  asio::io_context& io;
+  const Clock& clock;
+  const NodeSettings& settings;
+  Data& data;
+  NodeFile& file;
+  failover::RoleHistory& history;
+  failover::RoleCounts& counts;
+  Runner& runner;
+  LoginMemory& logins;  // Until this node leads.
+  std::uint64_t incarnation;
+  std::shared_ptr<spdlog::logger> log;
+
+  [[nodiscard]] const Config& config() const { return settings.config; }
+  // Whether this node follows another site, or did until it was promoted.
+  [[nodiscard]] bool is_follower() const { return !config().follower.of.empty(); }
+};
+
+}  // namespace tandemq

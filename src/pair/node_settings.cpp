@@ -1,0 +1,92 @@
+#include "pair/node_settings.hpp"
+
+#include "access/digest.hpp"
+#include "config/files.hpp"
+#include "config/listener_url.hpp"
+#include "config/options.hpp"
+#include "config/shared_settings.hpp"
+#include "net/access_loader.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kDigestSize = 8;
+const std::string kSecretKey = "replication.secret_file";
+
+std::string content_of(const std::string& path) {
+  return path.empty() ? path : read_text_file(path).value_or("");
+}
+
+// Of what clients meet on the other node too. Certificates and addresses are each node's own.
+std::string text_of(const ListenerConfig& listener) {
+  std::string text = listener.scheme + " " + std::to_string(listener.port);
+  if (listener.websocket) text += listener.websocket->path;
+  const MqttVersions& versions = listener.versions;
+  if (!(versions.v31 && versions.v311 && versions.v5))
+    text += versions.v31 ? "\n3.1" : versions.v311 ? "\n3.1.1" : "\n5";
+  for (const std::string& own : {listener.mount_point, listener.client_id_prefix})
+    if (!own.empty()) text += "\n" + own;
+  const ListenerAuth& auth = listener.auth;
+  if (auth.anonymous) text += "\nauth.anonymous " + *auth.anonymous;
+  if (auth.password_file) text += "\nauth.password_file " + content_of(*auth.password_file);
+  if (auth.acl_file) text += "\nauth.acl_file " + content_of(*auth.acl_file);
+  if (!listener.tls) return text;
+  const ListenerTls& tls = *listener.tls;
+  text += std::to_string(static_cast<int>(tls.client_certificate));
+  for (const std::string& file : {tls.ca, tls.crl, tls.psk}) text += "\n" + content_of(file);
+  return text;
+}
+
+}  // namespace
+
+Result<NodeSettings> load_settings(const Config& config) {
+  auto access = load_access(config);
+  if (!access) return tl::unexpected(std::move(access.error()));
+  NodeSettings settings{config, std::move(*access), {}, {}, {}};
+  if (!config.bridge_file.empty()) {
+    const auto text = read_text_file(config.bridge_file);
+    if (!text) return failure("bridge.file: " + text.error().text);
+    auto bridges = parse_bridges(*text, config.bridge_file, config.cluster_id);
+    if (!bridges) return failure("bridge.file: " + bridges.error().text);
+    settings.bridges = std::move(*bridges);
+  }
+  if (!is_linked(config)) return settings;
+  auto secrets = read_secrets(config.replication.secret_file);
+  if (!secrets) return failure("replication.secret_file: " + secrets.error().text);
+  settings.secrets = std::move(*secrets);
+  const std::string& secret = settings.secrets.back();  // What both nodes have during a change.
+  const auto add = [&](const std::string& key, const std::string& value) {
+    settings.digests.emplace_back(key,
+                                  hmac_sha256(secret, key + "\n" + value).substr(0, kDigestSize));
+  };
+  add(kSecretKey, "");
+  for (const ConfigOption& option : config_options()) {
+    const std::string value = value_of(config, option);
+    if (is_shared(option))
+      add(std::string(option.key), names_file(option) ? content_of(value) : value);
+  }
+  std::string listeners;
+  for (const ListenerConfig& listener : config.listeners)
+    if (!is_local(listener)) listeners += text_of(listener) + "\n";
+  add("listener", listeners);
+  return settings;
+}
+
+std::vector<std::string> differing(const Readiness::Digests& ours,
+                                   const Readiness::Digests& theirs) {
+  std::vector<std::string> keys;
+  for (const auto& our : ours) {
+    const auto same = std::find_if(theirs.begin(), theirs.end(),
+                                   [&](const auto& one) { return one.first == our.first; });
+    if (same == theirs.end() || same->second == our.second) continue;
+    keys.push_back(our.first);
+    if (our.first == kSecretKey) break;
+  }
+  return keys;
+}
+
+}  // namespace tandemq

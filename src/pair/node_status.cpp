@@ -1,0 +1,160 @@
+#include "pair/node_status.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+template <class Value>
+void put(Json& json, const char* key, const std::optional<Value>& value) {
+  if (value) json[key] = *value;
+}
+
+void put(Json& json, const char* key, const std::string& text) {
+  if (!text.empty()) json[key] = text;
+}
+
+Json to_json(const SnapshotStatus& snapshot) {
+  const SnapshotBegin& begin = snapshot.begin;
+  const std::uint64_t total = std::max(begin.rows, snapshot.rows);
+  const double seconds = static_cast<double>(snapshot.took_ms) / 1'000;
+  const double rate = seconds > 0 ? static_cast<double>(snapshot.rows) / seconds : 0;
+  const double share =
+      total == 0 ? 1 : static_cast<double>(snapshot.rows) / static_cast<double>(total);
+  Json json{{"rows", snapshot.rows},
+            {"rows_about", begin.rows},
+            {"bytes", static_cast<std::uint64_t>(share * static_cast<double>(begin.bytes))},
+            {"bytes_about", begin.bytes},
+            {"rows_per_s", static_cast<std::uint64_t>(rate)}};
+  if (rate > 0) json["left_s"] = static_cast<double>(total - snapshot.rows) / rate;
+  return json;
+}
+
+Json to_json(const PeerStatus& peer) {
+  Json json{{"address", peer.address}, {"node", peer.node}, {"connected", peer.connected},
+            {"role", peer.role},       {"lsn", peer.lsn},   {"in_sync", peer.in_sync}};
+  put(json, "heard_ms_ago", peer.heard_ms);
+  put(json, "version", peer.version);
+  if (peer.version) json["clock_offset_ms"] = peer.clock_offset_ms;
+  put(json, "vip_here", peer.has_address);
+  put(json, "obstacle", peer.obstacle);
+  if (!peer.different_settings.empty()) json["different_settings"] = peer.different_settings;
+  put(json, "problem", peer.problem);
+  return json;
+}
+
+Json to_json(const ReplicationStatus& replication) {
+  Json json{{"mode", replication.mode}};
+  if (replication.leading) {
+    json["committed"] = replication.leading->committed;
+    json["acknowledges"] = replication.leading->acknowledges;
+  } else {
+    json["outdated"] = replication.outdated;
+  }
+  json["phase"] = replication.phase;
+  json["lag_records"] = replication.lag_records;
+  if (replication.leading) {
+    json["lag_bytes"] = replication.leading->lag_bytes;
+    json["lag_ms"] = replication.leading->lag_ms;
+  }
+  if (replication.snapshot) json["image"] = to_json(*replication.snapshot);
+  return json;
+}
+
+Json to_json(const FollowerStatus& follower) {
+  Json json{{"node", follower.node},
+            {"address", follower.address},
+            {"connected", follower.connected},
+            {"in_sync", follower.in_sync},
+            {"lsn", follower.lsn},
+            {"lag_records", follower.lag_records},
+            {"lag_bytes", follower.lag_bytes},
+            {"lag_ms", follower.lag_ms},
+            {"heard_ms_ago", follower.heard_ms}};
+  put(json, "version", follower.version);
+  if (follower.takes_snapshot) json["full_sync"] = true;
+  if (follower.newer_term != 0) json["leads_in_term"] = follower.newer_term;
+  return json;
+}
+
+Json to_json(const TickleStatus& wake) {
+  const bool enabled = wake.why_not.empty();
+  Json json{{"enabled", enabled}};
+  put(json, "why_not", wake.why_not);
+  if (enabled) json["sent"] = wake.sent;
+  put(json, "clients_known", wake.clients_known);
+  return json;
+}
+
+Json to_json(const FailoverStatus& failover) {
+  Json json{{"role", failover.role},
+            {"policy", failover.policy},
+            {"since", failover.since_ms},
+            {"event", failover.event},
+            {"why", failover.why},
+            {"if_peer_dies", failover.if_peer_dies},
+            {"serves_if_peer_dies", failover.serves_if_peer_dies},
+            {"wake", to_json(failover.wake)}};
+  if (failover.last_takeover)
+    json["last_takeover"] = {{"at", failover.last_takeover->at_ms},
+                             {"unserved_ms", failover.last_takeover->unserved_ms}};
+  put(json, "waits", failover.waits);
+  put(json, "obstacle", failover.obstacle);
+  if (failover.has_second_path) {
+    Json& path = json["second_path"] = Json{{"heard", failover.second_path_ms.has_value()}};
+    put(path, "heard_ms_ago", failover.second_path_ms);
+  }
+  if (failover.gateway_answers) {
+    Json& gateway = json["gateway"] = Json{{"answers", *failover.gateway_answers}};
+    put(gateway, "answered_ms_ago", failover.gateway_ms);
+  }
+  json["clients_side"] = failover.clients_side;
+  return json;
+}
+
+}  // namespace
+
+Json to_json(const WitnessStatus& witness) {
+  Json json{{"answers", witness.answers}, {"takes_writes", witness.takes_writes}};
+  put(json, "age_ms", witness.age_ms);
+  put(json, "trouble", witness.trouble);
+  if (!witness.record) return json;
+  Json insync = Json::array();
+  for (const WitnessMember& member : witness.record->insync) insync.push_back(member.node);
+  json.update(Json{{"term", witness.record->term.counter},
+                   {"primary", witness.record->primary},
+                   {"insync", std::move(insync)},
+                   {"released", witness.record->released}});
+  return json;
+}
+
+Json to_json(const NodeStatus& status) {
+  Json json{{"role", status.leads ? "primary" : "standby"},
+            {"node", status.node},
+            {"cluster", status.cluster},
+            {"term", status.term},
+            {"lsn", status.lsn},
+            {"durable_sessions", status.durable_sessions}};
+  if (!status.memory_pressure.empty()) json["memory"] = {{"pressure", status.memory_pressure}};
+  if (!status.pair) return json;
+  const PairStatus& pair = *status.pair;
+  json["failover"] = to_json(pair.failover);
+  if (!pair.vip_address.empty()) {
+    Json& vip = json["vip"] = Json{{"address", pair.vip_address}};
+    put(vip, "here", pair.vip_here);
+  }
+  if (pair.witness) json["witness"] = to_json(*pair.witness);
+  if (!pair.unreached_sites.empty()) json["unreached_sites"] = pair.unreached_sites;
+  if (!pair.followers_at.empty() && status.leads) {
+    Json& followers = json["followers"] = Json::array();
+    for (const FollowerStatus& one : pair.followers) followers.push_back(to_json(one));
+  }
+  if (pair.is_follower) json["other_site"] = {{"followed", !status.leads}};
+  if (!pair.other_site.empty()) json["other_site"]["leads_too"] = pair.other_site;
+  json["peer"] = to_json(pair.peer);
+  json["replication"] = to_json(pair.replication);
+  return json;
+}
+
+}  // namespace tandemq

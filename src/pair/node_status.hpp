@@ -1,0 +1,138 @@
+// NodeStatus: the state of a node and of its pair at one moment, as values: made once by the core
+// thread, then printed as JSON, as metrics and as health. Plain values; any thread.
+#pragma once
+
+#include "admin/json.hpp"
+#include "base/ids.hpp"
+#include "failover/witness_record.hpp"
+#include "replication/protocol.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace tandemq {
+
+// Times are milliseconds before now. Names are those of the code, and live as long as it.
+struct SnapshotStatus {  // A full sync under way.
+  SnapshotBegin begin;
+  std::uint64_t rows = 0;  // Taken.
+  std::int64_t took_ms = 0;
+};
+
+struct PeerStatus {
+  std::string address;
+  std::string node;  // Its node.id. Empty: there was no connection yet.
+  bool connected = false;
+  std::string_view role = "unknown";
+  Lsn lsn = 0;  // The end of its log, as far as it is known.
+  bool in_sync = false;
+  std::optional<std::int64_t> heard_ms{};  // Of a standby that has had a primary.
+  std::optional<std::string> version{};    // It has said so, and with it its clock.
+  std::int64_t clock_offset_ms = 0;
+  std::optional<bool> has_address{};  // The virtual IP.
+  std::string obstacle;               // Why its listeners cannot be opened.
+  std::vector<std::string> different_settings;
+  std::string problem;  // Why there is no connection, or no full sync.
+};
+
+struct ReplicationStatus {
+  struct Leading {
+    Lsn committed = 0;
+    std::string_view acknowledges;
+    std::uint64_t lag_bytes = 0;
+    std::int64_t lag_ms = 0;
+  };
+  std::string_view mode;
+  std::optional<Leading> leading{};  // None: this node does not lead.
+  bool outdated = false;
+  std::string_view phase;
+  std::uint64_t lag_records = 0;
+  std::optional<SnapshotStatus> snapshot{};
+};
+
+struct FollowerStatus {  // At another site, as the node that leads sees it.
+  std::string node;
+  std::string address;
+  std::string version;
+  bool connected = false;
+  bool in_sync = false;         // It may be promoted: it has had all that was committed.
+  bool takes_snapshot = false;  // A full sync is under way.
+  Lsn lsn = 0;
+  std::uint64_t lag_records = 0;
+  std::uint64_t lag_bytes = 0;
+  std::int64_t lag_ms = 0;  // The age of the oldest record that it lacks.
+  std::int64_t heard_ms = 0;
+  std::uint64_t newer_term = 0;  // It leads in this one, beside this node. 0: it does not.
+};
+
+struct TickleStatus {   // Of the clients of the node that led before.
+  std::string why_not;  // Empty: they are woken.
+  std::uint64_t sent = 0;
+  std::optional<std::size_t> clients_known{};  // Of a standby.
+};
+
+struct TakeoverStatus {  // Of this node, the last one.
+  std::int64_t at_ms = 0;
+  std::int64_t unserved_ms = 0;  // See failover::RoleEvent.
+};
+
+struct FailoverStatus {
+  std::string_view role;
+  std::string_view policy;
+  std::int64_t since_ms = 0;  // The time of day.
+  std::string event;
+  std::string why;
+  std::optional<TakeoverStatus> last_takeover{};
+  std::string if_peer_dies;
+  bool serves_if_peer_dies = false;
+  TickleStatus wake;
+  std::string waits;     // See failover::waits_for().
+  std::string obstacle;  // Why the listeners of this node cannot be opened.
+  bool has_second_path = false;
+  std::optional<std::int64_t> second_path_ms{};  // None: nothing has come on it.
+  std::optional<bool> gateway_answers{};         // None: there is no failover.gateway.
+  std::optional<std::int64_t> gateway_ms{};
+  std::string_view clients_side;
+};
+
+struct WitnessStatus {
+  bool answers = false;
+  bool takes_writes = true;
+  std::optional<std::int64_t> age_ms{};  // None: it has never answered.
+  std::string trouble;
+  std::optional<WitnessRecord> record{};
+};
+
+struct PairStatus {
+  PeerStatus peer;
+  ReplicationStatus replication;
+  FailoverStatus failover;
+  std::string vip_address;                 // Empty: there is none.
+  std::optional<bool> vip_here{};          // None: that cannot be seen.
+  std::optional<WitnessStatus> witness{};  // None: there is none.
+  // Other sites of bridges, by the standby, whichever node it is: a sentence each.
+  std::vector<std::string> unreached_sites{};
+  std::vector<FollowerStatus> followers{};  // Of a node that leads.
+  std::string followers_at;                 // follower.listen; empty: there are none.
+  bool is_follower = false;                 // At another site, or was one until it was promoted.
+  std::string other_site{};                 // Of one that was promoted: the old site leads, too.
+};
+
+struct NodeStatus {
+  bool leads = false;  // And is not about to stop.
+  std::string node;
+  std::string cluster;
+  std::uint64_t term = 0;
+  Lsn lsn = 0;
+  std::size_t durable_sessions = 0;
+  std::string memory_pressure;       // Of a node that leads.
+  std::optional<PairStatus> pair{};  // None: there is no peer.
+};
+
+Json to_json(const WitnessStatus& witness);
+Json to_json(const NodeStatus& status);
+
+}  // namespace tandemq

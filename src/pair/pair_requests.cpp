@@ -1,0 +1,191 @@
+#include "pair/pair_requests.hpp"
+
+#include "pair/node_witness.hpp"
+
+#include <chrono>
+
+namespace tandemq {
+namespace {
+
+constexpr std::int64_t kPatience_ms = 4'000;  // The command gives up after 5 s.
+constexpr std::chrono::milliseconds kPromotionEvery{20};
+
+std::string shown(const Position& end) {
+  return std::to_string(end.lsn) + " of term " + std::to_string(end.term.counter);
+}
+
+}  // namespace
+
+// ---------------------------------------------------------------- promote
+
+// What the operator decides on.
+std::string PairRequests::known_data() const {
+  const Standby& standby = links_.receiver().standby();
+  const State& state = *node_.data.state;
+  std::string known = "Here the log ends at " + shown(standby.end()) + ", with " +
+                      std::to_string(state.durable_count()) + " sessions and " +
+                      std::to_string(state.retained_topics().size()) + " retained messages";
+  std::optional<Position> peer = controller_.peer().end;
+  if (standby.primary_end().lsn > 0) peer = standby.primary_end();
+  known += peer ? "; the peer's was last seen at " + shown(*peer)
+                : "; of the peer's data nothing is known";
+  if (standby.heard_at().ms > 0)
+    known +=
+        ", " + std::to_string(ms_between(standby.heard_at(), node_.clock.now()) / 1'000) + " s ago";
+  return known + ".";
+}
+
+void PairRequests::promote(bool force, Answered answered) {
+  if (links_.leads()) return answered(failure("This node is the primary already."));
+  if (promotion_) return answered(failure("This node is being promoted already."));
+  promotion_ = {std::move(answered), known_data(), node_.clock.now().plus_ms(kPatience_ms), force};
+  go_on_promoting();
+}
+
+void PairRequests::answer_promotion(const Result<Json>& result) {
+  if (auto promotion = std::exchange(promotion_, std::nullopt)) promotion->answered(result);
+}
+
+void PairRequests::go_on_promoting() {
+  if (const auto answer = promoted()) return answer_promotion(*answer);
+  timer_.expires_after(kPromotionEvery);
+  timer_.async_wait([this](const asio::error_code& error) {
+    if (!error && promotion_) go_on_promoting();
+  });
+}
+
+failover::PromotionView PairRequests::see_promotion() const {
+  failover::PromotionView view;
+  view.forced = promotion_->force;
+  view.has_time = node_.clock.now() < promotion_->until;
+  view.begun = promotion_->begun;
+  view.is_follower = node_.is_follower();
+  view.stops = callbacks_.stops();
+  view.leads = links_.leads();
+  view.serves = callbacks_.serves();
+  view.differs = links_.receiver().standby().differs();
+  view.obstacle = parts_.listeners.obstacle();
+  if (!view.leads) view.objection = controller_.objection();
+  view.refusal = controller_.refusal();
+  return view;
+}
+
+std::optional<Result<Json>> PairRequests::promoted() {
+  using Kind = failover::PromotionStep::Kind;
+  if (!links_.leads() && !promotion_->begun) parts_.listeners.look(node_.clock.now());
+  failover::PromotionStep step = failover::next_step(see_promotion());
+  if (step.kind == Kind::begin) {
+    promotion_->begun = true;
+    parts_.sites.begin_promotion(step.drill);
+    const auto begun = controller_.promote(step.forced);
+    callbacks_.act();
+    if (!begun) return tl::unexpected(begun.error());
+    step = failover::next_step(see_promotion());
+  }
+  if (step.kind == Kind::wait) return std::nullopt;
+  if (step.kind == Kind::refuse)
+    return failure(step.by_force
+                       ? step.why + " " + known_data() + " 'promote --force' leads nevertheless."
+                       : step.why);
+  Json status = to_json(callbacks_.status());
+  status["found"] = promotion_->found;
+  if (node_.is_follower()) status["next"] = parts_.sites.next_steps();
+  return status;
+}
+
+// ---------------------------------------------------------------- demote
+
+void PairRequests::demote(Answered answered) {
+  const auto answer = [&answered](const Result<void>& done) {
+    answered(done ? Result<Json>(Json{{"role", "standby"}}) : tl::unexpected(done.error()));
+  };
+  if (node_.data.restored) {
+    node_.log->warn("replication: the restored backup is discarded, as the operator ordered");
+    auto given_up = controller_.give_up_restored();
+    if (given_up) given_up = end_restore(node_.data, node_.config().data_dir);
+    links_.dial_now();
+    return answer(given_up);
+  }
+  if (!links_.leads()) return answered(failure("This node is a standby already."));
+  const bool hands_over = parts_.switchover.begin().has_value();
+  const auto begun = controller_.demote(hands_over);
+  callbacks_.act();
+  if (!hands_over) return answer(begun);
+  parts_.switchover.await([answered = std::move(answered)](const Result<Json>&) {
+    answered(Json{{"role", "standby"}});
+  });
+}
+
+// ---------------------------------------------------------------- witness
+
+// The first record at the witness lets this node lead.
+Result<Json> PairRequests::witness(bool establish) {
+  if (controller_.witness() == nullptr)
+    return failure("There is no witness: witness.etcd is not set.");
+  if (establish) {
+    const failover::Objection objection =
+        links_.leads() ? failover::Objection::none
+                       : failover::establish_blocker(controller_.facts().standing);
+    if (objection != failover::Objection::none)
+      return failure(std::string(failover::sentence_of(objection)) + " " + known_data());
+    const auto begun = controller_.establish();
+    callbacks_.act();
+    if (!begun) return tl::unexpected(begun.error());
+  }
+  return to_json(witness_status(*controller_.witness(), node_.clock.now()));
+}
+
+// ---------------------------------------------------------------- pair push
+
+void PairRequests::push_settings(Answered answered) {
+  if (node_.is_follower() && !links_.leads())
+    return answered(
+        failure("This node gets its settings from the site that it follows: run 'pair "
+                "push' there."));
+  if (pushes_) return answered(failure("Settings are being copied already."));
+  pushes_ = true;
+  const auto end = [this, answered = std::move(answered)](const Result<Json>& answer) {
+    pushes_ = false;
+    parts_.about.renew();
+    answered(answer);
+  };
+  callbacks_.reload([this, end](const SettingsPush::Answer& done) {
+    if (!done) return end(failure("Nothing was changed: " + done.error().text));
+    push_to_peer(end);
+  });
+}
+
+void PairRequests::push_to_peer(const Answered& end) {
+  const std::string& known = controller_.peer().node;
+  const std::string peer = known.empty() ? node_.config().replication.peer : known;
+  if (!links_.has_link())
+    return end(failure(peer + " is away. Run 'tandemqctl pair push' when it is back."));
+  parts_.push.begin([end, peer](const SettingsPush::Answer& changes) {
+    if (!changes)
+      return end(failure("Nothing has changed on " + peer + ": " + changes.error().text));
+    end(Json{{"node", peer}, {"changes", *changes}});
+  });
+}
+
+// ---------------------------------------------------------------- bridge test
+
+void PairRequests::try_bridges(Answered answered) {
+  if (!links_.leads()) return answered(Json::array());  // This node is the standby.
+  if (!links_.has_link()) return answered(failure("the standby is away"));
+  parts_.reach.ask([answered = std::move(answered),
+                    node = controller_.peer().node](const Result<BridgeReach::Steps>& steps) {
+    if (!steps) return answered(tl::unexpected(steps.error()));
+    Json rows = Json::array();
+    for (const auto& [bridge, address, step, passed, found] : *steps)
+      rows.push_back({{"bridge", bridge},
+                      {"node", node},
+                      {"address", address},
+                      {"step", step},
+                      {"passed", passed},
+                      {"found", found}});
+    answered(rows);
+  });
+  node_.runner.run([](Primary&, Instant) {});  // So that the question leaves.
+}
+
+}  // namespace tandemq

@@ -1,0 +1,365 @@
+#include "pair/pair_service.hpp"
+
+#include "config/command_words.hpp"
+#include "failover/forecast.hpp"
+#include "pair/node_witness.hpp"
+#include "pair/pair_status.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <utility>
+
+#include <asio/post.hpp>
+
+namespace tandemq {
+namespace {
+
+constexpr std::chrono::milliseconds kLookEvery{failover::PairController::kLookEvery_ms};
+constexpr std::int64_t kQuietWait_ms = 5'000;  // Two nodes that start find each other sooner.
+constexpr std::int64_t kTimesApart_ms = 10'000;
+constexpr std::string_view kModes[] = {"async", "received", "written", "flushed"};
+
+failover::PairController::Config controller_config_of(const NodeParts& node) {
+  const Config& config = node.config();
+  return {failover::settings_of(config),
+          {config.node_id, node.incarnation, boot_id().value_or("")},
+          config.replication.mode,
+          term_number_of(config.node_id)};
+}
+
+}  // namespace
+
+PairService::PairService(NodeParts node, Callbacks callbacks)
+    : node_(std::move(node)),
+      callbacks_(std::move(callbacks)),
+      controller_(controller_config_of(node_), node_.file, [this] { return see(); }),
+      about_({[this] { return virtual_ip_ ? virtual_ip_->is_here() : std::nullopt; },
+              [this] {
+                return Readiness{listeners_.obstacle(), node_.settings.digests,
+                                 static_cast<std::uint64_t>(node_.clock.now().ms)};
+              },
+              [this](std::int64_t ahead_ms) { follow_time(ahead_ms); },
+              [log = node_.log](const std::string& text) { log->warn("{}", text); },
+              callbacks_.console, callbacks_.take_console}),
+      push_(node_.io, callbacks_.settings),
+      reach_(node_.io,
+             {[this] { return node_.clock.now(); },
+              [this]() -> const std::vector<BridgeSettings>& { return node_.settings.bridges; },
+              [log = node_.log](const std::string& text) { log->warn("{}", text); }}),
+      sites_(node_, callbacks_.settings.collect_for_followers),
+      links_(node_, controller_, sites_, {about_, push_, reach_},
+             {callbacks_.archived, callbacks_.stops, [this] { look(); }, [this] { act_later(); },
+              [this](const std::string& why) { restart(why); },
+              [this] {
+                if (!callbacks_.stops()) switchover_.take_wish();
+              },
+              [this](const std::string& why) { switchover_.fail(why); }}),
+      probes_(node_, {[this] { return controller_.beat(); },
+                      [this] { return controller_.must_note() && links_.receiver().outdate(); },
+                      [this] { look(); }}),
+      listeners_({callbacks_.try_listeners,
+                  [this](const failover::LogLine& line) {
+                    about_.renew();
+                    carry_out(line);
+                  }}),
+      switchover_(node_, controller_, links_, [this] { act_later(); }),
+      fence_(node_, controller_, links_,
+             {[this] { act_later(); }, [this](const failover::LogLine& line) { carry_out(line); },
+              [this](const std::string& why) {
+                const std::string role(name_of(controller_.machine().role()));
+                note_role(role, failover::kFenced, role, why);
+              }}),
+      requests_(node_, controller_, links_,
+                {sites_, listeners_, about_, push_, reach_, switchover_, fence_},
+                {[this] { act_later(); }, callbacks_.stops, callbacks_.serves, callbacks_.status,
+                 callbacks_.settings.reload}),
+      look_timer_(node_.io) {}
+
+// ---------------------------------------------------------------- start
+
+Result<void> PairService::start() {
+  if (auto noted = sites_.start(); !noted) return noted;
+  if (auto prepared = prepare(); !prepared) return prepared;
+  prepare_wake();
+  if (auto started = links_.start(); !started) return started;
+  if (auto started = probes_.start(controller_.settings().silent_ms); !started) return started;
+  if (auto opened = virtual_ip_->open(); !opened) return opened;
+  node_.log->info("replication: this node follows, at log position {}; {}", node_.data.position.lsn,
+                  node_.is_follower() ? "it leads only when an operator promotes it"
+                                      : "listening on " + node_.config().replication.listen);
+  if (node_.data.restored) node_.log->error("failover: {}", waits_for());
+  look();
+  look_every();
+  return {};
+}
+
+Result<void> PairService::prepare() {
+  const Config& config = node_.config();
+  if (auto prepared = fence_.start(); !prepared) return prepared;
+  auto vip = parse_command("vip.command", config.failover.vip_command);
+  if (!vip) return tl::unexpected(vip.error());
+  auto witness = make_witness(node_.io, config);
+  if (!witness) return tl::unexpected(std::move(witness.error()));
+  witness_ = std::move(*witness);
+  virtual_ip_.emplace(
+      node_.io, vip_config_of(config), *vip,
+      failover::VirtualIp::Callbacks{[this] { return node_.clock.now(); },
+                                     [this](const failover::LogLine& line) { carry_out(line); }});
+  return {};
+}
+
+void PairService::prepare_wake() {
+  if (auto able = failover::Tickler::check(); !able) {
+    no_wake_ = able.error().text;
+    node_.log->info(
+        "failover: after a takeover idle clients reconnect at their next keep-alive and not at "
+        "once: {}",
+        no_wake_);
+    return;
+  }
+  tickler_ = std::make_unique<failover::Tickler>(
+      node_.io, node_.config().failover.vip_address,
+      [this](const std::string& text) { node_.log->info("{}", text); });
+}
+
+void PairService::reload() {
+  if (!requests_.pushes_settings()) about_.renew();
+  reach_.renew();
+  links_.reload();
+  sites_.reload();
+  probes_.reload();
+}
+
+// ---------------------------------------------------------------- look, and do
+
+failover::PairView PairService::see() const {
+  failover::PairView view;
+  view.now = node_.clock.now();
+  view.restored = node_.data.restored;
+  view.obstacle = listeners_.obstacle();
+  view.lacked_address = node_.counts.lacked_address;
+  view.serves = callbacks_.serves();
+  view.stops = callbacks_.stops();
+  links_.add_to(view);
+  probes_.add_to(view);
+  view.carrier_gone_at = virtual_ip_->carrier_gone_at();
+  view.address_gone_at = virtual_ip_->address_gone_at();
+  view.peer_has_address = about_.address_there();
+  return view;
+}
+
+void PairService::look_every() {
+  look_timer_.expires_after(kLookEvery);
+  look_timer_.async_wait([this](const asio::error_code& error) {
+    if (error) return;
+    look();
+    look_every();
+  });
+}
+
+void PairService::look() {
+  if (released_) return;
+  if (!links_.leads()) listeners_.look(node_.clock.now());
+  virtual_ip_->watch();
+  if (const auto came = virtual_ip_->came()) node_.counts.lacked_address = !*came;
+  controller_.look();
+  act_later();
+  log_wait();
+  probes_.tell();
+  switchover_.look();
+  if (links_.has_link()) return;
+  if (requests_.pushes_settings()) push_.reset();
+  reach_.reset();
+}
+
+std::string PairService::waits_for() const {
+  return failover::waits_for(controller_.machine().role(), controller_.facts(),
+                             controller_.settings(), node_.clock.now());
+}
+
+// Once, when it has lasted.
+void PairService::log_wait() {
+  if (links_.leads() || callbacks_.stops()) return;
+  const std::string waits = waits_for();
+  if (waits.empty()) {
+    wait_ = {};
+    return;
+  }
+  const Instant now = node_.clock.now();
+  wait_.since = std::min(wait_.since, now);
+  const bool lasts = ms_between(wait_.since, now) >= kQuietWait_ms;
+  if (lasts && !std::exchange(wait_.logged, true)) node_.log->error("failover: {}", waits);
+}
+
+void PairService::note_role(std::string from, std::string_view event, std::string to,
+                            std::string why) {
+  const Term term = links_.leads() ? links_.end().term : node_.file.state().term_seen;
+  failover::RoleEvent noted{node_.clock.now(),  term.counter,  std::move(from),
+                            std::string(event), std::move(to), std::move(why)};
+  node_.counts.add(noted);
+  node_.history.add(std::move(noted));
+}
+
+// Runs the actions as a separate task, because an action may destroy the object that called.
+void PairService::act_later() {
+  if (std::exchange(acts_, true)) return;
+  asio::post(node_.io, [this] {
+    acts_ = false;
+    while (const auto action = controller_.next())
+      std::visit(
+          [this](const auto& order) {
+            if constexpr (requires { switchover_.carry_out(order); }) {
+              switchover_.carry_out(order);
+            } else {
+              carry_out(order);
+            }
+          },
+          *action);
+  });
+}
+
+void PairService::carry_out(const failover::RoleChanged& order) {
+  const failover::Machine::Change& change = order.change;
+  if (!released_) virtual_ip_->take(change.to);
+  note_role(std::string(name_of(change.from)), name_of(change.event),
+            std::string(name_of(change.to)), std::string(change.why));
+}
+
+void PairService::carry_out(const failover::BeginTerm& order) {
+  const Term seen = node_.file.state().term_seen;
+  const PeerConnector::Link link = order.offered ? links_.receiver().give_link() : nullptr;
+  node_.history.unserved_since(links_.receiver().last_sign());
+  const Result<void> led = callbacks_.lead();
+  controller_.led(led);
+  if (order.offered) switchover_.tried_to_lead(link, seen, led);
+  if (!led) requests_.fail_promotion(led.error());
+}
+
+void PairService::carry_out(const failover::GrantWish&) {
+  if (links_.leads()) node_.runner.run([](Primary&, Instant) {});
+}
+
+void PairService::carry_out(const failover::AskWitness& order) {
+  order.request.send(*witness_, [this](const WitnessOutcome& outcome) {
+    controller_.witness_answered(outcome);
+    look();
+  });
+}
+
+void PairService::carry_out(const failover::NearMiss& order) {
+  ++node_.counts.near_misses;
+  node_.log->debug("the primary was silent for {} ms", order.silent_ms);
+}
+
+void PairService::carry_out(const failover::LogLine& line) {
+  const auto level = line.severity == failover::Severity::error     ? spdlog::level::err
+                     : line.severity == failover::Severity::warning ? spdlog::level::warn
+                                                                    : spdlog::level::info;
+  node_.log->log(level, "{}", line.text);
+}
+
+// ---------------------------------------------------------------- the ends of roles
+
+void PairService::restart(const std::string& why, bool aside) {
+  if (!controller_.end_run(aside)) return;
+  node_.log->warn("this node restarts with its new role: {}", why);
+  switchover_.end_run();
+  note_role(std::string(name_of(controller_.machine().role())), failover::kAnew,
+            std::string(name_of(failover::Role::reconciling)), why);
+  if (links_.leads()) links_.feed().end();
+  callbacks_.restart();
+}
+
+// Follows the clock of the primary, so that sessions and messages expire at the same time on both
+// nodes. If the clocks are too far apart, this node restarts, so that all its timers begin again.
+void PairService::follow_time(std::int64_t ahead_ms) {
+  if (links_.leads() || std::abs(ahead_ms) < kTimesApart_ms) return;
+  const std::int64_t log_ahead_ms = node_.clock.ahead_ms() + ahead_ms;
+  const auto written =
+      node_.file.change([log_ahead_ms](NodeState& state) { state.log_ahead_ms = log_ahead_ms; });
+  if (!written) node_.log->error("{}", written.error().text);
+  restart("its clock is " + std::to_string(std::abs(ahead_ms) / 1'000) +
+          " s from that of the primary, by which it goes now");
+}
+
+// The records that go to the tables may not be committed yet. So the term has to be written first:
+// from then on the log of this node counts.
+Result<PairService::Beginning> PairService::begin_term() {
+  links_.receiver().stop();
+  const Result<Term> term = controller_.begin_term();
+  if (!term) return tl::unexpected(term.error());
+  Standby& standby = links_.receiver().standby();
+  if (const auto changes = standby.finish_tables()) {
+    node_.data.store->write_tables(*changes);
+    standby.tables_written();
+  }
+  return Beginning{*term, standby.end(), standby.tables_at()};
+}
+
+std::function<void(Instant)> PairService::feed(const Primary& primary, Feed& feed,
+                                               LogSender::Shared shared) {
+  links_.lead(primary, feed, shared);
+  sites_.lead(primary.position().term, feed.committed());
+  return [this, &feed](Instant at) {
+    links_.replicate(at);
+    sites_.committed(feed.committed());
+  };
+}
+
+void PairService::wake_clients() {
+  if (tickler_) tickler_->tickle(links_.receiver().clients().all());
+}
+
+void PairService::begin_stop() {
+  if (tickler_) tickler_->stop();
+  controller_.release();
+  act_later();
+}
+
+void PairService::release_address() {
+  if (std::exchange(released_, true)) return;
+  look_timer_.cancel();
+  fence_.cancel();
+  virtual_ip_->release(controller_.machine().has_heir());
+}
+
+void PairService::stop() {
+  probes_.stop();
+  sites_.stop();
+  links_.stop();
+}
+
+// ---------------------------------------------------------------- what there is to see
+
+bool PairService::steps_down() const {
+  return controller_.machine().role() == failover::Role::demoting;
+}
+
+PairStatus PairService::status() const {
+  const Config& config = node_.config();
+  const Instant now = node_.clock.now();
+  PairStatus status;
+  status.peer.address = config.replication.peer;
+  status.replication.mode = kModes[static_cast<std::size_t>(config.replication.mode)];
+  sites_.add_to(status);
+  links_.add_to(status);
+  status.unreached_sites = reach_.troubles();
+  status.vip_address = config.failover.vip_address;
+  status.vip_here = virtual_ip_->is_here();
+  if (const auto* witness = controller_.witness()) status.witness = witness_status(*witness, now);
+
+  FailoverStatus& failover = status.failover;
+  failover = failover_status(controller_.machine().role(), controller_.facts(),
+                             controller_.settings(), node_.history.events(), now);
+  probes_.add_to(failover);
+  failover.obstacle = listeners_.obstacle();
+  failover.wake.why_not = no_wake_;
+  if (tickler_) failover.wake.sent = tickler_->sent();
+  if (links_.leads()) return status;
+  failover.wake.clients_known = links_.receiver().clients().size();
+  failover.waits = waits_for();
+  return status;
+}
+
+}  // namespace tandemq

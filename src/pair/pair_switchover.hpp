@@ -1,0 +1,66 @@
+// PairSwitchover: the leadership moves by plan, without loss. An operator of either node asks for
+// it, or the PairController does. The operator's answer waits until the other node leads or the
+// attempt has failed.
+// Owned by PairService; core thread.
+#pragma once
+
+#include "admin/json.hpp"
+#include "base/result.hpp"
+#include "failover/pair_controller.hpp"
+#include "pair/node_parts.hpp"
+#include "pair/pair_links.hpp"
+
+#include <functional>
+#include <string>
+#include <utility>
+
+namespace tandemq {
+
+class PairSwitchover {
+ public:
+  using Answered = std::function<void(Result<Json>)>;
+
+  // `act`: the controller may have actions.
+  PairSwitchover(const NodeParts& node, failover::PairController& controller, PairLinks& links,
+                 std::function<void()> act)
+      : node_(node), controller_(controller), links_(links), act_(std::move(act)) {}
+
+  // ---- The operator wants the standby to lead; asked of either node.
+  void ask(Answered answered);
+  // The operator of the standby has asked this node, which leads.
+  void take_wish();
+  // This node leads, and hands over. The error says why it does not. `reach`: see TakeOver.
+  Result<void> begin(const std::string& reach = {});
+  // Takes the answer to what begin() has begun.
+  void await(Answered answered);
+
+  // ---- Actions of the controller.
+  void carry_out(const failover::BeginHandover& order);
+  void carry_out(const failover::OfferLead& order);
+  void carry_out(const failover::AskForLead& order);
+  void carry_out(const failover::DeclineOffer& order);
+  void carry_out(const failover::OfferLapsed& order);
+
+  // ---- How it ends.
+  // The primary has offered the lead on `link`, and this node has tried to lead. `seen`: see
+  // PairController::answer_to_offer().
+  void tried_to_lead(const PeerConnector::Link& link, Term seen, const Result<void>& led);
+  void fail(const std::string& why);
+  void look();     // It may have failed, or the connection was lost.
+  void end_run();  // This run of the node ends. The standby may lead by now.
+
+ private:
+  void answer(const Result<Json>& result);
+  // The switchover that has succeeded. `first`: the first record of the new primary.
+  [[nodiscard]] Json moved(const std::string& from, const std::string& to,
+                           const Position& first) const;
+
+  const NodeParts& node_;
+  failover::PairController& controller_;
+  PairLinks& links_;
+  const std::function<void()> act_;
+  Answered answered_;  // Null: no operator waits.
+  Instant asked_at_;
+};
+
+}  // namespace tandemq

@@ -1,0 +1,105 @@
+#include "pair/peer_about.hpp"
+
+#include "base/version.hpp"
+#include "core/clock.hpp"
+#include "pair/node_settings.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::int64_t kAboutEvery_ms = 10'000;
+constexpr std::int64_t kAddressMoves_ms = 12'000;  // An older version says each 10 s what it has.
+constexpr std::int64_t kClocksTogether_ms = kClocksApart_ms / 2;
+
+}  // namespace
+
+void PeerAbout::renew() {
+  due_at_ = Instant{};
+  address_on_both_since_ = Instant::never();  // What it has said may be old.
+}
+
+std::vector<Frame> PeerAbout::due(Instant now, std::uint16_t version) {
+  look_at_address(now);
+  const std::optional<bool> here = callbacks_.address_here();
+  if (now < due_at_ && here == said_here_) return {};
+  said_here_ = here;
+  due_at_ = now.plus_ms(kAboutEvery_ms);
+  About about;
+  about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
+  about.version = kVersion;
+  if (here) about.address = *here ? About::Address::here : About::Address::absent;
+  std::vector<Frame> frames;
+  frames.reserve(3);  // With push_back() alone, GCC 12 warns of an overflow that cannot happen.
+  frames.emplace_back(about);
+  if (version >= Readiness::kSince) frames.emplace_back(callbacks_.readiness());
+  if (version >= ConsoleNews::kSince) frames.emplace_back(callbacks_.console());
+  return frames;
+}
+
+bool PeerAbout::take(const Frame& frame, const std::string& node, Instant now) {
+  if (const auto* readiness = std::get_if<Readiness>(&frame)) {
+    take_readiness(*readiness, node, now);
+    return true;
+  }
+  if (const auto* news = std::get_if<ConsoleNews>(&frame)) {
+    callbacks_.take_console(*news);
+    return true;
+  }
+  const auto* about = std::get_if<About>(&frame);
+  if (about == nullptr) return false;
+  last_ = *about;
+  node_ = node;
+  clock_offset_ms_ = static_cast<std::int64_t>(about->at_ms) - wall_ms(now.ms);
+  look_at_clock(node);
+  return true;
+}
+
+std::optional<bool> PeerAbout::address_there() const {
+  if (!last_ || last_->address == About::Address::unknown) return std::nullopt;
+  return last_->address == About::Address::here;
+}
+
+void PeerAbout::take_readiness(const Readiness& readiness, const std::string& node, Instant now) {
+  if (readiness.obstacle != readiness_.obstacle && !readiness.obstacle.empty())
+    callbacks_.complain(node + " could not take over: " + readiness.obstacle);
+  readiness_ = readiness;
+  callbacks_.follow_time(static_cast<std::int64_t>(readiness.log_ms) - now.ms);
+  std::string keys;
+  for (const std::string& key : differences()) keys += (keys.empty() ? "" : ", ") + key;
+  if (std::exchange(logged_differences_, keys) == keys || keys.empty()) return;
+  callbacks_.complain("these settings, or the files that they name, differ from those of " + node +
+                      ", and a failover would change them for all clients: " + keys +
+                      "; 'tandemqctl pair push' copies those of the node on which it is run");
+}
+
+std::vector<std::string> PeerAbout::differences() const {
+  return differing(callbacks_.readiness().settings, readiness_.settings);
+}
+
+void PeerAbout::look_at_clock(const std::string& node) {
+  const std::int64_t apart_ms = std::abs(clock_offset_ms_);
+  if (apart_ms < kClocksTogether_ms) clocks_apart_ = false;
+  if (apart_ms < kClocksApart_ms || std::exchange(clocks_apart_, true)) return;
+  callbacks_.complain(
+      "the clock of " + node + " is " + std::to_string(apart_ms) + " ms " +
+      (clock_offset_ms_ > 0 ? "ahead of" : "behind") +
+      " the clock here, so messages and sessions would expire at the wrong time after a failover: "
+      "set both with NTP (chrony), then restart tandemqd on the node whose clock was wrong");
+}
+
+void PeerAbout::look_at_address(Instant now) {
+  const bool both = address_there() == true && callbacks_.address_here() == true;
+  address_on_both_since_ = both ? std::min(address_on_both_since_, now) : Instant::never();
+  const bool stays = both && ms_between(address_on_both_since_, now) >= kAddressMoves_ms;
+  if (std::exchange(address_on_both_, stays) || !stays) return;
+  callbacks_.complain(
+      "vip.address is on this machine and on that of " + node_ +
+      ": run 'tandemqctl doctor' on both, and 'systemctl restart keepalived' on the one "
+      "that does not lead");
+}
+
+}  // namespace tandemq

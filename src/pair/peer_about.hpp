@@ -1,0 +1,74 @@
+// PeerAbout: what the other node says of itself, for the operator, and when this node says the same
+// of itself. It logs clocks that are apart, a virtual address that both have for longer than a
+// switchover takes, settings that differ and a node that could not serve: each once, until it is in
+// order again. It decides nothing.
+// Owned by node; core thread.
+#pragma once
+
+#include "base/time.hpp"
+#include "replication/protocol.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+// Milliseconds: the clock of the primary decides what expires.
+inline constexpr std::int64_t kClocksApart_ms = 1'000;
+
+class PeerAbout {
+ public:
+  struct Callbacks {
+    std::function<std::optional<bool>()> address_here;  // Nothing: not known.
+    std::function<Readiness()> readiness;               // Of this node.
+    // So much the time of the peer's log is ahead of ours, give or take the way.
+    std::function<void(std::int64_t ahead_ms)> follow_time;
+    std::function<void(const std::string&)> complain;
+    // Of the web console: what the other node has to know, and what it says.
+    std::function<ConsoleNews()> console;
+    std::function<void(const ConsoleNews&)> take_console;
+  };
+
+  explicit PeerAbout(Callbacks callbacks) : callbacks_(std::move(callbacks)) {}
+
+  // On a new link, or because it has changed: all is said again.
+  void renew();
+  // What is to be said now, in this version of the protocol: now and then, and when the virtual
+  // address has come or gone.
+  std::vector<Frame> due(Instant now, std::uint16_t version);
+  // False: the frame is about something else.
+  bool take(const Frame& frame, const std::string& node, Instant now);
+
+  // The last one, of whatever link; nothing: it has said nothing yet.
+  [[nodiscard]] const std::optional<About>& last() const { return last_; }
+  // Whether it has the virtual address; nothing: not known.
+  [[nodiscard]] std::optional<bool> address_there() const;
+  // So much is its clock ahead of ours.
+  [[nodiscard]] std::int64_t clock_offset_ms() const { return clock_offset_ms_; }
+  // Why it could not serve clients; empty: it could.
+  [[nodiscard]] const std::string& obstacle() const { return readiness_.obstacle; }
+  // The keys of settings that are not alike on both nodes.
+  [[nodiscard]] std::vector<std::string> differences() const;
+
+ private:
+  void look_at_clock(const std::string& node);
+  void look_at_address(Instant now);
+  void take_readiness(const Readiness& readiness, const std::string& node, Instant now);
+
+  const Callbacks callbacks_;
+  Instant due_at_;
+  std::optional<bool> said_here_;
+  std::optional<About> last_;
+  std::string node_;  // Its name.
+  std::int64_t clock_offset_ms_ = 0;
+  Readiness readiness_;
+  std::string logged_differences_;
+  bool clocks_apart_ = false;
+  Instant address_on_both_since_ = Instant::never();
+  bool address_on_both_ = false;  // It has been logged.
+};
+
+}  // namespace tandemq

@@ -1,0 +1,227 @@
+#include "pair/peer_connector.hpp"
+
+#include "access/digest.hpp"
+#include "config/files.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kWaitingMax = 8;
+constexpr std::chrono::milliseconds kDialEvery{250};
+constexpr std::chrono::milliseconds kDialSoon{5};
+constexpr std::uint32_t kDialMax_ms = 3'000;   // Then the next address.
+constexpr std::uint64_t kPeersPerSecond = 50;  // It dials four times a second.
+constexpr std::uint64_t kStrangersPerSecond = 2;
+constexpr std::int64_t kReportEveryMs = 60'000;
+constexpr std::size_t kReportedMax = 100;
+
+}  // namespace
+
+Channel::Identity make_identity(const Config& config, const std::vector<std::string>& secrets,
+                                std::size_t index, Entropy& entropy) {
+  std::string nonce;
+  while (nonce.size() < kNonceBytes) {
+    const auto bytes = entropy.take();
+    nonce.append(bytes.begin(), bytes.end());
+  }
+  nonce.resize(kNonceBytes);
+  const bool has_other = secrets.size() > 1;
+  return {config.cluster_id, config.node_id, secrets[index], std::move(nonce),
+          has_other ? secrets[1 - index] : std::string()};
+}
+
+std::vector<std::string> follower_secrets(const std::vector<std::string>& secrets) {
+  std::vector<std::string> derived;
+  for (const std::string& secret : secrets)
+    derived.push_back(hmac_sha256(secret, "tandemq follower at another site"));
+  return derived;
+}
+
+PeerConnector::PeerConnector(asio::io_context& io, const Clock& clock, const Config& config,
+                             std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
+    : clock_(clock),
+      config_(config),
+      log_(std::move(log)),
+      callbacks_(std::move(callbacks)),
+      listener_(io, [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); }),
+      dialler_(io),
+      peers_(kPeersPerSecond),
+      strangers_(kStrangersPerSecond),
+      addresses_{config_.replication.peer},
+      timer_(io) {}
+
+PeerConnector::~PeerConnector() {
+  stop();
+}
+
+Result<void> PeerConnector::start() {
+  const ReplicationConfig& replication = config_.replication;
+  auto secrets = read_secrets(replication.secret_file);
+  if (!secrets) return tl::unexpected(secrets.error());
+  set_secrets(std::move(*secrets));
+  auto tls = make_peer_context(replication);
+  if (!tls) return tl::unexpected(tls.error());
+  tls_ = std::move(*tls);
+  if (!config_.follower.of.empty()) {
+    addresses_ = config_.follower.of;
+  } else if (auto opened = listener_.open(replication.listen); !opened) {
+    return opened;
+  }
+  dial();
+  return {};
+}
+
+void PeerConnector::set_secrets(std::vector<std::string> secrets) {
+  secrets_ = config_.follower.of.empty() ? std::move(secrets) : follower_secrets(secrets);
+  dials_with_ = 0;
+}
+
+void PeerConnector::stop() {
+  listener_.close();
+  dialler_.cancel();
+  timer_.cancel();
+  for (const Link& link : std::exchange(waiting_, {})) link->close();
+  if (const Link link = std::exchange(dialled_, nullptr)) link->close();
+}
+
+// A TLS handshake costs a millisecond of the core thread. Another address than the peer's may be
+// one more of the peer, so it is not refused, but only a few of its connections are taken.
+bool PeerConnector::admit(const asio::ip::tcp::socket& socket) {
+  asio::error_code error;
+  const auto caller = socket.remote_endpoint(error);
+  if (error) return false;
+  RateBudget& budget = dialler_.has_found(caller.address()) ? peers_ : strangers_;
+  budget.fill(clock_.now());
+  const bool admitted = budget.has_any();
+  if (admitted) budget.take(1);
+  if (!admitted)
+    report("replication: too many connections from " + caller.address().to_string() +
+           ": some are closed");
+  return admitted;
+}
+
+void PeerConnector::accept(asio::ip::tcp::socket socket) {
+  if (!admit(socket)) return;
+  // Silent connections must not keep the peer out.
+  if (waiting_.size() >= kWaitingMax) {
+    waiting_.front()->close();
+    waiting_.erase(waiting_.begin());
+  }
+  const auto link = std::make_shared<PeerLink>(std::move(socket), tls_, Channel::Side::acceptor,
+                                               make_identity(config_, secrets_, 0, entropy_),
+                                               config_.replication.timeout_ms);
+  waiting_.push_back(link);
+  await_hello(link);
+}
+
+void PeerConnector::await_hello(const Link& link) {
+  const std::weak_ptr<PeerLink> weak = link;
+  PeerLink::Handlers handlers;
+  handlers.opened = [] {};
+  handlers.frame = [this, weak](Frame&& frame) {
+    const Link one = weak.lock();
+    if (!one || !forget(one)) return;
+    if (auto* hello = std::get_if<Hello>(&frame)) return callbacks_.called(one, std::move(*hello));
+    report("replication: " + one->address() + " has not said Hello first: refused", one->address());
+    one->close();
+  };
+  handlers.closed = [this, weak](const std::string& why, bool) {
+    const Link one = weak.lock();
+    report("replication: refused: " + why, one ? one->address() : std::string());
+    if (one) forget(one);
+  };
+  link->start(std::move(handlers));
+}
+
+// ---------------------------------------------------------------- dial
+
+void PeerConnector::dial_later() {
+  dialling_ = false;
+  timer_.expires_after(dial_after_);
+  dial_after_ = std::min(2 * dial_after_, kDialEvery);
+  timer_.async_wait([this](const asio::error_code& error) {
+    if (!error) dial();
+  });
+}
+
+// A process that dies may close its connections before its listener: the next answer tells.
+void PeerConnector::dial_now() {
+  dial_after_ = kDialSoon;
+  if (dialling_) return;
+  timer_.cancel();
+  dial();
+}
+
+void PeerConnector::dial() {
+  if (!callbacks_.wants_to_dial()) return dial_later();
+  dialling_ = true;
+  dialler_.dial(addresses_[next_address_], std::min(config_.replication.timeout_ms, kDialMax_ms),
+                [this](Result<asio::ip::tcp::socket> socket) {
+                  if (socket) return take_dialled(std::move(*socket));
+                  take_failure(socket.error().text);
+                });
+}
+
+// Of a pair that is followed only one node answers: it is news when none has.
+void PeerConnector::take_failure(const std::string& why) {
+  failures_ += (failures_.empty() ? "" : "; ") + why;
+  next_address_ = (next_address_ + 1) % addresses_.size();
+  if (next_address_ == 0) {
+    problem_ = std::exchange(failures_, {});
+    report("replication: " + problem_);
+    callbacks_.unreachable(problem_, dialler_.was_refused());
+  }
+  dial_later();
+}
+
+void PeerConnector::take_dialled(asio::ip::tcp::socket socket) {
+  const auto link = std::make_shared<PeerLink>(
+      std::move(socket), tls_, Channel::Side::dialler,
+      make_identity(config_, secrets_, dials_with_, entropy_), config_.replication.timeout_ms);
+  dialled_ = link;
+  const std::weak_ptr<PeerLink> weak = link;
+  PeerLink::Handlers handlers;
+  handlers.opened = [this, weak] {
+    problem_.clear();
+    const Link one = weak.lock();
+    if (one && forget(one)) callbacks_.dialled(one);
+    dial_later();
+  };
+  handlers.frame = [](Frame&&) {};
+  handlers.closed = [this, weak](const std::string& why, bool) {
+    problem_ = why;
+    report("replication: " + why);
+    dials_with_ = (dials_with_ + 1) % secrets_.size();
+    next_address_ = (next_address_ + 1) % addresses_.size();
+    callbacks_.unreachable(why, false);
+    if (const Link one = weak.lock()) forget(one);
+    dial_later();
+  };
+  link->start(std::move(handlers));
+}
+
+bool PeerConnector::forget(const Link& link) {
+  if (link != dialled_) return std::erase(waiting_, link) > 0;
+  dialled_.reset();
+  return true;
+}
+
+// What is the same as before is news only after a minute. The port of a caller is never the same.
+void PeerConnector::report(const std::string& sentence, const std::string& caller) {
+  const Instant now = clock_.now();
+  std::string news = sentence;
+  if (const auto at = news.find(caller); !caller.empty() && at != std::string::npos) {
+    const auto port = caller.rfind(':');
+    news.erase(at + port, caller.size() - port);
+  }
+  std::erase_if(reported_,
+                [now](const auto& one) { return ms_between(one.second, now) >= kReportEveryMs; });
+  if (reported_.size() >= kReportedMax || !reported_.emplace(std::move(news), now).second) return;
+  log_->warn("{}", sentence);
+}
+
+}  // namespace tandemq

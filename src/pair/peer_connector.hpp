@@ -1,0 +1,95 @@
+// PeerConnector: the door between this node and its peer: listens on replication.listen, dials
+// replication.peer on request, and hands over links whose peer is authenticated. Of a follower at
+// another site the peer is the pair: it dials follower.of and does not listen. Other connections
+// are refused, and logged once a minute.
+// Owned by node; core thread.
+#pragma once
+
+#include "base/rate_budget.hpp"
+#include "config/config.hpp"
+#include "core/clock.hpp"
+#include "core/log.hpp"
+#include "net/entropy.hpp"
+#include "replication/peer_link.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+
+namespace tandemq {
+
+// Who this node says it is on a new connection, with the secret at `index`.
+Channel::Identity make_identity(const Config& config, const std::vector<std::string>& secrets,
+                                std::size_t index, Entropy& entropy);
+// A follower at another site proves another secret than a standby, so neither can be taken for the
+// other one. Derived from those of the pair.
+std::vector<std::string> follower_secrets(const std::vector<std::string>& secrets);
+
+class PeerConnector {
+ public:
+  using Link = std::shared_ptr<PeerLink>;
+  struct Callbacks {
+    std::function<void(Link, Hello&&)> called;  // The peer has dialled and said Hello.
+    std::function<bool()> wants_to_dial;        // Asked now and then.
+    std::function<void(Link)> dialled;          // The peer has answered: a Hello is owed to it.
+    // `refused`: no process listens there.
+    std::function<void(const std::string& why, bool refused)> unreachable;
+  };
+
+  PeerConnector(asio::io_context& io, const Clock& clock, const Config& config,
+                std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
+  ~PeerConnector();
+
+  Result<void> start();
+  void stop();
+  // See read_secrets(). For the connections that come from now on.
+  void set_secrets(std::vector<std::string> secrets);
+  // The link has just been lost: the peer is dialled now and not a little later.
+  void dial_now();
+  // Why the last dial came to nothing; empty: it did not.
+  [[nodiscard]] const std::string& problem() const { return problem_; }
+  [[nodiscard]] std::uint16_t port() const { return listener_.port(); }
+
+ private:
+  bool admit(const asio::ip::tcp::socket& socket);
+  void accept(asio::ip::tcp::socket socket);
+  void await_hello(const Link& link);
+  void dial_later();
+  void dial();
+  void take_failure(const std::string& why);
+  void take_dialled(asio::ip::tcp::socket socket);
+  bool forget(const Link& link);  // False: it did not wait.
+  void report(const std::string& sentence, const std::string& caller = {});
+
+  const Clock& clock_;
+  const Config config_;
+  std::shared_ptr<spdlog::logger> log_;
+  Callbacks callbacks_;
+  std::vector<std::string> secrets_;
+  std::size_t dials_with_ = 0;  // The peer may not have the new one yet.
+  std::shared_ptr<asio::ssl::context> tls_;
+  Entropy entropy_;
+  PeerListener listener_;
+  PeerDialler dialler_;
+  RateBudget peers_;                    // Connections from the peer's addresses,
+  RateBudget strangers_;                // and from others.
+  std::vector<std::string> addresses_;  // Dialled in turn.
+  std::size_t next_address_ = 0;
+  std::string failures_;  // Of the addresses before that one.
+  asio::steady_timer timer_;
+  std::vector<Link> waiting_;  // Connections that are not authenticated yet; the oldest first.
+  Link dialled_;               // The peer has not answered yet.
+  std::string problem_;
+  bool dialling_ = false;
+  std::chrono::milliseconds dial_after_{250};
+  std::map<std::string, Instant> reported_;  // Sentences, and when.
+};
+
+}  // namespace tandemq

@@ -1,0 +1,288 @@
+#include "pair/site_log_sender.hpp"
+
+#include "base/thread_name.hpp"
+#include "base/version.hpp"
+#include "config/shared_settings.hpp"
+#include "pair/node_settings.hpp"
+#include "pair/peer_connector.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <asio/post.hpp>
+
+namespace tandemq {
+namespace {
+
+constexpr std::chrono::milliseconds kSiteTick{20};
+constexpr std::uint32_t kSiteHandshake_ms = 10'000;  // Over a long line.
+constexpr std::size_t kSiteCallersMax = 8;
+constexpr std::uint64_t kSiteCallersPerSecond = 5;  // Each costs a handshake of TLS.
+constexpr std::size_t kRemotesMax = 4;
+constexpr std::int64_t kSiteOpenAgain_ms = 5'000;
+constexpr std::int64_t kSiteRefusedEvery_ms = 60'000;
+constexpr std::int64_t kSiteAboutEvery_ms = 10'000;
+constexpr std::int64_t kSiteReportEvery_ms = 200;
+
+}  // namespace
+
+SiteLogSender::SiteLogSender(const Store& store, const Clock& clock, const Config& config,
+                             Shared shared, SiteFeed::Lead lead,
+                             std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
+    : store_(store),
+      clock_(clock),
+      config_(config),
+      lead_(std::move(lead)),
+      log_(std::move(log)),
+      callbacks_(std::move(callbacks)),
+      listener_(io_, [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); }),
+      timer_(io_),
+      callers_(kSiteCallersPerSecond) {
+  share(std::move(shared));
+  thread_ = std::thread([this] {
+    name_thread("followers");
+    tick();
+    io_.run();
+  });
+}
+
+SiteLogSender::~SiteLogSender() {
+  asio::post(io_, [this] {
+    listener_.close();
+    timer_.cancel();
+    for (const Link& link : std::exchange(waiting_, {})) link->close();
+    for (const auto& remote : remotes_)
+      if (const Link link = std::exchange(remote->link, nullptr)) link->close();
+    io_.stop();
+  });
+  thread_.join();
+}
+
+void SiteLogSender::reload(Shared shared) {
+  asio::post(io_, [this, next = std::move(shared)]() mutable {
+    share(std::move(next));
+    for (const auto& remote : remotes_) {
+      remote->pushed = false;
+      remote->about_at = {};
+    }
+  });
+}
+
+void SiteLogSender::share(Shared shared) {
+  shared_ = std::move(shared);
+  shared_.secrets = follower_secrets(shared_.secrets);
+  std::erase_if(shared_.digests, [](const auto& one) { return is_of_pair(one.first); });
+}
+
+// ---------------------------------------------------------------- new connections
+
+// If the port is in use, the node leads nevertheless, and tries again.
+void SiteLogSender::open() {
+  const Instant now = clock_.now();
+  if (open_ || now < open_again_at_) return;
+  open_again_at_ = now.plus_ms(kSiteOpenAgain_ms);
+  Result<void> opened;
+  if (auto tls = make_peer_context(config_.replication)) {
+    tls_ = std::move(*tls);
+    opened = listener_.open(config_.follower.listen);
+  } else {
+    opened = tl::unexpected(tls.error());
+  }
+  open_ = opened.has_value();
+  if (open_) return log_->info("followers: listening on {}", config_.follower.listen);
+  if (std::exchange(complaint_, opened.error().text) != opened.error().text)
+    log_->error("followers: {}", complaint_);
+}
+
+void SiteLogSender::accept(asio::ip::tcp::socket socket) {
+  callers_.fill(clock_.now());
+  if (!callers_.has_any()) return refuse("too many connections: some are closed");
+  callers_.take(1);
+  if (waiting_.size() >= kSiteCallersMax) {
+    waiting_.front()->close();
+    waiting_.erase(waiting_.begin());
+  }
+  const auto link = std::make_shared<PeerLink>(std::move(socket), tls_, Channel::Side::acceptor,
+                                               make_identity(config_, shared_.secrets, 0, entropy_),
+                                               kSiteHandshake_ms);
+  waiting_.push_back(link);
+  await_hello(link);
+}
+
+void SiteLogSender::await_hello(const Link& link) {
+  const std::weak_ptr<PeerLink> weak = link;
+  PeerLink::Handlers handlers;
+  handlers.opened = [] {};
+  handlers.frame = [this, weak](Frame&& frame) {
+    const Link one = weak.lock();
+    if (!one || std::erase(waiting_, one) == 0) return;
+    if (const auto* hello = std::get_if<Hello>(&frame)) return take(one, *hello);
+    refuse(one->address() + " has not said Hello first");
+    one->close();
+  };
+  handlers.closed = [this, weak](const std::string& why, bool) {
+    refuse(why);
+    std::erase(waiting_, weak.lock());
+  };
+  link->start(std::move(handlers));
+}
+
+void SiteLogSender::refuse(const std::string& why) {
+  const Instant now = clock_.now();
+  if (refused_at_.ms > 0 && ms_between(refused_at_, now) < kSiteRefusedEvery_ms) return;
+  refused_at_ = now;
+  log_->warn("followers: a connection was refused: {}", why);
+}
+
+void SiteLogSender::take(const Link& link, const Hello& hello) {
+  const std::string& node = link->peer();
+  auto found = std::find_if(remotes_.begin(), remotes_.end(),
+                            [&](const auto& one) { return one->node == node; });
+  if (found == remotes_.end()) {
+    if (remotes_.size() >= kRemotesMax) {
+      refuse(node + ": there are " + std::to_string(kRemotesMax) + " followers already");
+      return link->close();
+    }
+    remotes_.push_back(
+        std::make_unique<Remote>(node, SiteFeed(store_, lead_), io_, callbacks_.collect));
+    found = std::prev(remotes_.end());
+  }
+  Remote& remote = **found;
+  if (remote.link) lose(remote, "it has connected again");
+  const bool known = remote.feed.status().newer_term != 0;
+  remote.link = link;
+  remote.address = link->address();
+  remote.pushed = false;
+  remote.about_at = {};
+  PeerLink::Handlers handlers;
+  handlers.opened = [] {};
+  handlers.frame = [this, &remote](Frame&& frame) { take(remote, std::move(frame)); };
+  handlers.closed = [this, &remote](const std::string& why, bool) { lose(remote, why); };
+  link->set_handlers(std::move(handlers));
+  remote.feed.connected(hello, committed_, clock_.now());
+  const std::uint64_t newer = remote.feed.status().newer_term;
+  if (newer == 0) {
+    log_->info("followers: {} has connected from {}, its log ends at {}", node, link->address(),
+               hello.end.lsn);
+  } else if (!known) {
+    log_->error(
+        "followers: {} leads, too, in the newer term {}: an operator has promoted it. Clients of "
+        "the two sites do not see each other's messages. Stop this site, or that one: see 'A "
+        "follower at another site' in docs/REPLICATION.md",
+        node, newer);
+  }
+  flush(remote);
+}
+
+// ---------------------------------------------------------------- a follower
+
+void SiteLogSender::take(Remote& remote, Frame&& frame) {
+  if (const auto* about = std::get_if<About>(&frame)) {
+    remote.version = about->version;
+  } else if (const auto* readiness = std::get_if<Readiness>(&frame)) {
+    push_settings(remote, *readiness);
+  } else if (std::holds_alternative<SettingsAnswer>(frame)) {
+    remote.push.take(frame);
+  } else if (!std::holds_alternative<ConsoleNews>(frame) &&
+             !std::holds_alternative<BridgeTrials>(frame)) {
+    remote.feed.take(frame, clock_.now());
+    remote.feed.advance(committed_, clock_.now());
+  }
+  flush(remote);
+}
+
+// Settings are sent once on each link, and when they change here. So a setting that an operator
+// changes on the follower stays until then.
+void SiteLogSender::push_settings(Remote& remote, const Readiness& readiness) {
+  if (remote.pushed || differing(shared_.digests, readiness.settings).empty()) return;
+  remote.pushed = true;
+  remote.push.begin([this, node = remote.node](const SettingsPush::Answer& changes) {
+    if (!changes)
+      return log_->warn("followers: {} has not taken the settings of this node: {}", node,
+                        changes.error().text);
+    log_->info("followers: {} has the users, rules and limits of this node", node);
+  });
+}
+
+void SiteLogSender::lose(Remote& remote, const std::string& why) {
+  if (remote.feed.status().newer_term == 0)
+    log_->warn("followers: {} is away: {}", remote.node, why);
+  if (const Link link = std::exchange(remote.link, nullptr)) link->close();
+  remote.push.reset();
+  remote.feed.disconnected(clock_.now());
+}
+
+void SiteLogSender::flush(Remote& remote) {
+  if (!remote.link || !remote.link->is_open()) return;
+  for (const Frame& frame : remote.feed.take_frames()) remote.link->send(frame);
+  for (const Frame& frame : remote.push.due(remote.link->version(), remote.link->unsent_bytes()))
+    remote.link->send(frame);
+  tell_about(remote);
+  if (const auto why = remote.feed.take_hang_up()) lose(remote, *why);
+}
+
+void SiteLogSender::tell_about(Remote& remote) {
+  const Instant now = clock_.now();
+  if (now < remote.about_at || remote.feed.status().newer_term != 0) return;
+  remote.about_at = now.plus_ms(kSiteAboutEvery_ms);
+  About about;
+  about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
+  about.version = kVersion;
+  remote.link->send(about);
+  // Without digests, so that the follower reports no differences: it gets the settings anyway.
+  if (remote.link->version() >= Readiness::kSince)
+    remote.link->send(Readiness{{}, {}, static_cast<std::uint64_t>(now.ms)});
+}
+
+// ---------------------------------------------------------------- time
+
+void SiteLogSender::tick() {
+  open();
+  const Instant now = clock_.now();
+  std::erase_if(remotes_, [now](const auto& one) { return one->feed.is_forgotten(now); });
+  Lsn from = UINT64_MAX;
+  std::uint64_t allowance = 0;
+  for (const auto& remote : remotes_) {
+    remote->feed.advance(committed_, now);
+    flush(*remote);
+    from = std::min(from, remote->feed.needed_from());
+    allowance = std::max(allowance, remote->feed.log_allowance());
+  }
+  callbacks_.keep_log(from, allowance);
+  report();
+  timer_.expires_after(kSiteTick);
+  timer_.async_wait([this](const asio::error_code& error) {
+    if (!error) tick();
+  });
+}
+
+void SiteLogSender::report() {
+  const Instant now = clock_.now();
+  if (ms_between(reported_at_, now) < kSiteReportEvery_ms) return;
+  reported_at_ = now;
+  std::vector<FollowerStatus> all;
+  for (const auto& remote : remotes_) all.push_back(status_of(*remote));
+  callbacks_.changed(std::move(all));
+}
+
+FollowerStatus SiteLogSender::status_of(const Remote& remote) const {
+  const SiteFeed::Status& feed = remote.feed.status();
+  const SiteFeed::Lag lag = remote.feed.lag(clock_.now());
+  FollowerStatus status;
+  status.node = remote.node;
+  status.address = remote.address;
+  status.version = remote.version;
+  status.connected = feed.connected;
+  status.in_sync = feed.in_sync;
+  status.takes_snapshot = feed.takes_snapshot;
+  status.lsn = feed.received;
+  status.lag_records = lag.records;
+  status.lag_bytes = lag.bytes;
+  status.lag_ms = lag.ms;
+  status.heard_ms = ms_between(feed.heard_at, clock_.now());
+  status.newer_term = feed.newer_term;
+  return status;
+}
+
+}  // namespace tandemq

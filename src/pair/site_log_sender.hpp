@@ -1,0 +1,112 @@
+// SiteLogSender: the links to followers at other sites. It listens on follower.listen while this
+// node leads, and carries out what the SiteFeed of each follower wants. It has a thread of its own.
+// The core thread passes it one number, the last committed position, and never waits for it. Owned
+// by PairService. The methods are for the core thread, the ports are called by its own thread.
+#pragma once
+
+#include "base/rate_budget.hpp"
+#include "config/config.hpp"
+#include "core/clock.hpp"
+#include "core/log.hpp"
+#include "net/entropy.hpp"
+#include "pair/node_status.hpp"
+#include "pair/settings_push.hpp"
+#include "replication/peer_link.hpp"
+#include "replication/site_feed.hpp"
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+
+namespace tandemq {
+
+class SiteLogSender {
+ public:
+  struct Callbacks {
+    // Keep the log from `from` on: `allowance` bytes more than replication.log_bytes_max.
+    std::function<void(Lsn from, std::uint64_t allowance)> keep_log;
+    std::function<void(std::vector<FollowerStatus>)> changed;  // Five times a second.
+    std::function<Result<PushedFiles>()> collect;              // See SettingsPush.
+  };
+  // Of NodeSettings.
+  struct Shared {
+    std::vector<std::string> secrets;
+    Readiness::Digests digests;
+  };
+
+  SiteLogSender(const Store& store, const Clock& clock, const Config& config, Shared shared,
+                SiteFeed::Lead lead, std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
+  ~SiteLogSender();
+  SiteLogSender(const SiteLogSender&) = delete;
+  SiteLogSender& operator=(const SiteLogSender&) = delete;
+
+  void committed(Lsn lsn) { committed_.store(lsn, std::memory_order_relaxed); }
+  void reload(Shared shared);
+
+ private:
+  using Link = std::shared_ptr<PeerLink>;
+  struct Remote {
+    Remote(std::string name, SiteFeed its_feed, asio::io_context& io,
+           std::function<Result<PushedFiles>()> collect)
+        : node(std::move(name)),
+          feed(std::move(its_feed)),
+          push(io, SettingsPush::Callbacks{std::move(collect), {}, {}, {}}) {}
+
+    std::string node;
+    SiteFeed feed;
+    Link link;  // Null: not connected.
+    std::string address;
+    std::string version;
+    SettingsPush push;
+    bool pushed = false;  // The current settings were sent on this link.
+    Instant about_at;     // The next About is due.
+  };
+
+  void share(Shared shared);
+  void open();
+  void accept(asio::ip::tcp::socket socket);
+  void await_hello(const Link& link);
+  void take(const Link& link, const Hello& hello);
+  void take(Remote& remote, Frame&& frame);
+  void lose(Remote& remote, const std::string& why);
+  void flush(Remote& remote);
+  void tell_about(Remote& remote);
+  void push_settings(Remote& remote, const Readiness& readiness);
+  void tick();
+  void report();
+  [[nodiscard]] FollowerStatus status_of(const Remote& remote) const;
+  void refuse(const std::string& why);
+
+  const Store& store_;
+  const Clock& clock_;
+  const Config config_;
+  Shared shared_;
+  const SiteFeed::Lead lead_;
+  std::shared_ptr<spdlog::logger> log_;
+  const Callbacks callbacks_;
+  std::atomic<Lsn> committed_{0};
+
+  // Of its own thread.
+  asio::io_context io_{1};
+  Entropy entropy_;
+  std::shared_ptr<asio::ssl::context> tls_;
+  PeerListener listener_;
+  asio::steady_timer timer_;
+  RateBudget callers_;
+  std::vector<Link> waiting_;  // Connections without a Hello; the oldest first.
+  std::vector<std::unique_ptr<Remote>> remotes_;
+  bool open_ = false;
+  std::string complaint_;  // The last error of open().
+  Instant open_again_at_;
+  Instant refused_at_;  // The last refusal that was logged.
+  Instant reported_at_;
+  std::thread thread_;
+};
+
+}  // namespace tandemq

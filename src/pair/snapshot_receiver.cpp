@@ -1,0 +1,88 @@
+#include "pair/snapshot_receiver.hpp"
+
+#include "base/thread_name.hpp"
+#include "recovery/recover.hpp"
+
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include <asio/post.hpp>
+
+namespace tandemq {
+
+SnapshotReceiver::SnapshotReceiver(std::string folder, Callbacks callbacks)
+    : folder_(std::move(folder)),
+      callbacks_(std::move(callbacks)),
+      work_(io_.get_executor()),
+      thread_([this] {
+        name_thread("full-sync");
+        io_.run();
+      }) {}
+
+SnapshotReceiver::~SnapshotReceiver() {
+  io_.stop();
+  thread_.join();
+}
+
+void SnapshotReceiver::begin(const SnapshotBegin& begin) {
+  asio::post(io_, [this, begin] { open(begin); });
+}
+
+// A primary that does not know that its snapshot is complete continues it over the next link.
+void SnapshotReceiver::open(const SnapshotBegin& begin) {
+  if (whole_) return;
+  if (begin.resumed && target_ && target_->progress().snapshot == begin.snapshot) return;
+  target_.reset();
+  store_.reset();
+  std::error_code error;
+  std::filesystem::remove_all(folder_, error);
+  if (error) return fail(folder_ + " cannot be removed: " + error.message());
+  RocksOptions options;
+  options.folder = folder_;
+  auto opened = RocksStore::open(std::move(options));
+  if (!opened) return fail(opened.error().text);
+  store_ = std::move(*opened);
+  target_.emplace(*store_, begin);
+  at_ = begin.at;
+}
+
+void SnapshotReceiver::take(SnapshotRows rows) {
+  asio::post(io_, [this, piece = std::move(rows)] {
+    if (!target_) return;
+    if (const auto taken = target_->take(piece); !taken) return fail(taken.error().text);
+    callbacks_.taken(target_->progress());
+  });
+}
+
+void SnapshotReceiver::finish(const SnapshotEnd& end, std::function<Result<void>()> keep) {
+  asio::post(io_, [this, end, keep = std::move(keep)] {
+    if (!target_) return;
+    if (const auto whole = target_->finish(end); !whole) return fail(whole.error().text);
+    if (const auto sound = verify(at_); !sound) return fail(sound.error().text);
+    if (const auto kept = keep ? keep() : Result<void>(); !kept)
+      return fail("what is here cannot be kept: " + kept.error().text);
+    target_.reset();
+    store_.reset();
+    whole_ = true;
+    callbacks_.installed(at_);
+  });
+}
+
+Result<void> SnapshotReceiver::verify(const Position& at) {
+  State state;
+  RecoverOptions options;
+  options.bodies_max_bytes = 0;
+  const Recovery recovery = recover(*store_, state, options);
+  if (!recovery.damage.empty() || !recovery.broken.empty()) return failure(report_of(recovery));
+  if (recovery.position == at) return {};
+  return failure("it stands at another position than it says");
+}
+
+void SnapshotReceiver::fail(const std::string& why) {
+  target_.reset();
+  store_.reset();
+  callbacks_.failed(why);
+}
+
+}  // namespace tandemq

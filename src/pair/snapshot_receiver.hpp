@@ -1,0 +1,59 @@
+// SnapshotReceiver: a thread that puts the snapshot of a full sync into a new store beside the old
+// one, data.dir/store.snapshot, and proves that a State comes out of it. It touches nothing else:
+// putting it in the place of the old one is for the next start (core/data). Owned by
+// pair/log_receiver; the methods are for the core thread, the ports are called by its thread.
+#pragma once
+
+#include "replication/snapshot.hpp"
+#include "store/rocks_store.hpp"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+
+#include <asio/executor_work_guard.hpp>
+#include <asio/io_context.hpp>
+
+namespace tandemq {
+
+class SnapshotReceiver {
+ public:
+  struct Callbacks {
+    std::function<void(const SnapshotProgress&)> taken;
+    std::function<void(const Position&)> installed;  // It is whole, verified and on the disk.
+    std::function<void(const std::string& why)> failed;
+  };
+
+  SnapshotReceiver(std::string folder, Callbacks callbacks);
+  ~SnapshotReceiver();
+  SnapshotReceiver(const SnapshotReceiver&) = delete;
+  SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
+
+  // One that goes on with what is there says so; any other begins with an empty folder.
+  void begin(const SnapshotBegin& begin);
+  void take(SnapshotRows rows);
+  // `keep`, if there is one, has to succeed before the snapshot is called installed.
+  void finish(const SnapshotEnd& end, std::function<Result<void>()> keep);
+
+ private:
+  void open(const SnapshotBegin& begin);
+  Result<void> verify(const Position& at);
+  void fail(const std::string& why);
+
+  const std::string folder_;
+  Callbacks callbacks_;
+
+  // The thread's.
+  std::unique_ptr<RocksStore> store_;
+  std::optional<SnapshotTarget> target_;
+  Position at_;
+  bool whole_ = false;  // What is in the folder stays as it is.
+
+  asio::io_context io_{1};
+  asio::executor_work_guard<asio::io_context::executor_type> work_;
+  std::thread thread_;
+};
+
+}  // namespace tandemq

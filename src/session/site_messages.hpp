@@ -1,0 +1,64 @@
+// SiteMessages: which messages of other sites were taken here, so that one that comes again, by a
+// second path, is recognised. The oldest are forgotten in blocks; a block is a row of the tables.
+// Part of State, which has those that are in the log, and of the broker's BrokerContext, for the
+// others.
+#pragma once
+
+#include "base/time.hpp"
+#include "base/wire.hpp"
+#include "topic/slot_table.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+// Of its identity, its topic here and its content (broker/site.hpp). Two messages never have the
+// same one.
+struct SiteDigest {
+  std::uint64_t high = 0;
+  std::uint64_t low = 0;
+  bool operator==(const SiteDigest&) const = default;
+};
+
+struct SiteBlock {
+  std::uint64_t number = 0;
+  Instant at;  // When the last one was taken.
+  std::vector<SiteDigest> digests;
+};
+
+class SiteMessages {
+ public:
+  static constexpr std::size_t kBlockSize = 1'024;
+
+  [[nodiscard]] bool contains(const SiteDigest& digest) const;
+  void add(const SiteDigest& digest, Instant at);  // One that is not there.
+  void forget(std::size_t blocks);                 // The oldest; never the last one.
+  // So many blocks have to be forgotten before another message is added, to keep about `count_max`,
+  // and none that was taken before `since`.
+  [[nodiscard]] std::uint32_t surplus(std::size_t count_max, Instant since) const;
+
+  [[nodiscard]] const std::deque<SiteBlock>& blocks() const { return blocks_; }  // Oldest first.
+  [[nodiscard]] const SiteBlock* block(std::uint64_t number) const;  // Null if it is forgotten.
+  [[nodiscard]] std::size_t size() const { return index_.size(); }
+  // Behind all others; false if it does not fit there.
+  bool restore(SiteBlock block);
+  [[nodiscard]] std::vector<std::string> check() const;  // Sentences; empty if all is well.
+
+ private:
+  void index_last(std::size_t place);
+
+  std::deque<SiteBlock> blocks_;
+  SlotTable index_;  // Places, by a part of the digest.
+};
+
+// The row of a block: its number is the key.
+std::string site_block_key(std::uint64_t number);
+std::string site_block_fields(const SiteBlock& block);
+std::optional<SiteBlock> read_site_block(ByteView key, Reader& fields);
+
+}  // namespace tandemq

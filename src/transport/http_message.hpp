@@ -1,0 +1,36 @@
+// http_message: a POST of HTTP/1.1, and its answer from the bytes that have come so far. Of RFC
+// 9112 it knows what such answers use: a body by Content-Length, in chunks, or up to the end of the
+// connection. The bytes are not trusted, and the reader bounds them by kHttpAnswerMax.
+// Pure values; any thread.
+#pragma once
+
+#include "base/result.hpp"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace tandemq {
+
+inline constexpr std::size_t kHttpAnswerMax = 65'536;  // Bytes, all in all.
+
+struct HttpRequest {
+  std::string path;
+  std::string body;
+};
+
+// The whole of it as HTTP; without a token there is no header for it.
+std::string http_text(const HttpRequest& request, const std::string& host,
+                      const std::string& token);
+
+struct HttpAnswer {
+  int status = 0;
+  std::string body;
+  bool stays_open = false;  // The connection is good for the next request.
+};
+
+// Nothing: more is to come. `ended`: the server has closed, there is no more.
+Result<std::optional<HttpAnswer>> parse_http_answer(std::string_view bytes, bool ended);
+
+}  // namespace tandemq

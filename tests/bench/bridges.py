@@ -1,0 +1,172 @@
+"""How fast a bridge sends what has waited while the other site was away, and what publishers notice of a
+site that is away. Used by `run`; the far site needs root."""
+
+import pathlib
+import statistics
+import sys
+import tempfile
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
+
+# pylint: disable=wrong-import-position
+import far  # noqa: E402
+import wire  # noqa: E402
+from client import Client  # noqa: E402
+from conftest import Daemon  # noqa: E402
+from netns import Network, require  # noqa: E402
+from pair import Node  # noqa: E402
+from ports import free_port  # noqa: E402
+from test_operation import ctl_of  # noqa: E402
+from tls import cpu_us  # noqa: E402
+
+MESSAGES = 900_000
+WINDOW = 1_000
+ROUND_TRIP_MS = 50
+FAR_WANTED = 0.9  # Of what the window allows,
+NEAR_WANTED = 100_000  # and messages a second.
+PORT = 1883
+AT_ONCE = 1_000  # Messages of the publisher that fills the queue.
+PUBACK_BYTES = 4
+PATIENCE_S = 300
+LATENCY = "latency --connections 10 --qos 1 --persistent"
+METHOD = f"""\
+## Bridges
+
+{MESSAGES:,} messages of QoS 1 with 100 bytes have waited for the other site, and go there with `window = {WINDOW}`. Both
+brokers share the machine. CPU is that of all threads. Between far sites no more than `window` / round trip is possible.
+The clients below have lasting sessions, so that each message is on the disk with and without a bridge.
+
+"""
+
+
+class Host(Node):
+    """A broker alone, on a host of a network."""
+
+    def __init__(self, network, host, *options):
+        self.name, self.is_away = host, False
+        Daemon.__init__(self, (f"--listener=mqtt://0.0.0.0:{PORT}", "--auth.anonymous=true", *options),
+                        wrapper=lambda _: network.words(host))
+
+
+def write(folder, address):
+    file = pathlib.Path(folder) / "bridges.conf"
+    file.write_text(f"[west]\naddress = mqtt://{address}\nwindow = {WINDOW}\ntopic = # out 1\n")
+    return f"--bridge.file={file}"
+
+
+def await_bridge(one, look=lambda: None, **wanted):
+    deadline = time.monotonic() + PATIENCE_S
+    while True:
+        look()
+        bridge = ctl_of(one).rows("bridge", "list")[0]
+        if all(bridge.get(name) == value for name, value in wanted.items()):
+            return
+        if time.monotonic() > deadline:
+            raise RuntimeError(f"no bridge with {wanted}: {bridge}\n{one.text()}")
+        time.sleep(0.02)
+
+
+def fill(client):
+    """The broker acknowledges in order, and each PUBACK has the same length."""
+    client.connect()
+    messages = b"".join(wire.publish(f"hall/{n % 100}/sensor", b"x" * 100, 1, n + 1, version=wire.V311)
+                        for n in range(AT_ONCE))
+    for _ in range(MESSAGES // AT_ONCE):
+        client.send(messages)
+        left = AT_ONCE * PUBACK_BYTES
+        while left > 0:
+            left -= len(client.socket.recv(left))
+
+
+def drain(here, there, connect, connect_there):
+    """Messages a second; the round trip in the meantime, ms; CPU of both brokers, µs a message."""
+    round_trips = []
+
+    def look():
+        began = time.monotonic()
+        connect_there().drop()
+        round_trips.append((time.monotonic() - began) * 1_000)
+
+    await_bridge(here, state="connected")
+    ctl_of(here).record("bridge", "pause", "west")
+    await_bridge(here, state="paused")
+    with connect() as client:
+        fill(client)
+    await_bridge(here, queued=MESSAGES)
+    used, began = [cpu_us(one.process.pid) for one in (here, there)], time.monotonic()
+    ctl_of(here).record("bridge", "resume", "west")
+    await_bridge(here, look, queued=0)
+    took_s = time.monotonic() - began
+    return (MESSAGES / took_s, statistics.median(round_trips), *((cpu_us(one.process.pid) - before) / MESSAGES
+                                 for one, before in zip((here, there), used)))
+
+
+def far_site(folder):
+    network = Network()
+    started = []
+    try:
+        far.connect(network, "ab", ROUND_TRIP_MS)
+        started.append(Host(network, "b"))
+        started.append(Host(network, "a", write(folder, f"{far.ADDRESSES[1]}:{PORT}")))
+
+        def connect(host="127.0.0.1"):
+            with network.inside("a"):
+                return Client(PORT, wire.V311, host)
+
+        there, here = started
+        return drain(here, there, connect, lambda: connect(far.ADDRESSES[1]))
+    finally:
+        for one in started:
+            one.remove()
+        network.close()
+
+
+def near_site(folder):
+    started = []
+    try:
+        started.append(Daemon([]))
+        started.append(Daemon([write(folder, f"127.0.0.1:{started[0].port}")]))
+        there, here = started
+        return drain(here, there, lambda: here.client(wire.V311), lambda: there.client(wire.V311))
+    finally:
+        for one in started:
+            one.remove()
+
+
+def drains(run, rounds):
+    rows = []
+    for what, measure in ((f"a delay of {ROUND_TRIP_MS} ms", far_site),
+                          ("no delay", near_site)):
+        found = []
+        for _ in range(rounds):
+            print(f"bridges, {what}", file=sys.stderr, flush=True)
+            with tempfile.TemporaryDirectory(prefix="bench-") as folder:
+                found.append(measure(folder))
+        rate, round_trip, here, there = (statistics.median(one) for one in zip(*found))
+        wanted = FAR_WANTED * WINDOW * 1_000 / round_trip if measure is far_site else NEAR_WANTED
+        rows.append([what, f"{rate:,.0f}", f"{wanted:,.0f}", f"{round_trip:.1f}", f"{here:.1f}",
+                     f"{there:.1f}"])
+    head = ["", "messages a second", "wanted", "round trip meanwhile, ms", "CPU here, µs a message",
+            "CPU there"]
+    return run.table(head, rows)
+
+
+def latencies(run, seconds, rounds):
+    """In turns, so that what else the machine does falls on both."""
+    found = {"no bridge": [], "the other site is away": []}
+    with tempfile.TemporaryDirectory(prefix="bench-") as folder:
+        away = write(folder, f"127.0.0.1:{free_port()}")
+        for _ in range(rounds):
+            for (what, figures), options in zip(found.items(), ([], [away])):
+                print(f"bridges, {what}", file=sys.stderr, flush=True)
+                with run.Broker("tandemq", options=options) as broker:
+                    figures.append(run.run_load(broker, LATENCY, seconds))
+    rows = [[what, *(f"{statistics.median(one[f'latency_{name}_us'] for one in figures):,.0f}"
+                     for name in ("p50", "p99", "p999"))] for what, figures in found.items()]
+    return run.table(["1,000 messages a second to clients here, µs", "p50", "p99", "p99.9"], rows)
+
+
+def text(run, seconds, rounds):
+    require()
+    return METHOD + drains(run, rounds) + "\n" + latencies(run, seconds, rounds)

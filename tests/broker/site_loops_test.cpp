@@ -1,0 +1,47 @@
+#include "broker/site_loops.hpp"
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+constexpr auto kHere = static_cast<SessionId>(1);
+constexpr auto kEdge = static_cast<SessionId>(2);
+
+}  // namespace
+
+TEST_CASE("one message that goes round is found, and ends") {
+  SiteLoops loops;
+  Instant now{1'000'000};
+  loops.leaves(7, kHere, now);
+  int rounds = 0;
+  while (rounds < 1'000 && !loops.comes_back(7, kEdge, now)) {
+    loops.leaves(7, kEdge, now);
+    now = now.plus_ms(300);
+    ++rounds;
+  }
+  CHECK(rounds == 199);
+  // From now on each one goes round once.
+  loops.leaves(8, kHere, now);
+  CHECK(loops.comes_back(8, kEdge, now.plus_ms(100)));
+  CHECK_FALSE(loops.comes_back(9, kEdge, now));  // Of the other side.
+  loops.leaves(9, kEdge, now);
+  CHECK(loops.comes_back(9, kEdge, now.plus_ms(100)));
+  // Somebody has taken a bridge out of the ring.
+  now = now.plus_s(700);
+  loops.leaves(8, kHere, now);
+  CHECK_FALSE(loops.comes_back(8, kEdge, now));
+}
+
+TEST_CASE("a device that repeats its value for hours is no ring") {
+  SiteLoops loops;
+  Instant now{1'000'000};
+  for (int i = 0; i < 10'000; ++i) {
+    REQUIRE_FALSE(loops.comes_back(7, kEdge, now));
+    loops.leaves(7, kEdge, now);
+    if (i % 3 == 0) loops.leaves(8, kHere, now);
+    now = now.plus_ms(1);
+  }
+}
+
+}  // namespace tandemq

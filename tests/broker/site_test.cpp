@@ -1,0 +1,183 @@
+#include "broker/site.hpp"
+
+#include "mqtt/via.hpp"
+#include "tests/broker/lab.hpp"
+
+using namespace tandemq;
+using mqtt::ReasonCode;
+
+namespace {
+
+// The bridge of another site.
+Client& join_bridge(Lab& lab, std::string_view name) {
+  mqtt::Connect connect = v5(name, 1'000);
+  connect.properties.add_user(mqtt::kBridgeProperty, "1");
+  return lab.join(std::move(connect));
+}
+
+mqtt::Publish from_far(std::string_view payload, int qos, std::string_view via = "5 1 far") {
+  mqtt::Publish packet = message("t", payload, qos);
+  packet.properties.add_user(mqtt::kViaProperty, via);
+  return packet;
+}
+
+std::vector<std::string> payloads(Client& client) {
+  std::vector<std::string> all;
+  for (std::string one = client.next_acknowledged(); !one.empty(); one = client.next_acknowledged())
+    all.push_back(std::move(one));
+  return all;
+}
+
+std::string last_via(const mqtt::Publish& packet) {
+  const mqtt::Property& last = packet.properties.list().back();
+  return last.text == mqtt::kViaProperty ? last.value : std::string();
+}
+
+}  // namespace
+
+TEST_CASE("a message that comes by two paths is taken once, also after a restart") {
+  Lab lab;
+  Client& reader = lab.join(v5("reader", 1'000));
+  reader.subscribe("t", 2);
+  Client& one = join_bridge(lab, "one");
+  Client& two = join_bridge(lab, "two");
+  for (int qos = 0; qos < 3; ++qos) {
+    const std::string via = "5 " + std::to_string(qos) + " far";
+    CHECK(one.publish(from_far("x", qos, via)) == ReasonCode::success);
+    CHECK(two.publish(from_far("x", qos, via + " near")) == ReasonCode::success);
+    CHECK(payloads(reader).size() == 1);
+  }
+  CHECK(lab.context().telemetry.counters.messages_repeated == 3);
+  lab.restart();
+  Client& again = lab.join(v5("reader", 1'000));
+  Client& later = join_bridge(lab, "two");
+  later.publish(from_far("x", 1, "5 1 far"));
+  later.publish(from_far("x", 2, "5 2 far"));
+  CHECK(payloads(again).empty());
+  later.publish(from_far("x", 2, "5 3 far"));
+  CHECK(payloads(again).size() == 1);
+}
+
+TEST_CASE("a message that comes back to its site is not taken") {
+  Lab lab;
+  Client& bridge = join_bridge(lab, "one");
+  bridge.subscribe("t", 1);
+  Client& reader = lab.join(v5("reader"));
+  reader.subscribe("t", 1);
+  lab.join(v5("device")).publish("t", "x", 1);
+  auto sent = bridge.take<mqtt::Publish>();
+  bridge.acknowledge(sent);
+  CHECK(mqtt::read_via(last_via(sent)));
+  CHECK(payloads(reader).size() == 1);
+  sent.dup = false;
+  CHECK(join_bridge(lab, "two").publish(sent) == ReasonCode::success);
+  CHECK(payloads(reader).empty());
+}
+
+TEST_CASE("a site passes a message on with its identity and its own name") {
+  Lab lab;
+  Client& next = join_bridge(lab, "next");
+  next.subscribe("t", 1);
+  Client& reader = lab.join(v5("reader"));
+  reader.subscribe("t", 1);
+  join_bridge(lab, "one").publish(from_far("x", 1));
+  CHECK(last_via(next.take<mqtt::Publish>()).starts_with("5 1 far "));
+  CHECK(reader.take<mqtt::Publish>().properties.empty());  // It pays nothing.
+}
+
+TEST_CASE("QoS 0 has one identity for all bridges, and another one each time") {
+  Lab lab;
+  Client& one = join_bridge(lab, "one");
+  Client& two = join_bridge(lab, "two");
+  one.subscribe("t");
+  two.subscribe("t");
+  Client& device = lab.join(v5("device"));
+  device.publish("t", "x");
+  device.publish("t", "x");
+  const std::string first = last_via(one.take<mqtt::Publish>());
+  CHECK(first == last_via(two.take<mqtt::Publish>()));
+  CHECK(first != last_via(one.take<mqtt::Publish>()));
+}
+
+TEST_CASE("what a device says of its messages suppresses none of others") {
+  Lab lab;
+  Client& reader = lab.join(v5("reader"));
+  reader.subscribe("t", 1);
+  Client& device = lab.join(v5("device"));
+  device.publish(from_far("x", 1));
+  device.publish(from_far("x", 1));
+  CHECK(payloads(reader).size() == 2);
+  // It claims to be a bridge, and knows the next identity of another site.
+  join_bridge(lab, "liar").publish(from_far("forged", 1));
+  CHECK(payloads(reader).size() == 1);
+  join_bridge(lab, "one").publish(from_far("x", 1));
+  CHECK(payloads(reader).size() == 1);
+}
+
+TEST_CASE("a message that had no room is taken when it comes by the other path") {
+  Config config = quiet();
+  config.limits.queue_full = QueueFull::reject;
+  config.limits.max_queued_messages = 1;
+  Lab lab(config);
+  lab.join(v5("reader", 1'000)).subscribe("t", 1);
+  Client& one = join_bridge(lab, "one");
+  Client& reader = lab.join(v5("reader", 1'000));
+  reader.disconnect();
+  CHECK(one.publish("t", "fills it", 1) == ReasonCode::success);
+  CHECK(one.publish(from_far("x", 1)) == ReasonCode::quota_exceeded);
+  Client& back = lab.join(v5("reader", 1'000));
+  CHECK(payloads(back).size() == 1);
+  CHECK(join_bridge(lab, "two").publish(from_far("x", 1)) == ReasonCode::success);
+  CHECK(payloads(back).size() == 1);
+}
+
+TEST_CASE("packet ids of a session that the other site has lost are free for the next one") {
+  Lab lab;
+  Client& reader = lab.join(v5("reader", 1'000));
+  reader.subscribe("t", 2);
+  Origin origin;
+  origin.bridge = true;
+  const auto connect = [&](bool new_session) -> Client& {
+    Client& bridge = lab.open(origin);
+    mqtt::Connect packet = v5("$bridge/west", 1'000);
+    packet.clean_start = false;
+    if (new_session) packet.properties.add_user(mqtt::kNewSessionProperty, "");
+    bridge.send(std::move(packet));
+    bridge.drain();
+    return bridge;
+  };
+  mqtt::Publish packet = message("t", "first", 2, 7);
+  connect(false).send(packet);  // And no PUBREL. The next connection comes before this one ends.
+  CHECK(payloads(reader).size() == 1);
+  packet.dup = true;  // Its first try was lost with a connection.
+  packet.payload = "second";
+  SUBCASE("lost") {
+    connect(true).send(packet);
+    CHECK(payloads(reader).size() == 1);
+  }
+  SUBCASE("kept: it is a repetition") {
+    connect(false).send(packet);
+    CHECK(payloads(reader).empty());
+  }
+}
+
+TEST_CASE("a ring without MQTT 5 is cut, and a problem names the bridge") {
+  Lab lab;
+  mqtt::Connect connect = v311("edge", false);
+  connect.bridge = true;
+  Client& edge = lab.join(std::move(connect));
+  Client& next = join_bridge(lab, "next");
+  next.subscribe("t", 1);
+  lab.join(v5("device")).publish("t", "x", 1);
+  int rounds = 0;
+  for (; rounds < 1'000; ++rounds) {
+    if (next.next_acknowledged().empty()) break;
+    edge.publish("t", "x", 1);
+    lab.advance_ms(5);
+  }
+  CHECK(rounds < 500);
+  const auto problems = lab.context().telemetry.notes.problems.list();
+  REQUIRE(problems.size() == 1);
+  CHECK(problems.front().kind == ProblemKind::ring);
+  CHECK(problems.front().subject == "edge");
+}

@@ -1,0 +1,55 @@
+#include "core/archiver.hpp"
+
+#include "config/config.hpp"
+#include "core/committer.hpp"
+#include "tests/recovery/history.hpp"
+#include "tests/store/memory_store.hpp"
+#include "tests/store/samples.hpp"
+
+#include <semaphore>
+#include <string>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+using namespace tandemq::tests;
+
+TEST_CASE("what the log holds when an archiver is stopped is archived") {
+  const TempFolder folder;
+  MemoryStore store;
+  tests::History history(store);
+  history.begin();
+  Archiver archiver(folder.path() + "/archive", store, history.position,
+                    {[](const std::string&) {}, [](const std::string& text) { FAIL(text); }});
+  history.go_on();
+  archiver.stop();
+  CHECK(archiver.archived() == 6);
+  Lsn last = 0;
+  CHECK(read_archive(folder.path() + "/archive", {}, [&](const OpenedRecord& record, ByteView) {
+    last = record.position.lsn;
+    return true;
+  }));
+  CHECK(last == 6);
+}
+
+TEST_CASE("the log keeps what is not archived, however long it gets") {
+  MemoryStore store;
+  Config config;
+  config.store.log_bytes_max = 1'000;
+  const Lsn archived = 40;
+  std::counting_semaphore<> written(0);
+  Committer committer(
+      store, config,
+      {[](Lsn, Lsn) {}, [&written] { written.release(); }, [] { return archived; }, nullptr});
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn, std::string(90, 'x')));
+  TableChanges changes;
+  changes.at.lsn = 100;
+  committer.write_tables(TableChanges(changes));
+  written.acquire();
+  store.settle();  // Now a crash leaves the tables whole, and the log before them may go.
+  committer.write_tables(TableChanges(changes));
+  committer.stop();
+  CHECK(store.last_lsn() == 100);
+  CHECK(store.first_lsn() > 1);
+  CHECK(store.first_lsn() <= archived + 1);
+}

@@ -1,0 +1,164 @@
+"""A follower at another site: it has everything, no commit waits for it, and it leads only when an
+operator promotes it."""
+
+import contextlib
+import json
+import shutil
+import time
+
+import pytest
+
+from flow import Flow, Queue
+from followed import Sites, numbers_for
+from test_diverged import rows
+
+WINDOW = 16  # Messages of a flow that are under way: a record holds so many at the most.
+
+
+@pytest.fixture
+def sites(tmp_path):
+    """A function that starts a pair and its follower."""
+    with contextlib.ExitStack() as stack:
+        yield lambda *options, **how: stack.enter_context(Sites(tmp_path, *options, **how))
+
+
+def refusal(node, *words):
+    done = node.ctl(*words)
+    assert done.returncode == 1, (done.returncode, done.stdout, done.stderr)
+    return done.stderr
+
+
+def test_a_site_is_lost_and_the_follower_goes_on(sites):
+    one = sites()
+    queue = Queue(one.pair)
+    with one.pair.connected() as client:
+        client.publish("state", b"on", qos=1, retain=True)
+    with Flow(one.pair, window=WINDOW, rate=500) as flow:
+        one.until(lambda: flow.acknowledged > 200, "messages")
+        one.await_follower()
+
+        # The pair fails over; the follower goes on with the new primary.
+        one.pair.await_sync()
+        one.pair.kill()
+        one.pair.launch()
+        before = flow.acknowledged
+        one.until(lambda: flow.acknowledged > before + 200 and one.follows(),
+                  "the follower to go on with the new primary")
+
+        # The site is lost, with what it has acknowledged since the last report and what that named.
+        acknowledged, report = flow.acknowledged, one.report()
+        one.lose_site()
+        flow.one = one.far
+        at_loss = flow.acknowledged
+        assert not one.far.leads()
+        one.until(lambda: not one.far.status()["peer"]["connected"], "the end of the link")
+        promoted = one.far.ctl("promote")
+        assert promoted.returncode == 0, promoted.stderr + one.far.text()
+        answer = json.loads(promoted.stdout)
+        assert answer["role"] == "primary" and "systemctl disable tandemq" in answer["next"]
+        one.until(lambda: flow.acknowledged > at_loss + 200, "clients to go on")
+    kept = numbers_for(queue, one.far, flow.acknowledged)
+    lost = set(range(1, flow.acknowledged + 1)) - kept
+    reported = report["lag_records"] * WINDOW + at_loss + WINDOW - acknowledged
+    assert len(lost) <= reported, f"lost {sorted(lost)}, reported {report}"
+    assert not lost or min(lost) > acknowledged - report["lag_records"] * WINDOW
+    with one.far.connected() as client:
+        client.subscribe("state")
+        client.take(b"on", topic="state")
+
+    # It leads again after a restart, although it has never been in a pair.
+    one.far.kill()
+    one.far.launch()
+    one.until(one.far.leads, "the promoted follower to lead again")
+
+
+def test_no_commit_waits_for_a_follower_that_stands_still(sites):
+    one = sites()
+    queue = Queue(one.pair)
+    one.await_equal()
+    one.far.pause()
+    try:
+        with Flow(one.pair, queue.topic, window=WINDOW) as flow:
+            one.until(lambda: flow.acknowledged > 2000, "messages")
+        assert flow.longest_s < 2, "a commit has waited"
+        one.until(lambda: one.report()["lag_records"] > 50, "the report of the lag")
+        assert one.report()["lag_ms"] > 0 and one.report()["lag_bytes"] > 0
+    finally:
+        one.far.go_on()
+    one.await_equal()
+    assert one.far.status()["lsn"] == one.pair.primary.status()["lsn"]
+
+
+def test_it_has_the_limits_and_users_of_the_pair(sites):
+    one = sites(far=("--limits.sessions_max=77",))
+    one.until(lambda: one.far.says("limits.sessions_max: '77' to '"), "the settings of the pair")
+    one.await_equal()
+    assert "run 'pair push' there" in refusal(one.far, "pair", "push")
+    assert "no switchover between sites" in refusal(one.far, "switchover")
+
+
+def test_a_follower_that_was_away_too_long_gets_everything_anew(sites):
+    one = sites("--store.log_bytes_max=1M", "--replication.log_bytes_max=2M")
+    queue = Queue(one.pair)
+    one.await_equal()
+    one.far.kill()
+    with Flow(one.pair, size=2000, window=WINDOW) as flow:
+        one.until(lambda: flow.acknowledged > 5000, "messages")
+    one.until(lambda: one.pair.primary.ask("store", "info")["first_lsn"] > 100,
+              "the log to be trimmed")
+    one.far.launch()
+    one.await_equal()
+    assert one.far.says("a full sync from")
+    assert one.pair.in_sync(), "the pair was disturbed"
+    one.lose_site()
+    one.until(lambda: not one.far.status()["peer"]["connected"], "the end of the link")
+    assert one.far.ctl("promote").returncode == 0, one.far.text()
+    queue.expect_all(one.far, flow)
+
+
+def test_it_never_leads_beside_the_pair_unless_forced_and_both_say_so(sites, tmp_path):
+    bridges = tmp_path / "bridges.conf"
+    bridges.write_text("[west]\naddress = mqtt://127.0.0.1:1\ntopic = west/# out 1\n")
+    one = sites(f"--bridge.file={bridges}")
+    one.await_equal()
+    assert "'promote --force'" in refusal(one.far, "promote")
+    assert "Bridges are paused here" in one.far.ask("promote", "--force")["next"]
+    assert one.pair.primary.leads(), "a drill ends the pair's service"
+    one.until(lambda: rows(one.far, "bridge", "list")[0]["state"] == "paused", "a paused bridge")
+    assert rows(one.pair.primary, "bridge", "list")[0]["state"] != "paused"
+    one.until(lambda: "leads_too" in one.far.status()["other_site"], "the follower to know")
+    one.until(lambda: (one.report() or {}).get("leads_in_term"), "the pair to know")
+    one.until(lambda: any(row.get("kind") == "two_sites"
+                          for row in rows(one.pair.primary, "problems")), "a problem")
+
+
+def test_the_old_site_follows_the_new_one_and_keeps_what_it_had_more(sites):
+    one = sites()
+    one.await_equal()
+    one.far.pause()  # What comes now it does not get.
+    with one.pair.connected() as client:
+        client.publish("only/here", b"1", qos=1, retain=True)
+    old = one.pair.primary
+    one.lose_site()
+    one.far.go_on()
+    one.until(lambda: not one.far.status()["peer"]["connected"], "the end of the link")
+    assert one.far.ctl("promote").returncode == 0, one.far.text()
+    with one.far.connected() as client:
+        client.publish("only/there", b"2", qos=1, retain=True)
+
+    back = one.follower(old.name, "far")
+    try:
+        back.stop()
+        shutil.rmtree(back.folder / "data")
+        shutil.copytree(old.folder / "data", back.folder / "data")
+        back.launch()
+        began = time.monotonic()
+        one.until(lambda: (back.ask("status") or {"peer": {}})["peer"].get("in_sync"),
+                  "the old node to follow")
+        assert time.monotonic() - began < 20
+        assert not back.leads()
+        tails = rows(back, "diverged", "list")
+        assert any("only/here" in json.dumps(rows(back, "diverged", "show", tail["name"]))
+                   for tail in tails), tails
+    finally:
+        back.remove()

@@ -1,0 +1,15 @@
+"""Counts what the tests with the fixture `symptoms` have played. It is the last test of a run; to run it
+with those alone: make e2e ARGS='-m symptoms --symptoms=FILE', which also writes the table."""
+
+from symptoms import PROBLEMS
+
+COUNT = 43
+ANSWERED_MIN = 43
+BY_PROBLEMS_MIN = 30
+
+
+def test_operators_find_an_answer_to_each_symptom(symptoms):
+    missing = set(range(1, COUNT + 1)) - {row.number for row in symptoms.rows.values()}
+    assert not missing, f"not played in this run: {sorted(missing)}; '-m symptoms' plays all"
+    assert len(symptoms.answered()) >= ANSWERED_MIN, symptoms.table()
+    assert len(symptoms.answered(PROBLEMS)) >= BY_PROBLEMS_MIN, symptoms.table()

@@ -1,0 +1,33 @@
+#include "mqtt/via.hpp"
+
+#include <string>
+
+#include <doctest/doctest.h>
+
+namespace tandemq::mqtt {
+
+TEST_CASE("a message has its identity and the sites that it was at, up to eight") {
+  std::string text = first_via(1'700'000'000'000, 7, "a");
+  CHECK(text == "1700000000000 7 a");
+  text += " bb";
+  const auto via = read_via(text);
+  REQUIRE(via);
+  CHECK(via->identity == "1700000000000 7 a");
+  CHECK(via->sites == "a bb");
+  CHECK(has_been_at(*via, "a"));
+  CHECK(has_been_at(*via, "bb"));
+  CHECK_FALSE(has_been_at(*via, "b"));
+  for (char site = 'c'; site <= 'h'; ++site) text += std::string(" ") + site;
+  CHECK_FALSE(has_been_at(*read_via(text), "another"));
+  CHECK(has_been_at(*read_via(text + " i"), "another"));
+}
+
+TEST_CASE("what is not of the form of a tandemq-via is none") {
+  for (const char* text : {"", " ", "1", "1 2", "1 2 ", "x 2 a", "1 x a", "1  a", "a b c"}) {
+    INFO(std::string(text));
+    CHECK_FALSE(read_via(text));
+  }
+  CHECK_FALSE(read_via("1 2 " + std::string(kViaSizeMax, 'a')));
+}
+
+}  // namespace tandemq::mqtt

@@ -1,0 +1,35 @@
+#include "pair/listener_trial.hpp"
+
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+
+TEST_CASE("a standby tries its listeners every second, and logs only a changed result") {
+  std::string obstacle = "port 1883 is in use";
+  int tries = 0;
+  std::vector<failover::LogLine> lines;
+  ListenerTrial trial({[&] {
+                         ++tries;
+                         return obstacle;
+                       },
+                       [&](const failover::LogLine& line) { lines.push_back(line); }});
+  const Instant start{1'700'000'000'000};
+  trial.look(start);
+  trial.look(start.plus_ms(999));
+  CHECK(tries == 1);
+  trial.look(start.plus_ms(1'000));
+  CHECK(tries == 2);
+  CHECK(trial.obstacle() == obstacle);
+  REQUIRE(lines.size() == 1);
+  CHECK(lines[0].severity == failover::Severity::error);
+  CHECK(lines[0].text.ends_with("so it does not lead: port 1883 is in use"));
+
+  obstacle.clear();
+  trial.look(start.plus_ms(2'000));
+  CHECK(trial.obstacle().empty());
+  REQUIRE(lines.size() == 2);
+  CHECK(lines[1].severity == failover::Severity::info);
+}

@@ -1,0 +1,77 @@
+#include "pair/node_settings.hpp"
+
+#include "config/listener_url.hpp"
+#include "tests/store/samples.hpp"
+
+#include <fstream>
+#include <string>
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+using tests::TempFolder;
+using Keys = std::vector<std::string>;
+
+void write(const std::string& path, const std::string& text) {
+  std::ofstream(path) << text;
+}
+
+Readiness::Digests digests_of(const Config& config) {
+  const auto settings = load_settings(config);
+  REQUIRE_MESSAGE(settings.has_value(), settings.error().text);
+  return settings->digests;
+}
+
+}  // namespace
+
+TEST_CASE("what differs between the nodes of a pair is named, files by their content") {
+  const TempFolder folder;
+  Config a;
+  a.data_dir = folder.path();
+  a.replication.peer = "192.0.2.2:7400";
+  a.replication.secret_file = folder.path() + "/secret";
+  a.auth.acl_file = folder.path() + "/a";
+  a.listeners = {*parse_listener_url("mqtt://192.0.2.1:1883")};
+  Config b = a;
+  b.node_id = "b";
+  b.replication.peer = "192.0.2.1:7400";
+  b.auth.acl_file = folder.path() + "/b";
+  b.listeners = {*parse_listener_url("mqtt://192.0.2.2:1883"),
+                 *parse_listener_url("mqtt://127.0.0.1:1884")};
+  write(a.replication.secret_file, std::string(64, 's'));
+  write(a.auth.acl_file, "topic a\n");
+  write(b.auth.acl_file, "topic a\n");
+  Keys keys;
+  SUBCASE("names, addresses and paths are each node's own") {}
+  SUBCASE("rules") {
+    write(b.auth.acl_file, "topic b\n");
+    keys = {"auth.acl_file"};
+  }
+  SUBCASE("a limit, and a port for clients") {
+    b.limits.sessions_max = 7;
+    b.listeners[0].port = 1885;
+    keys = {"limits.sessions_max", "listener"};
+  }
+  SUBCASE("rules of a listener") {
+    a.listeners[0] = *parse_listener_url("mqtt://192.0.2.1:1883?auth.acl_file=" + a.auth.acl_file);
+    b.listeners[0] = *parse_listener_url("mqtt://192.0.2.2:1883?auth.acl_file=");
+    keys = {"listener"};
+  }
+  SUBCASE("another secret") {
+    b.replication.secret_file = folder.path() + "/other";
+    write(b.replication.secret_file, std::string(64, 'x'));
+    write(b.auth.acl_file, "topic b\n");
+    keys = {"replication.secret_file"};
+  }
+  SUBCASE("a new secret that only one of them has yet") {
+    b.replication.secret_file = folder.path() + "/other";
+    write(b.replication.secret_file, std::string(64, 'x') + "\n" + std::string(64, 's') + "\n");
+  }
+  CHECK(differing(digests_of(a), digests_of(b)) == keys);
+  a.replication.peer.clear();
+  CHECK(digests_of(a).empty());
+}
+
+}  // namespace tandemq

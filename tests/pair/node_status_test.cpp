@@ -1,0 +1,84 @@
+// Scripts and dashboards read these keys.
+#include "pair/node_status.hpp"
+
+#include <string>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+
+namespace {
+
+std::string keys_of(const Json& object) {
+  std::string keys;
+  for (const auto& [key, value] : object.items()) keys += (keys.empty() ? "" : " ") + key;
+  return keys;
+}
+
+NodeStatus with_pair() {
+  NodeStatus status;
+  status.pair.emplace();
+  return status;
+}
+
+}  // namespace
+
+TEST_CASE("a node without a peer shows its role, its term and its memory") {
+  NodeStatus status;
+  status.leads = true;
+  status.term = 2;
+  status.memory_pressure = "none";
+  const Json json = to_json(status);
+  CHECK(keys_of(json) == "role node cluster term lsn durable_sessions memory");
+  CHECK(json["role"] == "primary");
+  CHECK(json["memory"]["pressure"] == "none");
+}
+
+TEST_CASE("what is not known of a pair has no key") {
+  const Json json = to_json(with_pair());
+  CHECK(json["role"] == "standby");
+  CHECK(keys_of(json) == "role node cluster term lsn durable_sessions failover peer replication");
+  CHECK(keys_of(json["peer"]) == "address node connected role lsn in_sync");
+  CHECK(keys_of(json["replication"]) == "mode outdated phase lag_records");
+  CHECK(keys_of(json["failover"]) ==
+        "role policy since event why if_peer_dies serves_if_peer_dies wake clients_side");
+}
+
+TEST_CASE("all that is known of a pair has its key") {
+  NodeStatus status = with_pair();
+  PairStatus& pair = *status.pair;
+  pair.peer.heard_ms = 20;
+  pair.peer.version = "1.0";
+  pair.peer.has_address = true;
+  pair.peer.obstacle = "port 1883 is in use";
+  pair.peer.different_settings = {"limits.max_connections"};
+  pair.peer.problem = "it cannot be reached";
+  pair.replication.leading = {7, "alone", 250, 1'250};
+  pair.replication.snapshot = {{}, 10, 1'000};
+  pair.failover.waits = "start the other node";
+  pair.failover.obstacle = "port 1883 is in use";
+  pair.failover.has_second_path = true;
+  pair.failover.second_path_ms = 40;
+  pair.failover.gateway_answers = true;
+  pair.failover.gateway_ms = 60;
+  pair.vip_address = "192.0.2.10";
+  pair.vip_here = false;
+  pair.witness.emplace().age_ms = 250;
+  pair.witness->record.emplace().insync = {{"a", 1, ""}, {"b", 2, ""}};
+  const Json json = to_json(status);
+  CHECK(keys_of(json) ==
+        "role node cluster term lsn durable_sessions failover vip witness peer replication");
+  CHECK(keys_of(json["peer"]) ==
+        "address node connected role lsn in_sync heard_ms_ago version clock_offset_ms vip_here "
+        "obstacle different_settings problem");
+  CHECK(keys_of(json["replication"]) ==
+        "mode committed acknowledges phase lag_records lag_bytes lag_ms image");
+  CHECK(json["replication"]["image"]["rows_per_s"] == 10);
+  CHECK(
+      keys_of(json["failover"]).ends_with("wake waits obstacle second_path gateway clients_side"));
+  CHECK(json["failover"]["second_path"]["heard_ms_ago"] == 40);
+  CHECK(json["failover"]["gateway"]["answered_ms_ago"] == 60);
+  CHECK(json["vip"]["here"] == false);
+  CHECK(keys_of(json["witness"]) == "answers takes_writes age_ms term primary insync released");
+  CHECK(json["witness"]["insync"] == Json{"a", "b"});
+}

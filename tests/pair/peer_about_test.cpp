@@ -1,0 +1,129 @@
+#include "pair/peer_about.hpp"
+
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+
+namespace {
+
+constexpr Instant kNow{1'700'000'000'000};
+
+struct Lab {
+  std::optional<bool> here;
+  Readiness ours;
+  std::vector<std::string> complaints;
+  std::int64_t log_ahead_ms = 0;
+  ConsoleNews taken;
+  PeerAbout about{{[this] { return here; }, [this] { return ours; },
+                   [this](std::int64_t ahead_ms) { log_ahead_ms = ahead_ms; },
+                   [this](const std::string& text) { complaints.push_back(text); },
+                   [] {
+                     return ConsoleNews{"", 7, {8}, "{}"};
+                   },
+                   [this](const ConsoleNews& news) { taken = news; }}};
+
+  void hear(std::int64_t offset_ms, About::Address address = About::Address::unknown) {
+    about.take(About{static_cast<std::uint64_t>(kNow.ms + offset_ms), address, "1"}, "b", kNow);
+  }
+};
+
+}  // namespace
+
+TEST_CASE("a node says what it is when it has met the other one, and again after ten seconds") {
+  Lab lab;
+  lab.here = false;
+  lab.about.renew();
+  const auto frames = lab.about.due(kNow, Readiness::kSince);
+  REQUIRE(frames.size() == 2);
+  const About& said = std::get<About>(frames[0]);
+  CHECK(said.at_ms == 1'700'000'000'000);
+  CHECK(said.address == About::Address::absent);
+  CHECK_FALSE(said.version.empty());
+  CHECK(lab.about.due(kNow.plus_ms(9'999), Readiness::kSince).empty());
+  CHECK(lab.about.due(kNow.plus_ms(10'000), Readiness::kSince - 1).size() == 1);
+  lab.about.renew();
+  CHECK_FALSE(lab.about.due(kNow.plus_ms(10'001), Readiness::kSince).empty());
+}
+
+TEST_CASE("sessions that have ended and codes that were used are known to both nodes") {
+  Lab lab;
+  CHECK(lab.about.due(kNow, ConsoleNews::kSince - 1).size() == 2);
+  lab.about.renew();
+  const auto frames = lab.about.due(kNow, ConsoleNews::kSince);
+  REQUIRE(frames.size() == 3);
+  CHECK(lab.about.take(frames[2], "b", kNow));
+  CHECK(lab.taken == ConsoleNews{"", 7, {8}, "{}"});
+}
+
+TEST_CASE("clocks a second apart are told once, until they have come together again") {
+  Lab lab;
+  lab.hear(999);
+  CHECK(lab.complaints.empty());
+  lab.hear(-1'000);
+  lab.hear(3'600'000);
+  REQUIRE(lab.complaints.size() == 1);
+  CHECK(lab.complaints[0].starts_with("the clock of b is 1000 ms behind the clock here"));
+  CHECK(lab.about.clock_offset_ms() == 3'600'000);
+  lab.hear(700);
+  lab.hear(2'000);
+  CHECK(lab.complaints.size() == 1);
+  lab.hear(100);
+  lab.hear(2'000);
+  CHECK(lab.complaints.size() == 2);
+}
+
+TEST_CASE("an address that stays on both machines is logged once") {
+  Lab lab;
+  Instant now = kNow;
+  const auto pass = [&](std::int64_t ms) {
+    now = now.plus_ms(ms);
+    lab.about.due(now, Readiness::kSince);
+  };
+  lab.here = true;
+  lab.hear(0, About::Address::here);
+  pass(0);
+  pass(11'999);
+  CHECK(lab.complaints == std::vector<std::string>{});
+  pass(1);
+  pass(20'000);
+  REQUIRE(lab.complaints.size() == 1);
+  CHECK(lab.complaints[0].starts_with("vip.address is on this machine and on that of b"));
+  lab.hear(0, About::Address::absent);
+  pass(0);
+  lab.hear(0, About::Address::here);
+  pass(0);
+  pass(12'000);
+  CHECK(lab.complaints.size() == 2);
+}
+
+TEST_CASE("a node says at once that the address has come or gone") {
+  Lab lab;
+  lab.here = false;
+  CHECK_FALSE(lab.about.due(kNow, Readiness::kSince).empty());
+  CHECK(lab.about.due(kNow, Readiness::kSince).empty());
+  lab.here = true;
+  const auto frames = lab.about.due(kNow, Readiness::kSince);
+  REQUIRE_FALSE(frames.empty());
+  CHECK(std::get<About>(frames[0]).address == About::Address::here);
+}
+
+TEST_CASE(
+    "settings that differ from those of the other node are told once, and an obstacle there") {
+  Lab lab;
+  lab.ours.settings = {{"auth.acl_file", "1"}, {"limits.sessions_max", "1"}, {"mqtt.new", "1"}};
+  Readiness theirs{"", {{"auth.acl_file", "2"}, {"limits.sessions_max", "1"}, {"mqtt.old", "1"}}};
+  for (int i = 0; i < 2; ++i) lab.about.take(theirs, "b", kNow);
+  CHECK(lab.about.differences() == std::vector<std::string>{"auth.acl_file"});
+  REQUIRE(lab.complaints.size() == 1);
+  CHECK(lab.complaints[0].find("of b, and a failover would change them for all clients: "
+                               "auth.acl_file;") != std::string::npos);
+  theirs.settings = lab.ours.settings;
+  theirs.obstacle = "port 1883 is in use";
+  for (int i = 0; i < 2; ++i) lab.about.take(theirs, "b", kNow);
+  CHECK(lab.about.differences().empty());
+  REQUIRE(lab.complaints.size() == 2);
+  CHECK(lab.complaints[1] == "b could not take over: port 1883 is in use");
+}

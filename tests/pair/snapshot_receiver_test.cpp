@@ -1,0 +1,39 @@
+#include "pair/snapshot_receiver.hpp"
+
+#include "store/rocks_store.hpp"
+#include "tests/recovery/history.hpp"
+#include "tests/store/memory_store.hpp"
+#include "tests/store/samples.hpp"
+
+#include <future>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+
+TEST_CASE("an image that is whole stays when the primary goes on with it over a new link") {
+  const tests::TempFolder folder;
+  const std::string path = folder.path() + "/store.image";
+  MemoryStore original;
+  tests::History history(original);
+  history.begin();
+  auto source = SnapshotSource::open(1, original.snapshot());
+  REQUIRE(source.has_value());
+
+  std::promise<Position> installed;
+  {
+    SnapshotReceiver receiver(path, {[](const SnapshotProgress&) {},
+                                     [&](const Position& end) { installed.set_value(end); },
+                                     [](const std::string& why) { FAIL_CHECK(why); }});
+    receiver.begin(source->begin());
+    while (auto piece = *source->next(1'000)) receiver.take(std::move(*piece));
+    receiver.finish(source->end(), nullptr);
+    SnapshotBegin again = source->begin();
+    again.resumed = true;
+    receiver.begin(again);
+    CHECK(installed.get_future().get() == history.position);
+  }
+  auto store = RocksStore::open({.folder = path, .skipped = {}});
+  REQUIRE(store.has_value());
+  CHECK(tests::table_of(**store, Table::sessions) == tests::table_of(original, Table::sessions));
+}

@@ -1,0 +1,188 @@
+#include "replication/site_feed.hpp"
+
+#include "tests/replication/sample_log.hpp"
+#include "tests/session/mutations.hpp"
+#include "tests/store/memory_store.hpp"
+
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+using namespace tandemq::tests;
+
+namespace {
+
+constexpr Term kTerm{2, 1};
+
+// A node that leads in its second term; its tables hold the first five records.
+struct Lab {
+  Lab() {
+    log.begin_term({1, 1});
+    for (std::uint64_t id = 1; id <= 3; ++id) log.add({stored(id, "t")});
+    log.begin_term(kTerm);
+    store.append(log.records);
+    store.write_tables(log.state.collect_changes(log.end()));
+    store.sync();
+    log.state.tables_written();
+  }
+  void append(std::size_t count, std::size_t size = 10) {
+    for (std::size_t i = 0; i < count; ++i) store.append({&log.add_idle(size), 1});
+  }
+  // Of a follower that has our log up to `lsn`.
+  [[nodiscard]] Hello hello(Lsn lsn) const {
+    Hello hello;
+    hello.end = log.position(lsn);
+    hello.term_seen = hello.end.term;
+    hello.tables_at = lsn;
+    hello.history = log.history(lsn);
+    return hello;
+  }
+  void connect(const Hello& hello, Lsn committed) { feed.connected(hello, committed, now); }
+  template <class Kind>
+  std::vector<Kind> frames() {
+    return frames_of<Kind>(feed.take_frames());
+  }
+
+  SampleLog log;
+  MemoryStore store;
+  Instant now{1'000'000};
+  SiteFeed feed{store, {kTerm, {{{1, 1}, 1}, {kTerm, 5}}, 7, 0}};
+};
+
+}  // namespace
+
+TEST_CASE("a follower at another site gets what is committed, and nothing else") {
+  Lab lab;
+  lab.append(5);
+  lab.connect(lab.hello(2), 7);
+  const auto frames = lab.feed.take_frames();
+  const auto welcomes = frames_of<Welcome>(frames);
+  REQUIRE(welcomes.size() == 1);
+  CHECK(welcomes[0].way == Welcome::Way::stream);
+  CHECK(welcomes[0].lsn == 3);
+  CHECK(frames_of<Records>(frames) == std::vector{lab.log.frame(3, 7, 7)});
+  lab.feed.advance(7, lab.now.plus_ms(20));
+  CHECK(lab.frames<Records>().empty());
+  lab.feed.advance(9, lab.now.plus_ms(40));
+  CHECK(lab.frames<Records>() == std::vector{lab.log.frame(8, 9, 9)});
+}
+
+TEST_CASE("a follower may be promoted once it has had all that was committed when it came") {
+  Lab lab;
+  lab.append(5);
+  lab.connect(lab.hello(0), 10);
+  CHECK(lab.feed.lag(lab.now).records == 10);
+  CHECK(lab.feed.lag(lab.now).ms == ms_between(Instant{1}, lab.now));
+  lab.feed.take(Durable{9, 9, 9, 0}, lab.now);
+  CHECK_FALSE(lab.feed.status().in_sync);
+  lab.feed.take(Durable{10, 10, 10, 0}, lab.now);
+  CHECK(lab.feed.status().in_sync);
+  CHECK(lab.feed.lag(lab.now).records == 0);
+  static_cast<void>(lab.feed.take_frames());
+  lab.feed.advance(10, lab.now);
+  const auto pings = lab.frames<Ping>();
+  REQUIRE(pings.size() == 1);
+  CHECK(pings[0].in_sync);
+}
+
+TEST_CASE("a slow follower gets no more than a window before it answers") {
+  Lab lab;
+  lab.append(100, 100'000);
+  lab.connect(lab.hello(5), 105);
+  std::size_t sent = 0;
+  for (const Records& records : lab.frames<Records>()) sent += records.records.size();
+  CHECK(sent > 20);
+  CHECK(sent < 60);
+  lab.feed.advance(105, lab.now.plus_ms(20));
+  CHECK(lab.frames<Records>().empty());
+  lab.feed.take(Durable{5 + sent, 0, 0, 0}, lab.now);
+  lab.feed.advance(105, lab.now.plus_ms(40));
+  CHECK_FALSE(lab.frames<Records>().empty());
+}
+
+TEST_CASE("a follower that does not answer is given up after a while") {
+  Lab lab;
+  lab.connect(lab.hello(5), 5);
+  lab.feed.advance(5, lab.now.plus_ms(9'999));
+  CHECK_FALSE(lab.feed.take_hang_up().has_value());
+  lab.feed.advance(5, lab.now.plus_ms(10'000));
+  CHECK(lab.feed.take_hang_up().has_value());
+}
+
+TEST_CASE("what a follower has and the pair has lost is cut off there") {
+  Lab lab;
+  Hello ahead = lab.hello(4);
+  ahead.end.lsn = 6;  // Of the first term, which ended here with record 4.
+  ahead.tables_at = 3;
+  lab.connect(ahead, 5);
+  const auto welcomes = lab.frames<Welcome>();
+  REQUIRE(welcomes.size() == 1);
+  CHECK(welcomes[0].way == Welcome::Way::cut);
+  CHECK(welcomes[0].lsn == 4);
+}
+
+TEST_CASE("a follower that was away too long gets an image, which goes on where the link broke") {
+  Lab lab;
+  lab.append(3);
+  lab.store.trim(5);
+  lab.connect(lab.hello(2), 8);
+  const auto frames = lab.feed.take_frames();
+  const auto begins = frames_of<SnapshotBegin>(frames);
+  REQUIRE(begins.size() == 1);
+  CHECK(begins[0].at == lab.log.position(5));
+  CHECK_FALSE(begins[0].resumed);
+  CHECK(lab.feed.needed_from() == 6);
+  const auto rows = frames_of<SnapshotRows>(frames);
+  REQUIRE(rows.size() > 1);
+  CHECK(frames_of<SnapshotEnd>(frames).size() == 1);
+
+  lab.feed.disconnected(lab.now);
+  Hello again = lab.hello(2);
+  again.snapshot = SnapshotProgress{begins[0].snapshot, rows[0].table, rows[0].rows.back().first,
+                                    rows[0].rows.size()};
+  lab.connect(again, 8);
+  const auto resumed = lab.feed.take_frames();
+  REQUIRE(frames_of<SnapshotBegin>(resumed).size() == 1);
+  CHECK(frames_of<SnapshotBegin>(resumed)[0].resumed);
+  CHECK(frames_of<SnapshotRows>(resumed).size() == rows.size() - 1);
+
+  // It has taken all of it, and follows from there.
+  lab.feed.disconnected(lab.now);
+  lab.connect(lab.hello(5), 8);
+  CHECK(lab.frames<Records>() == std::vector{lab.log.frame(6, 8, 8)});
+}
+
+TEST_CASE("the log behind an image is kept for ten minutes after the follower has left") {
+  Lab lab;
+  lab.store.trim(5);
+  lab.connect(lab.hello(2), 5);
+  lab.feed.disconnected(lab.now);
+  lab.feed.advance(5, lab.now.plus_s(599));
+  CHECK(lab.feed.log_allowance() > 0);
+  CHECK_FALSE(lab.feed.is_forgotten(lab.now.plus_s(599)));
+  lab.feed.advance(5, lab.now.plus_s(600));
+  CHECK(lab.feed.log_allowance() == 0);
+  CHECK(lab.feed.is_forgotten(lab.now.plus_s(600)));
+}
+
+TEST_CASE("of two sites that lead neither follows, and the older one knows of the newer one") {
+  Lab lab;
+  Hello promoted = lab.hello(5);
+  promoted.is_primary = true;
+  promoted.term_seen = {1'002, 9};
+  lab.connect(promoted, 5);
+  auto refusals = lab.frames<Refused>();
+  REQUIRE(refusals.size() == 1);
+  CHECK(refusals[0].why == Refused::Why::not_primary);
+  CHECK(lab.feed.status().newer_term == 1'002);
+  CHECK(lab.feed.needed_from() == UINT64_MAX);
+  CHECK(lab.feed.take_hang_up().has_value());
+
+  promoted.term_seen = {1, 9};
+  lab.connect(promoted, 5);
+  refusals = lab.frames<Refused>();
+  REQUIRE(refusals.size() == 1);
+  CHECK(refusals[0].why == Refused::Why::superseded);
+}

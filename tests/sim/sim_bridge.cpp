@@ -1,0 +1,119 @@
+#include "tests/sim/sim_bridge.hpp"
+
+#include "broker/bridge_seed.hpp"
+#include "broker/operate.hpp"
+#include "mqtt/via.hpp"
+#include "net/bridge_session.hpp"
+
+#include <iterator>
+#include <set>
+#include <string>
+#include <utility>
+
+namespace tandemq::sim {
+
+void SimBridge::begin(Instant now) {
+  BridgeSession session = bridge_session(here_.primary(), settings_, now, here_.entropy());
+  here_.finish(now, false);
+  BridgeGreeting greeting{kBridgeDialects.front(), {}, UINT32_MAX};
+  dialogue_.emplace(settings_, std::move(greeting), std::move(session), now);
+  link_there_ = &there_.open(false);
+}
+
+void SimBridge::cut() {
+  dialogue_.reset();
+  for (Link* const link :
+       {std::exchange(link_here_, nullptr), std::exchange(link_there_, nullptr)}) {
+    if (link == nullptr) continue;
+    link->up.resize(luck_.below(link->up.size() + 1));
+    link->left = true;
+  }
+}
+
+void SimBridge::lose_session(Instant now) {
+  cut();
+  there_.run(now, true);  // What has arrived of the old connection.
+  Step step(there_.primary().broker().context(), now, there_.primary().effects());
+  delete_session(step, settings_.client_id);
+  there_.finish(now, true);
+}
+
+void SimBridge::act(Instant now, bool all) {
+  if (!dialogue_ && !all && !luck_.once_in(3)) return;
+  if (!dialogue_) begin(now);
+  if (!all && luck_.once_in(60)) return cut();
+  const std::size_t count = all ? SIZE_MAX : 1 + luck_.below(8);
+  take(link_there_, true, count, now);
+  if (link_here_ != nullptr) take(link_here_, false, count, now);
+  dialogue_->tick(now);
+  compare(now);
+  auto packets = dialogue_->take_packets();
+  if (!packets.here.empty() && link_here_ == nullptr) link_here_ = &here_.open(true);
+  for (mqtt::Packet& packet : packets.there) tamper(packet);
+  for (mqtt::Packet& packet : packets.here)
+    if (std::holds_alternative<mqtt::Connect>(packet)) tamper(packet);
+  if (link_here_ != nullptr) std::ranges::move(packets.here, std::back_inserter(link_here_->up));
+  std::ranges::move(packets.there, std::back_inserter(link_there_->up));
+  if (dialogue_->end()) cut();
+}
+
+void SimBridge::take(Link* link, bool from_there, std::size_t count, Instant now) {
+  for (; count > 0 && !link->down.empty(); --count) {
+    mqtt::Packet packet = std::move(link->down.front());
+    link->down.pop_front();
+    if (from_there) {
+      tamper(packet);
+      dialogue_->from_there(std::move(packet), now);
+    } else {
+      dialogue_->from_here(std::move(packet));
+    }
+  }
+  if (link->closed && link->down.empty()) dialogue_->fail("a broker has closed the connection");
+}
+
+// As net/bridges does it.
+void SimBridge::compare(Instant now) {
+  const auto question = dialogue_->take_question();
+  if (!question) return;
+  std::set<std::string> both;
+  Step step(here_.primary().broker().context(), now, here_.primary().effects());
+  for (const std::string& filter : question->filters)
+    for (TopicCursor cursor; !cursor.done;)
+      seed_bridge(step, client_of(settings_), filter, question->there, cursor, both);
+  here_.finish(now, false);
+  dialogue_->compared(both);
+}
+
+void SimBridge::tamper(mqtt::Packet& packet) {
+  auto* const connect = std::get_if<mqtt::Connect>(&packet);
+  if (connect != nullptr && fault_ == BridgeFault::keeps_ids) {
+    mqtt::Properties others;
+    for (const mqtt::Property& one : connect->properties.list())
+      if (one.text != mqtt::kNewSessionProperty) others.add(one);
+    connect->properties = std::move(others);
+  }
+  auto* const message = std::get_if<mqtt::Publish>(&packet);
+  if (message != nullptr && fault_ == BridgeFault::keeps_ids) message->dup = true;
+  const bool forgets = fault_ == BridgeFault::forgets_sites;
+  if (message == nullptr || (!forgets && fault_ != BridgeFault::loses_identity)) return;
+  mqtt::Properties others;
+  for (const mqtt::Property& one : message->properties.list()) {
+    const auto via = mqtt::read_via(one.value);
+    if (one.text != mqtt::kViaProperty || !via) {
+      others.add(one);
+    } else if (!forgets) {
+      others.add_user(one.text, std::to_string(++forged_) + " " + settings_.name.substr(4) + " " +
+                                    std::string(via->sites));
+    }
+  }
+  message->properties = std::move(others);
+}
+
+bool SimBridge::is_quiet() const {
+  const auto is_empty = [](const Link* link) {
+    return link != nullptr && link->up.empty() && link->down.empty();
+  };
+  return serves() && is_empty(link_here_) && is_empty(link_there_);
+}
+
+}  // namespace tandemq::sim
