@@ -153,29 +153,29 @@ std::string_view Access::topic_of_dead_letter(std::string_view topic) const {
   return slash == std::string_view::npos ? std::string_view() : topic.substr(slash + 1);
 }
 
-Verdict Access::ask(const Acl* acl, const WhoView& who, Action action,
+Verdict Access::ask(const Acl* acl, const WhoView& client, Action action,
                     std::string_view topic) const {
-  if (acl == nullptr || who.operates) return {true, 0};
-  const Verdict verdict = acl->check(who, action, topic);
+  if (acl == nullptr || client.operates) return {true, 0};
+  const Verdict verdict = acl->check(client, action, topic);
   const std::string_view original =
       action == Action::receive ? topic_of_dead_letter(topic) : std::string_view();
-  return original.empty() || !verdict.allowed ? verdict : acl->check(who, action, original);
+  return original.empty() || !verdict.allowed ? verdict : acl->check(client, action, original);
 }
 
-Verdict Access::check(const WhoView& who, Action action, std::string_view topic) const {
-  return ask(acl(who.listener), who, action, topic);
+Verdict Access::check(const WhoView& client, Action action, std::string_view topic) const {
+  return ask(acl(client.listener), client, action, topic);
 }
 
-bool Access::may_publish(const WhoView& who, std::string_view topic) const {
-  return check(who, Action::publish, topic).allowed;
+bool Access::may_publish(const WhoView& client, std::string_view topic) const {
+  return check(client, Action::publish, topic).allowed;
 }
 
-bool Access::may_subscribe(const WhoView& who, std::string_view filter) const {
-  return check(who, Action::subscribe, filter).allowed;
+bool Access::may_subscribe(const WhoView& client, std::string_view filter) const {
+  return check(client, Action::subscribe, filter).allowed;
 }
 
-bool Access::may_receive(const WhoView& who, std::string_view topic) const {
-  return check(who, Action::receive, topic).allowed;
+bool Access::may_receive(const WhoView& client, std::string_view topic) const {
+  return check(client, Action::receive, topic).allowed;
 }
 
 bool Access::roles_come_with_login() const {
@@ -191,9 +191,9 @@ std::vector<std::string> Access::unknown_roles(const std::vector<std::string>& r
   return unknown;
 }
 
-bool Access::may_while_away(const WhoView& who, Action action, std::string_view topic) const {
+bool Access::may_while_away(const WhoView& client, Action action, std::string_view topic) const {
   return std::any_of(away_rules_.begin(), away_rules_.end(), [&](const Acl* acl) {
-    const Verdict verdict = ask(acl, who, action, topic);
+    const Verdict verdict = ask(acl, client, action, topic);
     return verdict.allowed || (verdict.line == 0 && roles_come_with_login());
   });
 }

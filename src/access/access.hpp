@@ -1,6 +1,6 @@
-// Logins and access rights: all that the broker asks about rights. An immutable snapshot; on reload
-// a new one takes its place. Reads no file itself and never hashes a password or verifies a
-// signature in decide_login: that is a PasswordCheck, which a worker thread runs.
+// Access: decides logins and access rights for the broker. It is immutable, and a reload replaces
+// it. It reads no files. decide_login() never hashes a password or verifies a signature: it returns
+// a PasswordCheck, which a worker thread runs.
 #pragma once
 
 #include "access/acl.hpp"
@@ -28,13 +28,13 @@ enum class Anonymous : std::uint8_t { loopback, everywhere, nowhere };
 // From "loopback", "true" or "false".
 Result<Anonymous> parse_anonymous(std::string_view text);
 
-// What tokens must be like to be passwords.
+// Requirements for tokens that are used as passwords.
 struct TokenRules {
   JwtKeys keys;
   JwtPolicy policy;
 };
 
-// What a listener has in place of the node's. Unset: the same.
+// A listener's overrides of the node's policy. Unset fields are inherited.
 struct ListenerPolicy {
   std::optional<Anonymous> anonymous{};
   std::optional<std::shared_ptr<const PasswordFile>> passwords{};  // Null: no file.
@@ -51,7 +51,7 @@ struct Policy {
   std::vector<ListenerPolicy> listeners{};  // By ListenerConfig::number, from 1 on.
 };
 
-// Lives no longer than the texts.
+// Must not outlive the strings that it refers to.
 struct LoginRequestView {
   std::string_view client_id;
   std::optional<std::string_view> user_name;
@@ -74,13 +74,13 @@ struct RemoteLogin {
   std::string listener;
 };
 
-// What a PasswordCheck came to.
+// The result of a PasswordCheck.
 struct CheckResult {
   bool granted = false;
   std::string user;                       // With granted; never empty for a token.
-  std::string reason;                     // Without: why, for log and Reason String.
+  std::string reason;                     // If refused: for log and Reason String.
   Instant expires_at = Instant::never();  // With granted: when the login ends.
-  bool unavailable = false;               // None: the service did not answer.
+  bool unavailable = false;               // The service did not answer.
   std::vector<std::string> roles{};       // With granted: of the ACL, for this login.
 };
 
@@ -90,18 +90,18 @@ inline constexpr const char* kWrongPassword = "user name or password is wrong";
 class PasswordCheck {
  public:
   PasswordCheck(PasswordEntry entry, std::string password);
-  // The password is a token. Without a user name any user of it will do.
+  // The password is a token. Without a user name, the token may name any user.
   PasswordCheck(std::shared_ptr<const TokenRules> rules, std::string_view user_name,
                 std::string token, Instant now);
   explicit PasswordCheck(RemoteLogin login);
 
-  // Set: run() is not for it, ask there.
+  // If set, ask the HTTP service instead of calling run().
   [[nodiscard]] const RemoteLogin* remote() const { return std::get_if<RemoteLogin>(&by_); }
 
-  // What LoginMemory knows it by. It changes when the stored hash does.
+  // Identifies the login in LoginMemory. It changes when the stored hash changes.
   [[nodiscard]] std::array<char, 16> digest(LoginMemory& memory) const;
-  // The result is the same until the stored hash changes. That of a token, and of a server that is
-  // asked, may be another one next time.
+  // True if the result stays the same until the stored hash changes. The result for a token, or
+  // from an HTTP service, may differ next time.
   [[nodiscard]] bool result_lasts() const { return std::holds_alternative<PasswordEntry>(by_); }
 
   // Slow: never on a core or net thread. For an unknown user it takes as long, and grants nothing.
@@ -136,18 +136,18 @@ class Access {
  public:
   explicit Access(Policy policy);
 
-  // A client whose certificate or shared key names a user is that user. A user name and a password
-  // of its CONNECT count for nothing.
+  // If a client's certificate or pre-shared key names a user, the client is that user. The user
+  // name and password in its CONNECT are ignored.
   // A password that looks like a token has to be a valid one if there are keys for tokens.
   // A client without a user name is anonymous, and so is one with an empty user name where
   // anonymous clients are allowed. If no password can be checked, every client is anonymous: the
   // user name then proves nothing and gives no rights.
   Login decide_login(const LoginRequestView& request) const;
 
-  // Whether a login may bring roles with it. They belong to the connection: while the client is
-  // away they are not known.
+  // Whether a login can supply roles. They belong to the connection, so they are unknown while the
+  // client is offline.
   [[nodiscard]] bool roles_come_with_login() const;
-  // Those that the ACL does not have.
+  // The roles that the ACL does not define.
   std::vector<std::string> unknown_roles(const std::vector<std::string>& roles,
                                          std::uint16_t listener) const;
 
@@ -160,16 +160,16 @@ class Access {
   [[nodiscard]] bool has_rules() const { return rules_differ() || away_rules_.front() != nullptr; }
   // True: what a client may do depends on the listener of its connection.
   [[nodiscard]] bool rules_differ() const { return away_rules_.size() > 1; }
-  // An operator of the broker may do everything. To receive a dead letter takes the right to
-  // receive the message that it was.
-  Verdict check(const WhoView& who, Action action, std::string_view topic) const;
-  bool may_publish(const WhoView& who, std::string_view topic) const;
-  bool may_subscribe(const WhoView& who, std::string_view filter) const;
-  bool may_receive(const WhoView& who, std::string_view topic) const;
-  // For a client that is away, which may come back to any listener: one that allows it is enough.
-  // Where logins bring roles only a deny rule says no. What this lets pass is asked about again
-  // when it is delivered.
-  bool may_while_away(const WhoView& who, Action action, std::string_view topic) const;
+  // An operator may do everything. Receiving a dead letter requires the right to receive the
+  // original message.
+  Verdict check(const WhoView& client, Action action, std::string_view topic) const;
+  bool may_publish(const WhoView& client, std::string_view topic) const;
+  bool may_subscribe(const WhoView& client, std::string_view filter) const;
+  bool may_receive(const WhoView& client, std::string_view topic) const;
+  // Checks an offline client. It may reconnect to any listener, so one listener that allows the
+  // action is enough. If logins supply roles, only a deny rule refuses. Messages that pass are
+  // checked again at delivery.
+  bool may_while_away(const WhoView& client, Action action, std::string_view topic) const;
   // Null: every client may do everything.
   [[nodiscard]] const Acl* acl(std::uint16_t listener) const { return of(listener).acl.get(); }
 
@@ -184,7 +184,7 @@ class Access {
   }
   static Login decide_certified(const LoginRequestView& request);
   [[nodiscard]] bool allows_anonymous(const LoginRequestView& request) const;
-  [[nodiscard]] Verdict ask(const Acl* acl, const WhoView& who, Action action,
+  [[nodiscard]] Verdict ask(const Acl* acl, const WhoView& client, Action action,
                             std::string_view topic) const;
   [[nodiscard]] std::string_view topic_of_dead_letter(std::string_view topic) const;
 

@@ -201,38 +201,38 @@ Result<Acl> Acl::parse(std::string_view text) {
 }
 
 template <class Use>
-void Acl::for_each_tree(const WhoView& who, Use use) const {
-  if (who.user.empty()) {
+void Acl::for_each_tree(const WhoView& client, Use use) const {
+  if (client.user.empty()) {
     use(anonymous_);
-  } else if (const auto found = users_.find(who.user); found != users_.end()) {
+  } else if (const auto found = users_.find(client.user); found != users_.end()) {
     use(found->second.own);
     for (const std::uint32_t index : found->second.shared) use(shared_[index]);
   }
-  for (const std::string& role : who.roles)
+  for (const std::string& role : client.roles)
     if (const auto found = roles_.find(role); found != roles_.end()) use(shared_[found->second]);
 }
 
-RuleHits Acl::granted_to(RuleHits hits, const WhoView& who) {
-  if (is_unsafe_name(who.client_id) || is_unsafe_name(who.user))
+RuleHits Acl::granted_to(RuleHits hits, const WhoView& client) {
+  if (is_unsafe_name(client.client_id) || is_unsafe_name(client.user))
     hits.read = hits.write = hits.subscribe = RuleHits::kNoLine;
   return hits;
 }
 
-Verdict Acl::check(const WhoView& who, Action action, std::string_view topic) const {
+Verdict Acl::check(const WhoView& client, Action action, std::string_view topic) const {
   RuleHits hits;
   if (action != Action::subscribe) {
-    patterns_.match(topic, who, hits);
-    hits = granted_to(hits, who);
-    for_each_tree(who, [&](const RuleTree& tree) { tree.match(topic, who, hits); });
+    patterns_.match(topic, client, hits);
+    hits = granted_to(hits, client);
+    for_each_tree(client, [&](const RuleTree& tree) { tree.match(topic, client, hits); });
     return decide(action == Action::publish ? hits.write : hits.read, hits.deny);
   }
   const auto shared = split_shared(topic);
   const std::string_view filter = shared ? shared->filter : topic;
   bool narrowed = patterns_.has_subscribe_rules();
-  patterns_.overlap(filter, who, hits);
-  hits = granted_to(hits, who);
-  for_each_tree(who, [&](const RuleTree& tree) {
-    tree.overlap(filter, who, hits);
+  patterns_.overlap(filter, client, hits);
+  hits = granted_to(hits, client);
+  for_each_tree(client, [&](const RuleTree& tree) {
+    tree.overlap(filter, client, hits);
     narrowed = narrowed || tree.has_subscribe_rules();
   });
   const Verdict readable = decide(hits.read, hits.deny);
@@ -254,17 +254,17 @@ Acl::Place Acl::place_of(std::uint32_t line) const {
   return place;
 }
 
-std::string Acl::rules_left_out(const WhoView& who) const {
-  std::string text = pattern_left_out(who);
-  const bool has_rules = users_.contains(who.user) || !who.roles.empty();
-  if (who.user.empty() || has_rules || anonymous_.empty()) return text;
-  return "User " + quoted(who.user) +
+std::string Acl::rules_left_out(const WhoView& client) const {
+  std::string text = pattern_left_out(client);
+  const bool has_rules = users_.contains(client.user) || !client.roles.empty();
+  if (client.user.empty() || has_rules || anonymous_.empty()) return text;
+  return "User " + quoted(client.user) +
          " has no topic rules: those above the first 'user' line are only for clients without a "
          "user name. Write 'pattern' in place of 'topic' for rules that are for all clients." +
          (text.empty() ? "" : " " + text);
 }
 
-std::string Acl::pattern_left_out(const WhoView& who) const {
+std::string Acl::pattern_left_out(const WhoView& client) const {
   const auto holds = [](std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;
   };
@@ -279,11 +279,11 @@ std::string Acl::pattern_left_out(const WhoView& who) const {
     const bool needs_client = holds(line, "%c") || !shared;
     const bool needs_user = holds(line, "%u") || !shared;
     std::string why;
-    if (needs_client && is_unsafe_name(who.client_id))
-      why = "the client id " + quoted(who.client_id) + " holds + or #, which would match more";
-    else if (needs_user && is_unsafe_name(who.user))
-      why = "the user name " + quoted(who.user) + " holds + or #, which would match more";
-    else if (who.user.empty() && holds(line, "%u"))
+    if (needs_client && is_unsafe_name(client.client_id))
+      why = "the client id " + quoted(client.client_id) + " holds + or #, which would match more";
+    else if (needs_user && is_unsafe_name(client.user))
+      why = "the user name " + quoted(client.user) + " holds + or #, which would match more";
+    else if (client.user.empty() && holds(line, "%u"))
       why = "an anonymous client has no user name";
     if (!why.empty())
       return "Line " + std::to_string(lines.number()) + ", " + quoted(line) +

@@ -1,20 +1,19 @@
-// Who may publish, subscribe and receive what: an ACL file in Mosquitto's syntax, compiled. Empty
-// lines and lines that begin with '#' are skipped; the others are
+// Acl: a compiled ACL file in Mosquitto's syntax, with the rights to publish, subscribe and
+// receive. Empty lines and lines that begin with '#' are skipped. The other lines are
 //   user NAME                                       the rules that follow are NAME's
 //   topic [read|write|readwrite|deny] FILTER        without a kind: readwrite
-//   pattern [read|write|readwrite|deny] FILTER      for everybody; %c client id, %u user name
-// and, which is ours,
+//   pattern [read|write|readwrite|deny] FILTER      for all clients; %c client id, %u user name
+// and, as extensions,
 //   topic subscribe FILTER, pattern subscribe FILTER    narrows what may be subscribed to
-//   role NAME             the rules that follow, patterns too, are for those who have this role
+//   role NAME             the rules that follow, patterns too, apply to clients with this role
 //   group NAME            the same for its members, which are
 //   member NAME           a user of the group, a line each
 //   roles NAME...         the user or the group above has these roles, wherever they are written
-// Topic rules before the first user line are for anonymous clients and nobody else. Order does not
-// matter: a deny rule that matches wins, then a rule that allows; otherwise access is denied. All
-// rules of a client count alike: its own, those of its groups, of its roles, and the patterns.
-// A role has no roles, so there are no cycles.
-// Reads no file itself. An immutable value; any thread may ask. Nothing is allocated, but for names
-// with '/'.
+// Topic rules before the first user line apply only to anonymous clients. Order does not matter: a
+// matching deny rule wins, then a rule that allows. Otherwise access is denied. A client's own
+// rules, those of its groups and roles, and the patterns all have the same priority. Roles cannot
+// be nested, so there are no cycles.
+// Reads no files. Immutable; any thread. A check allocates memory only for names with '/'.
 #pragma once
 
 #include "access/rule_tree.hpp"
@@ -47,26 +46,25 @@ class Acl {
   // held back at delivery. A client with subscribe rules may subscribe only to filters that one of
   // them covers as a whole.
   //
-  // A rule whose first level is a wildcard says nothing of topics that begin with '$'. A pattern
-  // with %u says nothing of anonymous clients. A client id or user name with '/' stands for several
-  // levels. To a client whose client id or user name holds '+' or '#', patterns for everybody allow
-  // nothing, as in Mosquitto; if one that would need the name denies, all is denied.
-  Verdict check(const WhoView& who, Action action, std::string_view topic) const;
+  // A rule whose first level is a wildcard does not match topics that begin with '$'. A pattern
+  // with %u does not apply to anonymous clients. A client id or user name with '/' expands to
+  // several levels. If the client id or user name contains '+' or '#', global patterns allow
+  // nothing, as in Mosquitto. If a deny pattern would need such a name, everything is denied.
+  Verdict check(const WhoView& client, Action action, std::string_view topic) const;
 
   [[nodiscard]] bool has_role(std::string_view name) const { return roles_.contains(name); }
-  // Where a rule stands: "role viewer", "user ann", "pattern"; and its text. For a person.
+  // A rule's section ("role viewer", "user ann", "pattern") and its text, for display.
   struct Place {
     std::string section;
     std::string text;
   };
   [[nodiscard]] Place place_of(std::uint32_t line) const;
-  // Why rules that seem to be for this client are not, in sentences; empty: there are no such
-  // rules. For a person.
-  [[nodiscard]] std::string rules_left_out(const WhoView& who) const;
+  // Explains why rules that seem to apply to this client do not. Empty if there are no such rules.
+  [[nodiscard]] std::string rules_left_out(const WhoView& client) const;
 
  private:
   // The first pattern that allows nothing to this client because of its names.
-  [[nodiscard]] std::string pattern_left_out(const WhoView& who) const;
+  [[nodiscard]] std::string pattern_left_out(const WhoView& client) const;
 
   class Parser;
   struct User {
@@ -78,9 +76,9 @@ class Acl {
 
   // Those of the client, its groups and roles, without the patterns for all clients.
   template <class Use>
-  void for_each_tree(const WhoView& who, Use use) const;
+  void for_each_tree(const WhoView& client, Use use) const;
   // What the patterns for all clients say about this client: see check().
-  static RuleHits granted_to(RuleHits hits, const WhoView& who);
+  static RuleHits granted_to(RuleHits hits, const WhoView& client);
 
   RuleTree anonymous_;
   RuleTree patterns_;

@@ -1,6 +1,6 @@
-// argon2: Argon2id (RFC 9106) of a password, and how much work that is, in the words of its
-// reference implementation: "m=KIB,t=PASSES,p=LANES". Slow on purpose, and needs much memory:
-// never on a core or net thread.
+// argon2: the Argon2id hash (RFC 9106) of a password. The cost is written as in the reference
+// implementation: "m=KIB,t=PASSES,p=LANES". Hashing is deliberately slow and needs a lot of memory,
+// so never call it on a core or net thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -20,7 +20,7 @@ struct Argon2Cost {
   std::uint32_t lanes = 1;
 };
 
-// Bounds for what a line may say: a check takes a second or so and 256 MB at the most.
+// Limits for the cost in a password file: a check takes at most about a second and 256 MB.
 inline constexpr Argon2Cost kArgon2Max{262'144, 50, 16};
 
 Result<Argon2Cost> parse_argon2_cost(std::string_view text);

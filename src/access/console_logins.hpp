@@ -1,7 +1,7 @@
-// ConsoleLogins: decides which codes and tokens (console_pass.hpp) may use the web console. A code
-// that was used is remembered until it would have ended anyway. Wrong codes and tokens are slowed
-// down by a LoginBrake; right ones never wait for it.
-// Pure: time and randomness come in. Owned by node; core thread.
+// ConsoleLogins: decides which codes and tokens (console_pass.hpp) may use the web console. A used
+// code is remembered until it expires. A LoginBrake throttles invalid codes and tokens, but never
+// delays valid ones.
+// Pure: the caller supplies time and randomness. Owned by node; core thread.
 #pragma once
 
 #include "access/console_pass.hpp"
@@ -24,15 +24,15 @@ class ConsoleLogins {
   static constexpr std::int64_t kSessionMs = 12 * 3'600'000;
 
   enum class Refusal : std::uint8_t {
-    unknown,  // No node of this pair has made it.
-    used,     // A code is good once.
-    over,     // Its time is over, or all sessions were ended since.
+    unknown,  // Not issued by a node of this pair.
+    used,     // A code is valid only once.
+    over,     // Expired, or all sessions have been ended since.
     paused,   // Too many wrong ones came from this address.
   };
   template <class T>
   using Answer = tl::expected<T, Refusal>;
 
-  // The keys of console_key(). Passes are signed with the first one, and known by any.
+  // The keys from console_key(). The first one signs passes. Any of them can verify a pass.
   explicit ConsoleLogins(std::vector<std::string> keys) : keys_(std::move(keys)) {}
 
   struct Asked {
@@ -53,8 +53,8 @@ class ConsoleLogins {
   Answer<ConsolePass> find(std::string_view token, std::string_view address,
                            const LoginBrake::Rules&, Instant wall);
 
-  // ---- What the other node of the pair has to know, too.
-  void end_before(Instant wall);  // What was made until then is good no more.
+  // ---- State that is shared with the peer.
+  void end_before(Instant wall);  // Revokes the passes issued until then.
   [[nodiscard]] std::int64_t ended_ms() const { return ended_ms_; }
   void use(std::uint64_t code, std::int64_t ends_at_ms);
   [[nodiscard]] const std::map<std::uint64_t, std::int64_t>& used() const { return used_; }

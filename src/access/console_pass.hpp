@@ -1,7 +1,7 @@
-// ConsolePass: what opens the web console. `tandemqctl console` makes a code, which is good once
-// and for some minutes; the browser gets a token for it. Both are signed texts: a node knows those
-// of the other one because both have the key, also after a failover and a restart. Pure: time, key
-// and randomness come in. Plain values.
+// ConsolePass: a credential for the web console. `tandemqctl console` issues a one-time code that
+// is valid for a few minutes. The browser exchanges it for a token. Both are signed strings. The
+// nodes share the key, so each accepts the other's passes, even after a failover or a restart.
+// Pure: the caller supplies time, key and randomness. Plain values.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ struct ConsolePass {
   std::int64_t made_at_ms = 0;  // Wall time, as the next one.
   std::int64_t ends_at_ms = 0;
   std::int64_t session_ms = 0;  // Of a code: how long the session is going to last.
-  std::uint64_t number = 0;     // Random; a code is known by it when it comes again.
+  std::uint64_t number = 0;     // Random; detects the reuse of a code.
   std::string user;             // The system user that ran `tandemqctl console`.
   bool operator==(const ConsolePass&) const = default;
 };
@@ -29,10 +29,10 @@ inline constexpr std::size_t kConsoleUserSizeMax = 32;  // Bytes; a longer name 
 
 std::string_view name(ConsolePass::Role role);
 
-// Of the secret that both nodes have.
+// Derives the key from the secret that the nodes share.
 std::string console_key(std::string_view secret);
 std::string sign(const ConsolePass& pass, std::string_view key);  // Letters, digits, '-' and '_'.
-// Nothing: it was not signed with this key, or is not a pass. The time is for the caller.
+// Empty if the text is not a pass signed with this key. The caller checks the expiry.
 std::optional<ConsolePass> read_console_pass(std::string_view text, std::string_view key);
 
 }  // namespace tandemq

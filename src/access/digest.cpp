@@ -97,7 +97,7 @@ std::array<char, kSha256Size> HmacSha256::finish() {
   const int done = EVP_MAC_final(context_.get(), raw, &size, out.size());
   ENSURE(done == 1 && size == out.size(), "OpenSSL computes an HMAC");
   const int again = EVP_MAC_init(context_.get(), nullptr, 0, nullptr);
-  ENSURE(again == 1, "OpenSSL begins anew with the same key");
+  ENSURE(again == 1, "OpenSSL restarts an HMAC with the same key");
   return out;
 }
 

@@ -22,7 +22,7 @@ std::string sha512(std::string_view data);
 std::string hmac_sha256(std::string_view key, std::string_view data);
 std::string hmac_sha512(std::string_view key, std::string_view data);
 
-// The same under one key for many messages, each in pieces: the key is worked in once.
+// An HMAC for many messages under one key, which is set up once. Messages are added in pieces.
 class HmacSha256 {
  public:
   explicit HmacSha256(std::string_view key);
@@ -43,7 +43,7 @@ std::string pbkdf2_sha256(std::string_view password, std::string_view salt,
 std::string pbkdf2_sha512(std::string_view password, std::string_view salt,
                           std::uint32_t iterations);
 
-// Takes the same time wherever the two differ. Strings of different sizes are not equal.
+// Compares in constant time. Strings of different sizes are not equal.
 bool equal_in_constant_time(std::string_view left, std::string_view right);
 
 }  // namespace tandemq

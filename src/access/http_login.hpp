@@ -1,11 +1,11 @@
-// http_login: what is asked of auth.http_url about a login, and what its answer means:
+// http_login: the login request that is sent to auth.http_url, and its responses:
 //   {"username":…,"password":…,"clientid":…,"address":"192.0.2.7:50123","listener":"mqtt://…"}
 //   200 {"result":"allow","user":…,"roles":[…]}     user and roles may be missing
 //   200 {"result":"deny","reason":…}                reason may be missing; it is for the log. Any
 //   other answer means that the login could not be checked.
-// HttpLoginCache: answers that were given, under a keyed hash of the question, so that no password
-// is kept. A yes is remembered for a minute, a no shortly.
-// Pure: the time and the key come in. Owned by one thread.
+// HttpLoginCache: caches responses under a keyed hash of the request, so no password is stored. An
+// "allow" is cached for a minute, a "deny" only briefly.
+// Pure: the caller supplies the time and the key. Owned by one thread.
 #pragma once
 
 #include "access/access.hpp"
@@ -33,7 +33,7 @@ class HttpLoginCache {
 
   explicit HttpLoginCache(std::string key) : secret_(std::move(key)) {}  // The key is random.
 
-  // Of everything but the port of the address: another one is another connection.
+  // The cache key covers everything but the client's port, which changes with each connection.
   [[nodiscard]] std::string key_of(const RemoteLogin& login) const;
   [[nodiscard]] const CheckResult* find(const std::string& key, Instant now);  // Null: ask.
   void put(const std::string& key, const CheckResult& result, Instant now);

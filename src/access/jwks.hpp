@@ -24,9 +24,9 @@ using JwtKeys = std::vector<JwtKey>;
 // A token without a kid is tried with each key of its algorithm.
 constexpr std::size_t kJwtKeysMax = 64;
 
-// Keys of a JWK Set that are for something else (encryption, other algorithms) are left out
-// (RFC 7517 section 5); one that is ours and is not sound is an error. So is a file without a key.
-// Errors never quote what could be a secret.
+// Keys in a JWK Set that are for encryption or other algorithms are skipped (RFC 7517 section 5).
+// An invalid key of a supported type is an error, and so is a file without a key. Errors never
+// quote text that could be a secret.
 Result<JwtKeys> parse_jwt_keys(std::string_view text);
 
 }  // namespace tandemq

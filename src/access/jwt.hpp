@@ -1,8 +1,8 @@
 // JSON Web Tokens (RFC 7519), signed, as the password of a CONNECT: the user and the expiry, signed
 // by the holder of the key. Three parts in base64url with dots between them:
 //   {"alg":…,"kid":…} . {"sub":…,"exp":…,"nbf":…,"iss":…,"aud":…} . signature of what is before
-// Pure: the time comes in, the keys are access/jwks's. A key that a token brings with it or points
-// to (jwk, jku, x5c, x5u) is never looked at.
+// Pure: the caller supplies the time and the keys (access/jwks). A key that a token embeds or
+// points to (jwk, jku, x5c, x5u) is ignored.
 #pragma once
 
 #include "access/jwks.hpp"
@@ -33,8 +33,8 @@ struct JwtClaims {
 
 constexpr std::size_t kJwtSizeMax = 8'192;  // Bytes.
 
-// Whether a password is to be taken for a token: three parts in base64url, a header that begins as
-// a JSON object does. Costs little, and says nothing about whether it is a good one.
+// Whether a password looks like a token: three parts in base64url, with a header that begins like a
+// JSON object. This check is cheap and does not validate the token.
 bool looks_like_jwt(std::string_view password);
 
 // The error is a clause for the log and for the client, and quotes nothing of the token.

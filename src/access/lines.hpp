@@ -1,5 +1,5 @@
-// The lines of a password or ACL file that say something: trimmed, numbered from 1, without empty
-// ones and comments. Lives no longer than the text.
+// Iterates over the lines of a password or ACL file, trimmed and numbered from 1. Skips empty lines
+// and comments. Must not outlive the text.
 #pragma once
 
 #include <cstdint>

@@ -1,11 +1,11 @@
-// LoginBrake: makes guessing passwords slow. It counts new guesses that were wrong, by network
-// address (for IPv6 the first 64 bits, which is what one customer has) and by client. After
-// `failures_max` of them the address has that number of places for new guesses. A wrong guess keeps
-// its place for a pause, which doubles with each further one; a right one gives it back at once.
-// Further wrong guesses of one client count for that client alone, so one faulty device does not
-// slow down its neighbours.
+// LoginBrake: slows down password guessing. It counts new wrong guesses by client and by network
+// address (for IPv6 the first 64 bits, a customer's prefix). After `failures_max` of them, the
+// address has that number of slots for new guesses. A wrong guess occupies its slot for a pause
+// that doubles with each further one. A correct guess frees its slot at once. Repeated wrong
+// guesses by one client count only against that client, so one faulty device does not slow down its
+// neighbours.
 // The caller asks only about logins that were not verified before (login_memory.hpp).
-// Pure: the time comes in. Owned by the broker's BrokerContext; core thread.
+// Pure: the caller supplies the time. Owned by BrokerContext; core thread.
 #pragma once
 
 #include "base/time.hpp"

@@ -1,12 +1,11 @@
-// LoginMemory: logins that were verified before, so that none is hashed twice. It keeps a digest of
-// each, HMAC-SHA256 under a random key over user, password and the stored hash, cut to 128 bits; no
-// password and no key ever reaches a disk or a log. A changed password gives another digest, so
-// what was remembered of the old one means nothing any more. Right and wrong ones have tables of
-// their own: wrong logins push out no right one.
-// The standby gets the digests of right logins over the replication link. Both nodes make the key
-// from the secret of the pair and a random salt, and only the salt travels.
-// Pure: the salt comes in. Owned by node, from the promotion on by the broker's BrokerContext; core
-// thread.
+// LoginMemory: a cache of verified logins, so that none is hashed twice. It keeps a digest of each:
+// HMAC-SHA256 under a random key over user, password and stored hash, truncated to 128 bits.
+// Passwords and keys are never written to disk or logged. A password change alters the digest, so
+// old entries no longer match. Successful and failed logins have separate tables, so failures never
+// evict a successful login.
+// The standby receives the digests of successful logins over the replication link. Both nodes
+// derive the key from the pair's secret and a random salt. Only the salt is sent.
+// Pure: the caller supplies the salt. Owned by node, after promotion by BrokerContext; core thread.
 #pragma once
 
 #include "access/digest.hpp"

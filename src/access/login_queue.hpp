@@ -1,7 +1,7 @@
-// LoginQueue: the logins that wait to be checked, and which of them is next: clients with a session
-// that has subscriptions before others, then each network address in turn, then the one that came
-// first. Each fourth turn belongs to the others, so that they get on too. Bounded; one address
-// can fill only half of the room.
+// LoginQueue: orders the logins that wait to be checked. Clients whose session has subscriptions
+// come first. Then network addresses take turns, each in order of arrival. Every fourth turn goes
+// to the other clients, so they do not starve. The queue is bounded, and one address can fill only
+// half of it.
 // Pure. Owned by the broker's Logins; core thread.
 #pragma once
 

@@ -1,5 +1,5 @@
-// password_edit: the text of a password file with one user more, changed or fewer. All other lines
-// stay as they are, comments too. Reads and writes no file.
+// password_edit: adds, changes or removes one user in the text of a password file. All other lines
+// are preserved, including comments. Does no file I/O.
 #pragma once
 
 #include "base/result.hpp"

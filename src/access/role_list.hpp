@@ -1,4 +1,4 @@
-// A list of role names as strangers write it in JSON: a claim of a token, an answer over HTTP.
+// Parses a list of role names from untrusted JSON: a token's claim or an HTTP response.
 #pragma once
 
 #include "access/strict_json.hpp"
@@ -13,7 +13,7 @@ namespace tandemq {
 constexpr std::size_t kRolesMax = 32;         // Of one login: each costs at every check.
 constexpr std::size_t kRoleNameSizeMax = 64;  // Bytes.
 
-// Of an array of texts, or of one text. The error is a clause that goes on after a name.
+// Accepts an array of strings or one string. The error is a clause to append to a name.
 Result<std::vector<std::string>> parse_role_list(const StrictJson& value);
 
 }  // namespace tandemq

@@ -21,36 +21,36 @@ bool begins_with_dollar(std::string_view level) {
 }
 
 // True if the level of a pattern can be filled in for this client.
-bool applies_to(std::string_view level, const WhoView& who) {
-  if (names(level, kClient) && is_unsafe_name(who.client_id)) return false;
-  return !names(level, kUser) || (!who.user.empty() && !is_unsafe_name(who.user));
+bool applies_to(std::string_view level, const WhoView& client) {
+  if (names(level, kClient) && is_unsafe_name(client.client_id)) return false;
+  return !names(level, kUser) || (!client.user.empty() && !is_unsafe_name(client.user));
 }
 
 // True if the level of a pattern becomes several levels for this client.
-bool becomes_several(std::string_view level, const WhoView& who) {
-  return (names(level, kClient) && names(who.client_id, "/")) ||
-         (names(level, kUser) && names(who.user, "/"));
+bool becomes_several(std::string_view level, const WhoView& client) {
+  return (names(level, kClient) && names(client.client_id, "/")) ||
+         (names(level, kUser) && names(client.user, "/"));
 }
 
-std::string filled(std::string_view pattern, const WhoView& who) {
+std::string filled(std::string_view pattern, const WhoView& client) {
   std::string text;
   while (!pattern.empty()) {
     const std::string_view mark = pattern.substr(0, 2);
     const bool is_mark = mark == kClient || mark == kUser;
-    text += !is_mark ? pattern.substr(0, 1) : mark == kClient ? who.client_id : who.user;
+    text += !is_mark ? pattern.substr(0, 1) : mark == kClient ? client.client_id : client.user;
     pattern.remove_prefix(is_mark ? 2 : 1);
   }
   return text;
 }
 
 // True if the level of a pattern, filled in for this client, is the level of the topic.
-bool fills_to(std::string_view pattern, const WhoView& who, std::string_view level) {
+bool fills_to(std::string_view pattern, const WhoView& client, std::string_view level) {
   while (!pattern.empty()) {
     const std::string_view mark = pattern.substr(0, 2);
     const bool is_mark = mark == kClient || mark == kUser;
     const std::string_view part = !is_mark          ? pattern.substr(0, 1)
-                                  : mark == kClient ? who.client_id
-                                                    : who.user;
+                                  : mark == kClient ? client.client_id
+                                                    : client.user;
     if (level.substr(0, part.size()) != part) return false;
     level.remove_prefix(part.size());
     pattern.remove_prefix(is_mark ? 2 : 1);
@@ -83,8 +83,8 @@ void note(RuleHits& rules, RuleKind kind, std::uint32_t line) {
 // once at the most, and the depth is that of the deepest rule.
 class RuleTree::Match {
  public:
-  Match(const RuleTree& tree, const WhoView& who, std::string_view topic, RuleHits& hits)
-      : tree_(tree), who_(who), hits_(hits), is_reserved_(begins_with_dollar(topic)) {
+  Match(const RuleTree& tree, const WhoView& client, std::string_view topic, RuleHits& hits)
+      : tree_(tree), client_(client), hits_(hits), is_reserved_(begins_with_dollar(topic)) {
     visit(kRoot, LevelsView(topic));
   }
 
@@ -100,10 +100,10 @@ class RuleTree::Match {
     if (literal != node.literals.end()) visit(literal->second, rest);
     if (wildcards && node.plus != kRoot) visit(node.plus, rest);
     for (const auto& [pattern, child] : node.templates) {
-      if (!(wildcards || begins_with_dollar(pattern)) || !applies_to(pattern, who_)) continue;
-      if (becomes_several(pattern, who_))
-        visit_filled(child, filled(pattern, who_), all);
-      else if (fills_to(pattern, who_, level))
+      if (!(wildcards || begins_with_dollar(pattern)) || !applies_to(pattern, client_)) continue;
+      if (becomes_several(pattern, client_))
+        visit_filled(child, filled(pattern, client_), all);
+      else if (fills_to(pattern, client_, level))
         visit(child, rest);
     }
   }
@@ -115,7 +115,7 @@ class RuleTree::Match {
   }
 
   const RuleTree& tree_;
-  const WhoView& who_;
+  const WhoView& client_;
   RuleHits& hits_;
   const bool is_reserved_;
 };
@@ -124,8 +124,8 @@ class RuleTree::Match {
 // which the filter's levels so far describe is described by the rule's, too.
 class RuleTree::Overlap {
  public:
-  Overlap(const RuleTree& tree, const WhoView& who, std::string_view filter, RuleHits& hits)
-      : tree_(tree), who_(who), hits_(hits), is_reserved_(begins_with_dollar(filter)) {
+  Overlap(const RuleTree& tree, const WhoView& client, std::string_view filter, RuleHits& hits)
+      : tree_(tree), client_(client), hits_(hits), is_reserved_(begins_with_dollar(filter)) {
     visit(kRoot, LevelsView(filter), true);
   }
 
@@ -145,8 +145,8 @@ class RuleTree::Overlap {
       const bool reachable = level == "+"
                                  ? is_reachable(index, pattern)
                                  : index != kRoot || !is_reserved_ || begins_with_dollar(pattern);
-      if (reachable && applies_to(pattern, who_) && becomes_several(pattern, who_))
-        visit_filled(child, filled(pattern, who_), all, covers);
+      if (reachable && applies_to(pattern, client_) && becomes_several(pattern, client_))
+        visit_filled(child, filled(pattern, client_), all, covers);
     }
   }
 
@@ -169,8 +169,8 @@ class RuleTree::Overlap {
     if (literal != node.literals.end()) visit(literal->second, rest, covers);
     if (wildcards && node.plus != kRoot) visit(node.plus, rest, covers);
     for (const auto& [pattern, child] : node.templates)
-      if ((wildcards || begins_with_dollar(pattern)) && applies_to(pattern, who_) &&
-          !becomes_several(pattern, who_) && fills_to(pattern, who_, level))
+      if ((wildcards || begins_with_dollar(pattern)) && applies_to(pattern, client_) &&
+          !becomes_several(pattern, client_) && fills_to(pattern, client_, level))
         visit(child, rest, covers);
   }
 
@@ -180,8 +180,8 @@ class RuleTree::Overlap {
       if (is_reachable(index, level)) visit(child, rest, false);
     if (node.plus != kRoot) visit(node.plus, rest, covers);
     for (const auto& [pattern, child] : node.templates)
-      if (is_reachable(index, pattern) && applies_to(pattern, who_) &&
-          !becomes_several(pattern, who_))
+      if (is_reachable(index, pattern) && applies_to(pattern, client_) &&
+          !becomes_several(pattern, client_))
         visit(child, rest, false);
   }
 
@@ -194,7 +194,7 @@ class RuleTree::Overlap {
       if (is_reachable(index, level)) visit_all_below(child);
     if (node.plus != kRoot) visit_all_below(node.plus);
     for (const auto& [pattern, child] : node.templates)
-      if (is_reachable(index, pattern) && applies_to(pattern, who_)) visit_all_below(child);
+      if (is_reachable(index, pattern) && applies_to(pattern, client_)) visit_all_below(child);
   }
 
   // A wildcard of the filter does not match a first level with '$' [MQTT-4.7.2-1].
@@ -211,7 +211,7 @@ class RuleTree::Overlap {
   }
 
   const RuleTree& tree_;
-  const WhoView& who_;
+  const WhoView& client_;
   RuleHits& hits_;
   const bool is_reserved_;
 };
@@ -233,14 +233,14 @@ void RuleTree::add_pattern(std::string_view pattern, RuleKind kind, std::uint32_
   if (names(pattern, kUser)) keep_first(deny_by_user_, line);
 }
 
-void RuleTree::match(std::string_view topic, const WhoView& who, RuleHits& hits) const {
-  deny_unsafe(who, hits);
-  Match(*this, who, topic, hits);
+void RuleTree::match(std::string_view topic, const WhoView& client, RuleHits& hits) const {
+  deny_unsafe(client, hits);
+  Match(*this, client, topic, hits);
 }
 
-void RuleTree::overlap(std::string_view filter, const WhoView& who, RuleHits& hits) const {
-  deny_unsafe(who, hits);
-  Overlap(*this, who, filter, hits);
+void RuleTree::overlap(std::string_view filter, const WhoView& client, RuleHits& hits) const {
+  deny_unsafe(client, hits);
+  Overlap(*this, client, filter, hits);
 }
 
 void RuleTree::add(std::string_view filter, bool is_pattern, RuleKind kind, std::uint32_t line) {
@@ -272,10 +272,10 @@ std::uint32_t RuleTree::obtain_child(std::uint32_t parent, std::string_view leve
   return child;
 }
 
-void RuleTree::deny_unsafe(const WhoView& who, RuleHits& hits) const {
-  if (deny_by_client_ != RuleHits::kNoLine && is_unsafe_name(who.client_id))
+void RuleTree::deny_unsafe(const WhoView& client, RuleHits& hits) const {
+  if (deny_by_client_ != RuleHits::kNoLine && is_unsafe_name(client.client_id))
     keep_first(hits.deny, deny_by_client_);
-  if (deny_by_user_ != RuleHits::kNoLine && is_unsafe_name(who.user))
+  if (deny_by_user_ != RuleHits::kNoLine && is_unsafe_name(client.user))
     keep_first(hits.deny, deny_by_user_);
 }
 

@@ -1,5 +1,5 @@
-// The ACL rules of one user, or all patterns, as a tree of topic levels: what a check costs depends
-// on the topic's levels and not on the number of rules. Built once, then read only.
+// RuleTree: the ACL rules of one user, or all patterns, as a tree of topic levels. The cost of a
+// check depends on the topic's levels, not on the number of rules. Built once, then read-only.
 #pragma once
 
 #include <cstddef>
@@ -14,11 +14,11 @@
 
 namespace tandemq {
 
-// Whom a check is about. Lives no longer than the texts.
+// The client whose rights are checked. Must not outlive the strings that it refers to.
 struct WhoView {
   std::string_view client_id;
   std::string_view user;  // Empty: anonymous.
-  // That came with the login; those that the ACL gives to the user are found by its name.
+  // Roles supplied by the login. Roles that the ACL assigns are looked up by user name.
   std::span<const std::string> roles{};
   bool operates = false;       // On behalf of tandemqctl: no rule is about it, see Access::check().
   std::uint16_t listener = 0;  // Number of the listener whose rules hold; 0: those of the node.
@@ -38,7 +38,7 @@ bool is_unsafe_name(std::string_view name);
 
 enum class RuleKind : std::uint8_t { read, write, read_write, subscribe, deny };
 
-// The rules that met a topic: of each kind the first line in the file, or kNoLine.
+// The rules that matched a topic: the first line of each kind in the file, or kNoLine.
 struct RuleHits {
   static constexpr std::uint32_t kNoLine = std::numeric_limits<std::uint32_t>::max();
   std::uint32_t read = kNoLine;
@@ -57,10 +57,10 @@ class RuleTree {
   void add_pattern(std::string_view pattern, RuleKind kind, std::uint32_t line);
 
   // Adds to `hits` every rule that matches the topic.
-  void match(std::string_view topic, const WhoView& who, RuleHits& hits) const;
+  void match(std::string_view topic, const WhoView& client, RuleHits& hits) const;
   // Adds every read and write rule that matches some topic of the filter, and every subscribe and
   // deny rule that matches all of them.
-  void overlap(std::string_view filter, const WhoView& who, RuleHits& hits) const;
+  void overlap(std::string_view filter, const WhoView& client, RuleHits& hits) const;
   [[nodiscard]] bool empty() const { return nodes_.size() == 1; }  // The root.
   [[nodiscard]] bool has_subscribe_rules() const { return has_subscribe_rules_; }
 
@@ -82,7 +82,7 @@ class RuleTree {
   void add(std::string_view filter, bool is_pattern, RuleKind kind, std::uint32_t line);
   std::uint32_t obtain_child(std::uint32_t parent, std::string_view level, bool is_template);
   // Applies to clients whose name must not be put into a pattern, see acl.hpp.
-  void deny_unsafe(const WhoView& who, RuleHits& hits) const;
+  void deny_unsafe(const WhoView& client, RuleHits& hits) const;
 
   std::vector<Node> nodes_;
   // The first deny patterns that name the client id, the user.

@@ -36,7 +36,7 @@ class ScramServer {
   // success or failure the exchange is over and every further step is a failure.
   Reply step(const PasswordFile& passwords, std::string_view client_data);
 
-  // Whose proof comes with the next step, as the client says; empty: nobody's.
+  // The user that the client claims to be, whose proof comes in the next step. Empty: none.
   [[nodiscard]] std::string_view user() const {
     return phase_ == Phase::awaits_final ? std::string_view(entry_.user) : std::string_view{};
   }

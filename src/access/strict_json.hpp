@@ -1,5 +1,5 @@
-// Strict JSON: objects from strangers, of which no two readers may think differently. A name that
-// an object has twice is refused, and so is what is nested deeper than anybody needs.
+// Strict JSON: parses untrusted objects, and refuses input that two parsers could read differently.
+// Duplicate names and excessive nesting are errors.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,6 +1,5 @@
-// VerifyKey: a key that verifies tokens, with its only algorithm. It is never used with another
-// one, whatever a token says: a public key is no secret for HS256. OpenSSL does the work. An
-// immutable value; any thread may use it.
+// VerifyKey: a key that verifies tokens with one fixed algorithm. A token cannot select another
+// algorithm, so a public key is never used as an HS256 secret. Uses OpenSSL. Immutable; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -58,8 +57,8 @@ class VerifyKey {
   Handle key_;          // Of the others.
 };
 
-// True of a public key without the lines around it, as some consoles show it: as a secret it would
-// be public.
+// True for a public key without its PEM header and footer, as some consoles show it. It must not be
+// used as a secret.
 bool is_bare_public_key(std::string_view text);
 
 }  // namespace tandemq
