@@ -33,7 +33,7 @@ std::string string_in(const Json& object, const char* name) {
   return field == nullptr ? std::string() : field->get<std::string>();
 }
 
-// 0 is no revision.
+// 0 means no revision.
 std::uint64_t revision_in(const Json& object, const char* name) {
   const std::string text = string_in(object, name);
   std::uint64_t revision = 0;

@@ -25,7 +25,7 @@ HttpRequest swap_request(const std::string& key, std::uint64_t expected_revision
 HttpRequest strike_request(const std::string& key, std::uint64_t expected_revision, Struck struck);
 HttpRequest authenticate_request(const std::string& user, const std::string& password);
 
-// The server has not done what we asked, or is no etcd: another one may.
+// The server did not carry out the request, or is not etcd. Another endpoint may succeed.
 struct EtcdRefusal {
   std::string why;
   bool needs_token = false;  // Another token may do.

@@ -1,9 +1,10 @@
-// EtcdWitness: the witness as two keys of etcd (etcd_gateway.hpp), over its v3 JSON gateway. The
-// endpoints are tried in turn, beginning with the one that answered last, until one answers or the
-// request's time is over; it counts from the call, whatever waits before it. A request that has not
-// left by then never does. With a user it fetches a token, and another one when that is refused.
-// The io_context is the core's, and outlives it; all of it runs there. Names are resolved by the
-// system, which may take its time: addresses are better.
+// EtcdWitness: the witness as two etcd keys (etcd_gateway.hpp), over the v3 JSON gateway. The
+// endpoints are tried in turn, starting with the one that answered last, until one answers or the
+// request times out. The timeout counts from the call and includes time in the queue. A request
+// that has not been sent by then is never sent. If a user is configured, the witness fetches a
+// token, and a new one when that is refused.
+// Runs on the core's io_context, which must outlive it. The system resolver can be slow, so prefer
+// addresses to host names.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,5 +1,5 @@
-// outlook: what would become of the clients if the other node died now, as a sentence for the
-// operator. It judges as classify() does and changes nothing. Pure values; any thread.
+// forecast: describes for the operator what would happen to clients if the peer died now. It uses
+// the same criteria as classify() and changes nothing. Pure values; any thread.
 #pragma once
 
 #include "failover/machine.hpp"

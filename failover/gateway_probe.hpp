@@ -1,6 +1,6 @@
-// GatewayProbe: asks each of failover.gateway again and again whether it is there, by ICMP echo,
-// and writes down when one has answered. The kernel lets it do so by a ping socket, which needs a
-// group in net.ipv4.ping_group_range, or by a raw socket, which needs CAP_NET_RAW.
+// GatewayProbe: periodically pings each failover.gateway (ICMP echo) and records the replies. It
+// uses a ping socket, which needs a group in net.ipv4.ping_group_range, or a raw socket, which
+// needs CAP_NET_RAW.
 // It decides nothing. Owned by node; the core's io_context and thread.
 #pragma once
 

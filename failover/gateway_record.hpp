@@ -1,7 +1,8 @@
-// GatewayRecord: when the gateways have answered. One that answers is as good as all. What counts
-// is when the answered request was sent. A node whose gateways have answered without a gap since it
-// heard its peer last had a network all that time, so it is the peer that has none (machine.hpp).
-// Asks nobody; pure. Owned by gateway_probe or by the simulator.
+// GatewayRecord: records when the gateways answered. A reply from any one gateway is enough. It
+// counts for the time at which its request was sent. If the gateways have answered without a gap
+// since the last contact with the peer, this node had a network throughout. So it is the peer that
+// has none (machine.hpp).
+// Pure. Owned by gateway_probe or by the simulator.
 #pragma once
 
 #include "base/time.hpp"

@@ -1,11 +1,11 @@
-// Heartbeat: what one node says and knows over the second path: it numbers its datagrams, answers
-// those of the peer, and detects recorded ones that are replayed. The sequence numbers of one
-// incarnation of the peer rise, and what does not answer this incarnation of ours counts for
-// nothing; so a restarted process is accepted when it has answered once.
+// Heartbeat: one node's side of the protocol on the second path. It numbers its datagrams, answers
+// the peer's, and detects replays. Sequence numbers rise within one incarnation of the peer. A
+// datagram counts only if it answers this node's current incarnation. A restarted process is
+// therefore accepted after its first answer.
 //
-// Two times follow. heard_at: a datagram of the peer arrived, so it is running. met_at: its answer
-// is to a datagram sent then, so at that time or later both directions worked; whatever was delayed
-// on the way or in a queue does not make it later.
+// It keeps two times. heard_at: a datagram arrived from the peer, so the peer is running. met_at:
+// this node sent a datagram that the peer answered, so both directions worked then or later. Delays
+// in the network or in a queue do not advance met_at.
 //
 // A primary that has lost its standby asks it to write down that it is outdated, once for each
 // loss; the number of the loss comes back when that is on the disk (README.md, "Without a

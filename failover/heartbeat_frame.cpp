@@ -76,7 +76,7 @@ Result<HeartbeatFrame> HeartbeatCodec::decode(ByteView bytes) {
   frame.outdated = (flags & kOutdated) != 0;
   frame.asks = reader.u64();
   frame.noted = reader.u64();
-  if (flags > (kLeads | kInSync | kOutdated)) return failure("it has flags that nobody knows");
+  if (flags > (kLeads | kInSync | kOutdated)) return failure("it has unknown flags");
   return frame;
 }
 

@@ -109,7 +109,7 @@ void HeartbeatSocket::take(ByteView bytes) {
     return warn("heartbeat: a datagram from " + sender_.address().to_string() +
                 " is not taken: " + taken.error().text);
   if (taken->answers) send();
-  if (taken->counts) callbacks_.heard();
+  if (taken->counts) callbacks_.received();
 }
 
 void HeartbeatSocket::warn(const std::string& sentence) {

@@ -1,5 +1,5 @@
-// HeartbeatSocket: the second path as a socket of UDP: says what the node says of itself every
-// heartbeat.interval_ms and whenever that changes, and gives what comes to the Heartbeat. Other
+// HeartbeatSocket: the UDP socket of the second path. It sends this node's state every
+// heartbeat.interval_ms and on every change, and passes received datagrams to the Heartbeat. Other
 // senders are logged once a minute. It decides nothing.
 // Owned by node; the core's io_context and thread.
 #pragma once
@@ -31,7 +31,7 @@ class HeartbeatSocket {
   struct Callbacks {
     std::function<Instant()> now;
     std::function<Beat()> about_us;
-    std::function<void()> heard;  // The peer; see heartbeat().
+    std::function<void()> received;  // From the peer; see heartbeat().
     std::function<void(const std::string&)> warn;
   };
 

@@ -1,6 +1,5 @@
-// echo: the ICMP packets by which a gateway is asked whether it is there (RFC 792, RFC 4443). The
-// answer repeats the payload: a nonce that is unique on this machine, and the number of the
-// request.
+// icmp_echo: the ICMP packets that ping a gateway (RFC 792, RFC 4443). The reply repeats the
+// payload: a nonce that is unique on this machine, and the number of the request.
 //
 //   u8 type | u8 code 0 | u16 checksum | u16 identifier | u16 sequence | u64 nonce | u64 number
 //

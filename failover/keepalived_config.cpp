@@ -48,7 +48,7 @@ track_file tandemq_claim {
 }
 
 vrrp_instance tandemq {
-    # Nobody begins with the virtual IP. There is no "nopreempt": who claims must get it.
+    # No node starts with the virtual IP. There is no "nopreempt": a node that claims must get it.
     state BACKUP
     interface %interface%
     # The same number on both nodes, and on no other pair in this network.
@@ -56,16 +56,16 @@ vrrp_instance tandemq {
     # The same on both nodes: the role files decide.
     priority 200
 
-    # Every 100 ms who holds the virtual IP says so; once unheard is enough for the other one to
+    # The holder advertises the virtual IP every 100 ms. One missed advert lets the other node
     # take it, because only a node whose role file says 1 listens. The same on both nodes.
     advert_int 0.1
     down_timer_adverts 1
 
     # A client that has missed the move would send to the old node for seconds. So the node that
-    # holds the virtual IP tells the whole network every second.
+    # holds the virtual IP announces it to the whole network every second.
     garp_master_refresh 1
 
-    # To the other node alone, not to the whole network; and heard from it alone.
+    # Adverts are sent only to the other node, and accepted only from it.
     unicast_src_ip %own_address%
     unicast_peer {
         %peer_address%

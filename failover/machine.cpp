@@ -12,8 +12,8 @@ namespace {
 constexpr std::array<std::string_view, 5> kPolicies = {"auto", "heartbeat", "gateway", "fence",
                                                        "manual"};
 
-// Of gateways: in a part of this time after the last contact nobody claims, so that a standby that
-// claims and a primary that goes on alone never do so at once.
+// Gateway policy: a share of the timeout is a margin in which neither node claims. A standby
+// therefore never claims at the same time as its primary continues alone.
 constexpr std::uint32_t kMarginShare = 2;
 
 // The witness is asked often, and the record renewed, once this part of heartbeat.timeout_ms has
@@ -95,10 +95,10 @@ std::optional<Event> classify_orphan(Role role, const Facts& facts, const Settin
 std::optional<Event> classify_follower(Role role, const Facts& facts, const Settings& settings,
                                        Instant now) {
   const Standing& standing = facts.standing;
-  // A connection to a primary that says nothing is none, where somebody acts upon that.
-  const bool hears =
+  // Unless the policy is manual, a connection to a silent primary counts as lost.
+  const bool has_contact =
       settings.policy == FailoverPolicy::manual || !is_silent(facts, settings.silent_ms, now);
-  if (standing.follows && hears) {
+  if (standing.follows && has_contact) {
     if (role == Role::reconciling || role == Role::claiming) return Event::follows;
     if (role == Role::insync && !standing.in_sync) return Event::outdated;
     if (role == Role::syncing && standing.in_sync) return Event::in_sync;
@@ -112,8 +112,7 @@ std::optional<Event> classify_follower(Role role, const Facts& facts, const Sett
 }
 
 // Neither the standby nor the witness has answered in time. Both deadlines count from the sending
-// of the last request that was answered. They end shortly before a standby that hears nothing may
-// claim.
+// of the last answered request. They end shortly before a standby without contact may claim.
 bool is_cut_off(const Facts& facts, const Settings& settings, Instant now) {
   constexpr std::int64_t kBefore_ms = kUnmoved_ms - kRenewalHolds_ms;
   const auto promised_ms = std::max<std::int64_t>(settings.silent_ms, kUnmoved_ms) - kBefore_ms;
@@ -121,8 +120,8 @@ bool is_cut_off(const Facts& facts, const Settings& settings, Instant now) {
          ms_between(facts.witness.renewed_at, now) >= kRenewalHolds_ms;
 }
 
-// A node that is cut off from everything cannot rule out that its standby takes over; nor can who
-// was, for a while, since it heard that one last.
+// A node that is cut off from everything cannot rule out that its standby takes over. The same
+// applies if it was cut off for a while since its last contact with the standby.
 bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instant now) {
   if (settings.policy != FailoverPolicy::gateway || facts.refused) return false;
   if (role != Role::paired && role != Role::stalled) return false;
@@ -207,7 +206,8 @@ Objection objection_to_promote(const Facts& facts, const Settings& settings, Ins
 }
 
 bool needs_fence(Role role, const Facts& facts, const Settings& settings) {
-  // What a witness does not list cannot take over; and who led last ends nobody to lead again.
+  // A node that the witness does not list cannot take over. The node that led last does not fence
+  // its peer to lead again.
   const bool yields = facts.standby_answers || facts.standby_noted;
   const bool is_harmless =
       role == Role::stalled ? yields || settings.witness : settings.witness && facts.witness.own;

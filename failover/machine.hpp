@@ -1,6 +1,6 @@
-// Machine: the failover of one node in one role: the role it has by the rules, and what has to be
-// done now. classify() turns what the shell sees into events; nothing else judges facts. It asks no
-// clock and does nothing.
+// Machine: the failover state machine of one node: its current role and the action that is due.
+// classify() turns the shell's observations into events. No other code evaluates the facts. The
+// machine reads no clock and does no I/O.
 // Owned by PairController; core thread.
 #pragma once
 

@@ -89,7 +89,7 @@ void MemoryWitness::arrive(const std::string& node) {
   clean();
 }
 
-// One after the other, because a callback may ask anew, or let go of its port.
+// One at a time, because a callback may send a new request or destroy its connection.
 void MemoryWitness::answer(const std::string& node) {
   const std::uint64_t last = sent_;
   const bool cut = unreachable_.contains(node);

@@ -15,11 +15,10 @@ namespace tandemq {
 
 class MemoryWitness {
  public:
-  // The way of a node to it. What was sent when it goes arrives all the same, and answers nobody.
+  // A node's connection. If it is destroyed, sent requests still arrive, but get no answer.
   std::unique_ptr<Witness> connect(const std::string& node);
 
-  // Each on its way there, then each on its way back; answers may ask anew, that stays for the next
-  // time.
+  // Delivers all requests, then all answers. New requests from callbacks wait for the next call.
   void deliver();
   void deliver(const std::string& node);
   // The two halves of it, for one node.
@@ -65,7 +64,7 @@ class MemoryWitness {
 
   WitnessEntry entry_;
   std::uint64_t revision_ = 0;
-  std::uint64_t callbacks_ = 0;  // So many there were.
+  std::uint64_t callbacks_ = 0;  // Total so far.
   std::uint64_t sent_ = 0;
   std::deque<Request> requests_;
   std::set<std::string> unreachable_;

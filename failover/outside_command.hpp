@@ -1,8 +1,8 @@
-// OutsideCommand: a program of the operator's that this one starts and waits for, without ever
-// blocking its thread. There is no shell in between: the text of a setting is a program and its
-// arguments, separated by blanks; what needs a shell is written into a script. The program gets
-// /dev/null as its input, none of our descriptors, and a process group of its own; when its time is
-// up, the group is killed. One at a time. Owned by failover's shell; one io_context, one thread.
+// OutsideCommand: runs an operator's program and waits for it without blocking the thread. No shell
+// is involved: the setting is a program and its arguments, separated by spaces. Shell features need
+// a script. The program gets /dev/null as input, none of our descriptors, and its own process
+// group. On timeout the group is killed.
+// One command at a time. Owned by failover's shell; one io_context, one thread.
 #pragma once
 
 #include "base/result.hpp"

@@ -64,7 +64,7 @@ std::string PairController::objection_to_offer(const std::string& reach) const {
   const Facts seen = facts();
   // The offer may have been under way for long, and the peer may have restarted and lead again.
   if (machine_.role() != Role::insync || !seen.standing.in_sync)
-    return "it may lack something, or its peer was told that it may lead";
+    return "it may lack something, or it has allowed its peer to lead";
   if (!reach.empty() && !reaches_more(seen, settings(), reach, view.now))
     return "clients do not reach it any better";
   // If keepalived adds the address on neither node, the nodes must not pass the lead to and fro.

@@ -72,7 +72,7 @@ void PairController::end_offer() {
   dialogue_->watch();
 }
 
-// The witness lists the standby first, then node.state notes it. After that the Feed tells the
+// The witness lists the standby first, then node.state notes it. After that the Feed notifies the
 // standby that it is in sync.
 void PairController::end_admission() {
   const bool asked = dialogue_->want() == WitnessDialogue::Want::admit;

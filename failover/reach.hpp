@@ -1,8 +1,8 @@
-// Reach: how well clients can reach a node, as far as that node sees: whether its interface in
-// their network has a carrier, whether it has the virtual address or could get it, and whether
-// gateways answer there. A primary that clients may not reach offers the lead to its standby and
-// says how well it is off; the standby takes it only if it is better off. So two nodes that see the
-// same do not pass the lead to and fro. Pure.
+// Reach: a node's own view of how well clients can reach it: whether its client interface has a
+// carrier, whether it has or could get the virtual IP, and whether gateways answer there. If
+// clients may be unable to reach the primary, it offers the lead to its standby and includes its
+// Reach. The standby accepts only if its own is better. Two nodes with the same view therefore do
+// not pass the lead back and forth. Pure.
 #pragma once
 
 #include "failover/machine.hpp"

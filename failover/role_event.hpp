@@ -1,6 +1,5 @@
-// RoleEvent: that a node has changed its role, when and why, as `tandemqctl events` shows it, and
-// the lines of the file that keeps them. Names and not numbers, so that a later version, with other
-// roles, still reads them.
+// RoleEvent: a role change with its time and reason, as `tandemqctl events` shows it, and its file
+// format. The file uses names instead of numbers, so a later version with other roles can read it.
 //
 //   tandemq role events 1
 //   CHECKSUM TAB AT TAB TERM TAB FROM TAB EVENT TAB TO TAB WHY [TAB UNSERVED]

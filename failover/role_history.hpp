@@ -1,7 +1,7 @@
-// RoleHistory: the last changes of this node's role, also from before a restart, in the file
-// `role.events` of data.dir. A change is one short write and is not forced to the disk: a power
-// loss may cost the last ones, and a takeover never waits for them. A damaged file is logged, and
-// written again with its valid lines; nothing that fails here keeps a node from anything.
+// RoleHistory: keeps this node's recent role changes across restarts, in data.dir/role.events. Each
+// change is one short write without a sync. A power loss may lose the last ones, but a takeover
+// never waits for them. A damaged file is logged and rewritten with its valid lines. Errors here
+// never stop the node.
 // Owned by node; core thread.
 #pragma once
 

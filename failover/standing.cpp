@@ -95,7 +95,7 @@ std::string_view sentence_of(Objection objection) {
       return "This node has no data, and the other node, which may have them, has not answered: "
              "start that one first.";
     case Objection::alone:
-      return "The primary may have gone on alone since this node heard it last: acknowledged "
+      return "The primary may have gone on alone since the last contact: acknowledged "
              "messages may be missing.";
     case Objection::older:
       return "The witness knows of a newer term: acknowledged messages are missing.";

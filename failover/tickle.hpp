@@ -1,7 +1,7 @@
-// wake: a client that is idle does not notice that its broker's address has moved; it would at its
-// next keep-alive, minutes later. A bare ACK in the name of its old connection makes its kernel say
-// where that one stands, this machine knows of no such connection and resets it, and the client
-// connects anew at once. Built here; waker.hpp sends them. Pure values.
+// tickle: builds tickle ACKs, which tickler.hpp sends. An idle client would not notice a moved
+// address until its next keep-alive, minutes later. A bare ACK on its old connection makes its
+// kernel reply with the current sequence numbers. This machine does not know the connection and
+// resets it, so the client reconnects at once. Pure values.
 #pragma once
 
 #include "base/four_tuple.hpp"

@@ -23,8 +23,8 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds kAddressEvery{20};
 constexpr std::chrono::seconds kAddressMax{30};  // Then no client is woken.
-// The neighbours learn where the address is when it has just come: whoever answers before that
-// answers to the old machine, and the kernel of a client answers twice a second at the most.
+// Neighbours need a moment to learn that the address has moved. Earlier replies go to the old
+// machine, and a client's kernel replies at most twice a second.
 constexpr milliseconds kSettle{40};
 constexpr milliseconds kRounds[] = {milliseconds(600), milliseconds(2'000)};  // And again.
 // 100,000 a second: a burst that a network card and our own core thread do not feel.

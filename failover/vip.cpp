@@ -76,7 +76,7 @@ Result<void> check_file(const char* key, const std::string& path) {
   if (!path.starts_with('/'))
     return failure(named(key, path) + "expected a whole path, the same as in keepalived.conf");
   const std::string folder = fs::path(path).parent_path().string();
-  std::error_code ignored;  // What cannot be looked at is no folder to us.
+  std::error_code ignored;  // An inaccessible folder counts as missing.
   if (fs::is_directory(folder, ignored)) return {};
   return failure(named(key, path) + "there is no folder " + folder +
                  "; make it and give it to the user of tandemqd (systemd does for /run/tandemq), "

@@ -1,11 +1,10 @@
-// Vip: what this node says about the virtual IP, and whether the address is here. keepalived moves
-// it; the role file tells keepalived of this machine whether it may hold it ("1") or not ("0"), the
-// claim file how much more than a primary it bids ("50" to outbid one that hangs, "-50" to let
-// a new one have the address, else "0"). Both are replaced by
-// rename, so that keepalived reads the old one or the new one. Neither is forced to a disk: they
-// belong into the runtime directory, which is memory and empty after a boot, and that means "0".
-// Vip decides nothing and adds or removes no address. Files and the kernel's list of addresses;
-// any one thread.
+// Vip: writes the files that keepalived reads, and checks whether the virtual IP is on this
+// machine. keepalived moves the address. The role file says whether this machine may hold it ("1")
+// or not ("0"). The claim file adjusts the priority: "50" to outbid a hung primary, "-50" to yield
+// to a new one, otherwise "0". Both files are replaced atomically by rename. Neither is synced:
+// they belong in the runtime directory, which is in memory and empty after a boot. A missing file
+// means "0".
+// Vip decides nothing, and never adds or removes an address. Any one thread.
 #pragma once
 
 #include "base/result.hpp"

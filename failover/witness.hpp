@@ -1,11 +1,10 @@
-// Witness: the third place that decides what two nodes cannot decide between them (I4, I5): one
-// record, changed only by compare-and-swap on its revision. Every read is linearizable. A witness
-// that is full takes no new record, but it still deletes: so that of the heir (heir_of()) stands
-// beside each record from the beginning, and to strike one of the two out is a change too. It never
-// throws and never blocks.
-// Owned and called by node, on the core thread; callbacks come on that thread too, each once, and
-// never within read() or swap(). To stop is to destroy it, which a callback may do: those that
-// still wait are dropped, and a swap that was sent may yet be done.
+// Witness: the third party that decides what two nodes cannot decide alone (I4, I5). It holds one
+// record, changed only by compare-and-swap on its revision. Every read is linearizable. A full
+// witness refuses writes but still deletes. Each record is therefore stored together with the
+// heir's record (heir_of()), and deleting one of the two is also a change. Never throws or blocks.
+// Owned by node; core thread. Each callback runs once on that thread, never within read() or
+// swap(). To stop the witness, destroy it; a callback may do so. Pending callbacks are then
+// dropped, but a swap that was sent may still take effect.
 #pragma once
 
 #include "failover/witness_record.hpp"

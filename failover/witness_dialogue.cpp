@@ -223,7 +223,7 @@ void WitnessDialogue::take(const WitnessOutcome& outcome, Instant now) {
     const bool in_vain = asked_.swaps && !asked_.writes && conflict->entry == entry_;
     know(conflict->entry, now);
     if (!in_vain || verdict_ != Verdict::pending) return take_conflict();
-    full_ = false;  // There may be room by now: the next swap writes, and tells.
+    full_ = false;  // There may be space by now. The next swap tries a write to find out.
     return refuse(kFull);
   }
   know(std::get<WitnessDone>(outcome).entry, now);
@@ -233,8 +233,8 @@ void WitnessDialogue::take(const WitnessOutcome& outcome, Instant now) {
   if (asked_.wish == wishes_) verdict_ = Verdict::done;
 }
 
-// What can be had by striking out is asked for next. A standby that has only heard nothing waits
-// for longer first: its primary, which cannot renew, may live (see machine.cpp).
+// If deleting a record achieves the goal, that is requested next. A standby whose only evidence is
+// silence waits longer first: its primary cannot renew, but may be alive (see machine.cpp).
 void WitnessDialogue::take_full() {
   full_ = looks_ = true;
   if (!asked_.swaps || verdict_ != Verdict::pending || asked_.wish != wishes_) return;

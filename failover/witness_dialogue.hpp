@@ -1,10 +1,10 @@
-// WitnessDialogue: what this node wants of the witness, what it asks for that, and what follows
-// from the answers. One request is under way at a time. A swap whose outcome is unknown is asked
-// again until one is done: no read ends the doubt (see WitnessUnknown). Deadlines count from the
-// sending of a request, so that what the witness knows never ends before what this node believes.
-// A leader writes only what has changed, what a witness that was restored from a backup has
-// forgotten, and renewals while it misses its standby: etcd keeps every revision.
-// It sends nothing and asks no clock. Owned by PairController; core thread.
+// WitnessDialogue: turns this node's goal into requests to the witness, and evaluates the answers.
+// One request is in flight at a time. A swap with an unknown outcome is retried until one
+// completes, because a read cannot settle it (see WitnessUnknown). Deadlines count from the sending
+// of a request, so they never end earlier at the witness than on this node.
+// etcd keeps every revision, so a leader writes only in three cases: the record has changed, a
+// witness restored from a backup has lost it, or the standby is missing and a renewal is due.
+// It sends nothing and reads no clock. Owned by PairController; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -29,7 +29,7 @@ class WitnessDialogue {
     claim,      // To lead, in a new term.
     hold,       // The record of its leadership, as it is.
     admit,      // Its standby in sync.
-    alone,      // Nobody but itself.
+    alone,      // Only this node listed.
     release,    // To be waited for no more.
     establish,  // A record where there is none that is of use.
   };
@@ -47,8 +47,9 @@ class WitnessDialogue {
     bool forced = false;     // The operator answers for what may be missing.
     bool pair_here = false;  // See claim() of witness_record.hpp.
     bool peer_dead = false;  // A renewal that is seen now is older than its end.
-    // By the primary of this term, which is alive and serves nobody in it until it is told that
-    // nothing was claimed. So what stands there is read first, and without an answer none is.
+    // The primary of this term has offered the lead. It is alive, and serves no clients in this
+    // term until it learns that no claim was made. So the record is read first. If that read gets
+    // no answer, no claim is made.
     std::optional<Term> offered = std::nullopt;
     bool operator==(const Claim&) const = default;
   };
@@ -139,7 +140,7 @@ class WitnessDialogue {
 
   bool knows_ = false;
   WitnessEntry entry_;
-  std::uint64_t damaged_revision_ = 0;  // Of what is no record.
+  std::uint64_t damaged_revision_ = 0;  // Revision of a value that is not a valid record.
   Instant unmoved_since_ = Instant::never();
   Instant answered_at_;
   Instant renewed_at_;

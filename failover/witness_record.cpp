@@ -151,7 +151,7 @@ std::string witness_text(const WitnessRecord& record) {
 
 Result<WitnessRecord> parse_witness_record(std::string_view text) {
   const Json json = parse_json(text).value_or(Json());
-  if (!json.is_object()) return failure(damaged_text("it is no JSON object"));
+  if (!json.is_object()) return failure(damaged_text("it is not a JSON object"));
   const auto format = json.find("format");
   if (format == json.end() || !format->is_number_unsigned() || *format == 0U)
     return failure(damaged_text("its \"format\" is missing or wrong"));

@@ -78,8 +78,8 @@ class Feed {
   [[nodiscard]] const Hello& standby_hello() const { return link_.hello(); }
   // In async the standby is too far behind: publishers are to be slowed.
   [[nodiscard]] bool is_lagging() const;
-  // The log is needed from here on, as far as replication.log_bytes_max allows, and so many bytes
-  // more: as many as a snapshot weighs, until the standby also has the log behind it. Otherwise a
+  // The first record that is needed. The log is kept up to replication.log_bytes_max plus an
+  // allowance: the size of a snapshot, until the standby also has the log after it. Otherwise a
   // standby that gets a snapshot while clients write would need another one each time.
   [[nodiscard]] Lsn needed_from() const { return stream_.needed_from(); }
   [[nodiscard]] std::uint64_t log_allowance() const { return stream_.snapshot().log_allowance(); }

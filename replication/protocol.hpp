@@ -180,8 +180,8 @@ struct HandOver {
   bool operator==(const HandOver&) const = default;
 };
 
-// What the standby should know of the moment, and no log holds: the clients of the primary, by
-// their numbers. What is lost is no harm; the next connection begins with all of them.
+// Transient state for the standby that is not in the log: the primary's clients, by number. Losing
+// a frame is harmless, because the next connection begins with the full list.
 struct Ephemeral {
   bool begins = false;  // Those of before are gone.
   std::vector<std::pair<std::uint64_t, FourTuple>> opened;

@@ -58,8 +58,8 @@ class SiteFeed {
 
   [[nodiscard]] const Status& status() const { return status_; }
   [[nodiscard]] Lag lag(Instant now) const;  // Reads a record.
-  // The log is needed from here on, as far as replication.log_bytes_max allows, and so many bytes
-  // more.
+  // The first record that is needed. The log is kept up to replication.log_bytes_max plus an
+  // allowance.
   [[nodiscard]] Lsn needed_from() const;
   [[nodiscard]] std::uint64_t log_allowance() const { return holds_log_ ? snapshot_.bytes : 0; }
   // Nothing is kept for it any more.

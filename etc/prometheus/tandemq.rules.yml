@@ -74,7 +74,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.pair }}: {{ $labels.instance }} hears nothing on the second path"
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} receives nothing on the second path"
           description: >-
             The nodes are connected, but only by replication.listen. Check the second network, its
             firewall, and heartbeat.listen and heartbeat.peer on both nodes: tandemqctl config show

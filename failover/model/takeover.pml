@@ -1,4 +1,4 @@
-/* Who leads, with a witness: two nodes, one record that changes by compare-and-swap, and a world in
+/* Failover with a witness: two nodes, one record that changes by compare-and-swap, and a world in
  * which a message may be late or lost, a process may die and a machine may lose its power.
  *
  * Left out, because no safety rests on it (invariant I3): clocks, promises, heartbeats. So a node
@@ -7,7 +7,7 @@
  * A record is `written` when it survives the process, and `flushed` when it survives the machine. A
  * revision is `fresh` as long as the witness stands there.
  *
- * Proven: whoever leads has every record that was ever acknowledged, and no term has two leaders.
+ * Proven: the leader has every record that was ever acknowledged, and no term has two leaders.
  * Each macro that `check` names breaks one rule; then spin must find how that ends.
  */
 #ifndef RECORDS
@@ -42,7 +42,7 @@ typedef Record {
   byte term;
   byte primary;
   byte insync; /* A set of nodes, */
-  bit boot[2]; /* and in which life of the machine each of them was. */
+  bit boot[2]; /* and in which boot of the machine each of them was. */
 }
 
 typedef Swap {
@@ -67,7 +67,7 @@ typedef Node {
   bool mine;    /* What stands at the witness is what this node has sent last. */
   byte wanted;  /* The `insync` of that. */
   mtype commits;
-  bool lost;    /* The standby was: nobody is admitted before this node has been alone. */
+  bool lost;    /* The standby was lost: none is admitted before this node has been alone. */
   bool listed;  /* The witness may list the standby. */
   byte barrier; /* What the standby must have before. */
   byte learned; /* What the standby has acknowledged. */
@@ -83,7 +83,7 @@ byte sent;      /* By the primary. */
 byte back;      /* What the standby has acknowledged of it. */
 bit hello_boot; /* Of the standby. */
 
-byte made; /* So many records. */
+byte made; /* The number of records. */
 byte acknowledged;
 byte power_cuts;
 byte leader_of[TERMS + 1];
@@ -103,7 +103,7 @@ inline clear(s) {
 }
 
 /* What can change nothing any more is as good as lost: it finds another revision, or has been done,
- * and nobody waits for the answer. */
+ * and no node waits for the answer. */
 inline tidy() {
   i = 0;
   do
@@ -224,7 +224,7 @@ inline succeed(n, term_now) {
   node[n].wanted = 0
 }
 
-/* Nobody has answered, so it reads. What does not stand there may still come. */
+/* No answer came, so it reads. What does not stand there may still come. */
 inline look(n) {
   if
   :: node[n].mine -> succeed(n, witness.term)
@@ -237,7 +237,7 @@ inline look(n) {
      :: else
      fi
 #endif
-  :: else -> forget(n); drop(n) /* Somebody else leads, or nobody; if it is a claim, it asks again. */
+  :: else -> forget(n); drop(n) /* Another node leads, or none; if it is a claim, it asks again. */
   fi;
   node[n].fresh = node[n].role == leads
 }
@@ -310,7 +310,7 @@ end:
        node[me].fresh = true;
        send_swap(me, CLAIM_TERM, CLAIMED(me), witness.boot[other]) }
 
-  /* ---- It leads: it makes records, hears the standby, and acknowledges what is committed. */
+  /* ---- It leads: it makes records, reads confirmations, and acknowledges what is committed. */
   :: d_step { LEADS && made < RECORDS ->
        printf("node %d makes record %d\n", me, made);
        node[me].written = node[me].written | BIT(made);
@@ -320,7 +320,7 @@ end:
        fi;
        made++ }
   :: d_step { LEADS && up[me] && node[me].learned != back ->
-       printf("node %d hears what the standby has\n", me);
+       printf("node %d learns what the standby has\n", me);
        node[me].learned = back }
   :: d_step { COMMITS(alone) && !HOLDS(acknowledged, ENOUGH(me)) ->
        printf("node %d acknowledges, alone\n", me);
@@ -355,7 +355,7 @@ end:
        printf("node %d sends a removal\n", me);
        send_swap(me, node[me].led, BIT(me), 0) }
   :: d_step { COMMITS(unsure) && !node[me].listed && node[me].lost ->
-       printf("node %d goes on alone, nobody is listed\n", me);
+       printf("node %d goes on alone, no standby is listed\n", me);
        node[me].commits = alone;
        node[me].lost = false;
        node[me].barrier = 0 }
@@ -426,7 +426,7 @@ end:
        tidy() }
   :: d_step { swaps[s].sent && swaps[s].done && swaps[s].last &&
               node[swaps[s].from].swap == waits ->
-       printf("node %d hears that it is done\n", swaps[s].from);
+       printf("node %d learns that it is done\n", swaps[s].from);
        who = swaps[s].from;
        term = swaps[s].record.term;
        fresh = swaps[s].fresh;
