@@ -25,7 +25,7 @@ inline constexpr CommandArgument kAclTestArguments[] = {
      false,
      0,
      {},
-     "The user; without it that of --client if it is connected, else nobody."},
+     "The user. By default the user of --client if it is connected, otherwise anonymous."},
     {"client",
      CommandArgument::Kind::option,
      CommandArgument::Type::text,

@@ -21,7 +21,7 @@ struct AdminCall {
   std::optional<SocketPeer> peer{};  // None: the kernel did not say, or it came by the console.
   std::string user{};                // Of a session of the web console,
   std::string console{};             // and from where: "192.0.2.7:50123".
-  std::string command{};             // As it is called; what is no command, the path.
+  std::string command{};             // The command's name, or the path if it is unknown.
   Json arguments = Json::object();   // Without what may be a secret, see arguments_for_audit().
   std::string error{};               // A sentence; empty: it was done, or its stream has begun.
 };

@@ -64,7 +64,7 @@ inline constexpr CommandArgument kTopicArguments[] = {word("topic", "The topic."
 inline constexpr CommandArgument kFilterArguments[] = {word("filter", "A topic filter.")};
 inline constexpr CommandArgument kPeekArguments[] = {
     kClient, number("limit", kAny, "The largest number of messages; 10 by default."),
-    number("skip", kAny, "Leave out so many at the front.")};
+    number("skip", kAny, "Skip this many messages first.")};
 inline constexpr CommandArgument kPublishArguments[] = {
     word("topic", "The topic."),
     maybe_word("payload", "The payload; without it an empty one."),

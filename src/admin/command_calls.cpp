@@ -48,8 +48,8 @@ void answer_json(httplib::Response& response, int status, const Json& body) {
   response.set_content(json_text(body) + "\n", kJsonType);
 }
 
-CommandCalls::CommandCalls(CommandHandlers handlers, CallReport told, const Terms& terms)
-    : handlers_(std::move(handlers)), told_(std::move(told)), terms_(terms) {
+CommandCalls::CommandCalls(CommandHandlers handlers, CallReport report_call, const Terms& terms)
+    : handlers_(std::move(handlers)), report_call_(std::move(report_call)), terms_(terms) {
   for (const Command& command : commands()) {
     const bool rows = command.answer != Command::Answer::record;
     if (!is_for_broker(command)) continue;
@@ -65,7 +65,7 @@ void CommandCalls::answer(const httplib::Request& request, httplib::Response& re
 }
 
 void CommandCalls::report(AdminCall call) const {
-  if (told_) told_(std::move(call));
+  if (report_call_) report_call_(std::move(call));
 }
 
 std::string CommandCalls::refuse(httplib::Response& response, int status,

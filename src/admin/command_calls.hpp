@@ -39,7 +39,7 @@ class CommandCalls {
     Refuse refuse;
   };
 
-  CommandCalls(CommandHandlers handlers, CallReport told, const Terms& terms);
+  CommandCalls(CommandHandlers handlers, CallReport report_call, const Terms& terms);
 
   // `call` names the caller.
   void answer(const httplib::Request& request, httplib::Response& response, AdminCall call,
@@ -55,7 +55,7 @@ class CommandCalls {
   std::string refuse(httplib::Response& response, int status, const std::string& why) const;
 
   const CommandHandlers handlers_;
-  const CallReport told_;
+  const CallReport report_call_;
   const Terms terms_;
   std::atomic<int> streams_{0};
 };

@@ -1,5 +1,5 @@
-// console_callbacks: what the web console asks of the node: who may use it. Plain values; the ports
-// are called on threads of the HTTP server, several at a time.
+// console_callbacks: the web console calls these to check access with the node. Plain values. The
+// callbacks run concurrently on the threads of the HTTP server.
 #pragma once
 
 #include <cstdint>

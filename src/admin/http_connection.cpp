@@ -220,7 +220,7 @@ void HttpEngine::answer_request(HttpConnection& connection,
     bool closed = false;
     if constexpr (requires { this->process_request(stream, true, closed, prepare); }) {
       this->process_request(stream, true, closed, prepare);
-    } else {  // 0.18 does not ask the stream who is at its ends.
+    } else {  // 0.18 does not get the addresses from the stream.
       std::string peer;
       std::string own;
       int port = 0;

@@ -66,7 +66,7 @@ Result<Address> resolve(const std::string& text) {
     return address;
   }
   if (inet_pton(AF_INET6, parsed->host.c_str(), &six) != 1)
-    return failure("'" + text + "': HOST is no IP address");
+    return failure("'" + text + "': HOST is not an IP address");
   auto* in6 = reinterpret_cast<sockaddr_in6*>(&address.storage);
   in6->sin6_family = AF_INET6;
   in6->sin6_addr = six;

@@ -1,7 +1,7 @@
 // HttpServer: what a node answers over HTTP, with or without TLS. For machines: /metrics for
 // Prometheus, /health/live, /health/ready and /health/primary for load balancers and keepalived,
-// /status; one request a connection, on a few threads. With a token it answers who has it (RFC
-// 6750), and others in what load balancers ask, /health; 401 is the rest. For people: the web
+// /status; one request a connection, on a few threads. If a token is set (RFC 6750), requests
+// without it get 401, except for /health, which load balancers use. For people: the web
 // console (console_visit.hpp), on threads of its own, so that machines never wait for a browser. It
 // knows nothing of brokers: the answers come in as ports. Owned by node. They are called on the
 // server's own threads, several at a time.

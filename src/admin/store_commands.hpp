@@ -15,8 +15,7 @@ inline constexpr CommandArgument kBackupArguments[] = {arguments::path_word(
 inline constexpr CommandArgument kRestoreArguments[] = {
     arguments::path_word("folder", "The folder of the backup."),
     arguments::path("data_dir", true, "The data.dir that gets the store."),
-    arguments::path("archive", false,
-                    "Go on with the records that stand in this store.archive_dir."),
+    arguments::path("archive", false, "Roll forward with the records in this store.archive_dir."),
     arguments::text(
         "until",
         "With --archive: up to this time, as 2026-11-21T10:00:00Z or in milliseconds since 1970; "

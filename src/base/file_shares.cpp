@@ -8,7 +8,7 @@ namespace {
 // Logs, folders and lock of the store, loops, listeners, the peer, the witness: about 40. Some more
 // for administration, HTTP logins, a backup.
 constexpr std::uint64_t kOthers = 60;
-constexpr std::uint64_t kPart = 400;  // One file in so many, for tables and for newcomers.
+constexpr std::uint64_t kPart = 400;  // Tables and new connections each get 1/kPart of the files.
 constexpr std::uint64_t kPartMin = 32;
 constexpr std::uint64_t kPartMax = 4'096;
 constexpr std::uint64_t kClientsMin = 16;

@@ -1,6 +1,6 @@
 // Mailbox: values from many threads to one, drained whole. The first value put into an empty
 // mailbox calls `wake`, so the receiver is woken once a batch. It never blocks and never drops:
-// put() tells the sender when it is over its bound, and the sender then stops reading its source.
+// put() reports when the mailbox is over its limit, and the sender then stops reading its source.
 // put() from any thread; drain() from the owner only.
 #pragma once
 

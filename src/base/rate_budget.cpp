@@ -13,7 +13,7 @@ void RateBudget::fill(Instant now) {
   const std::int64_t passed_ms = ms_between(filled_at_, now);
   filled_at_ = now;
   if (rate_ == 0 || passed_ms <= 0) return;
-  // What is missing comes in so many milliseconds; comparing those keeps the product small.
+  // Compare with the milliseconds needed to refill, which keeps the product small.
   const std::int64_t missing = kOne * rate_ - parts_;
   parts_ = passed_ms > missing / rate_ ? kOne * rate_ : parts_ + passed_ms * rate_;
 }

@@ -72,7 +72,7 @@ class Ring {
 
  private:
   static constexpr std::uint32_t kKeptWhenEmpty = 32;
-  static constexpr std::size_t kNear = 128;  // Moving so many elements costs next to nothing.
+  static constexpr std::size_t kNear = 128;  // Moving this many elements costs next to nothing.
 
   [[nodiscard]] std::size_t slot_of(std::size_t i) const {
     return (head_ + i + (i < gap_at_ ? 0 : gap_)) & (capacity_ - 1);
@@ -157,7 +157,7 @@ class Ring {
   std::uint32_t head_ = 0;
   std::uint32_t size_ = 0;
   std::uint32_t gap_at_ = 0;  // The gap is before this element;
-  std::uint32_t gap_ = 0;     // so many slots, mostly none.
+  std::uint32_t gap_ = 0;     // its size in slots, usually 0.
 };
 
 }  // namespace tandemq

@@ -1,7 +1,7 @@
 // Reader and Writer: big-endian fields of a byte string, as MQTT, our log and our replication
 // frames use them. The Reader is sticky: after the first field that does not fit, everything it
 // returns is zero or empty and ok() is false, so a parser reads all fields and asks once. Neither
-// ever throws or reads outside its view. Owner: whoever holds it; not shared between threads.
+// ever throws or reads outside its view. Not shared between threads.
 #pragma once
 
 #include <cstddef>

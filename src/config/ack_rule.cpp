@@ -24,7 +24,7 @@ Result<CommitLevel> parse_ack_level(std::string_view text) {
   for (const CommitLevel level : kOffered)
     if (name(level) == text) return level;
   return failure("'" + std::string(text) +
-                 "' is no level: expected memory, local, standby or standby_flushed");
+                 "' is not a level: expected memory, local, standby or standby_flushed");
 }
 
 Result<AckRule> parse_ack_rule(std::string_view text) {
@@ -45,7 +45,7 @@ Result<AckRule> parse_ack_rule(std::string_view text) {
   if (parts.about != "topic")
     return refused("expected 'topic FILTER' or 'user NAME' behind the level");
   if (!is_rule_filter(rule.name))
-    return refused("'" + rule.name + "' is no topic filter" +
+    return refused("'" + rule.name + "' is not a topic filter" +
                    (rule.name.empty() ? "; for every topic set it on the listener" : ""));
   return rule;
 }

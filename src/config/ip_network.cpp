@@ -52,7 +52,7 @@ bool is_loopback(const IpAddress& address) {
 
 Result<IpNetwork> parse_ip_network(const std::string& text) {
   const auto refused = [&](const std::string& why) {
-    return failure("'" + text + "' is no address and no network, such as 192.0.2.10 or " +
+    return failure("'" + text + "' is not an address or a network, such as 192.0.2.10 or " +
                    "10.0.0.0/8: " + why);
   };
   const std::size_t slash = std::min(text.find('/'), text.size());

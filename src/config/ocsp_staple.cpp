@@ -69,7 +69,7 @@ Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate
   const Basic basic(OCSP_response_get1_basic(response.get()), OCSP_BASICRESP_free);
   ERR_clear_error();
   OCSP_SINGLERESP* const answer = basic ? find_answer(basic.get(), certificate) : nullptr;
-  if (answer == nullptr) return refused("is no answer about the certificate of the listener");
+  if (answer == nullptr) return refused("is not a response for the certificate of the listener");
   ASN1_GENERALIZEDTIME* from = nullptr;
   ASN1_GENERALIZEDTIME* until = nullptr;
   const int verdict = OCSP_single_get0_status(answer, nullptr, nullptr, &from, &until);

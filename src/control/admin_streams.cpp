@@ -137,7 +137,7 @@ void AdminStreams::take_packet(StreamBuffer& buffer, const mqtt::Packet& packet)
       buffer.put(StreamEnd{"A filter was refused: " + std::string(name(reason)) + "."});
 }
 
-// The broker hears of it with the next batch; until then the id stays taken.
+// The broker gets the event with the next batch. Until then the id stays in use.
 void AdminStreams::close(ConnectionId id) {
   subscribers_.erase(id);
   runner_.post([this, id](Primary& primary, Instant now) {

@@ -142,7 +142,7 @@ void AuditLog::write_batch() {
   torn_ = written > whole;
   unwritten_ += foretold;
   lose(lost, "it cannot be written: " + why);
-  if (config_.to != "stderr" && file_ >= 0) ::close(std::exchange(file_, -1));  // Anew next time.
+  if (config_.to != "stderr" && file_ >= 0) ::close(std::exchange(file_, -1));  // Reopen later.
 }
 
 void AuditLog::write_journal(const Json& fields) {

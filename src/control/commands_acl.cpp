@@ -54,32 +54,32 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
   if (question.takes_connection && session != nullptr) question.user = session->user_name;
   if (question.takes_connection && connection != nullptr)
     question.roles = connection->login_details().roles;
-  WhoView who{question.client_id, question.user, question.roles};
-  if (connection != nullptr) who.listener = connection->origin->listener_number;
+  WhoView client{question.client_id, question.user, question.roles};
+  if (connection != nullptr) client.listener = connection->origin->listener_number;
   const auto& listeners = context.policy.config.listeners;
   if (!question.listener.empty()) {
     const ListenerConfig* named = find_listener(context.policy.config, question.listener);
     if (named == nullptr)
       return failure("No listener is '" + question.listener +
                      "'. Name one by its port or its URL, as 'tandemqctl config show' lists them.");
-    who.listener = static_cast<std::uint16_t>(named - listeners.data() + 1);
+    client.listener = static_cast<std::uint16_t>(named - listeners.data() + 1);
   }
-  if (who.listener == 0 && context.policy.access->rules_differ())
+  if (client.listener == 0 && context.policy.access->rules_differ())
     return failure("The listeners have different rules: name one with --listener=PORT.");
-  const Acl* const acl = context.policy.access->acl(who.listener);
-  const Verdict verdict = context.policy.access->check(who, question.action, question.topic);
+  const Acl* const acl = context.policy.access->acl(client.listener);
+  const Verdict verdict = context.policy.access->check(client, question.action, question.topic);
   Json json{{"allowed", verdict.allowed}};
   if (!question.user.empty()) json["user"] = question.user;
   if (!question.roles.empty()) json["roles"] = joined_roles(question.roles);
-  if (context.policy.access->rules_differ() && who.listener > 0) {
-    const std::string& url = listeners[who.listener - 1U].url;
+  if (context.policy.access->rules_differ() && client.listener > 0) {
+    const std::string& url = listeners[client.listener - 1U].url;
     json["listener"] = url.substr(0, url.find('?'));
   }
   if (acl == nullptr) {
     json["why"] =
         "There is no auth.acl_file: every client may publish and subscribe to everything.";
   } else if (verdict.line == 0) {
-    const std::string left_out = acl->rules_left_out(who);
+    const std::string left_out = acl->rules_left_out(client);
     json["why"] = "No rule allows it." + (left_out.empty() ? "" : " " + left_out);
   } else {
     const Acl::Place place = acl->place_of(verdict.line);

@@ -108,7 +108,7 @@ Lsn first_since(const Store& store, Lsn first, Lsn last, Instant since) {
   return first;
 }
 
-// The next ones, not decoded yet: a store in memory lets nobody write while it is read.
+// Reads the next records without decoding them: an in-memory store blocks writes while it is read.
 std::vector<std::string> read_records(const Store& store, Lsn from) {
   std::vector<std::string> records;
   const auto read = store.read(from, [&](Lsn, ByteView bytes) {

@@ -44,16 +44,16 @@ Result<void> ControlService::start() {
   CommandCallbacks callbacks{parts_.runner, *streams_};
   add_callbacks(callbacks);
   CommandHandlers handlers = make_command_handlers(callbacks);
-  CallReport told;
+  CallReport report_call;
   if (audit_log_.active()) {
-    told = [this](AdminCall&& call) {
+    report_call = [this](AdminCall&& call) {
       call.at = parts_.clock.now();
       audit_log_.put(std::move(call));
     };
   }
-  start_http(handlers, told);
-  admin_server_ =
-      std::make_unique<AdminServer>(config_.admin_socket, std::move(handlers), std::move(told));
+  start_http(handlers, report_call);
+  admin_server_ = std::make_unique<AdminServer>(config_.admin_socket, std::move(handlers),
+                                                std::move(report_call));
   if (auto started = admin_server_->start(); !started) return started;
   const bool is_default = config_.admin_group == Config{}.admin_group;
   if (const auto given = give_to_group(config_.admin_socket, config_.admin_group, is_default);

@@ -14,16 +14,16 @@ namespace tandemq {
 
 class Archiver {
  public:
-  // As Archive; the ports are called by the archiver's thread.
+  // See Archive. The callbacks run on the archiver's thread.
   Archiver(std::string folder, const Store& store, const Position& end,
            Archive::Callbacks callbacks);
   ~Archiver();  // As stop().
   Archiver(const Archiver&) = delete;
   Archiver& operator=(const Archiver&) = delete;
 
-  // Archives what the log has come to hold, if that does not take long, and ends the thread.
+  // Archives the remaining records, unless that takes long, and ends the thread.
   void stop();
-  // The log must keep everything behind it.
+  // The log must keep all records after this one.
   [[nodiscard]] Lsn archived() const { return archive_.synced_lsn(); }
 
  private:

@@ -1,7 +1,7 @@
-// Clock: where Instants come from. Runs with the kernel's boot clock, which never steps and counts
-// while the machine sleeps. It is the time of the log: it starts with the time of the wall clock
-// and is not affected when that is set, so sessions and messages expire by elapsed time. node.state
-// keeps how much it is ahead; a standby goes by its primary.
+// Clock: the source of Instants, in log time. It runs on the kernel's boot clock, which never steps
+// and keeps counting during suspend. It starts at wall time and ignores later changes of the wall
+// clock, so sessions and messages expire by elapsed time. node.state stores the offset. A standby
+// follows its primary's clock.
 // Owned by node; any thread may ask.
 #pragma once
 

@@ -1,8 +1,7 @@
-// Committer: the writer thread, the only one that writes the log. It takes whatever has come,
-// writes it in order, forces it to the disk once for all of it (group commit), and says how far the
-// log is committed; then the core lets out what waited for it. The tables have a thread of their
-// own. Owned by node; the methods are for the core thread, the ports are called by the writer
-// thread.
+// Committer: the only thread that writes the log. It writes all pending records in order, syncs
+// once for all of them (group commit), and reports the committed position. The core then releases
+// the outputs that waited. The tables have their own thread.
+// Owned by node. The core thread calls the methods. The callbacks run on the writer thread.
 #pragma once
 
 #include "base/mailbox.hpp"
@@ -34,7 +33,7 @@ class Committer {
     // Every record up to these is with the operating system, and on the disk.
     std::function<void(Lsn written, Lsn flushed)> progress;
     std::function<void()> tables_written;  // The changes are in the store; the tables' thread.
-    // The log keeps this record and those behind it; null: as it likes.
+    // The log must keep this record and all later ones. Optional.
     std::function<Lsn()> archived = nullptr;
     // The same for a standby, as far as replication.log_bytes_max and its allowance (see Feed)
     // allow.
@@ -55,10 +54,10 @@ class Committer {
   // a peer, ten times a second.
   void set_flush(bool each_batch);
   void reclaim() { tables_.reclaim(); }
-  // Writes what has come, forces it to the disk, and ends the threads.
+  // Writes and syncs the pending records, and ends the threads.
   void stop();
 
-  // What has come and is not committed, bytes. The core stops taking events when it is too much.
+  // Bytes submitted but not yet committed. Above a limit, the core stops taking events.
   [[nodiscard]] std::uint64_t backlog_bytes() const { return backlog_bytes_.load(); }
 
  private:

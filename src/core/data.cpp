@@ -193,7 +193,7 @@ Result<NodeState> take_unused(const Config& config, const NodeState& old, spdlog
   return fresh;
 }
 
-// Who this node is; the data of another node or cluster are not touched.
+// Loads this node's identity. The data of another node or cluster are not touched.
 Result<NodeState> open_node_state(const Config& config, spdlog::logger& log,
                                   const std::function<void(const std::string&)>& progress) {
   auto found = read_node_state(config.data_dir);

@@ -1,5 +1,5 @@
-// Data: what a node finds in its data.dir: the store, the State that was recovered from it, and
-// what the node knows of itself, as Node takes them over. Owner: main until then.
+// Data: the contents of data.dir: the store, the State recovered from it, and node.state. Owned by
+// main until Node takes it over.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,6 +1,6 @@
-// DiskGuard: watches the room on the disk of data.dir, for RocksDB ends the process on a full one.
-// Below store.low_bytes nothing new is taken; the log still grows by what must go on, and for the
-// last of it there is a file whose room can be given back.
+// DiskGuard: watches the free space on the disk of data.dir, because RocksDB ends the process when
+// the disk is full. Below store.low_bytes, nothing new is accepted. Essential records still grow
+// the log, so a reserve file can be released as a last resort.
 // Owned by node; core thread.
 #pragma once
 
@@ -26,7 +26,7 @@ Result<void> check_disk_floor(const Config& config);
 
 class DiskGuard {
  public:
-  // `low` is called whenever it changes; `reclaim` is called now and then while it is so.
+  // `low` is called when space becomes low or recovers, `reclaim` periodically while it is low.
   DiskGuard(asio::io_context& io, const Config& config, std::function<void(bool)> low,
             std::function<void()> reclaim);
 

@@ -1,7 +1,7 @@
-// Gate: the waiting room between a step and the world. An output that depends on a record stays
-// here until that record is committed at the level that the output asks for; then all outputs of
-// that level up to it leave, in order. It decides nothing else, and nothing is ever taken back
-// (PostgreSQL's syncrep queue and Tarantool's limbo are the models).
+// Gate: holds back outputs until they may be sent. An output that depends on a record waits until
+// that record is committed at the level that the output requires. Then all outputs of that level up
+// to it are released in order. The gate decides nothing else and never withdraws an output. It is
+// modelled on PostgreSQL's syncrep queue and Tarantool's limbo.
 // Owned by the role object; core thread.
 #pragma once
 
@@ -19,12 +19,12 @@ class Gate {
  public:
   // `outputs` depend on the record at `lsn`; lsns never fall. Takes the content.
   void hold(Lsn lsn, CommitLevel level, Outputs& outputs);
-  // Appends what may leave now, of the lesser levels first: an output that has waited for more than
-  // those before it on its connection stays behind them.
+  // Appends the outputs that may be sent now, lower levels first. An output that waited for a
+  // higher level than earlier ones on its connection stays behind them.
   void release(const Committed& committed, std::vector<Outputs>& out);
 
   [[nodiscard]] std::size_t held_count() const;  // Batches.
-  // The first record on which an output waits at this level; UINT64_MAX: nobody does.
+  // The first record on which an output waits at this level; UINT64_MAX: none.
   [[nodiscard]] Lsn awaited(CommitLevel level) const;
   [[nodiscard]] const Committed& released() const { return released_; }
 

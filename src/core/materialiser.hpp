@@ -1,6 +1,7 @@
-// Materialiser: takes what is alive from the State to the tables, late, so that a message which is
-// acknowledged soon is never put there. A round collects the changes between two batches, waits
-// until their position is settled, goes to the store, and is followed by the next one.
+// Materialiser: copies live data from the State to the tables. It does so with a delay, so a
+// message that is acknowledged quickly is never written there. A round collects the changes between
+// two batches, waits until their position is settled, and passes them to the store. Rounds do not
+// overlap.
 // It writes nothing itself. Owned by the role object; core thread.
 #pragma once
 

@@ -34,15 +34,15 @@ class Primary {
   // The first batch: TermStart, then takes over what the State holds, see Broker::start().
   void start(Instant now);
   void step(Event&& event, Instant now);
-  void tick(Instant now);  // Lets happen what is due: keep-alives, expiries, delayed wills.
+  void tick(Instant now);  // Runs due timers: keep-alives, expiries, delayed wills.
   [[nodiscard]] Instant next_due() const;
 
   // Ends the batch. The record, if there is one, must be appended to the log; its outputs wait.
-  // What nothing waits for, such as acknowledgements of receivers, may ride with a later record,
-  // 10 ms at the most, unless `at_once`.
+  // Unless `at_once` is set, changes that no output waits for, such as acknowledgements from
+  // receivers, may be deferred to a later record for up to 10 ms.
   std::optional<Record> seal(Instant now, bool at_once = true);
-  // Nothing happens by itself, and nothing is sealed: another one may lead from here. Outputs
-  // leave.
+  // While set, no timer runs and nothing is sealed, so the peer can lead from this position.
+  // Outputs are still released.
   void rest(bool rests) { rests_ = rests; }
   // How far the log is durable, at each level.
   void committed(const Committed& committed);
@@ -74,7 +74,7 @@ class Primary {
   Materialiser materialiser_;
   Term term_;
   Position position_;
-  Instant draft_until_ = Instant::never();  // When what rides must be sealed.
+  Instant draft_until_ = Instant::never();  // Deadline for sealing deferred changes.
   bool rests_ = false;
   std::vector<Outputs> ready_;
 };

@@ -1,8 +1,8 @@
-// Runner: the core thread's work while this node leads. It drains events in batches, lets the
-// Primary step over them, carries its records and table changes to the committer and the feed, its
-// questions to the body reader, and its outputs to the sinks that own the connections. It decides
-// nothing about MQTT; only this thread calls the Primary. Before lead() it has none, and says so.
-// Owned by node; the core's io_context, but for put_events() and post(), which any thread may call.
+// Runner: the core thread's loop while this node leads. It drains events in batches and passes them
+// to the Primary. It forwards records and table changes to the committer and the feed, read
+// requests to the body reader, and outputs to the sinks that own the connections. It decides
+// nothing about MQTT. Only this thread calls the Primary, and there is none before lead().
+// Owned by node; the core's io_context. Any thread may call put_events() and post().
 #pragma once
 
 #include "base/mailbox.hpp"
@@ -33,7 +33,7 @@ class Runner {
   // An owner of connections: a hub, or administration. Called on the core thread.
   struct Sink {
     std::function<void(Outputs&&)> carry_out;
-    std::function<void(std::size_t)> events_taken;  // So many of its events are worked through.
+    std::function<void(std::size_t)> events_taken;  // Reports how many events were processed.
   };
 
   // The role, once its TermStart is on the disk. All of it outlives the Runner's work.
@@ -68,7 +68,7 @@ class Runner {
   void put_answer(PasswordChecked answer);
   // `otherwise` is called in its place by a node that does not lead.
   void post(Closure closure, std::function<void()> otherwise = nullptr);
-  // Followers at other sites need the log from here on, and so many bytes more: see SiteLogSender.
+  // Keeps the log from `from` on for followers, with `allowance` extra bytes: see SiteLogSender.
   void keep_log(Lsn from, std::uint64_t allowance) {
     site_allowance_ = allowance;  // Before what it belongs to.
     site_followed_ = from;
@@ -129,7 +129,7 @@ class Runner {
   CommitTimer commit_timer_{timings_.commit_ns};
   std::vector<std::size_t> owed_;  // By sink: processed events that are not reported yet.
   bool owes_ = false;
-  // The last ones: their threads call what stands above.
+  // Declared last, because their threads use the members above.
   std::optional<Committer> committer_;
   std::optional<BodyReader> body_reader_;
 };

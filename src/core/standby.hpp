@@ -1,7 +1,7 @@
-// Standby: the role of the node that follows. It keeps the same log as the primary and a State that
-// is warm, so that promotion scans and loads nothing; its tables lag as the primary's do, and never
-// run ahead of what is settled. It says hello, follows, and names what only the shell
-// (pair/log_receiver) can do: cutting a tail, taking a snapshot, writing a term down.
+// Standby: the role of the node that follows. It keeps the same log as the primary and a warm
+// State, so promotion scans and loads nothing. Its tables lag like the primary's and never pass the
+// settled position. It sends Hello and follows the log. It asks the shell (pair/log_receiver) to
+// truncate a tail, receive a snapshot or persist a term.
 // Never serves a client, never leads. Pure; core thread.
 #pragma once
 
@@ -52,17 +52,17 @@ class Standby {
   Standby(State& state, const Config& config, const Position& end, Lsn tables_at, Term term_seen);
 
   // ---- The link to the primary.
-  // Who this node is; what the log says of it is filled in here.
+  // `about_us` identifies this node. The fields that describe the log are filled in here.
   [[nodiscard]] Hello connected(Hello about_us, Instant now);
   void disconnected();
   void take(Frame&& frame, Instant now);
-  // As the frame of that name, said on another path: what is still on its way on this link was sent
-  // before, and means nothing any more.
+  // Like the frame of that name, but received on another path. Frames still in transit on this link
+  // are older and are ignored.
   void outdated();
   void tick(Instant now);
   [[nodiscard]] Instant next_due() const;
 
-  // ---- The leadership moves by plan.
+  // ---- Planned switchover.
   void ask_to_lead();  // Only of a primary that is followed.
   void decline(const std::string& why);
 
@@ -89,7 +89,7 @@ class Standby {
   [[nodiscard]] Instant heard_at() const { return heard_at_; }  // The primary; zero: never.
   // The primary has said so, and may have gone on since if the link is lost.
   [[nodiscard]] bool in_sync() const { return in_sync_; }
-  // What is here is not what the log says: it must not lead.
+  // The local data do not match the log, so this node must not lead.
   [[nodiscard]] bool differs() const { return wants_snapshot_; }
   [[nodiscard]] bool wants_flush() const { return follower_.wants_flush(); }
   // Before a promotion, when the writer has finished: what is left to write to the tables, if

@@ -39,9 +39,10 @@ CommandFailure failure_of(int status, const std::string& body) {
   constexpr int kBadRequest = 400;
   constexpr int kNotFound = 404;
   const Result<Json> answer = parse_json(body);
-  const bool told = answer && answer->is_object() && answer->contains("error");
-  std::string text = told ? (*answer)["error"].get<std::string>()
-                          : "The broker answered with HTTP status " + std::to_string(status) + ".";
+  const bool has_error = answer && answer->is_object() && answer->contains("error");
+  std::string text = has_error
+                         ? (*answer)["error"].get<std::string>()
+                         : "The broker answered with HTTP status " + std::to_string(status) + ".";
   const bool usage = status == kBadRequest || status == kNotFound;
   return {usage ? CommandFailure::Kind::usage : CommandFailure::Kind::refused, std::move(text)};
 }

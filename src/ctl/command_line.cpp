@@ -204,7 +204,7 @@ Result<void> check(const Request& request) {
   return check_arguments(*request.command, request.arguments);
 }
 
-// Takes out what is no command's.
+// Extracts the options that are common to all commands.
 Request take_common(std::vector<Option>& options) {
   Request request;
   std::vector<Option> others;

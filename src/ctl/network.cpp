@@ -19,7 +19,7 @@ namespace {
 
 constexpr unsigned kByteBits = 8;
 
-// 4 or 16 bytes as the kernel has them; empty: it is no address.
+// 4 or 16 bytes in network order. Empty if the address is invalid.
 std::string bytes_of(const std::string& address) {
   std::array<char, sizeof(in6_addr)> bytes{};
   if (::inet_pton(AF_INET, address.c_str(), bytes.data()) == 1)

@@ -14,7 +14,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::string_view kRules =
-    "# Who may publish and subscribe, in the syntax of Mosquitto's ACL files. Every user may do\n"
+    "# Rights to publish and subscribe, in Mosquitto's ACL syntax. Every user may do\n"
     "# everything until you replace this line.\n"
     "pattern readwrite #\n";
 

@@ -13,7 +13,7 @@ constexpr std::size_t kGathered = 1'000;  // Rows whose columns are made to fit 
 std::string Printer::take(std::string_view line, Instant now) {
   Result<Json> value = parse_json(line);
   if (!value || !value->is_object()) {
-    error_ = "The broker sent a line that is no JSON object.";
+    error_ = "The broker sent a line that is not a JSON object.";
     return {};
   }
   if (value->contains("error")) {

@@ -44,7 +44,7 @@ class ExportCount {
   std::array<std::uint64_t, std::variant_size_v<Line>> counts_{};
 };
 
-// Takes over what is no line of the export; true if it was that.
+// Consumes a line that is not part of the exported data. Returns true if it was such a line.
 bool take_remark(std::string_view line, std::string& error) {
   const bool error_line = line.starts_with(R"({"error":)");
   if (!error_line && !line.starts_with(R"({"left_out":)")) return false;

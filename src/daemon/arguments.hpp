@@ -1,5 +1,5 @@
-// Arguments: what the command line of tandemqd asks for, and the answer to what is no broker's
-// work. Prints nothing: main does. Never throws.
+// Arguments: the parsed command line of tandemqd, and the output for options that do not start a
+// broker. main prints that output. Never throws.
 #pragma once
 
 #include "base/result.hpp"

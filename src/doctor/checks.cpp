@@ -225,12 +225,13 @@ void check_peer(const Facts& facts, Report& report) {
   if (!runs(facts)) return;
   if (facts.peer_connected) return report.ok("the other node at " + peer + " is connected");
   if (facts.phase == kNobodyLeads) return report.ok("the other node at " + peer + " answers");
-  const bool told = !facts.peer_problem.empty();
+  const bool has_problem = !facts.peer_problem.empty();
   report.error(
       "the other node at " + peer + " is not connected" +
-      (told ? ": " + facts.peer_problem
-            : std::string(": check that tandemqd is running there, and that its firewall allows " +
-                          peer)));
+      (has_problem
+           ? ": " + facts.peer_problem
+           : std::string(": check that tandemqd is running there, and that its firewall allows " +
+                         peer)));
 }
 
 void check_pair(const Facts& facts, Report& report) {

@@ -44,7 +44,7 @@ struct BridgeFacts {
 struct KernelFacts {
   std::optional<std::uint64_t> accept_queue;  // net.core.somaxconn
   std::optional<std::uint64_t> tracked;       // Connections that the firewall knows,
-  std::optional<std::uint64_t> tracked_max;   // at most so many.
+  std::optional<std::uint64_t> tracked_max;   // and their limit.
   std::optional<std::uint64_t>
       tracks_others;  // nf_conntrack_tcp_loose: also those begun elsewhere.
 };
@@ -60,12 +60,12 @@ struct Facts {
   std::string own_version;
   bool leads = false;
   std::string failover_role;  // "paired"; empty: there is no peer.
-  std::string phase;          // "nobody leads"; of a standby.
+  std::string phase;          // A standby's replication.phase in the status.
   std::string waits;          // What it lacks, and which command decides; empty: it does not wait.
   bool in_sync = false;
   bool outdated = false;
   std::string obstacle;         // Why it could not serve clients; empty: it could, or does.
-  std::uint64_t files_max = 0;  // It may open so many; 0: not known.
+  std::uint64_t files_max = 0;  // Limit on open files; 0: not known.
   std::uint64_t connections = 0;
   std::uint64_t connections_max = 0;      // 0: not known.
   std::uint64_t connections_refused = 0;  // For lack of places, since it leads.
@@ -75,7 +75,7 @@ struct Facts {
   std::vector<std::string> full_queues;  // The fullest ones; each with whose it is, and since when.
   std::optional<bool> vip_here;          // On this machine.
   std::uint64_t idle_sessions = 0;       // Without their client for kIdle;
-  std::uint64_t idle_messages = 0;       // so many messages wait in them,
+  std::uint64_t idle_messages = 0;       // the messages queued in them,
   std::string idle_client;               // most of them for this one.
   std::optional<std::vector<std::string>>
       problems;                               // That go on, with what to do; none: not known.

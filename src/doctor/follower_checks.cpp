@@ -15,7 +15,7 @@ void check_followed(const Facts& facts, Report& report) {
   if (facts.leads)
     return report.ok("this node was promoted, and the site that it has followed does not lead");
   if (!facts.peer_connected)
-    return report.error("this node follows nobody: " + facts.peer_problem +
+    return report.error("this node is not following a primary: " + facts.peer_problem +
                         "; if the other site is lost, 'tandemqctl promote' makes this node lead");
   if (!facts.in_sync)
     return report.warning("this node has not caught up with the site that it follows");

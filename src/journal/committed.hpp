@@ -32,7 +32,7 @@ class Committed {
   std::array<Lsn, kCommitLevels> up_to_;
 };
 
-// The first record on which an output waits at a level other than the node's; UINT64_MAX: nobody.
+// The first record on which an output waits at a level other than the node's; UINT64_MAX: none.
 struct Awaited {
   Lsn local = UINT64_MAX;
   Lsn written = UINT64_MAX;

@@ -10,8 +10,8 @@
 
 namespace tandemq {
 
-// Gathers small fields, so that the string they go to grows once for many of them. All has arrived
-// there when the life of this ends, not before.
+// Buffers small fields, so that the target string grows once for many of them. The string is
+// complete only after the writer is destroyed.
 class StagedWriter {
  public:
   explicit StagedWriter(Writer& out) : out_(out) {}

@@ -18,7 +18,7 @@ Frame cut_frame(ByteView input, std::uint32_t size_max) {
   if (!reader.ok()) return {};
   if ((first >> 4U) == 0) return {FrameStatus::malformed};  // Type 0 is forbidden (2.1.2).
 
-  // Not Reader::variable_u32(): here a length that is cut off is no error, it needs more bytes.
+  // Not Reader::variable_u32(): here a truncated length only means that more bytes are needed.
   std::size_t length = 0;
   for (unsigned i = 0; i < 4; ++i) {
     const std::size_t byte = reader.u8();

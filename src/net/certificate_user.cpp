@@ -12,7 +12,7 @@
 namespace tandemq {
 namespace {
 
-// A NUL that hides the rest of a name is no text of MQTT either.
+// A NUL could hide the rest of a name. It is not valid in an MQTT string either.
 std::string text_of(const ASN1_STRING* string) {
   unsigned char* bytes = nullptr;
   const int size = ASN1_STRING_to_UTF8(&bytes, string);

@@ -83,7 +83,7 @@ class Hub {
   [[nodiscard]] const HubCounters& counters() const { return counters_; }
 
   void carry_out(Outputs&& outputs);
-  void events_taken(std::size_t count);  // The core has worked through so many.
+  void events_taken(std::size_t count);  // The core has processed `count` events.
   void set_limits(const ListenerLimits& limits);
 
  private:

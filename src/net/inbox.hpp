@@ -18,8 +18,8 @@ namespace tandemq {
 
 class PublishGate;
 
-// Bytes of a CONNECT. The largest will and as much again for names, password and properties; what
-// strangers may have us keep is no more.
+// Maximum size of a CONNECT: the largest will, and as much again for names, password and
+// properties. An unauthenticated client cannot make the broker buffer more.
 inline constexpr std::uint32_t kConnectSizeMax = 131'072;
 
 class Inbox {

@@ -169,7 +169,7 @@ int TlsContext::Callbacks::staple(SSL* connection, void* context) {
   return SSL_TLSEXT_ERR_OK;
 }
 
-// 0: the ticket is no good; 2: it is, and the client gets a new one.
+// Returns 0 for an invalid ticket, and 2 for a valid one. The client then gets a new ticket.
 int TlsContext::Callbacks::with_ticket_key(SSL* connection, unsigned char* name, unsigned char* iv,
                                            EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac, int encrypt) {
   const auto* context =

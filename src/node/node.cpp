@@ -313,9 +313,9 @@ void Node::wait_until_gone() {
   runner_.run([](Primary& primary, Instant now) {
     primary.broker().disconnect_clients(now, primary.effects());
   });
-  const bool told = !pair_ || pair_->has_released() ||
-                    clock_.now() >= stop_at_.plus_ms(kWitnessToldMs - kGoodbyeMaxMs);
-  const bool gone = server_->connections() == 0 && told;
+  const bool released = !pair_ || pair_->has_released() ||
+                        clock_.now() >= stop_at_.plus_ms(kWitnessToldMs - kGoodbyeMaxMs);
+  const bool gone = server_->connections() == 0 && released;
   if (gone || clock_.now() >= stop_at_) return io_.stop();
   stop_timer_.expires_after(kGoodbyePoll);
   stop_timer_.async_wait([this](const asio::error_code& error) {

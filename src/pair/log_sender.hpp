@@ -50,7 +50,7 @@ class LogSender {
   void take(PeerConnector::Link link, Hello&& hello);
   // Once a batch of the runner.
   void replicate(Instant now);
-  // This node has called the peer while it led: the answer tells whether it still may.
+  // This node has called the peer while leading. The answer shows whether it may still lead.
   void call(const PeerConnector::Link& link, Hello&& about_us);
 
   [[nodiscard]] bool has_link() const { return link_ != nullptr; }

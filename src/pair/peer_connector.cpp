@@ -148,7 +148,7 @@ void PeerConnector::dial_later() {
   });
 }
 
-// A process that dies may close its connections before its listener: the next answer tells.
+// A dying process may close its connections before its listener. The next attempt detects that.
 void PeerConnector::dial_now() {
   dial_after_ = kDialSoon;
   if (dialling_) return;

@@ -25,7 +25,7 @@
 
 namespace tandemq {
 
-// Who this node says it is on a new connection, with the secret at `index`.
+// The identity that this node presents on a new connection, with the secret at `index`.
 Channel::Identity make_identity(const Config& config, const std::vector<std::string>& secrets,
                                 std::size_t index, Entropy& entropy);
 // A follower at another site proves another secret than a standby, so neither can be taken for the

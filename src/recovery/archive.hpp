@@ -1,11 +1,11 @@
-// Archive: a copy of the whole log in a folder, in segments (recovery/segment.hpp), for a restore
-// up to a point in time. It copies from the store whatever it lacks, so it never stands in the way
-// of a commit: if the folder cannot be written, that is logged and tried again, and meanwhile the
-// log keeps what is missing (synced_lsn()). It deletes nothing; old segments are the operator's.
+// Archive: a copy of the whole log in a folder of segments (recovery/segment.hpp), for
+// point-in-time restore. It copies missing records from the store, so it never delays a commit. If
+// the folder cannot be written, the error is logged and the copy is retried. Meanwhile the log
+// keeps the missing records (synced_lsn()). Deleting old segments is left to the operator.
 //
-// After a restore, or a loss of power that took the end of the log, the log goes on otherwise than
-// what was archived. A new segment begins where the two part. The folder superseded-MS, named by
-// the time of that, keeps the whole history up to then: archive_at() finds it for a later restore.
+// After a restore, or a power loss that cut off the end of the log, the log diverges from the
+// archive. A new segment begins at that point. The folder superseded-MS, named after the time of
+// the divergence, keeps the whole earlier history. archive_at() finds it for a later restore.
 // Owned by core/archiver, its thread; synced_lsn() is for any thread.
 #pragma once
 
@@ -40,7 +40,7 @@ class Archive {
   // True: there is more to copy at once. After trouble it is false, and a later call tries again.
   bool advance();
 
-  // The log may forget what is not behind it; 0 until the archive has found its own end.
+  // The log may be trimmed up to this record. 0 until the archive has found its own end.
   [[nodiscard]] Lsn synced_lsn() const { return synced_.load(); }
 
  private:

@@ -85,7 +85,7 @@ Result<Backup> read_backup(const std::string& folder) {
   const Result<std::string> text = read_file(path);
   if (!text) return failure(folder + " holds no backup: " + text.error().text);
   const Json json = parse_json(*text).value_or(Json());
-  if (!json.is_object()) return failure(path + " cannot be understood: it is no JSON object");
+  if (!json.is_object()) return failure(path + " cannot be understood: it is not a JSON object");
   if (const std::uint64_t format = number_of(json, "format"); format != kBackupFormat)
     return failure(path + " is of format " + std::to_string(format) + ", which is not known; " +
                    std::to_string(kBackupFormat) + " is");

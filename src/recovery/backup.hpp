@@ -1,12 +1,12 @@
-// Backup: a copy of a store in a folder of its own, taken while the broker serves, and proven by
-// recovering from it before it is called one.
+// Backup: a copy of a store in its own folder, taken while the broker is running. A backup is
+// complete only after a test recovery from it has succeeded.
 //
 //   DIR/store/        the copy; shares files with the original where the file system allows it
 //   DIR/backup.json   written last: without it the folder holds no backup
 //     format, created_at (ms), node, version, position {term, term_node, lsn, chain}, sessions,
 //     messages, digest
 //
-// The thread that calls it, which waits; the store's owner goes on writing.
+// Blocks the calling thread. The store's owner keeps writing.
 #pragma once
 
 #include "base/result.hpp"

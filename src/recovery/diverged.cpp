@@ -31,7 +31,7 @@ bool is_data(std::string_view name) {
   return name.starts_with(kDataPrefix);
 }
 
-// The two numbers; nothing if it is no name of this folder.
+// The two numbers in the name. Empty if the name has another form.
 std::optional<std::pair<std::uint64_t, Lsn>> parse_name(std::string_view name) {
   const std::string_view prefix = is_data(name) ? kDataPrefix : kDivergedPrefix;
   if (!name.starts_with(prefix)) return std::nullopt;

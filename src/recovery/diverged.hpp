@@ -1,5 +1,5 @@
-// Diverged: what this node had and another primary has not, kept before it is cut off or replaced:
-// `tandemqctl diverged` lists, shows and replays it. It stays until an operator deletes it.
+// Diverged: data that this node had and the new primary lacks, saved before they are truncated or
+// replaced. `tandemqctl diverged` lists, shows and replays them. Only an operator deletes them.
 //
 //   data.dir/diverged/diverged-TERM-LSN   the end of a log: a segment (recovery/segment.hpp)
 //     TERM   the counter of the term of its last record
@@ -7,7 +7,7 @@
 //   data.dir/diverged/data-TERM-LSN       everything, before a full sync: a backup
 //     both of its last record             (recovery/backup.hpp)
 //
-// A file has its name when it is whole. Any thread; a DivergedReader belongs to one.
+// A file gets its final name once it is complete. Any thread; one thread per DivergedReader.
 #pragma once
 
 #include "base/result.hpp"
@@ -49,7 +49,7 @@ struct DivergedTail {
 
 // By term, then by their first record; none if there is no folder. Reads every file.
 Result<std::vector<DivergedTail>> list_diverged(const std::string& folder);
-// The error: it is no name of a tail, or there is none of this name.
+// Fails if `name` is not a valid name for a tail, or if no such tail exists.
 Result<std::string> diverged_path(const std::string& folder, const std::string& name);
 Result<void> delete_diverged(const std::string& folder, const std::string& name);
 

@@ -1,5 +1,5 @@
-// Files: what backup, restore and archive do with whole files and folders. What a function has
-// written is on the disk when it returns, so that its result may be relied on after a power loss.
+// Files: file and folder operations for backup, restore and archive. Each function syncs its writes
+// before it returns, so they survive a power loss.
 // Plain functions; any thread, not two at the same path.
 #pragma once
 
@@ -20,7 +20,7 @@ Result<void> sync_folder(const std::string& path);
 // The plain files of a folder to a new one. `progress` gets the bytes so far, and how many all are.
 Result<void> copy_folder(const std::string& from, const std::string& to,
                          const std::function<void(std::uint64_t, std::uint64_t)>& progress);
-// And those above it. Only the owner may look into a new one: it will hold messages.
+// Also creates the parents. A new folder is accessible only to its owner: it will hold messages.
 Result<void> make_private_folder(const std::string& path);
 // Also that it is there already, with nothing in it.
 Result<void> make_empty_folder(const std::string& path);

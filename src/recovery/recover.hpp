@@ -1,6 +1,6 @@
-// Recover: a State from a Store: the rows of the tables, then the records of the log behind
-// `tables_at`, then State::check(). What cannot be read or does not fit is set aside as Damage, and
-// all else is taken; whether a node may serve then is for the caller to decide. It writes nothing.
+// Recover: builds a State from a Store. It loads the tables, replays the log after `tables_at`, and
+// runs State::check(). Unreadable or inconsistent data are set aside as Damage, and the rest is
+// loaded. The caller decides whether the node may serve then. Recovery writes nothing.
 // Pure over the Store; the thread that is going to own the State.
 #pragma once
 
@@ -33,14 +33,14 @@ struct Recovery {
 
 struct RecoverOptions {
   std::uint64_t bodies_max_bytes = UINT64_MAX;
-  // Told now and then: "loading messages: 1200000".
+  // Called periodically: "loading messages: 1200000".
   std::function<void(const std::string&)> progress;
 };
 
 Recovery recover(const Store& store, State& state, const RecoverOptions& options);
 
-// Puts the whole State, as it stands at `at`, into a new store: after damage was set aside the log
-// has a hole, and the files it stood in are not trusted any more.
+// Writes the whole State at position `at` into a new store. After damage was set aside, the old log
+// has a gap and its files are no longer trusted.
 void write_whole(Store& fresh, State& state, const Position& at);
 
 // Sentences for the operator: the first few, and how many there are.

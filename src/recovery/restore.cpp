@@ -83,11 +83,11 @@ class Restorer {
     std::error_code error;
     fs::remove_all(fresh_, error);  // Of a restore that was interrupted.
     if (error) return failure(fresh_ + " cannot be removed: " + error.message());
-    std::uint64_t told = 0;
+    std::uint64_t reported = 0;
     return copy_folder(order_.backup + "/store", fresh_,
                        [&](std::uint64_t done, std::uint64_t total) {
-                         if (done < told + kTellEveryBytes) return;
-                         told = done;
+                         if (done < reported + kTellEveryBytes) return;
+                         reported = done;
                          progress_("copying the backup: " + std::to_string(done >> 20U) + " of " +
                                    std::to_string(total >> 20U) + " MB");
                        });

@@ -1,8 +1,8 @@
-// Restore: a backup becomes the store of a data.dir, and with an archive of the log goes on from
-// there to a point in time. All is prepared and verified in data.dir/restore.tmp; only then it
-// takes the place of what was there, which is kept in data.dir/quarantine. Whenever the process
-// ends in between, either the old store or the new one is served (core/data finishes the last
-// step). The thread that calls it, which waits; no node may run on the data.dir.
+// Restore: makes a backup the store of a data.dir. With a log archive, it rolls forward to a point
+// in time. The new store is prepared and verified in data.dir/restore.tmp. Only then does it
+// replace the old one, which is kept in data.dir/quarantine. If the process ends midway, either the
+// old store or the new one is served (core/data finishes the last step).
+// Blocks the calling thread. No node may be running on the data.dir.
 #pragma once
 
 #include "recovery/backup.hpp"
@@ -35,8 +35,8 @@ struct Restored {
   std::string moved_to;  // Where the old store is; empty: there was none.
 };
 
-// Restored data are marked as such: of a pair the other node has more, and would undo the restore
-// when this node follows it. So the node waits until the operator decides (node/node_roles).
+// Restored data are marked. In a pair the peer has newer data, and following it would undo the
+// restore. The node therefore waits until the operator decides (node/node_roles).
 bool is_restored(const std::string& data_dir);
 Result<void> forget_restored(const std::string& data_dir);
 

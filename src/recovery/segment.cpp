@@ -19,7 +19,7 @@ constexpr std::string_view kPrefix = "log-";
 constexpr std::string_view kSuffix = ".tqlog";
 constexpr std::size_t kDigits = 20;  // Of the greatest lsn.
 
-// Nothing: it is no segment's name.
+// Empty if `name` is not the name of a segment.
 std::optional<Lsn> first_of(std::string_view name) {
   if (name.size() != kPrefix.size() + kDigits + kSuffix.size()) return std::nullopt;
   if (!name.starts_with(kPrefix) || !name.ends_with(kSuffix)) return std::nullopt;

@@ -4,8 +4,8 @@
 //   5 bytes "TQLOG" | u8 format | u64 first lsn | frame | frame | ...
 //   frame: u32 size | the bytes of a record (journal/record.hpp), which carry their checksum
 //
-// A segment holds from its first record up to the one before the first of the next segment: what
-// stands in it from there on is a tail that was torn, or one that another history has replaced.
+// A segment is valid up to the first record of the next segment (exclusive). Any data beyond that
+// are a torn tail, or a tail that another history has replaced.
 // Plain functions; any thread.
 #pragma once
 
@@ -32,8 +32,8 @@ std::string segment_path(const std::string& folder, Lsn first);
 Result<std::vector<Segment>> list_segments(const std::string& folder);
 
 std::string segment_header(Lsn first);
-// The first lsn. The error: the file at `path`, which begins with these bytes, is no segment or of
-// another format.
+// Returns the first lsn. Fails if `header`, the start of the file at `path`, is not a segment
+// header or has another format.
 Result<Lsn> read_segment_header(const std::string& path, ByteView header);
 void put_frame(std::string& out, ByteView record);
 
@@ -46,10 +46,9 @@ struct SegmentEnd {
 Result<SegmentEnd> read_segment(const Segment& segment,
                                 const std::function<bool(const OpenedRecord&, ByteView)>& visit);
 
-// Calls `visit` with every archived record behind `after`, in order, until it returns false. The
-// error: a record is missing, damaged, or does not follow the one before it; what can be read
-// before that has been visited then. That the newest segment ends in the middle of a record is no
-// error.
+// Calls `visit` with every archived record after `after`, in order, until it returns false. Fails
+// if a record is missing, damaged, or does not follow its predecessor. The records before it have
+// been visited by then. A partial record at the end of the newest segment is not an error.
 Result<void> read_archive(const std::string& folder, const Position& after,
                           const std::function<bool(const OpenedRecord&, ByteView)>& visit);
 

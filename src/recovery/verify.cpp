@@ -76,10 +76,10 @@ class Verifier {
     result_.digest = state.digest();
     result_.broken = std::move(recovery.broken);
     for (Damage& damage : recovery.damage) {
-      const bool told = std::any_of(
+      const bool reported = std::any_of(
           result_.damage.begin(), result_.damage.end(),
           [&](const Damage& d) { return d.where == damage.where && d.what == damage.what; });
-      if (!told) result_.damage.push_back(std::move(damage));
+      if (!reported) result_.damage.push_back(std::move(damage));
     }
   }
 

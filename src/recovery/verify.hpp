@@ -1,6 +1,5 @@
-// Verify: whether all that a store holds can be read and fits together: each row, each record of
-// the log in its chain, the State that follows from them, its invariants. It changes nothing that
-// counts. The thread that calls it, which waits.
+// Verify: checks that a store is readable and consistent: each row, the chain of log records, the
+// resulting State and its invariants. It does not change the stored data. Blocks the caller.
 #pragma once
 
 #include "recovery/recover.hpp"

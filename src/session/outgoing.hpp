@@ -1,6 +1,6 @@
-// Outgoing: what a session still has to deliver, oldest first: the in-flight window at the front
-// (sent or released, in the order they were first sent), behind it the queue. One ring, so the
-// order of a topic cannot be lost between two containers.
+// Outgoing: a session's pending deliveries, oldest first. The in-flight window is at the front
+// (sent or released, in the order they were first sent). The queue follows it. Both share one ring,
+// which preserves the order of a topic's messages.
 // Part of State: changed by State alone.
 #pragma once
 
@@ -61,7 +61,7 @@ class Outgoing {
   [[nodiscard]] std::size_t first_from(std::uint64_t sequence) const;
   // The next packet id that no delivery in flight has [MQTT-2.2.1-3]; 0 if all are in use.
   [[nodiscard]] std::uint16_t free_packet_id() const;
-  // Known from the deliveries alone, so that a State from the tables goes on like any other.
+  // Derived only from the deliveries, so a State restored from the tables behaves like any other.
   [[nodiscard]] std::uint64_t next_sequence() const {
     return deliveries_.size() == 0 ? 0 : deliveries_[deliveries_.size() - 1].sequence + 1;
   }
@@ -69,8 +69,8 @@ class Outgoing {
   [[nodiscard]] bool may_hold_expired(Instant now) const {
     return expiry_walk_ && expiry_walk_->earliest <= now;
   }
-  // The expired ones among the next `count` of the queue, by sequence; to be removed at once. Each
-  // call goes on where the last one ended, so that a long queue is looked through in pages.
+  // The sequences of the expired deliveries among the next `count` in the queue. The caller must
+  // remove them at once. Each call resumes after the last one, so a long queue is scanned in pages.
   std::vector<std::uint64_t> find_expired(Instant now, std::size_t count);
 
   void add(Delivery&& delivery);  // With a packet id: in flight at once; none may be queued.

@@ -16,8 +16,8 @@ namespace tandemq {
 std::string session_key(SessionId id);
 std::string subscription_key(SessionId id, ByteView filter);
 std::string queue_key(SessionId id, std::uint64_t block);
-// The block of a session's queue in which this delivery stands: large enough for few rows, and
-// small enough to be written again when one delivery is gone.
+// The block of a session's queue that contains this delivery. Blocks are large enough to need few
+// rows, and small enough to rewrite when one delivery is removed.
 constexpr std::uint64_t block_of(std::uint64_t sequence) {
   return sequence >> 6U;
 }
@@ -25,7 +25,7 @@ constexpr std::uint64_t first_sequence(std::uint64_t block) {
   return block << 6U;
 }
 
-// What a body takes of the memory that is counted for bodies, with what stands around it.
+// The memory that is accounted for a body, including overhead.
 std::uint64_t body_cost(const StoredMessage& message);
 
 std::string session_fields(const Session& session);

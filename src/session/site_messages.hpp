@@ -1,7 +1,6 @@
-// SiteMessages: which messages of other sites were taken here, so that one that comes again, by a
-// second path, is recognised. The oldest are forgotten in blocks; a block is a row of the tables.
-// Part of State, which has those that are in the log, and of the broker's BrokerContext, for the
-// others.
+// SiteMessages: remembers the messages accepted from other sites, to detect duplicates that arrive
+// by a second path. The oldest are dropped in blocks. Each block is one table row.
+// State has an instance for messages in the log, and BrokerContext has one for the others.
 #pragma once
 
 #include "base/time.hpp"
@@ -38,8 +37,8 @@ class SiteMessages {
   [[nodiscard]] bool contains(const SiteDigest& digest) const;
   void add(const SiteDigest& digest, Instant at);  // One that is not there.
   void forget(std::size_t blocks);                 // The oldest; never the last one.
-  // So many blocks have to be forgotten before another message is added, to keep about `count_max`,
-  // and none that was taken before `since`.
+  // The number of blocks to drop before adding a message, in order to keep about `count_max`
+  // messages and none accepted before `since`.
   [[nodiscard]] std::uint32_t surplus(std::size_t count_max, Instant since) const;
 
   [[nodiscard]] const std::deque<SiteBlock>& blocks() const { return blocks_; }  // Oldest first.

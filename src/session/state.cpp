@@ -11,7 +11,7 @@
 namespace tandemq {
 namespace {
 
-// A row of messages is written anew without the dead ones when only one in so many is alive.
+// When only one in kSparse messages of a row is alive, the row is rewritten without the dead ones.
 constexpr std::size_t kSparse = 4;
 
 }  // namespace

@@ -1,8 +1,8 @@
 // State: everything the broker has to remember. apply() is the only way to change it, on the
 // primary, on the standby, in recovery and in the simulator, so it is a function of the sequence of
 // mutations; digest() proves it. Decisions are made elsewhere, on a const State.
-// It also keeps the tables' books (session/tables.hpp): which rows have to be written, and which
-// bodies are in memory. Neither is part of what it remembers.
+// State also tracks which table rows must be written (session/tables.hpp) and which bodies are in
+// memory. This bookkeeping is not part of the replicated state.
 // Owner: the role object; core thread.
 #pragma once
 
@@ -29,7 +29,7 @@
 
 namespace tandemq {
 
-// More sessions than anybody has; an id above it is damage.
+// More sessions than any real broker has. A higher id indicates damage.
 inline constexpr std::size_t kSessionSlotsMax = 100'000'000;
 inline constexpr std::uint64_t kRowsExpectedMax = 10'000'000;  // What is guessed costs no more.
 inline constexpr std::size_t kDigestedEnds = 512;   // Deliveries at either end of a queue.
@@ -81,28 +81,28 @@ class State {
   [[nodiscard]] const TermHistory& terms() const { return terms_; }
   [[nodiscard]] const SiteMessages& site_messages() const { return site_messages_; }
 
-  // What a decision may take for something new.
+  // The ids that a decision may assign next.
   [[nodiscard]] SessionId free_session_id() const;
-  // Above that of any other term, so that an id names one message in the whole history of a pair,
-  // also if a node leads that lacks the last messages of the term before.
+  // Higher than the ids of any other term. An id is therefore unique in the history of a pair, even
+  // if the new primary lacks the last messages of the previous term.
   [[nodiscard]] MessageId next_message_id() const;
 
-  // Of all that is durable: equal on two nodes that have applied the same log.
+  // A digest of all durable state. It is equal on two nodes that have applied the same log.
   [[nodiscard]] std::uint64_t digest() const;
-  // Of the durable sessions from `first` to below `last`, with both ends of what waits for them,
-  // and of the counts of all else: cheap enough to be compared while both nodes work.
+  // A digest of the durable sessions in [first, last), both ends of their queues, and the counts of
+  // everything else. It is cheap enough to compare while both nodes are running.
   [[nodiscard]] std::uint64_t digest(std::size_t first, std::size_t last) const;
   // Its invariants; each violation is a sentence. Empty if all hold. Walks everything: for tests,
   // recovery and `store verify`.
   [[nodiscard]] std::vector<std::string> check() const;
-  // Why the mutation cannot be applied, as a sentence; empty if it can. Of a log that is whole
-  // every one can; behind a damaged record some cannot.
+  // The reason why the mutation cannot be applied; empty if it can. Every mutation of an intact log
+  // can be applied. After a damaged record, some cannot.
   [[nodiscard]] std::string objection_to(const Mutation& mutation) const;
 
   // ---- The tables.
   [[nodiscard]] const TableMarks& marks() const { return marks_; }
-  // What leads the tables from the last collection to this State, which stands at `at`. One
-  // collection at a time: the next one after tables_written().
+  // Collects the table changes from the last collection to this State, whose position is `at`. Call
+  // tables_written() before the next collection.
   [[nodiscard]] TableChanges collect_changes(const Position& at);
   // Nothing is in the tables: the next collection is the whole State.
   void mark_all();
@@ -112,13 +112,13 @@ class State {
   // body of a retained message has to be in memory.
   void restore(const TablesAt& at);
   Result<void> restore(Table table, ByteView key, ByteView value);
-  void expect(Table table, std::uint64_t rows);  // About so many are to come: room is made at once.
+  void expect(Table table, std::uint64_t rows);  // Reserves space for about `rows` rows.
   // After the last row: forgets the messages that nothing refers to. Rows hold some of them.
   void finish_restore();
 
   // ---- Which bodies are in memory.
   [[nodiscard]] std::uint64_t body_bytes() const { return body_bytes_; }
-  // Lets bodies go that are in the tables, until those in memory take at most so many bytes.
+  // Evicts bodies that are in the tables until those in memory take at most `bytes_max`.
   void keep_bodies_within(std::uint64_t bytes_max);
   void take_body(const MessageRef& message);  // Read back.
   void give_up_body(MessageId id);            // It cannot be read back.

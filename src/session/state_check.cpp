@@ -176,17 +176,17 @@ class Broken {
 };
 
 void check_delivery(Broken& broken, const Session& session, std::size_t i) {
-  const std::string& who = session.client_id;
+  const std::string& name = session.client_id;
   const Delivery& delivery = session.outgoing[i];
   const bool inflight = i < session.outgoing.inflight_count();
   const bool holds = delivery.stored != nullptr || delivery.volatile_message != nullptr;
-  broken.unless(inflight == (delivery.phase != DeliveryPhase::queued), who, ": window is torn");
-  broken.unless(inflight == (delivery.packet_id != 0), who, ": packet id outside the window");
-  broken.unless((delivery.phase == DeliveryPhase::released) == !holds, who, ": message");
-  broken.unless(!inflight || session.outgoing.find_inflight(delivery.packet_id) == i, who,
+  broken.unless(inflight == (delivery.phase != DeliveryPhase::queued), name, ": window is torn");
+  broken.unless(inflight == (delivery.packet_id != 0), name, ": packet id outside the window");
+  broken.unless((delivery.phase == DeliveryPhase::released) == !holds, name, ": message");
+  broken.unless(!inflight || session.outgoing.find_inflight(delivery.packet_id) == i, name,
                 ": a packet id twice");
-  broken.unless(!session.durable || !delivery.volatile_message, who, ": not in the log");
-  broken.unless(i == 0 || session.outgoing[i - 1].sequence < delivery.sequence, who,
+  broken.unless(!session.durable || !delivery.volatile_message, name, ": not in the log");
+  broken.unless(i == 0 || session.outgoing[i - 1].sequence < delivery.sequence, name,
                 ": sequences do not rise");
 }
 
@@ -204,9 +204,9 @@ std::vector<std::string> State::check() const {
   std::size_t filter_bytes = 0;
   std::size_t sessions = 0;
   for_each_session([&](const Session& session) {
-    const std::string& who = session.client_id;
+    const std::string& name = session.client_id;
     ++sessions;
-    broken.unless(find_session(who) == &session, who, ": not found by its client id");
+    broken.unless(find_session(name) == &session, name, ": not found by its client id");
     filters += session.filters.size();
     filter_bytes += session.filter_bytes;
     queued += session.outgoing.queued_count();
@@ -215,9 +215,9 @@ std::vector<std::string> State::check() const {
     if (session.durable) ++durable;
     if (session.durable && !session.user_name.empty()) ++by_user[session.user_name];
     for (const std::string& filter : session.filters)
-      broken.unless(subscriptions_.find(filter, session.id) != nullptr, who,
+      broken.unless(subscriptions_.find(filter, session.id) != nullptr, name,
                     ": not indexed: ", filter);
-    broken.unless(std::is_sorted(session.incoming.begin(), session.incoming.end()), who,
+    broken.unless(std::is_sorted(session.incoming.begin(), session.incoming.end()), name,
                   ": incoming");
     std::uint64_t bytes = 0;
     for (std::size_t i = 0; i < session.outgoing.size(); ++i) {
@@ -226,7 +226,7 @@ std::vector<std::string> State::check() const {
       if (delivery.phase == DeliveryPhase::queued) bytes += delivery.size();
       if (delivery.stored != nullptr) ++delivery.stored->counted;
     }
-    broken.unless(bytes == session.outgoing.queued_bytes(), who, ": queued bytes are miscounted");
+    broken.unless(bytes == session.outgoing.queued_bytes(), name, ": queued bytes are miscounted");
   });
   retained_topics_.for_each([&](std::string_view topic, std::uint32_t slot) {
     const MessageRef& message = retained_[slot];

@@ -1,6 +1,6 @@
-// StoredMessage: a message of the log, alive as long as a delivery or a retained topic refers to
-// it. Its body may leave memory once its row is in the table and be read back; what decisions need
-// of it (size, expiry) stays.
+// StoredMessage: a message in the log. It exists while a delivery or a retained topic refers to it.
+// Once its row is in the table, its body may be evicted and read back later. Size and expiry stay
+// in memory, because decisions need them.
 // Part of State: changed by State alone. Not copied or moved: deliveries point to it.
 #pragma once
 

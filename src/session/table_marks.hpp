@@ -1,5 +1,5 @@
-// TableMarks: which rows of the tables no longer say what the State says, since they were collected
-// last. Messages that are stored and acknowledged in between leave no mark, so they cost no row.
+// TableMarks: the table rows that have become out of date since the last collection. A message that
+// is stored and acknowledged between two collections leaves no mark, so it costs no row.
 // Part of State: changed by State alone.
 #pragma once
 
@@ -30,7 +30,7 @@ struct MessageRow {
 
 struct TableMarks {
   std::vector<SessionId> sessions;  // Each has Session::marked set, or has ended.
-  std::vector<TableKey> gone;       // Rows whose subject is no more.
+  std::vector<TableKey> gone;       // Rows to delete.
   std::vector<QueueBlock> blocks;   // With a row that is out of date; some of them twice.
   std::vector<MessageId> sparse;    // Rows of messages most of which are gone.
   std::set<std::pair<SessionId, std::string>> filters;

@@ -1,6 +1,6 @@
-// Tables: the State as rows, so that recovery begins from what is alive and not from the beginning
-// of the log. The log is the truth; the tables are what it says at one position, `tables_at`, and
-// lag behind it. TableChanges is what leads from one position to a later one.
+// Tables: the State as rows, so that recovery starts from live data instead of the start of the
+// log. The log is authoritative. The tables lag behind it and reflect one position, `tables_at`.
+// TableChanges advances them to a later position.
 //
 //   table          key                                fields of the value
 //   meta           "state"                            position, next message id, terms
@@ -13,8 +13,8 @@
 //   site_messages  u64 block                          digests of messages that other sites sent
 //
 // Every value is: u8 format | fields | u32 checksum of table, key and all before. Numbers in keys
-// are big-endian, so that the queue of a session is one range, oldest first. What takes a row for
-// many: writing one costs about as much as routing ten messages.
+// are big-endian, so that the queue of a session is one range, oldest first. Items share rows,
+// because writing a row costs about as much as routing ten messages.
 // Plain values; the functions are pure.
 #pragma once
 

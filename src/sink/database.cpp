@@ -117,7 +117,7 @@ StoredRows Database::write(std::span<SinkRow> rows) {
   return all;
 }
 
-// The server may have been restarted since the last time, which is no reason to wait.
+// The server may have restarted since the last insert. In that case, retry without waiting.
 Insertion Database::insert(std::span<const SinkRow> rows) {
   const bool was_connected = connection_ != nullptr;
   Insertion result = insert_once(rows);

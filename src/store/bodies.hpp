@@ -1,5 +1,4 @@
-// Bodies: messages that have left memory, read back from their rows. Pure over the Store; any
-// thread.
+// Bodies: reads evicted message bodies back from their rows. Pure over the Store; any thread.
 #pragma once
 
 #include "store/store.hpp"

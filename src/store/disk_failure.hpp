@@ -1,5 +1,5 @@
-// end_for_disk: a write has failed, so what follows could not be kept. The process must end before
-// it acknowledges anything more; with a standby that one takes over.
+// end_for_disk: ends the process after a failed write. Later data could not be stored, so nothing
+// more may be acknowledged. If there is a standby, it takes over.
 #pragma once
 
 #include <cstdio>

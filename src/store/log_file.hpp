@@ -1,11 +1,11 @@
-// A file of the log: what LogFiles writes, and how it is read again.
+// The format of a log file, which LogFiles writes, and its reader.
 //
 //   "TQWAL" | u8 format | u64 lsn of the first record | group | group | ...
 //   group:  u32 0xFFFFFFFF | u64 lsn of its first record | u64 synced | u32 checksum | record | ...
 //   record: u32 size | u32 checksum of its lsn and bytes | the bytes
 //
-// A group is one write. `synced` is the last record that was on the disk by then. It distinguishes
-// damage from an end that a power loss has cut: what was on the disk before a later write was not
+// A group is one write. `synced` is the last record that was on disk at the time. It distinguishes
+// damage from a tail torn by a power loss: a record that was synced before a later write cannot be
 // torn. Plain functions and a reader; one thread at a time.
 #pragma once
 
@@ -38,11 +38,11 @@ class LogFileReader {
   // The next record; the bytes are valid until the next call. Nothing at the end and at damage.
   std::optional<ByteView> next();
   [[nodiscard]] const std::string& damage() const { return damage_; }  // Empty: there is none.
-  // Goes on behind damage, with the record behind it or the next group. False: nothing is sound.
+  // Skips damage and resumes at the next record or group. False if no valid data follows.
   bool skip_damage();
 
   [[nodiscard]] Lsn lsn() const { return lsn_; }  // Of the next record.
-  // Where the record that was given last begins, or the group that begins with it; where it ends.
+  // The start (including a group header) and the end of the record that was returned last.
   [[nodiscard]] std::uint64_t offset() const { return at_; }
   [[nodiscard]] std::uint64_t end_offset() const { return behind_; }
   [[nodiscard]] Lsn synced() const { return synced_; }  // What the last group says.

@@ -130,8 +130,9 @@ Result<Lsn> LogFiles::scan_newest() {
   if (!torn) return reader.lsn() - 1;
   const auto [lsn, size] = *torn;
   if (reader.synced() >= lsn) {
-    const auto told = damage_found(path + " is damaged behind record " + std::to_string(lsn - 1));
-    if (!told) return tl::unexpected(told.error());
+    const auto reported =
+        damage_found(path + " is damaged behind record " + std::to_string(lsn - 1));
+    if (!reported) return tl::unexpected(reported.error());
     return reader.lsn() - 1;
   }
   const Lsn end = lsn;

@@ -33,7 +33,7 @@ class LogFiles {
     std::function<void(const std::string&)> skipped;
     std::uint64_t file_bytes = kFileBytes;
   };
-  // Cuts off what a loss of power left unfinished at the end.
+  // Truncates a tail that a power loss left incomplete.
   static Result<std::unique_ptr<LogFiles>> open(Options options);
   static bool is_file_of_log(const std::string& path);
   LogFiles(const LogFiles&) = delete;
@@ -80,7 +80,7 @@ class LogFiles {
 
   [[nodiscard]] std::string path_of(Lsn first) const;
   [[nodiscard]] Place place_of(Lsn lsn) const;
-  // Visits the records of one file from `next` on, and moves it. False: the visitor has enough.
+  // Visits the records of one file from `next` on, and advances it. False if the visitor stopped.
   Result<bool> read_file_from(Lsn& next, Lsn end, const Visit& visit) const;
   void begin_file(Lsn first);
   void open_newest();

@@ -1,5 +1,5 @@
-// LogSizes: how many bytes the log holds, without a number for each record. It remembers the size
-// at a mark every kMarkBytes; between two marks the records count as equally large.
+// LogSizes: tracks the size of the log without storing a size for each record. It sets a mark every
+// kMarkBytes. Records between two marks are assumed to be of equal size.
 // Plain value; owned by the store that writes the log.
 #pragma once
 
@@ -16,7 +16,7 @@ class LogSizes {
 
   // Nothing is held; the next record will be `first`.
   void start(Lsn first);
-  // Records from the end up to, without, `next` are `bytes` large together.
+  // Adds the records from the current end up to `next` (exclusive), `bytes` in total.
   void add(Lsn next, std::uint64_t bytes);
   void forget_before(Lsn lsn);
   void forget_from(Lsn lsn);

@@ -2,13 +2,11 @@
 // same folder, one column family each. It decides nothing about their content. rocks_store*.cpp are
 // the only files that include RocksDB.
 //
-// The database has no write-ahead log, because the log of the store holds all that is in the
-// tables. What was written to them reaches the disk now and then, all tables as they stood at one
-// moment; before a row is written, the log is on the disk up to where that row stands. So a crash
-// takes the tables back to an earlier position, and a recovery replays the log from there: at most
-// kReplayBytes or kReplayRecords, and what one round adds.
-// Owner: node; store.hpp says which thread may call what. What is written here in
-// addition may be called by any thread.
+// The database has no write-ahead log, because the store's log contains everything in the tables.
+// The tables are flushed periodically, all in one atomic step. Before a row is written, the log is
+// synced up to that row's position. A crash therefore takes the tables back to an earlier position,
+// and recovery replays the log from there: at most kReplayBytes or kReplayRecords, plus one round.
+// Owned by node. store.hpp has the threading rules. Any thread may call the methods added here.
 #pragma once
 
 #include "store/log_files.hpp"
@@ -33,9 +31,9 @@ namespace tandemq {
 
 struct RocksOptions {
   std::string folder;  // Its parent has to exist.
-  // Set: unreadable data are skipped and reported, and a database that is too damaged to be opened
-  // is rebuilt from what is left. Null: both are errors. Damaged files stay where they are, and
-  // would stop a compaction: what was read belongs in a new store.
+  // If set, unreadable data are skipped and reported, and a database that is too damaged to open is
+  // rebuilt from its remains. Otherwise both are errors. Damaged files stay in place and would stop
+  // a compaction, so copy the data into a new store.
   std::function<void(const std::string& sentence)> skipped;
   bool may_rebuild = true;  // False: `skipped` is for reading; a damaged database is an error.
   bool create_if_missing = true;
@@ -96,7 +94,7 @@ class RocksStore final : public Store {
  private:
   using Family = rocksdb::ColumnFamilyHandle*;
   using Visit = std::function<bool(ByteView key, ByteView value)>;
-  // What lies between two keys, without both, cannot be read; `after` is empty at the end.
+  // An unreadable range between two keys (exclusive). `after` is empty at the end of the table.
   using Damaged = std::function<void(ByteView before, ByteView after, const std::string& why)>;
 
   explicit RocksStore(RocksOptions options);

@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::uint64_t kMiB = 1ULL << 20;
 
-// A file with so many deletions in a row of so many entries is merged without delay: what a drained
-// queue leaves would take room until enough other files have come.
+// A file with many deletions within a window of entries is compacted at once. Otherwise the remains
+// of a drained queue would use space until enough other files are written.
 constexpr std::size_t kDeletionWindow = 1'024;
 constexpr std::size_t kDeletionsMax = 512;
 

@@ -21,7 +21,7 @@ class SlotTable {
     return 0;
   }
 
-  // So many are going to be inserted.
+  // Reserves space for `count` entries.
   void reserve(std::size_t count);
   // The number is not 0 and not in the table.
   void insert(std::uint32_t hash, std::uint32_t number);

@@ -1,4 +1,4 @@
-// A subscription as the index stores it: who, with which options. Plain values.
+// A subscription as the index stores it: the subscriber and its options. Plain values.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,9 +1,9 @@
-// Export: what is durable of a State as lines, in pages, so that clients do not feel it. Each page
-// is true at its moment; between two of them the broker goes on. What has been delivered before its
-// page came is not in the export; of a session whose window moves on meanwhile, what was written as
-// waiting and what follows it waits, so that the lines can be imported.
-// export_page() looks at the State, on the core thread; ExportText is the rest of the work, on any
-// other.
+// Export: writes the durable part of a State as lines. It works in pages, so clients are not
+// delayed. Each page is consistent in itself, and the broker keeps running between pages. A message
+// that is delivered before its page is read is not exported. Once a session's delivery is exported
+// as queued, so are all later ones, even if the window has advanced. This keeps the lines
+// importable.
+// export_page() reads the State on the core thread. ExportText does the rest on any other thread.
 #pragma once
 
 #include "session/state.hpp"

@@ -1,8 +1,8 @@
-// Import: lines (transfer/line.hpp) into a broker that runs, by the same rules as everything else:
-// a change goes through Step::apply, so it is in the log and on the standby before it is answered.
-// A session that is imported waits for its client, with its expiry counted from the import.
-// Whatever cannot be taken is refused line by line; SessionHere says what happens to a session that
-// is not of this import.
+// Import: loads lines (transfer/line.hpp) into a running broker. Every change goes through
+// Step::apply, so it is in the log and on the standby before it is answered. An imported session
+// waits for its client, and its expiry counts from the import. Lines that cannot be imported are
+// refused individually. SessionHere selects what happens to a session that this import did not
+// create.
 // An Importer is for one import. Core thread.
 #pragma once
 

@@ -1,5 +1,5 @@
-// ImportDesk: the pages of an import, as the arguments of "import lines" bring them, into a broker.
-// One import at a time. It serves a running broker, and tandemqctl on a store without one.
+// ImportDesk: applies the pages of "import lines" to a broker, one import at a time. It is used by
+// a running broker, and by tandemqctl on an offline store.
 // read_import_page() and to_json() may be called by any thread, take() by the core's.
 #pragma once
 

@@ -1,6 +1,6 @@
-// LineCheck: whether lines fit each other, before any of them is imported: what they name stands
-// before them, once, and what is in flight before what waits. Whether a broker takes them depends
-// on what it holds; this does not say so.
+// LineCheck: checks that lines are consistent before any is imported. Each item must be defined
+// once, before it is referred to. In-flight deliveries must precede queued ones. A broker may still
+// refuse the lines, depending on its data.
 // One per file; its caller's thread.
 #pragma once
 
@@ -17,8 +17,7 @@ namespace tandemq {
 
 class LineCheck {
  public:
-  // The error says what is wrong with the line; those that follow are checked as if it were not
-  // there.
+  // The error describes the problem. Later lines are checked as if an invalid line were absent.
   Result<void> take(const Line& line);
 
  private:

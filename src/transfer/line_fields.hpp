@@ -1,7 +1,6 @@
-// LineFields: takes the keys of one JSON object and remembers the first thing that is wrong, so
-// that a parser takes all it knows and asks once, as with base/wire's Reader. After the first error
-// all it returns is empty. Borrows the object. And the properties of a message, which travel as one
-// JSON object, both ways.
+// LineFields: reads the keys of one JSON object and remembers the first error, like base/wire's
+// Reader. A parser reads all its keys and checks once. After an error, all results are empty.
+// Borrows the object. This file also converts message properties to and from a JSON object.
 #pragma once
 
 #include "admin/json.hpp"

@@ -182,7 +182,7 @@ class AccessTranslator {
                                   kRuleSuffix, name, false);
     files_.note(Kind::left_out,
                 unknown_.front()->place + "the plugin " + name +
-                    " is not translated, and it may have decided who connects and does what. So "
+                    " is not translated, and it may have controlled logins and access rights. So "
                     "clients need a password (auth.password_file or auth.http_url), and may do "
                     "nothing before you write rules into " +
                     access_.acl_file + ".");

@@ -1,5 +1,5 @@
-// Logins and rights at a listener of Mosquitto: its files and plugins as our password file and ACL
-// file. Whatever is not understood is closed. Pure, but for what MosquittoTarget reads.
+// Translates the files and plugins of a Mosquitto listener into a password file and an ACL file. If
+// a setting is not understood, access is denied. Pure, except for reads through MosquittoTarget.
 #pragma once
 
 #include "transfer/mosquitto_settings.hpp"

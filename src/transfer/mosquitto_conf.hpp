@@ -1,7 +1,7 @@
-// A mosquitto.conf (Mosquitto 2.0 and 2.1) as lines of our configuration and new files that they
-// name, with a note for each option that has no equivalent or means something else here. A client
-// that Mosquitto refuses is refused here, too: what cannot be expressed is closed rather than open.
-// Pure: what the configuration names is read through MosquittoTarget.
+// Translates a mosquitto.conf (Mosquitto 2.0 and 2.1) into configuration lines and the new files
+// that they name. An option that has no equivalent or a different meaning gets a note. A client
+// that Mosquitto refuses is refused here too: if a rule cannot be expressed, access is denied.
+// Pure: files are read through MosquittoTarget.
 #pragma once
 
 #include "base/result.hpp"
@@ -66,7 +66,7 @@ std::vector<std::string> included_folders(std::string_view main_text);
 MosquittoConf translate_mosquitto_conf(const std::vector<MosquittoText>& texts,
                                        const MosquittoTarget& target = {});
 
-// One page to be checked off: what came over, what differs, what was left out.
+// A one-page checklist of the settings that were translated, that differ, and that were left out.
 std::string report_of(const MosquittoConf& conf);
 
 }  // namespace tandemq

@@ -30,8 +30,8 @@ constexpr Option copied(std::string_view name, Scope scope, Value value, std::st
                         std::uint64_t zero_means = 0) {
   return {name, scope, value, key, zero_means, {}};
 }
-constexpr Option told(std::string_view name, std::string_view advice, Kind kind = Kind::not_needed,
-                      Scope scope = Scope::everywhere) {
+constexpr Option advised(std::string_view name, std::string_view advice,
+                         Kind kind = Kind::not_needed, Scope scope = Scope::everywhere) {
   return {name, scope, Value::other, {}, 0, advice, kind};
 }
 constexpr Option seen(std::string_view name, Scope scope) {
@@ -40,7 +40,7 @@ constexpr Option seen(std::string_view name, Scope scope) {
 constexpr std::string_view kBridgeDoes = "not needed, a bridge finds it out by itself.";
 constexpr Option of_bridge(std::string_view name, std::string_view advice,
                            Kind kind = Kind::not_needed) {
-  return told(name, advice, kind, Scope::bridge);
+  return advised(name, advice, kind, Scope::bridge);
 }
 constexpr Option since_2_1(Option option) {
   option.is_2_1 = true;
@@ -97,8 +97,8 @@ constexpr Option kOptions[] = {
     seen("crlfile", Scope::listener),
     seen("ciphers", Scope::listener),
     seen("ciphers_tls1.3", Scope::listener),
-    told("dhparamfile", "not needed, OpenSSL chooses the parameters.", Kind::not_needed,
-         Scope::listener),
+    advised("dhparamfile", "not needed, OpenSSL chooses the parameters.", Kind::not_needed,
+            Scope::listener),
     seen("require_certificate", Scope::listener),
     seen("tls_engine", Scope::listener),
     seen("tls_engine_kpass_sha1", Scope::listener),
@@ -108,58 +108,60 @@ constexpr Option kOptions[] = {
     seen("use_subject_as_username", Scope::listener),
     seen("psk_hint", Scope::listener),
     seen("psk_file", Scope::security),
-    since_2_1(told("disable_client_cert_date_checks",
-                   "clients whose certificate has expired are refused here. Renew it.",
-                   Kind::differs, Scope::listener)),
+    since_2_1(advised("disable_client_cert_date_checks",
+                      "clients whose certificate has expired are refused here. Renew it.",
+                      Kind::differs, Scope::listener)),
 
-    told("autosave_interval", kDurable),
-    told("autosave_on_changes", kDurable),
-    told("log_dest", kLog),
-    told("log_facility", kLog),
-    told("log_timestamp", kLog),
-    told("log_timestamp_format", kLog),
-    told("connection_messages", kLog),
-    told("websockets_log_level", kWebsockets),
-    told("websockets_headers_size", kWebsockets),
-    told("pid_file", kSystemd),
-    told("user", kSystemd),
-    told("auth_plugin_deny_special_chars", kInside),
-    since_2_1(told("max_topic_alias_broker", kInside, Kind::not_needed, Scope::listener)),
-    since_2_1(told("packet_buffer_size", kInside)),
-    since_2_1(told("enable_control_api", "use tandemqctl.")),
-    told("retry_interval", kInside),
-    told("http_dir", "no files are served over HTTP. A web server can do that.", Kind::left_out,
-         Scope::listener),
-    told("allow_duplicate_messages",
-         "a client with subscriptions that overlap gets a message once, with all its subscription "
-         "identifiers.",
-         Kind::differs),
-    told("auto_id_prefix", "the client ids that the broker chooses begin with 'auto-'.",
-         Kind::differs, Scope::security),
-    since_2_1(told("listener_auto_id_prefix",
-                   "the client ids that the broker chooses begin with 'auto-'.", Kind::differs,
-                   Scope::listener)),
-    told(
+    advised("autosave_interval", kDurable),
+    advised("autosave_on_changes", kDurable),
+    advised("log_dest", kLog),
+    advised("log_facility", kLog),
+    advised("log_timestamp", kLog),
+    advised("log_timestamp_format", kLog),
+    advised("connection_messages", kLog),
+    advised("websockets_log_level", kWebsockets),
+    advised("websockets_headers_size", kWebsockets),
+    advised("pid_file", kSystemd),
+    advised("user", kSystemd),
+    advised("auth_plugin_deny_special_chars", kInside),
+    since_2_1(advised("max_topic_alias_broker", kInside, Kind::not_needed, Scope::listener)),
+    since_2_1(advised("packet_buffer_size", kInside)),
+    since_2_1(advised("enable_control_api", "use tandemqctl.")),
+    advised("retry_interval", kInside),
+    advised("http_dir", "no files are served over HTTP. A web server can do that.", Kind::left_out,
+            Scope::listener),
+    advised(
+        "allow_duplicate_messages",
+        "a client with subscriptions that overlap gets a message once, with all its subscription "
+        "identifiers.",
+        Kind::differs),
+    advised("auto_id_prefix", "the client ids that the broker chooses begin with 'auto-'.",
+            Kind::differs, Scope::security),
+    since_2_1(advised("listener_auto_id_prefix",
+                      "the client ids that the broker chooses begin with 'auto-'.", Kind::differs,
+                      Scope::listener)),
+    advised(
         "check_retain_source",
         "a retained message is also sent if its publisher has lost the right to publish it. Remove "
         "such messages with 'tandemqctl retained delete'.",
         Kind::differs),
-    told("max_inflight_bytes", "messages in flight are counted, see limits.max_inflight.",
-         Kind::differs),
-    since_2_1(told("retain_expiry_interval",
-                   "a retained message stays until its own Message Expiry Interval has run out.",
-                   Kind::differs)),
-    since_2_1(told("global_max_clients", "see limits.sessions_max.", Kind::differs)),
-    told("memory_limit",
-         "see memory.bodies_max_bytes, and MemoryMax= of the systemd service for a hard limit.",
-         Kind::differs),
-    told("set_tcp_nodelay", "not needed, it is always on."),
-    told("upgrade_outgoing_qos",
-         "a message is never sent with a higher QoS than it was published with.", Kind::differs),
-    told("use_username_as_clientid",
-         "client ids stay what the clients say. Their rights follow from the user name: %c in the "
-         "ACL file has become %u.",
-         Kind::differs, Scope::listener),
+    advised("max_inflight_bytes", "messages in flight are counted, see limits.max_inflight.",
+            Kind::differs),
+    since_2_1(advised("retain_expiry_interval",
+                      "a retained message stays until its own Message Expiry Interval has run out.",
+                      Kind::differs)),
+    since_2_1(advised("global_max_clients", "see limits.sessions_max.", Kind::differs)),
+    advised("memory_limit",
+            "see memory.bodies_max_bytes, and MemoryMax= of the systemd service for a hard limit.",
+            Kind::differs),
+    advised("set_tcp_nodelay", "not needed, it is always on."),
+    advised("upgrade_outgoing_qos",
+            "a message is never sent with a higher QoS than it was published with.", Kind::differs),
+    advised(
+        "use_username_as_clientid",
+        "client ids stay what the clients say. Their rights follow from the user name: %c in the "
+        "ACL file has become %u.",
+        Kind::differs, Scope::listener),
 
     seen("connection", Scope::bridge),
     seen("address", Scope::bridge),

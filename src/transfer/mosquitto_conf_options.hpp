@@ -1,5 +1,5 @@
-// The options of Mosquitto 2.0 and 2.1, one row each: how far an option reaches there, which key
-// stands for it here, and what an operator has to know. Plain values.
+// The options of Mosquitto 2.0 and 2.1, one row each: its scope, the equivalent key here, and
+// advice for the operator. Plain values.
 #pragma once
 
 #include "transfer/mosquitto_conf.hpp"

@@ -1,6 +1,5 @@
-// The bytes of a mosquitto.db, formats 5 (Mosquitto 1.6) and 6 (2.0, 2.1), cut into its chunks.
-// Says what stands there and nothing about what it means; mosquitto_db.hpp does. Each chunk has a
-// length of its own, so a damaged one does not hide the next.
+// Splits a mosquitto.db of format 5 (Mosquitto 1.6) or 6 (2.0, 2.1) into chunks. mosquitto_db.hpp
+// interprets them. Each chunk has its own length, so a damaged one does not hide the next.
 //
 //   file     15 magic | u32 checksum, unused | u32 format | chunk ...
 //   chunk    u32 kind | u32 length | fields

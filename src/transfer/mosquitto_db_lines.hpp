@@ -1,7 +1,6 @@
-// MosquittoLines: what a database of Mosquitto holds, a mosquitto.db or a mosquitto.sqlite3, as
-// lines that can be imported. Whatever the database holds, the lines are sound: they refer to
-// nothing that is missing, and what was left out is counted in a note. It refers to the bytes that
-// it was given until finish(). Pure; one thread.
+// MosquittoLines: converts the contents of a mosquitto.db or mosquitto.sqlite3 into importable
+// lines. For any input, the lines are valid and have no dangling references. Skipped items are
+// counted in a note. The input bytes must stay valid until finish(). Pure; one thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -32,7 +31,7 @@ struct MosquittoFile {
 struct MosquittoSinks {
   std::function<void(Line&&)> broker;
   std::function<void(Line&&)> bridges;  // Sessions of Mosquitto's own bridges.
-  // Now and then: what was read may leave memory, until it is read again. Optional.
+  // Called periodically, so that input already read can be evicted from memory. Optional.
   std::function<void()> release = nullptr;
 };
 

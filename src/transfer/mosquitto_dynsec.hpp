@@ -1,6 +1,6 @@
-// The file of Mosquitto's dynamic security plugin, of 2.0 and 2.1, as a password file and an ACL
-// file. There the rule with the highest priority decides, here a deny rule wins over all others,
-// and it forbids both publishing and receiving: so less is allowed and not more. Pure.
+// Translates the file of Mosquitto's dynamic security plugin (2.0 and 2.1) into a password file and
+// an ACL file. In Mosquitto the rule with the highest priority decides. Here a deny rule always
+// wins, and forbids both publishing and receiving. The result may allow less, but never more. Pure.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,5 +1,5 @@
-// What the lines of a mosquitto.conf (2.0 and 2.1) say, sorted by what they are about: the broker,
-// a listener, a plugin. What it means here is decided in mosquitto_conf. Pure.
+// The parsed lines of a mosquitto.conf (2.0 and 2.1), grouped by broker, listener and plugin.
+// mosquitto_conf translates them. Pure.
 #pragma once
 
 #include "transfer/mosquitto_conf.hpp"

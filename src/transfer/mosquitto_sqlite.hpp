@@ -1,6 +1,6 @@
-// A mosquitto.sqlite3, the other store of Mosquitto 2.1, as lines that can be imported. SQLite
-// reads it where it is, with the -wal file beside it, and changes neither. The messages are in
-// memory meanwhile. Any thread, which waits.
+// Converts a mosquitto.sqlite3, the alternative store of Mosquitto 2.1, into importable lines.
+// SQLite reads the database and its -wal file in place and changes neither. The messages are held
+// in memory meanwhile. Blocking; any thread.
 #pragma once
 
 #include "base/result.hpp"

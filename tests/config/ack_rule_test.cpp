@@ -30,15 +30,15 @@ TEST_CASE("what is no rule is refused with the reason") {
     const char* why;
   };
   constexpr Row kRows[] = {
-      {"", "'' is no level: expected memory, local, standby or standby_flushed"},
-      {"flushed topic a", "'flushed' is no level"},
-      {"async user a", "'async' is no level"},
+      {"", "'' is not a level: expected memory, local, standby or standby_flushed"},
+      {"flushed topic a", "'flushed' is not a level"},
+      {"async user a", "'async' is not a level"},
       {"memory", "expected 'topic FILTER' or 'user NAME' behind the level"},
       {"memory client a", "expected 'topic FILTER' or 'user NAME' behind the level"},
       {"memory user", "expected the name of a user"},
-      {"memory topic", "is no topic filter; for every topic set it on the listener"},
-      {"memory topic a/#/b", "'a/#/b' is no topic filter"},
-      {"memory topic $share/g/a", "'$share/g/a' is no topic filter"},
+      {"memory topic", "is not a topic filter; for every topic set it on the listener"},
+      {"memory topic a/#/b", "'a/#/b' is not a topic filter"},
+      {"memory topic $share/g/a", "'$share/g/a' is not a topic filter"},
   };
   for (const Row& row : kRows) {
     CAPTURE(row.text);

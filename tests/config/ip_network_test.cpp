@@ -66,7 +66,7 @@ TEST_CASE("what is no network is refused with what it is and what is missing") {
     const auto network = parse_ip_network(row.text);
     REQUIRE_FALSE(network.has_value());
     CHECK(network.error().text.find(row.why) != std::string::npos);
-    CHECK(network.error().text.starts_with("'" + std::string(row.text) + "' is no address"));
+    CHECK(network.error().text.starts_with("'" + std::string(row.text) + "' is not an address"));
   }
 }
 

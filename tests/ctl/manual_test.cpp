@@ -43,7 +43,7 @@ TEST_CASE("help about the first word lists its commands, about a command all it 
   CHECK(clients.find("sessions") == std::string::npos);
   const std::string peek = help_text("queue peek");
   CHECK(peek.starts_with("Usage: tandemqctl queue peek CLIENT [--limit=NUMBER] [--skip=NUMBER]\n"));
-  CHECK(peek.find("  --skip            Leave out so many at the front.\n") != std::string::npos);
+  CHECK(peek.find("  --skip            Skip this many messages first.\n") != std::string::npos);
   CHECK(help_text("dance").empty());
 }
 

@@ -53,7 +53,7 @@ def test_a_new_answer_is_read_again(daemon, door):
 def test_an_answer_about_another_certificate_stops_the_start(door, tmp_path):
     other = door.authority.issue("other")
     door.parameters["ocsp"] = door.authority.ocsp(other, "other.der")
-    assert "is no answer about the certificate of the listener" in refusal(tmp_path, door.option())
+    assert "is not a response for the certificate of the listener" in refusal(tmp_path, door.option())
 
 
 def test_an_answer_that_is_not_good_stops_the_start(door, tmp_path):
