@@ -225,11 +225,13 @@ TEST_CASE("tidy finds exceptions, coroutines, notes and sleeps") {
   CHECK(check_test(Source("tests/bench/a.cpp", "std::this_thread::sleep_for(s);")).empty());
 }
 
-TEST_CASE("tidy finds vague words in the folders that are done, and whole words only") {
+TEST_CASE("tidy finds vague words outside tests/, and whole words only") {
   CHECK(check_plain_words(Source("src/net/a.cpp", "// Who is here hears of it.")).size() == 2);
   CHECK(check_plain_words(Source("src/net/a.cpp", "f(\"nobody was told\");")).size() == 2);
   CHECK(check_plain_words(Source("src/net/a.cpp", "// The whole lifetime.")).empty());
-  CHECK(check_plain_words(Source("src/access/a.cpp", "// nobody")).empty());
+  CHECK(check_plain_words(Source("failover/a.cpp", "// nobody")).size() == 1);
+  CHECK(check_plain_words(Source("tests/net/a.cpp", "// nobody")).empty());
+  CHECK(check_plain_words(Source("src/pair/pair_status.cpp", "// nobody told")).size() == 1);
 }
 
 TEST_CASE("tidy finds a unit without a test") {

@@ -66,9 +66,7 @@ constexpr std::string_view kNotes[] = {
     "FIX"
     "ME"};  // In two parts, or found here.
 
-// Folders whose comments and texts are in plain words. A component is named, not a "who".
-constexpr std::string_view kPlainFolders[] = {"replication", "src/broker", "src/config", "src/net",
-                                              "src/transport"};
+// Refused everywhere outside tests/. A component is named, not a "who".
 constexpr std::string_view kVagueWords[] = {"who",  "whom",  "whoever", "nobody", "somebody",
                                             "told", "tells", "heard",   "hears",  "life"};
 
@@ -78,6 +76,18 @@ struct Exception {
 };
 constexpr Exception kExceptions[] = {
     {"src/base/mailbox.hpp", "std::mutex"},  // The one place where threads meet.
+                                             // The JSON key "who" of a problem.
+    {"src/admin/client_commands.hpp", "who"},
+    {"src/control/commands_problems.cpp", "who"},
+    {"src/ctl/doctor.cpp", "who"},
+    {"src/ctl/status_screen.cpp", "who"},
+    // The JSON key failover.second_path.heard of the status.
+    {"src/admin/operator_commands.hpp", "heard"},
+    {"src/pair/node_status.cpp", "heard"},
+    // The JSON value "nobody leads" of replication.phase in the status.
+    {"src/control/health.cpp", "nobody"},
+    {"src/doctor/checks.cpp", "nobody"},
+    {"src/pair/pair_status.cpp", "nobody"},
 };
 
 // Units of pure layers that have no test file of their own name, and what tests them.
@@ -280,15 +290,13 @@ Findings check_words(const Source& source) {
 }
 
 Findings check_plain_words(const Source& source) {
-  const bool is_done = std::any_of(std::begin(kPlainFolders), std::end(kPlainFolders),
-                                   [&](std::string_view folder) { return source.under(folder); });
-  if (!is_done) return {};
+  if (source.under("tests")) return {};
   std::string text = source.text;
   for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   Findings findings;
   for (const std::string_view word : kVagueWords) {
     const std::size_t at = find_word(text, word);
-    if (at != std::string_view::npos)
+    if (at != std::string_view::npos && !excepted(source, word))
       findings.push_back({source.path, line_of(source.text, at),
                           "'" + std::string(word) + "': name the thing, then say what it does"});
   }

@@ -25,7 +25,7 @@ Findings check_header(const Source& source);
 // What no file does: throw, coroutines, notes to do something later.
 Findings check_words(const Source& source);
 
-// What no comment and no text of a finished folder says: who, nobody, told, life.
+// Finds vague words in sources outside tests/: who, nobody, told, life.
 Findings check_plain_words(const Source& source);
 
 // What no pure file names: clock, socket, thread, disk, environment, randomness.
