@@ -337,7 +337,7 @@ monitoring-test: $(PROMTOOL)
 	  $< test rules tests/monitoring/alerts.yml; } > build/monitoring.log 2>&1 || \
 	  { cat build/monitoring.log; exit 1; }
 
-# The pairs of tests/sim: SEED=n tells the story of that run, RUNS=n tries so many.
+# The pairs of tests/sim: SEED=n prints the trace of that run, RUNS=n tries n seeds.
 RUNS ?= 10000
 SEED ?= 0
 sim: $(UNIT_TESTS)
@@ -374,7 +374,7 @@ $(FUZZERS:%=run-%): run-%: build/asan/%
 	@printf '%-5s %s: %s inputs, none failed\n' FUZZ $* \
 	  "$$(sed -n 's/^stat::number_of_executed_units: *//p' build/fuzz/$*.log)"
 
-# For who changes the web console, and for its tests. A Node.js that is not Debian's has its own npm.
+# For work on the web console, and for its tests. A Node.js that is not Debian's has its own npm.
 NODE_MODULES := src/console/node_modules/.package-lock.json
 $(NODE_MODULES): src/console/package-lock.json
 	@command -v npm > /dev/null || packaging/install_deps <(echo npm)

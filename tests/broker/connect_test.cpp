@@ -121,7 +121,7 @@ TEST_CASE(
   CHECK_FALSE(lab.join(v311("c", false)).connack.session_present);
 }
 
-TEST_CASE("[MQTT-3.1.4-3] a take-over tells the earlier connection 0x8E and closes it") {
+TEST_CASE("[MQTT-3.1.4-3] a take-over sends the earlier connection 0x8E and closes it") {
   Lab lab;
   Client& first = lab.join(v5("c", 100));
   lab.join(v5("c", 100));
@@ -220,7 +220,7 @@ TEST_CASE("the session expiry is capped, and the client is told") {
   CHECK(lab.state().find_session("a") == nullptr);
 }
 
-TEST_CASE("[MQTT-3.1.2-28] Response Information comes only to who asks for it") {
+TEST_CASE("[MQTT-3.1.2-28] Response Information is sent only on request") {
   Lab lab(config_with([](Config& c) { c.mqtt.response_information = "replies/"; }));
   const Client& asks = lab.join(with(v5("a"), PropertyId::request_response_information, 1U));
   const std::string* text = asks.connack.properties.text(PropertyId::response_information);

@@ -75,7 +75,7 @@ TEST_CASE("a window that is smaller after a reconnect lets out the old deliverie
 
 TEST_CASE(
     "[MQTT-3.1.2-24, -25] a message larger than the client takes is dropped, the publisher is not "
-    "told") {
+    "notified") {
   Lab lab;
   Client& small = lab.join(with(v5("c", 100), PropertyId::maximum_packet_size, 40U));
   small.subscribe("t", 1);

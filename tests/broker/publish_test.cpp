@@ -9,7 +9,7 @@ using mqtt::ReasonCode;
 using Lines = std::vector<std::string>;
 
 TEST_CASE(
-    "[MQTT-4.3.2-4, MQTT-3.3.4-1] a QoS 1 PUBLISH is answered by PUBACK, 0x10 if nobody gets it") {
+    "[MQTT-4.3.2-4, MQTT-3.3.4-1] a QoS 1 PUBLISH is answered by PUBACK, 0x10 without receivers") {
   Lab lab;
   Client& client = lab.join(v5("c"));
   client.send(message("a", "x", 1, 7));

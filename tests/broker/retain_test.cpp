@@ -215,7 +215,7 @@ TEST_CASE("[MQTT-3.10.4-2] UNSUBSCRIBE ends the retained messages of the subscri
   CHECK(client.all().empty());
 }
 
-TEST_CASE("[MQTT-3.8.4-3] a new SUBSCRIBE to the same filter sends the retained messages anew") {
+TEST_CASE("[MQTT-3.8.4-3] a new SUBSCRIBE to the same filter sends the retained messages again") {
   Lab lab;
   retain_many(lab, 700);
   Client& client = lab.join(v5("c"));

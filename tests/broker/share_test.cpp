@@ -82,7 +82,7 @@ TEST_CASE("[MQTT-4.8.2-4] QoS 2 that was sent waits for its member to come back"
   CHECK(lab.join(v5("a", 100)).next() == "t 1 q2 #1 dup");
 }
 
-TEST_CASE("[MQTT-4.8.2-5] QoS 2 that was sent goes to nobody else when its session ends") {
+TEST_CASE("[MQTT-4.8.2-5] QoS 2 that was sent goes to no other client when its session ends") {
   Lab lab;
   Client& a = member(lab, "a");
   Client& b = member(lab, "b");

@@ -325,7 +325,7 @@ def test_authentication_comes_first(guarded, version, packet):
         client.expect_closed()
 
 
-@rule("[MQTT-4.12.1-1] a client may prove again who it is, and goes on", NEW)
+@rule("[MQTT-4.12.1-1] a client may re-authenticate and stays connected", NEW)
 def test_reauthentication(guarded, version):
     topic = unique("reauth")
     with logged_in(guarded) as client:
@@ -342,7 +342,7 @@ def test_reauthentication(guarded, version):
         client.ping()
 
 
-@rule("[MQTT-4.12.1-2] who cannot prove it again is disconnected", NEW)
+@rule("[MQTT-4.12.1-2] a client that fails to re-authenticate is disconnected", NEW)
 @pytest.mark.parametrize("user, password", [("scram", "wrong"), ("nobody", "x"),
                                             ("other", "other-password")])
 def test_reauthentication_fails(guarded, version, user, password):
@@ -372,7 +372,7 @@ def test_auth_twice(guarded, version):
         client.expect_refusal(0x82)
 
 
-@rule("[MQTT-4.12.0-7] who has named no method must not send AUTH", NEW)
+@rule("[MQTT-4.12.0-7] a client that named no method must not send AUTH", NEW)
 def test_auth_without_method(guarded, version):
     with guarded.connected(user="scram", password="scram-password") as client:
         client.send(auth(0x19, Scram("scram", "scram-password").first))

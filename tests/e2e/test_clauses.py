@@ -65,7 +65,7 @@ def test_refused_is_closed(broker, version):
         client.expect_closed()
 
 
-@rule("[MQTT-4.12.0-6] who names no authentication method is sent none", NEW)
+@rule("[MQTT-4.12.0-6] a client that names no authentication method is sent none", NEW)
 def test_no_auth_unasked(broker, version):
     with broker.client() as client:
         assert not client.connect(unique("plain")).props.keys() & {"auth_method", "auth_data"}
@@ -437,7 +437,7 @@ SMALL = 60  # Bytes; the CONNACK needs most of them.
 
 
 @rule("[MQTT-3.4.2-2, -3, 3.5.2-2, -3, 3.14.2-3, -4] a Reason String is sent if it fits and "
-      "nobody asked for none", NEW)
+      "the client has not opted out", NEW)
 @pytest.mark.parametrize("ask", [refused_publish(wire.PUBACK, 1), refused_publish(wire.PUBREC, 2),
                                  second_connect], ids=["PUBACK", "PUBREC", "DISCONNECT"])
 def test_reason_string(broker, version, ask):

@@ -242,14 +242,14 @@ def test_limits_told(daemon, version, option, name, value):
         assert client.connect(props={"session_expiry": 100}).props[name] == value
 
 
-@rule("[MQTT-3.1.2-28] no response information is sent to who did not ask", NEW)
+@rule("[MQTT-3.1.2-28] no response information is sent unless requested", NEW)
 @pytest.mark.parametrize("props", [{}, {"request_response": 0}], ids=["absent", "zero"])
 def test_no_response_information(broker, version, props):
     with Client(broker.port, version) as client:
         assert "response_info" not in client.connect(props=props).props
 
 
-@rule("[MQTT-3.1.2-29] no reason string or user property is sent to who asked for none", NEW)
+@rule("[MQTT-3.1.2-29] no reason string or user property is sent if the client opts out", NEW)
 def test_no_problem_information(broker, version):
     with broker.connected(version, props={"request_problem": 0}) as client:
         suback = client.subscribe(unique("plain"))

@@ -99,7 +99,7 @@ def test_client_maximum_is_inclusive(broker, version):
         assert len(client.take().raw) == 120
 
 
-@rule("[MQTT-3.1.2-27] no alias is sent to who allows none", NEW)
+@rule("[MQTT-3.1.2-27] no alias is sent to a client that allows none", NEW)
 @pytest.mark.parametrize("props", [{}, {"topic_alias_max": 0}], ids=["absent", "zero"])
 def test_no_server_alias(broker, version, props):
     topic = unique("noalias")
@@ -180,7 +180,7 @@ def test_large_connect(daemon, version):
         assert answer is None or answer.reason == 0x95
 
 
-@rule("[MQTT-3.3.2-12] an alias can be set, used and set anew", NEW)
+@rule("[MQTT-3.3.2-12] an alias can be set, used and reassigned", NEW)
 def test_client_alias(broker, version):
     one, two = unique("a"), unique("b")
     with broker.connected() as receiver, broker.connected() as sender:

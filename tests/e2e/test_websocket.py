@@ -152,8 +152,8 @@ def test_late_reader(served, version):
 # ---------------------------------------------------------------- the upgrade
 
 
-@rule("[MQTT-6.0.0-3, -4, MQTT311-6.0.0-3, -4] only who offers the subprotocol mqtt is let in, and "
-      "is told that name")
+@rule("[MQTT-6.0.0-3, -4, MQTT311-6.0.0-3, -4] a client must offer the subprotocol mqtt, and "
+      "the response names it")
 def test_subprotocol(served, version):
     with served.client(version, protocol="chat, mqtt") as client:
         assert b"Sec-WebSocket-Protocol: mqtt\r\n" in client.answer + b"\r\n"

@@ -193,7 +193,7 @@ TEST_CASE("[MQTT-3.1.3-3] a CONNECT without a client identifier is malformed") {
   CHECK(connect_refusal("10 0004 'MQTT' 04 02 003C") == kMalformed);
 }
 
-TEST_CASE("[MQTT-3.1.3-4] a client identifier that is no UTF-8 is malformed") {
+TEST_CASE("[MQTT-3.1.3-4] a client identifier that is not UTF-8 is malformed") {
   CHECK(connect_refusal("10 0004 'MQTT' 05 02 003C 00 0001 FF") == kMalformed);
 }
 
@@ -202,12 +202,12 @@ TEST_CASE("[MQTT-3.1.3-6] an empty client identifier is well-formed") {
   CHECK(connect_refusal("10 0004 'MQTT' 04 00 003C 0000") == kSuccess);
 }
 
-TEST_CASE("[MQTT-3.1.3-11] a will topic that is no UTF-8 is malformed") {
+TEST_CASE("[MQTT-3.1.3-11] a will topic that is not UTF-8 is malformed") {
   CHECK(connect_refusal("10 0004 'MQTT' 05 06 003C 00 0000 00 0001 FF 0000") == kMalformed);
   CHECK(connect_refusal("10 0004 'MQTT' 04 06 003C 0000 0003 'a' 00 'b' 0000") == kMalformed);
 }
 
-TEST_CASE("[MQTT-3.1.3-12] a user name that is no UTF-8 is malformed") {
+TEST_CASE("[MQTT-3.1.3-12] a user name that is not UTF-8 is malformed") {
   CHECK(connect_refusal("10 0004 'MQTT' 05 82 003C 00 0000 0001 FF") == kMalformed);
   CHECK(connect_refusal("10 0004 'MQTT' 04 82 003C 0000 0003 EDA080") == kMalformed);
 }

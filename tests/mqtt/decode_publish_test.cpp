@@ -64,11 +64,11 @@ TEST_CASE("[MQTT-3.3.2-8] a PUBLISH with a Topic Alias of zero is a topic alias 
   CHECK(refusal("30 0000 03 23 0000", Version::v5) == ReasonCode::topic_alias_invalid);
 }
 
-TEST_CASE("[MQTT-3.3.2-13] a Response Topic that is no UTF-8 is malformed") {
+TEST_CASE("[MQTT-3.3.2-13] a Response Topic that is not UTF-8 is malformed") {
   CHECK(refusal("30 0001 'a' 04 08 0001 FF", Version::v5) == kMalformed);
 }
 
-TEST_CASE("[MQTT-3.3.2-19] a Content Type that is no UTF-8 is malformed") {
+TEST_CASE("[MQTT-3.3.2-19] a Content Type that is not UTF-8 is malformed") {
   CHECK(refusal("30 0001 'a' 04 03 0001 FF", Version::v5) == kMalformed);
 }
 

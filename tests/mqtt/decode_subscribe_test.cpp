@@ -18,7 +18,7 @@ TEST_CASE("[MQTT-3.8.1-1] a SUBSCRIBE without its reserved flags is malformed") 
   }
 }
 
-TEST_CASE("[MQTT-3.8.3-1] a topic filter that is no UTF-8 is malformed") {
+TEST_CASE("[MQTT-3.8.3-1] a topic filter that is not UTF-8 is malformed") {
   CHECK(refusal("82 0001 00 0001 FF 00", Version::v5) == kMalformed);
   CHECK(refusal("82 0001 0002 'a' 00 00", Version::v311) == kMalformed);
 }
@@ -122,7 +122,7 @@ TEST_CASE("[MQTT-3.10.1-1] an UNSUBSCRIBE without its reserved flags is malforme
   }
 }
 
-TEST_CASE("[MQTT-3.10.3-1] a filter of an UNSUBSCRIBE that is no UTF-8 is malformed") {
+TEST_CASE("[MQTT-3.10.3-1] a filter of an UNSUBSCRIBE that is not UTF-8 is malformed") {
   CHECK(refusal("A2 0001 00 0001 FF", Version::v5) == kMalformed);
 }
 

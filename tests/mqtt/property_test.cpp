@@ -229,7 +229,7 @@ TEST_CASE("[MQTT-1.5.4-2] a property with the null character is malformed") {
   CHECK(refusal_of(bytes("03 0001 00"), Place::publish) == ReasonCode::malformed_packet);
 }
 
-TEST_CASE("[MQTT-1.5.7-1] a User Property is malformed if either string is no UTF-8") {
+TEST_CASE("[MQTT-1.5.7-1] a User Property is malformed if either string is not UTF-8") {
   CHECK(refusal_of(bytes("26 0001 FF 0000"), Place::publish) == ReasonCode::malformed_packet);
   CHECK(refusal_of(bytes("26 0000 0001 FF"), Place::publish) == ReasonCode::malformed_packet);
   CHECK(refusal_of(bytes("26 0000 0001 00"), Place::publish) == ReasonCode::malformed_packet);

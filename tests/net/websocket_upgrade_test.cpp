@@ -39,7 +39,7 @@ TEST_CASE(
         "Sec-WebSocket-Protocol: mqtt\r\n\r\n");
 }
 
-TEST_CASE("[MQTT-6.0.0-3] who does not offer mqtt is refused, whatever else it offers") {
+TEST_CASE("[MQTT-6.0.0-3] a client that does not offer the subprotocol mqtt is refused") {
   CHECK(status_of(upgrade_request("/mqtt", "")) == "400");
   CHECK(status_of(upgrade_request("/mqtt", "Sec-WebSocket-Protocol: chat, MQTT\r\n")) == "400");
   CHECK(status_of(upgrade_request("/mqtt", "Sec-WebSocket-Protocol: chat , mqtt\r\n")) == "101");
