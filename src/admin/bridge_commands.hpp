@@ -5,9 +5,13 @@
 
 namespace tandemq {
 
-inline constexpr CommandArgument kBridgeName = {
-    "name", CommandArgument::Kind::word,           CommandArgument::Type::text, true, 0,
-    {},     "The bridge, as bridge.file names it."};
+inline constexpr CommandArgument kBridgeName = {"name",
+                                                CommandArgument::Kind::word,
+                                                CommandArgument::Type::text,
+                                                true,
+                                                0,
+                                                {},
+                                                "The bridge, as 'bridge list' names it."};
 inline constexpr CommandArgument kBridgeArguments[] = {kBridgeName};
 inline constexpr CommandArgument kBridgeTestArguments[] = {
     kBridgeName,
@@ -18,6 +22,28 @@ inline constexpr CommandArgument kBridgeTestArguments[] = {
      0,
      {},
      "Only say what becomes of a message to this topic, from either side, and by which line."}};
+inline constexpr CommandArgument kBridgeApplyArguments[] = {
+    {"file",
+     CommandArgument::Kind::word,
+     CommandArgument::Type::text,
+     true,
+     0,
+     {},
+     "All bridges that the broker should have; see docs/BRIDGES.md."},
+    {"dry_run",
+     CommandArgument::Kind::flag,
+     CommandArgument::Type::yes,
+     false,
+     0,
+     {},
+     "Only show what would change."},
+    {"text",
+     CommandArgument::Kind::option,
+     CommandArgument::Type::text,
+     false,
+     0,
+     {},
+     "Use this text, and do not read FILE."}};
 inline constexpr CommandArgument kBridgeRemoveArguments[] = {
     kBridgeName,
     {"force",
@@ -36,6 +62,7 @@ inline constexpr CommandColumn kBridgeColumns[] = {
     {"received", "RECEIVED", CommandColumn::Show::count},
     {"address", "ADDRESS"},
     {"why", "WHY NOT"}};
+inline constexpr CommandColumn kBridgeLines[] = {{"sentence", "LINE"}};
 inline constexpr CommandColumn kBridgeTestColumns[] = {
     {"node", "NODE"},
     {"step", "STEP"},

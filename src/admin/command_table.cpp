@@ -179,6 +179,16 @@ constexpr Command kCommands[] = {
     {"bridge show", Answer::record, Effect::shows, kBridgeArguments, kBridgeDetails,
      "Shows one bridge: its state and since when, waiting messages and how long they will take, "
      "messages that the other site has refused, and the last error. It measures for a second."},
+    // Settings name files whose content is sent to an address, so the console may not change them.
+    {"bridge apply", Answer::rows, Effect::admits, kBridgeApplyArguments, kBridgeLines,
+     "Puts the bridges of a file in force on both nodes, and shows what has changed. A bridge that "
+     "the file lacks is stopped, and keeps its queue."},
+    {"bridge settings",
+     Answer::rows,
+     Effect::reveals,
+     {},
+     kBridgeLines,
+     "Prints the bridges in force, as a file for 'bridge apply'."},
     {"bridge test", Answer::live, Effect::reveals, kBridgeTestArguments, kBridgeTestColumns,
      "Tests the connection to the other site of a bridge, step by step: name, TCP, TLS, login, "
      "limits, subscriptions, round trip. The bridge keeps running, and no message is sent. The "
@@ -187,13 +197,13 @@ constexpr Command kCommands[] = {
      "Disconnects a bridge until 'bridge resume', also after a restart or a failover. Messages "
      "for the other site wait."},
     {"bridge resume", Answer::record, Effect::changes, kBridgeArguments, kBridgeDone,
-     "Connects a bridge that was paused or removed."},
+     "Connects a bridge that was paused."},
     {"bridge retry", Answer::record, Effect::changes, kBridgeArguments, kBridgeDone,
      "Sends messages again that the other site has refused, after those that wait. 'tandemqctl "
      "queue peek $bridge/NAME/refused' shows these messages, 'sessions delete' deletes them."},
     {"bridge remove", Answer::record, Effect::changes, kBridgeRemoveArguments, kBridgeDone,
-     "Deletes the session of a bridge here and at the other site. Remove the bridge from "
-     "bridge.file afterwards. Refused while messages wait, unless --force is given."},
+     "Deletes a bridge, with its session here and at the other site. Refused while messages wait, "
+     "unless --force is given."},
     {"diverged list",
      Answer::rows,
      Effect::shows,

@@ -30,9 +30,8 @@
 
 namespace tandemq {
 
-// Marks of an operator, behind the client id.
+// The mark of an operator, behind the client id.
 inline constexpr std::string_view kPausedMark = "/paused";
-inline constexpr std::string_view kRemovedMark = "/removed";
 
 // What this broker holds of the session.
 struct BridgeSession {

@@ -63,7 +63,7 @@ void BridgeDialogue::take_connack(const mqtt::Connack& packet) {
     const End::Kind kind = kind_of(packet.reason);
     finish(kind, "it refuses the connection: " + std::string(name(packet.reason)) +
                      (kind == End::Kind::refused
-                          ? "; check user, password_file and client_id in bridge.file"
+                          ? "; check user, password_file and client_id of the bridge"
                           : ""));
     return name_other_server(packet.properties);
   }

@@ -33,8 +33,8 @@ constexpr std::int64_t kProven_ms = 60'000;  // A connection that lasted this lo
 }  // namespace
 
 std::string_view name(BridgeState state) {
-  constexpr std::array<std::string_view, 6> kNames = {"waiting", "connecting", "connected",
-                                                      "refused", "paused",     "removed"};
+  constexpr std::array<std::string_view, 5> kNames = {"waiting", "connecting", "connected",
+                                                      "refused", "paused"};
   return kNames[static_cast<std::size_t>(state)];
 }
 
@@ -314,21 +314,10 @@ void BridgeLink::dial() {
   });
 }
 
-bool BridgeLink::is_held(const BridgeSession& session) {
-  const std::string client = client_of(settings_);
-  const std::string resume = "; to connect it, run: tandemqctl bridge resume " + settings_.name;
-  if (session.filters.contains(client + std::string(kRemovedMark))) {
-    enter(BridgeState::removed, "an operator has removed it" + resume);
-  } else if (session.filters.contains(client + std::string(kPausedMark))) {
-    enter(BridgeState::paused, "it is paused" + resume);
-  } else {
-    return false;
-  }
-  return true;
-}
-
 void BridgeLink::dial_with(BridgeSession session) {
-  if (is_held(session)) return;
+  if (session.filters.contains(client_of(settings_) + std::string(kPausedMark)))
+    return enter(BridgeState::paused,
+                 "it is paused; to connect it, run: tandemqctl bridge resume " + settings_.name);
   if (status_.state != BridgeState::refused) enter(BridgeState::connecting, status_.why);
   const BridgeAddress& address = settings_.addresses[address_];
   auto files = read_bridge_files(settings_, address);
@@ -403,7 +392,7 @@ void BridgeLink::heed(const BridgeDialogue::End& end) {
   }
 }
 
-// The server that the other site names is used only if bridge.file has it, too.
+// The server that the other site names is used only if it is one of the addresses.
 std::optional<std::size_t> BridgeLink::find_address(const std::string& server) const {
   for (std::size_t i = 0; i < settings_.addresses.size(); ++i) {
     const BridgeAddress& one = settings_.addresses[i];

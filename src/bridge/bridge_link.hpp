@@ -29,8 +29,7 @@ enum class BridgeState : std::uint8_t {
   connecting,
   connected,
   refused,
-  paused,   // By an operator,
-  removed,  // and so is this one.
+  paused,  // By an operator.
 };
 std::string_view name(BridgeState state);
 
@@ -75,7 +74,7 @@ class BridgeLink {
 
   void start();
   void retry_now();   // If it waits for its next try.
-  void look_again();  // An operator has paused, resumed or removed it.
+  void look_again();  // An operator has paused or resumed it.
   // Says goodbye to the other site; `done` is called when that is sent, or after a second.
   void stop(std::function<void()> done);
   [[nodiscard]] const BridgeSettings& settings() const { return settings_; }
@@ -96,7 +95,6 @@ class BridgeLink {
   void widen_window();
   void heed(const BridgeDialogue::End& end);
   [[nodiscard]] std::optional<std::size_t> find_address(const std::string& server) const;
-  bool is_held(const BridgeSession& session);
   // Calls `then` if the link is still there, and at the same try.
   template <class Then>
   auto guarded(Then then);

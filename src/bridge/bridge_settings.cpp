@@ -3,6 +3,7 @@
 #include "base/utf8.hpp"
 #include "config/host_port.hpp"
 #include "config/listener_parameters.hpp"
+#include "config/options.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -40,8 +41,21 @@ Result<void> take_number(Number& number, std::string_view value, Number min, Num
   return {};
 }
 
+Result<void> take_size(std::uint64_t& bytes, std::string_view value) {
+  bytes = parse_number(value, true).value_or(0);
+  if (bytes >= 1U << 10U && bytes <= std::uint64_t{1} << 40U) return {};
+  return failure(quoted(value) + ": expected a size from 1K to 1T, such as 500M");
+}
+
+Result<void> take_flag(bool& flag, std::string_view value) {
+  if (value != "true" && value != "false")
+    return failure(quoted(value) + ": expected true or false");
+  flag = value == "true";
+  return {};
+}
+
 Result<void> take_text(std::string& text, std::string_view value) {
-  if (value.empty() || !is_mqtt_utf8(value)) return failure("it is empty or no UTF-8");
+  if (value.empty() || !is_mqtt_utf8(value)) return failure("it is empty or not UTF-8");
   text = value;
   return {};
 }
@@ -147,11 +161,7 @@ Result<void> take_key(BridgeSettings& bridge, std::string_view key, std::string_
     return {};
   }
   if (key == "client_id") return take_text(bridge.client_id, value);
-  if (key == "resume") {
-    if (value != "true" && value != "false") return failure("expected true or false");
-    bridge.resume = value == "true";
-    return {};
-  }
+  if (key == "resume") return take_flag(bridge.resume, value);
   if (key == "user") return take_text(bridge.user, value);
   if (key == "password_file") return take_text(bridge.password_file, value);
   if (key == "window") return take_number<std::uint16_t>(bridge.window, value, 1, 10'000);
@@ -159,10 +169,13 @@ Result<void> take_key(BridgeSettings& bridge, std::string_view key, std::string_
     return take_number<std::uint16_t>(bridge.keep_alive_s, value, 5, UINT16_MAX);
   if (key == "session_expiry_s")
     return take_number<std::uint32_t>(bridge.session_expiry_s, value, 60, UINT32_MAX);
+  if (key == "queue.messages")
+    return take_number<std::uint64_t>(bridge.queue_messages, value, 1, UINT32_MAX);
+  if (key == "queue.bytes") return take_size(bridge.queue_bytes, value);
+  if (key == "queue.qos0") return take_flag(bridge.queue_qos0, value);
   return failure(
       "the key is not known: expected address, topic, client_id, resume, user, password_file, "
-      "window, "
-      "keep_alive_s or session_expiry_s");
+      "window, keep_alive_s, session_expiry_s, queue.messages, queue.bytes or queue.qos0");
 }
 
 bool is_name(std::string_view name) {
@@ -199,19 +212,28 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
                        "letters, digits, '_', '-' and '.'");
       bridges.emplace_back().name = name;
       bridges.back().client_id = cluster + "." + std::string(name);
+      bridges.back().text = std::string(line) + "\n";
       continue;
     }
     const std::size_t equals = line.find('=');
     if (equals == std::string_view::npos || bridges.empty())
       return failure(place + quoted(line) + ": expected [NAME], then lines with KEY = VALUE");
     const std::string_view key = trimmed(line.substr(0, equals));
-    if (auto taken = take_key(bridges.back(), key, trimmed(line.substr(equals + 1))); !taken)
+    const std::string_view value = trimmed(line.substr(equals + 1));
+    if (auto taken = take_key(bridges.back(), key, value); !taken)
       return failure(place + std::string(key) + ": " + taken.error().text);
+    bridges.back().text.append(key).append(" = ").append(value).append("\n");
   }
   for (const BridgeSettings& bridge : bridges)
     if (const std::string missing = missing_part(bridge); !missing.empty())
       return failure(path + ": the bridge " + quoted(bridge.name) + " has no line with " + missing);
   return bridges;
+}
+
+std::string file_text_of(const std::vector<BridgeSettings>& bridges) {
+  std::string text;
+  for (const BridgeSettings& bridge : bridges) text += bridge.text;
+  return text;
 }
 
 }  // namespace tandemq

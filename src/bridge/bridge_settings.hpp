@@ -1,6 +1,6 @@
-// BridgeSettings: what the file of bridge.file says: which topics go to which other site, and how
-// it is reached. "topic = FILTER DIRECTION QOS [HERE THERE]" has the words and the order of
-// Mosquitto's bridges; "" is nothing.
+// BridgeSettings: which topics go to which other site, and how it is reached. The text is the same
+// in a file and in the log. "topic = FILTER DIRECTION QOS [HERE THERE]" has the words and the order
+// of Mosquitto's bridges; "" is nothing.
 //
 //   [west]
 //   address = mqtts://west.example.com:8883?ca=/etc/tandemq/west-ca.pem
@@ -52,7 +52,11 @@ struct BridgeSettings {
   std::uint16_t window = 100;
   std::uint16_t keep_alive_s = 60;
   std::uint32_t session_expiry_s = 604'800;
+  std::uint64_t queue_messages = 0;  // 0: limits.bridge_queued_messages.
+  std::uint64_t queue_bytes = 0;     // 0: limits.bridge_queued_bytes.
+  bool queue_qos0 = false;
   std::vector<BridgeTopic> topics;
+  std::string text;  // Its lines from [NAME] on, without comments and extra blanks.
 
   bool operator==(const BridgeSettings&) const = default;
 };
@@ -60,5 +64,8 @@ struct BridgeSettings {
 // The error names the place: "PATH:7: …".
 Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const std::string& path,
                                                   const std::string& cluster);
+
+// As a file.
+std::string file_text_of(const std::vector<BridgeSettings>& bridges);
 
 }  // namespace tandemq

@@ -77,6 +77,7 @@ struct Clients {
 struct Routing {
   Matches matches;
   TargetList targets;
+  bool qos_raised = false;  // Of a target: a bridge with queue.qos0.
   std::vector<std::pair<DropReason, MessageRef>> dead_letters;     // Published after the step.
   std::unordered_map<std::uint64_t, std::uint32_t> share_cursors;  // Round robin, by group key.
 };

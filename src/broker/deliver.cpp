@@ -286,7 +286,7 @@ bool fits(const Connection& connection, const Message& message, mqtt::QoS qos,
 }
 
 bool is_full(const BrokerContext& context, const Session& session, std::size_t message_size) {
-  const QueueLimits limits = queue_limits(context.policy.config.limits, session);
+  const QueueLimits limits = queue_limits(context, session);
   return session.outgoing.queued_count() >= limits.messages ||
          session.outgoing.queued_bytes() + message_size > limits.bytes;
 }

@@ -35,8 +35,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "'tandemqctl sessions delete {subject}'."},
     {Kind::bridge_down, "bridge_down", 1, kMinute, kMinute,
      "This bridge to another site is not connected to {other}: {detail}.",
-     "Compare the address with bridge.file, and look at the other site. Until then messages wait "
-     "here: 'tandemqctl bridge list'."},
+     "Run 'tandemqctl bridge test' with its name, and look at the other site. Until then messages "
+     "wait here: 'tandemqctl bridge list'."},
     {Kind::follower_away, "follower_away", 20, 30, 30,
      "No follower at another site is connected here: {detail}.",
      "Start tandemqd there and look at the network between the sites. If this site were lost now, "
@@ -136,6 +136,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::certificate_ends, "certificate_ends", 1, kMinute, kMinute,
      "The certificate of this listener expires in {detail}; then clients refuse to connect.",
      "Renew it, then run 'tandemqctl tls reload'; in a pair, on both nodes."},
+    {Kind::bridge_file, "bridge_file", 1, 10, 10,
+     "Its bridge.file differs from the bridges in force.",
+     "If the file is right, run 'tandemqctl bridge apply {detail}'. If not, replace it with the "
+     "output of 'tandemqctl bridge settings', and reload."},
     {Kind::near_miss, "near_miss", 1, kMinute, 10 * kMinute,
      "Does not get '{detail}': its subscription '{other}.",
      "Correct the subscription, or the topic in the device that publishes it."},

@@ -18,12 +18,15 @@ unsigned percent_of(std::uint64_t part, std::uint64_t whole) {
   return static_cast<unsigned>(std::min<std::uint64_t>(100, part * 100 / whole));
 }
 
-unsigned fill_of(const Session& session, const LimitsConfig& limits, std::uint64_t more_messages,
+unsigned fill_of(const Session& session, QueueLimits most, std::uint64_t more_messages,
                  std::uint64_t more_bytes) {
   const Outgoing& queue = session.outgoing;
-  const QueueLimits most = queue_limits(limits, session);
   return std::max(percent_of(queue.queued_count() + more_messages, most.messages),
                   percent_of(queue.queued_bytes() + more_bytes, most.bytes));
+}
+
+unsigned fill_of(const BrokerContext& context, const Session& session) {
+  return fill_of(session, queue_limits(context, session), 0, 0);
 }
 
 // The levels that a queue has reached.
@@ -61,9 +64,19 @@ std::string_view what_follows(QueueFull policy) {
 
 }  // namespace
 
-void QueueLevels::rise(const Session& session, const LimitsConfig& limits,
-                       std::size_t message_size) {
-  const std::size_t level = level_of(fill_of(session, limits, 1, message_size));
+QueueLimits queue_limits(const BrokerContext& context, const Session& session) {
+  const LimitsConfig& limits = context.policy.config.limits;
+  if (!session.bridge) return {limits.max_queued_messages, limits.max_queued_bytes};
+  QueueLimits most{limits.bridge_queued_messages, limits.bridge_queued_bytes};
+  if (const BridgeSet* const own = context.state.bridge_of(session)) {
+    if (own->queue_messages != 0) most.messages = own->queue_messages;
+    if (own->queue_bytes != 0) most.bytes = own->queue_bytes;
+  }
+  return most;
+}
+
+void QueueLevels::rise(const Session& session, QueueLimits most, std::size_t message_size) {
+  const std::size_t level = level_of(fill_of(session, most, 1, message_size));
   if (level == 0) return;
   std::size_t& reached = levels_[session.id];
   if (level <= reached) return;
@@ -84,8 +97,7 @@ std::vector<SessionId> QueueLevels::look(const BrokerContext& context) {
   auto entry = levels_.lower_bound(next_);
   for (std::size_t visits = 0; visits < kVisits && entry != levels_.end(); ++visits) {
     const auto here = entry++;
-    const unsigned percent =
-        fill_of(*context.state.session(here->first), context.policy.config.limits, 0, 0);
+    const unsigned percent = fill_of(context, *context.state.session(here->first));
     const std::size_t level = level_of(percent + kFallen);
     if (level < here->second) lower(here, level);
   }
@@ -100,11 +112,12 @@ QueueReport inspect_queue(const BrokerContext& context, const Session& session, 
   const Outgoing& queue = session.outgoing;
   QueueReport report;
   report.client_id = session.client_id;
-  report.percent = fill_of(session, context.policy.config.limits, 0, 0);
+  report.percent = fill_of(context, session);
   report.messages = queue.queued_count();
   report.bytes = queue.queued_bytes();
   report.away_since = session.suspended_at;
   report.policy = context.policy.config.limits.queue_full;
+  report.bridge = session.bridge;
   report.has_rules = !context.policy.config.queue_full_rules.empty();
   if (report.messages == 0) return report;
   // The queue has grown since its oldest message was published.
@@ -124,7 +137,7 @@ std::vector<QueueReport> list_fullest_queues(const BrokerContext& context, Insta
   for (const auto& [id, level] : context.telemetry.queue_levels.sessions()) {
     if (all.size() == kVisits) break;
     const Session* session = context.state.session(id);
-    all.emplace_back(fill_of(*session, context.policy.config.limits, 0, 0), session);
+    all.emplace_back(fill_of(context, *session), session);
   }
   const auto end = all.begin() + static_cast<std::ptrdiff_t>(std::min(count, all.size()));
   std::partial_sort(all.begin(), end, all.end(),
@@ -148,6 +161,7 @@ std::string sentence_of(const QueueReport& report, std::string (*show)(std::int6
     text += "; it gets " + std::to_string(report.per_hour) + " messages an hour";
   }
   if (report.full_in_ms > 0) text += " and is full in about " + about(report.full_in_ms);
+  if (report.bridge) return text.append("; ").append(what_follows(QueueFull::drop_oldest));
   return text.append("; ").append(what_follows(report.policy)) +
          " (limits.queue_full = " + std::string(name(report.policy)) + ")" +
          (report.has_rules ? ", except for topics with a rule of their own (queue_full)" : "");

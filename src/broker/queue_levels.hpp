@@ -25,22 +25,18 @@ struct QueueLimits {
   std::uint64_t messages = 0;
   std::uint64_t bytes = 0;
 };
-inline QueueLimits queue_limits(const LimitsConfig& limits, const Session& session) {
-  if (session.bridge) return {limits.bridge_queued_messages, limits.bridge_queued_bytes};
-  return {limits.max_queued_messages, limits.max_queued_bytes};
-}
+QueueLimits queue_limits(const BrokerContext& context, const Session& session);
 
 class QueueLevels {
  public:
   static constexpr std::array<unsigned, 3> kPercent = {50, 80, 95};
 
   // One more message of this size is about to be queued.
-  void note(const Session& session, const LimitsConfig& limits, std::size_t message_size) {
+  void note(const Session& session, QueueLimits most, std::size_t message_size) {
     const Outgoing& queue = session.outgoing;
-    const QueueLimits most = queue_limits(limits, session);
     if (2 * (queue.queued_count() + 1) >= most.messages ||
         2 * (queue.queued_bytes() + message_size) >= most.bytes)
-      rise(session, limits, message_size);
+      rise(session, most, message_size);
   }
   void forget(SessionId session);  // It has ended.
 
@@ -54,7 +50,7 @@ class QueueLevels {
   [[nodiscard]] const std::map<SessionId, std::size_t>& sessions() const { return levels_; }
 
  private:
-  void rise(const Session& session, const LimitsConfig& limits, std::size_t message_size);
+  void rise(const Session& session, QueueLimits most, std::size_t message_size);
   void lower(std::map<SessionId, std::size_t>::iterator entry, std::size_t level);
 
   std::map<SessionId, std::size_t> levels_;
@@ -74,6 +70,7 @@ struct QueueReport {
   std::int64_t full_in_ms = 0;            // At this rate; 0: not known, or full.
   QueueFull policy{};                     // limits.queue_full
   bool has_rules = false;                 // Some topics have another one (queue_full).
+  bool bridge = false;                    // Or a sink: neither applies.
 };
 QueueReport inspect_queue(const BrokerContext& context, const Session& session, Instant now);
 // The fullest ones of those that are at least half full, the fullest first.

@@ -14,7 +14,7 @@ constexpr std::size_t kLookedAt = 128;       // Deliveries, for each message tha
 constexpr std::uint64_t kPartOver = 64;
 
 bool is_far_over(const BrokerContext& context, const Session& session, std::size_t message_size) {
-  const auto [count, bytes] = queue_limits(context.policy.config.limits, session);
+  const auto [count, bytes] = queue_limits(context, session);
   return session.outgoing.queued_count() >= count + count / kPartOver ||
          session.outgoing.queued_bytes() + message_size > bytes + bytes / kPartOver;
 }
@@ -42,8 +42,7 @@ bool make_room(Step& step, const Session& session, std::size_t message_size, boo
     const bool goes_on = outgoing.may_hold_expired(step.now);
     if (goes_on && !is_far_over(step.context, session, message_size)) return true;
   }
-  if (drops_oldest &&
-      message_size <= queue_limits(step.context.policy.config.limits, session).bytes) {
+  if (drops_oldest && message_size <= queue_limits(step.context, session).bytes) {
     std::size_t left = std::max(removals, kRemovedAtLeast);
     for (; left > 0 && is_full(step.context, session, message_size); --left) {
       discard(step, session, outgoing[outgoing.inflight_count()], DropReason::queue_full);

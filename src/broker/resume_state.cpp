@@ -26,7 +26,7 @@ void resume_session(Step& step, SessionId id) {
     step.apply(SessionSuspended{id, session->expiry_s, step.now});
   }
   step.watch(step.state.session(id)->expires_at(), {Due::Kind::session, index(id), {}});
-  step.context.telemetry.queue_levels.note(*session, step.context.policy.config.limits, 0);
+  step.context.telemetry.queue_levels.note(*session, queue_limits(step.context, *session), 0);
 }
 
 void resume_will(Step& step, const std::string& client_id) {

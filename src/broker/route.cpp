@@ -14,12 +14,22 @@
 namespace tandemq {
 namespace {
 
+// A bridge with queue.qos0 carries QoS 0 as QoS 1, so that its window paces the backlog, too. Not
+// while the disk is full: the message would be refused, and clients here would not get it either.
+void raise_qos(Step& step, Target& target) {
+  const BridgeSet* const bridge = step.state.bridge_of(*target.session);
+  if (bridge == nullptr || !bridge->queue_qos0 || step.context.backpressure.disk_low) return;
+  target.qos = 1;
+  step.context.routing.qos_raised = true;
+}
+
 // Chooses the sessions whose subscriptions match.
 void choose_targets(Step& step, const Publication& publication) {
   BrokerContext& context = step.context;
   const Message& message = *publication.message;
   const auto qos = static_cast<std::uint8_t>(message.qos);
   context.routing.targets.clear();
+  context.routing.qos_raised = false;
   step.state.subscriptions().match(message.topic, context.routing.matches);
   for (const Subscription& subscription : context.routing.matches.direct) {
     const bool own = subscription.session == publication.publisher;
@@ -40,6 +50,7 @@ void choose_targets(Step& step, const Publication& publication) {
   for (Target& target : context.routing.targets.list()) {
     target.session = step.state.session(target.session_id);
     target.connection = context.clients.connections.of(target.session_id);
+    if (target.session->bridge && target.qos == 0) raise_qos(step, target);
   }
 }
 
@@ -110,7 +121,7 @@ bool must_store(const BrokerContext& context, const Target& target) {
 // Whether the message can go neither to a queue nor to the log.
 bool is_only_forwarded(const BrokerContext& context, const Message& message) {
   return message.qos == mqtt::QoS::at_most_once && !message.retain &&
-         !context.policy.config.mqtt.queue_qos0;
+         !context.policy.config.mqtt.queue_qos0 && !context.routing.qos_raised;
 }
 
 bool takes_queue_room(const BrokerContext& context, const Target& target) {
@@ -128,7 +139,7 @@ bool mark_full(Step& step, const Message& message) {
   for (Target& target : context.routing.targets.list()) {
     const Session& session = *target.session;
     if (!takes_queue_room(context, target)) continue;
-    context.telemetry.queue_levels.note(session, context.policy.config.limits, message.size());
+    context.telemetry.queue_levels.note(session, queue_limits(context, session), message.size());
     if (!is_full(context, session, message.size())) continue;
     // A site that cannot be reached must not stop the clients of this one.
     const bool drops_oldest = session.bridge || context.policy.queue_full.of_topic(message.topic) ==

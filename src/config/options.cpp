@@ -24,18 +24,6 @@ struct Suffix {
 constexpr std::array kSuffixes = {Suffix{'T', 40}, Suffix{'G', 30}, Suffix{'M', 20},
                                   Suffix{'K', 10}};
 
-std::optional<std::uint64_t> parse_number(std::string_view text, bool is_size) {
-  unsigned shift = 0;
-  for (const Suffix& suffix : kSuffixes)
-    if (is_size && text.ends_with(suffix.letter)) shift = suffix.shift;
-  if (shift != 0) text.remove_suffix(1);
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  if (number > UINT64_MAX >> shift) return std::nullopt;
-  return number << shift;
-}
-
 // The shortest exact form: 1M, but 1048577.
 std::string number_text(std::uint64_t number, bool is_size) {
   for (const Suffix& suffix : kSuffixes) {
@@ -197,6 +185,18 @@ std::string_view last_part(std::string_view key) {
 }
 
 }  // namespace
+
+std::optional<std::uint64_t> parse_number(std::string_view text, bool is_size) {
+  unsigned shift = 0;
+  for (const Suffix& suffix : kSuffixes)
+    if (is_size && text.ends_with(suffix.letter)) shift = suffix.shift;
+  if (shift != 0) text.remove_suffix(1);
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  if (number > UINT64_MAX >> shift) return std::nullopt;
+  return number << shift;
+}
 
 std::span<const ConfigOption> config_options() {
   static const std::vector<ConfigOption> all = [] {

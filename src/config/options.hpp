@@ -7,6 +7,7 @@
 #include "config/config.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -57,5 +58,8 @@ std::vector<std::string> values_of(const Config& config, const ConfigOption& opt
 std::string value_of(const Config& config, const ConfigOption& option);  // Joined by ", ".
 std::string default_of(const ConfigOption& option);
 std::string allowed_of(const ConfigOption& option);  // "a number from 1 to 65535".
+
+// `is_size`: it may end with K, M, G or T. Nothing if the text is not a number.
+std::optional<std::uint64_t> parse_number(std::string_view text, bool is_size);
 
 }  // namespace tandemq

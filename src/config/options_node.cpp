@@ -115,7 +115,8 @@ constexpr ConfigOption kNodeOptions[] = {
      "Milliseconds after which a request to auth.http_url fails."},
 
     {"bridge.file", [](Config& c) -> ConfigField { return &c.bridge_file; }, any(), kLive,
-     "The file of bridges to other sites and their topics; see docs/BRIDGES.md."},
+     "A file of bridges to other sites. If it has changed, a start or a reload of the primary "
+     "applies it as 'tandemqctl bridge apply' does; see docs/BRIDGES.md."},
 
     {"audit.to", [](Config& c) -> ConfigField { return &c.audit.to; }, any(), kAfterRestart,
      "Where the audit trail is written: none, stderr, journal, or the path of a file. It has a "

@@ -45,7 +45,8 @@ struct CommandCallbacks {
   std::function<Result<std::vector<Samples::Sample>>(std::int64_t minutes, std::size_t rows)>
       samples = nullptr;  // Of either role.
   std::function<std::vector<BridgeReport>()> bridges = nullptr;
-  std::function<Result<std::vector<BridgeSettings>>()> bridge_settings = nullptr;
+  std::function<Result<std::vector<BridgeSettings>>()> bridge_settings = nullptr;  // In force.
+  std::function<void()> bridges_set = nullptr;  // Core thread: new settings are committed.
   std::function<void(const std::string& name)> bridge_changed = nullptr;  // See Bridges.
   std::function<std::future<Result<Json>>()> try_bridges = nullptr;       // By the standby.
   std::function<HealthReport()> health = nullptr;
@@ -66,7 +67,7 @@ struct CommandCallbacks {
 // Few enough for one page.
 RowSource at_once(std::vector<Json> all);
 
-// What the ports refer to outlives the handlers.
+// What the callbacks refer to outlives the handlers.
 CommandHandlers make_command_handlers(const CommandCallbacks& callbacks);
 
 // Their parts: one object each, and rows.

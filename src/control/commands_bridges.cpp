@@ -5,11 +5,13 @@
 #include "broker/refused_messages.hpp"
 #include "control/ask.hpp"
 #include "control/commands.hpp"
+#include "net/bridge_session.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <sstream>
 #include <thread>
 #include <utility>
 
@@ -41,13 +43,18 @@ Json to_json(const BridgeReport& report) {
   return json;
 }
 
+RowSource sentence_rows(const std::vector<std::string>& lines) {
+  std::vector<Json> rows;
+  for (const std::string& line : lines) rows.push_back(Json{{"sentence", line}});
+  return at_once(std::move(rows));
+}
+
 RowSource list_bridges(const CommandCallbacks& callbacks) {
   std::vector<Json> rows;
   for (const BridgeReport& one : callbacks.bridges()) rows.push_back(to_json(one));
   if (rows.empty())
-    rows.push_back(Json{{"sentence",
-                         "This node has no bridges: bridge.file names none, or the "
-                         "other node leads."}});
+    rows.push_back(Json{
+        {"sentence", "No bridge runs on this node: none is set up, or the other node leads."}});
   return at_once(std::move(rows));
 }
 
@@ -61,7 +68,7 @@ Result<BridgeSettings> find_bridge(const CommandCallbacks& callbacks, const std:
   if (found != all->end()) return std::move(*found);
   std::string names;
   for (const BridgeSettings& one : *all) names += (names.empty() ? " It has " : ", ") + one.name;
-  return failure("bridge.file has no bridge '" + name + "'." + (names.empty() ? "" : names + "."));
+  return failure("This broker has no bridge '" + name + "'." + (names.empty() ? "" : names + "."));
 }
 
 // The trial of this node, then that of the standby.
@@ -126,12 +133,8 @@ class BridgeTest {
 Result<RowSource> test_bridge(const CommandCallbacks& callbacks, const Json& arguments) {
   auto settings = find_bridge(callbacks, text_of(arguments, "name"));
   if (!settings) return tl::unexpected(std::move(settings.error()));
-  if (arguments.contains("topic")) {
-    std::vector<Json> rows;
-    for (std::string& text : explain_topic(settings->topics, text_of(arguments, "topic")))
-      rows.push_back(Json{{"sentence", std::move(text)}});
-    return at_once(std::move(rows));
-  }
+  if (arguments.contains("topic"))
+    return sentence_rows(explain_topic(settings->topics, text_of(arguments, "topic")));
   const auto config = callbacks.config();
   if (!config) return tl::unexpected(config.error());
   const auto test = std::make_shared<BridgeTest>(callbacks, std::move(*settings), config->node_id);
@@ -144,38 +147,64 @@ std::string client_id_of(const std::string& bridge) {
   return std::string(kBridgePrefix) + bridge;
 }
 
-// Both nodes keep it. The link of this node looks at it at once.
-Result<void> set_bridge_mark(const CommandCallbacks& callbacks, const BridgeSettings& settings,
-                             std::string_view mark, bool set) {
-  const auto done = change(callbacks.runner, callbacks.streams, [settings, mark, set](Step& step) {
-    const std::string client_id = client_of(settings);
-    if (step.state.find_session(client_id) == nullptr)
-      prepare_session(step, client_id, subscriptions_here(settings));
-    set_mark(step, client_id, client_id + std::string(mark), set);
+// Calls `what` with a Step. When that is committed, the links follow the new settings, even if the
+// command has timed out by then.
+template <class Change>
+auto change_settings(const CommandCallbacks& callbacks, Change what) {
+  auto answer = ask(callbacks.runner, [callbacks, what](Primary& primary, Instant now) {
+    Step step(primary.broker().context(), now, primary.effects());
+    auto done = what(step);
+    callbacks.streams.when_committed(primary, callbacks.bridges_set);
+    return done;
+  });
+  const auto committed = change(callbacks.runner, callbacks.streams, [](Step&) { return true; });
+  return committed ? answer : tl::unexpected(committed.error());
+}
+
+Result<RowSource> apply_bridges(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto config = callbacks.config();
+  if (!config) return tl::unexpected(config.error());
+  if (!arguments.contains("text")) return failure("'bridge apply' needs the text of the file.");
+  const auto wanted =
+      parse_bridges(text_of(arguments, "text"), text_of(arguments, "file"), config->cluster_id);
+  if (!wanted) return failure(wanted.error().text + ". Nothing was changed.");
+  const auto compare = [wanted](Primary& primary, Instant) {
+    return bridge_changes(primary.broker().state(), *wanted);
+  };
+  const auto set = [wanted](Step& step) { return set_bridges(step, *wanted); };
+  const bool dry_run = arguments.value("dry_run", false);
+  auto lines = dry_run ? ask(callbacks.runner, compare) : change_settings(callbacks, set);
+  if (!lines) return tl::unexpected(lines.error());
+  if (lines->empty()) return sentence_rows({"These bridges are in force already."});
+  if (dry_run) lines->emplace_back("This was a dry run. Nothing was changed.");
+  return sentence_rows(*lines);
+}
+
+Result<RowSource> show_bridge_settings(const CommandCallbacks& callbacks) {
+  const auto bridges = callbacks.bridge_settings();
+  if (!bridges) return tl::unexpected(bridges.error());
+  if (bridges->empty()) return sentence_rows({"# There are no bridges."});
+  std::vector<std::string> lines;
+  std::istringstream text(file_text_of(*bridges));
+  for (std::string line; std::getline(text, line);) lines.push_back(line);
+  return sentence_rows(lines);
+}
+
+Result<Json> set_paused(const CommandCallbacks& callbacks, const std::string& name, bool paused) {
+  const auto settings = find_bridge(callbacks, name);
+  if (!settings) return tl::unexpected(settings.error());
+  const auto done = change(callbacks.runner, callbacks.streams, [settings, paused](Step& step) {
+    const std::string client_id = client_of(*settings);
+    prepare_session(step, client_id, subscriptions_here(*settings));
+    set_mark(step, client_id, client_id + std::string(kPausedMark), paused);
     return true;
   });
   if (!done) return tl::unexpected(done.error());
-  callbacks.bridge_changed(settings.name);
-  return {};
-}
-
-Result<Json> pause_bridge(const CommandCallbacks& callbacks, const std::string& name) {
-  const auto settings = find_bridge(callbacks, name);
-  if (!settings) return tl::unexpected(settings.error());
-  if (auto set = set_bridge_mark(callbacks, *settings, kPausedMark, true); !set)
-    return tl::unexpected(std::move(set.error()));
+  callbacks.bridge_changed(name);
+  if (!paused) return Json{{"name", name}, {"result", "connecting"}};
   return Json{{"name", name},
               {"result", "paused; messages wait"},
               {"next", "tandemqctl bridge resume " + name}};
-}
-
-Result<Json> resume_bridge(const CommandCallbacks& callbacks, const std::string& name) {
-  const auto settings = find_bridge(callbacks, name);
-  if (!settings) return tl::unexpected(settings.error());
-  for (const std::string_view mark : {kPausedMark, kRemovedMark})
-    if (auto set = set_bridge_mark(callbacks, *settings, mark, false); !set)
-      return tl::unexpected(std::move(set.error()));
-  return Json{{"name", name}, {"result", "connecting"}};
 }
 
 Result<Json> retry_bridge(const CommandCallbacks& callbacks, const std::string& name) {
@@ -223,29 +252,23 @@ Result<Json> remove_bridge(const CommandCallbacks& callbacks, const std::string&
     return state.find_session(client_id) == nullptr ? std::nullopt : std::optional(count);
   });
   if (!waiting) return tl::unexpected(waiting.error());
-  if (!*waiting)
-    return settings ? failure("It is removed already.") : tl::unexpected(settings.error());
-  if (**waiting > 0 && !force)
-    return failure(std::to_string(**waiting) + " messages wait for '" + name +
+  if (!*waiting && !settings) return tl::unexpected(settings.error());
+  const std::size_t count = waiting->value_or(0);
+  if (count > 0 && !force)
+    return failure(std::to_string(count) + " messages wait for '" + name +
                    "'. To delete them, run: tandemqctl bridge remove --force " + name);
-  const auto removed = change(
-      callbacks.runner, callbacks.streams, [client_id, known = settings.has_value()](Step& step) {
-        delete_session(step, refused_session_of(client_id));
-        delete_session(step, client_id);
-        if (!known) return true;
-        prepare_session(step, client_id, {});
-        set_mark(step, client_id, client_id + std::string(kRemovedMark), true);
-        return true;
-      });
-  if (!removed) return tl::unexpected(removed.error());
-  Json answer{{"name", name}, {"result", "removed"}, {"deleted", **waiting}};
-  if (!settings) {
-    answer["there"] = "its session ends by itself: bridge.file no longer has the address";
-    return answer;
-  }
-  callbacks.bridge_changed(name);
-  answer["there"] = end_session_there(*settings);
-  answer["next"] = "take [" + name + "] out of bridge.file, then run: tandemqctl config reload";
+  const auto has_file = change_settings(callbacks, [client_id, name](Step& step) {
+    delete_session(step, refused_session_of(client_id));
+    delete_session(step, client_id);
+    step.apply(BridgeSet{name, ""});
+    return !step.context.policy.config.bridge_file.empty();
+  });
+  if (!has_file) return tl::unexpected(has_file.error());
+  Json answer{{"name", name}, {"result", "removed"}, {"deleted", count}};
+  answer["there"] = settings ? end_session_there(*settings)
+                             : "its session ends by itself: the address is no longer known";
+  if (settings && *has_file)
+    answer["next"] = "take [" + name + "] out of bridge.file, then run: tandemqctl config reload";
   return answer;
 }
 
@@ -262,7 +285,6 @@ std::string sentence_of(const BridgeStatus& status) {
     case BridgeState::refused:
       return "refused, the next try comes within 15 minutes: " + status.why;
     case BridgeState::paused:
-    case BridgeState::removed:
       return status.why;
   }
   return {};
@@ -317,6 +339,12 @@ Result<Json> show_bridge(const CommandCallbacks& callbacks, const std::string& n
 
 void add_bridge_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
   handlers.rows["bridge list"] = [callbacks](const Json&) { return list_bridges(callbacks); };
+  handlers.rows["bridge apply"] = [callbacks](const Json& a) {
+    return apply_bridges(callbacks, a);
+  };
+  handlers.rows["bridge settings"] = [callbacks](const Json&) {
+    return show_bridge_settings(callbacks);
+  };
   const auto about = [&](const char* command,
                          Result<Json> (*run)(const CommandCallbacks&, const std::string&)) {
     handlers.records[command] = [callbacks, run](const Json& a) {
@@ -324,8 +352,8 @@ void add_bridge_handlers(const CommandCallbacks& callbacks, CommandHandlers& han
     };
   };
   about("bridge show", show_bridge);
-  about("bridge pause", pause_bridge);
-  about("bridge resume", resume_bridge);
+  about("bridge pause", [](auto& all, auto& name) { return set_paused(all, name, true); });
+  about("bridge resume", [](auto& all, auto& name) { return set_paused(all, name, false); });
   about("bridge retry", retry_bridge);
   handlers.records["bridge remove"] = [callbacks](const Json& a) {
     return remove_bridge(callbacks, text_of(a, "name"), a.value("force", false));

@@ -54,9 +54,9 @@ class ControlService {
     std::function<void(std::function<void(const Result<std::vector<std::string>>&)>)> reload;
     std::function<Result<std::vector<std::string>>()> reload_certificates;
     std::function<std::vector<Json>()> certificates;
-    std::function<Feed&()> feed;                         // Only of a node that leads.
-    std::function<std::vector<BridgeStatus>()> bridges;  // Any thread.
-    std::function<std::vector<BridgeSettings>()> bridge_settings;
+    std::function<Feed&()> feed;                                  // Only of a node that leads.
+    std::function<std::vector<BridgeStatus>()> bridges;           // Any thread.
+    std::function<void()> bridges_set;                            // New settings are committed.
     std::function<void(const std::string& name)> bridge_changed;  // Any thread.
   };
 
@@ -68,6 +68,7 @@ class ControlService {
   Result<void> start();
   [[nodiscard]] AuditLog& audit() { return audit_log_; }
   [[nodiscard]] ConsoleService& console() { return console_; }
+  [[nodiscard]] AdminStreams& streams() { return *streams_; }
   void set_certificate();  // It has been read again.
 
  private:

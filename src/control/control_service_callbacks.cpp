@@ -2,6 +2,7 @@
 #include "control/ask.hpp"
 #include "control/control_service.hpp"
 #include "core/disk_guard.hpp"
+#include "net/bridge_session.hpp"
 #include "recovery/reports.hpp"
 
 #include <utility>
@@ -79,8 +80,10 @@ void ControlService::add_callbacks(CommandCallbacks& callbacks) {
   };
   callbacks.bridges = [this] { return bridges(); };
   callbacks.bridge_changed = callbacks_.bridge_changed;
+  callbacks.bridges_set = callbacks_.bridges_set;
   callbacks.bridge_settings = [this, &io] {
-    return ask_core(io, [this] { return callbacks_.bridge_settings(); });
+    return ask_core(io,
+                    [this] { return bridges_in_force(*parts_.data.state, config_.cluster_id); });
   };
   callbacks.health = [this] { return health(); };
   callbacks.console = [this, &io](const Json& arguments) {

@@ -129,6 +129,9 @@ Json describe(const TermStart& m) {
 Json describe(const SiteMessageTaken&) {
   return what("message of another site taken");
 }
+Json describe(const BridgeSet& m) {
+  return what(m.settings.empty() ? "bridge removed" : "bridge set", m.name);
+}
 
 // None: it is about no session.
 SessionId session_of(const Mutation& mutation) {

@@ -18,6 +18,8 @@
 namespace tandemq {
 namespace {
 
+constexpr const char* kSeenBridges = "/bridges.seen";
+
 namespace fs = std::filesystem;
 
 constexpr const char* kAdvice =
@@ -248,7 +250,18 @@ Result<Data> open_data(const Config& config, bool repair, spdlog::logger& log,
   if (!data) return data;
   data->node = std::move(*node);
   data->restored = is_restored(config.data_dir);
+  data->bridge_file = read_file(config.data_dir + kSeenBridges).value_or("");
   return data;
+}
+
+Result<void> keep_bridge_file(Data& data, const std::string& folder, const std::string& text) {
+  if (std::exchange(data.bridge_file, text) == text) return {};
+  const std::string path = folder + kSeenBridges;
+  std::error_code error;
+  std::filesystem::remove(path + ".new", error);
+  if (auto written = write_file(path + ".new", text); !written) return written;
+  std::filesystem::rename(path + ".new", path, error);
+  return error ? failure(path + " cannot be replaced: " + error.message()) : sync_folder(folder);
 }
 
 Result<void> end_restore(Data& data, const std::string& folder) {

@@ -24,9 +24,13 @@ struct Data {
   Position position;              // Where the log ends.
   Lsn tables_at = 0;
   NodeState node;
-  ClientNotes notes{};    // Until this node leads: of the primary.
-  bool restored = false;  // From a backup, and the operator has not decided yet.
+  ClientNotes notes{};        // Until this node leads: of the primary.
+  bool restored = false;      // From a backup, and the operator has not decided yet.
+  std::string bridge_file{};  // Its text when this node last applied it, or passed it over.
 };
+
+// Sets Data::bridge_file, also on the disk.
+Result<void> keep_bridge_file(Data& data, const std::string& folder, const std::string& text);
 
 // Removes the mark of a restored backup, when the operator has decided or this node leads.
 Result<void> end_restore(Data& data, const std::string& folder);

@@ -255,11 +255,22 @@ std::optional<std::uint64_t> kernel_setting(const std::string& name) {
   return file >> value ? std::optional(value) : std::nullopt;
 }
 
+// Those in force if the broker answers, otherwise those of bridge.file.
+Result<std::string> bridges_text(const AdminClient& client, const Config& config, bool asks) {
+  std::string text;
+  const auto take = [&](std::string_view line) {
+    if (const Result<Json> row = parse_json(line); row && row->is_object())
+      text += text_of(*row, "sentence") + "\n";
+    return true;
+  };
+  if (asks && client.run("bridge settings", Json::object(), false, take)) return text;
+  return config.bridge_file.empty() ? "" : read_text_file(config.bridge_file);
+}
+
 // Of this node. Each node has its own certificates and passwords.
-std::vector<doctor::BridgeFacts> look_at_bridges(const Config& config, Instant now) {
+std::vector<doctor::BridgeFacts> look_at_bridges(const Result<std::string>& text,
+                                                 const Config& config, Instant now) {
   std::vector<doctor::BridgeFacts> all;
-  if (config.bridge_file.empty()) return all;
-  const auto text = read_text_file(config.bridge_file);
   const auto bridges = text ? parse_bridges(*text, config.bridge_file, config.cluster_id)
                             : tl::unexpected(text.error());
   if (!bridges) return {{"?", config.bridge_file, bridges.error().text}};
@@ -326,8 +337,10 @@ std::vector<doctor::Verdict> diagnose(const std::string& socket, const Json& arg
   }
   take_settings(client, text_of(arguments, "config"), facts);
   if (facts.config) take_machine(text_of(arguments, "keepalived_conf"), facts);
-  if (facts.config) facts.bridges = look_at_bridges(*facts.config, now);
-  if (facts.no_answer.empty() && text_of(arguments, "config").empty()) {
+  const bool asks = facts.no_answer.empty() && text_of(arguments, "config").empty();
+  if (facts.config)
+    facts.bridges = look_at_bridges(bridges_text(client, *facts.config, asks), *facts.config, now);
+  if (asks) {
     take_certificates(client, now, facts);
     if (facts.leads) take_idle_sessions(client, facts);
     take_problems(client, facts);

@@ -2,6 +2,7 @@
 // Exit status 0: done, 1: the broker says no, the data are damaged, or it was not possible, 2: the
 // command line is wrong or no broker answers.
 #include "base/version.hpp"
+#include "config/text_files.hpp"
 #include "ctl/client.hpp"
 #include "ctl/command_line.hpp"
 #include "ctl/completion.hpp"
@@ -76,6 +77,15 @@ Result<void> take_payload_file(Request& request) {
                           std::istreambuf_iterator<char>());
   if (input.bad()) return failure("'" + request.file + "' cannot be read.");
   put_payload(request.arguments, "payload", bytes);
+  return {};
+}
+
+// The broker may have no access to the folder of the operator.
+Result<void> take_bridge_file(Request& request) {
+  if (request.command->name != "bridge apply" || request.arguments.contains("text")) return {};
+  const auto text = read_text_file(text_of(request.arguments, "file"));
+  if (!text) return tl::unexpected(text.error());
+  request.arguments["text"] = *text;
   return {};
 }
 
@@ -174,8 +184,9 @@ int run(const std::vector<std::string>& words) {
   if (request->command->name == "import") return run_import(client, *request, now());
   if (request->command->name == "import mosquitto")
     return run_import_mosquitto(client, *request, now());
-  if (const Result<void> taken = take_payload_file(*request); !taken)
-    return complain(kWrongUse, taken.error().text);
+  for (const auto take : {take_payload_file, take_bridge_file})
+    if (const Result<void> taken = take(*request); !taken)
+      return complain(kWrongUse, taken.error().text);
   make_paths_absolute(*request);
   if (request->command->name == "doctor") return run_doctor(socket_of(*request), *request, now());
   if (request->command->name == "keepalived-config")

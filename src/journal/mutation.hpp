@@ -166,11 +166,21 @@ struct SiteMessageTaken {
   std::uint32_t forgotten = 0;  // Blocks of the oldest ones, that are forgotten with it.
 };
 
+// The settings of a bridge from now on.
+struct BridgeSet {
+  std::string name;
+  std::string settings;  // Its lines, see bridge/bridge_settings.hpp. Empty: it was removed.
+  // The settings that routing needs. A limit of 0: that of limits.bridge_queued_*.
+  std::uint64_t queue_messages = 0;
+  std::uint64_t queue_bytes = 0;
+  bool queue_qos0 = false;
+};
+
 using Mutation =
     std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded, Subscribed,
                  Unsubscribed, MessageStored, Queued, Sent, Released, Acknowledged, Discarded,
                  IncomingTaken, IncomingReleased, RetainedSet, RetainedCleared, WillSet,
-                 WillScheduled, WillCleared, TermStart, SiteMessageTaken>;
+                 WillScheduled, WillCleared, TermStart, SiteMessageTaken, BridgeSet>;
 
 void write_mutation(Writer& writer, const Mutation& mutation);
 // A kind that is not known or fields that do not fit fail the reader.

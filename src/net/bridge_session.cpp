@@ -3,18 +3,81 @@
 #include "broker/operate.hpp"
 #include "broker/site.hpp"
 
-#include <string>
+#include <algorithm>
+#include <sstream>
+#include <utility>
 
 namespace tandemq {
+namespace {
+
+// Empty: there is no such bridge.
+std::string text_in_force(const State& state, const std::string& name) {
+  const auto found = state.bridges().find(name);
+  return found == state.bridges().end() ? "" : found->second.settings;
+}
+
+std::vector<BridgeSet> unwanted(const State& state, const std::vector<BridgeSettings>& wanted) {
+  std::vector<BridgeSet> bridges;
+  for (const auto& [name, bridge] : state.bridges())
+    if (!bridge.settings.empty() && std::ranges::count(wanted, name, &BridgeSettings::name) == 0)
+      bridges.push_back(bridge);
+  return bridges;
+}
+
+// Adds the lines of `text` that `other` lacks.
+void add_difference(std::vector<std::string>& lines, const char* sign, const std::string& text,
+                    const std::string& other) {
+  std::istringstream rest(text.substr(text.find('\n') + 1));
+  for (std::string line; std::getline(rest, line);)
+    if (other.find("\n" + line + "\n") == std::string::npos) lines.push_back(sign + line);
+}
+
+}  // namespace
+
+std::vector<BridgeSettings> bridges_in_force(const State& state, const std::string& cluster) {
+  std::vector<BridgeSettings> bridges;
+  for (const auto& [name, bridge] : state.bridges())
+    if (auto parsed = parse_bridges(bridge.settings, name, cluster); parsed && !parsed->empty())
+      bridges.push_back(std::move(parsed->front()));
+  return bridges;
+}
+
+std::vector<std::string> bridge_changes(const State& state,
+                                        const std::vector<BridgeSettings>& wanted) {
+  std::vector<std::string> lines;
+  for (const BridgeSettings& bridge : wanted) {
+    const std::string before = text_in_force(state, bridge.name);
+    if (before == bridge.text) continue;
+    lines.push_back("bridge '" + bridge.name + "': " + (before.empty() ? "added" : "changed"));
+    add_difference(lines, "- ", before, bridge.text);
+    add_difference(lines, "+ ", bridge.text, before);
+  }
+  for (const BridgeSet& bridge : unwanted(state, wanted))
+    lines.push_back("bridge '" + bridge.name + "': stopped; messages wait for it until " +
+                    "'tandemqctl bridge remove " + bridge.name + "'");
+  return lines;
+}
+
+std::vector<std::string> set_bridges(Step& step, const std::vector<BridgeSettings>& wanted) {
+  std::vector<std::string> changes = bridge_changes(step.state, wanted);
+  for (BridgeSet& bridge : unwanted(step.state, wanted)) {
+    bridge.settings.clear();  // Its queue keeps its limits.
+    step.apply(bridge);
+  }
+  for (const BridgeSettings& one : wanted) {
+    if (text_in_force(step.state, one.name) == one.text) continue;
+    step.apply(BridgeSet{one.name, one.text, one.queue_messages, one.queue_bytes, one.queue_qos0});
+    prepare_session(step, client_of(one), subscriptions_here(one));
+  }
+  return changes;
+}
 
 BridgeSession bridge_session(Primary& primary, const BridgeSettings& settings, Instant now,
                              const std::array<std::uint8_t, 16>& entropy) {
   Step step(primary.broker().context(), now, primary.effects());
   name_site(step, entropy);
   const std::string client_id = client_of(settings);
-  const Session* const before = step.state.find_session(client_id);
-  if (before == nullptr || !before->filters.contains(client_id + std::string(kRemovedMark)))
-    prepare_session(step, client_id, subscriptions_here(settings));
+  prepare_session(step, client_id, subscriptions_here(settings));
   const Session& session = *step.state.find_session(client_id);
   BridgeSession known{session.filters, {}};
   for (std::size_t i = 0; i < session.outgoing.inflight_count(); ++i)

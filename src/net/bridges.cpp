@@ -20,7 +20,6 @@ namespace {
 
 constexpr std::chrono::seconds kAnswerMax{1};
 constexpr std::chrono::seconds kWatchInterval{10};
-constexpr std::size_t kSessionPage = 2'048;
 
 using CompareAnswer = std::function<void(std::set<std::string>)>;
 
@@ -47,56 +46,15 @@ void compare_page(Runner& runner, const std::shared_ptr<Comparing>& work) {
   });
 }
 
-// Also of the session with what was refused.
-std::string bridge_of(const Session& session) {
-  const std::string name = session.client_id.substr(kBridgePrefix.size());
-  return name.substr(0, name.find('/'));
-}
-
-// In pages, because clients come at the same time.
-void look_for_orphans(Runner& runner, std::set<std::string> known,
-                      std::function<void(const std::string&)> warn, std::size_t from) {
-  runner.post([&runner, known = std::move(known), warn = std::move(warn), from](
-                  Primary& primary, Instant now) mutable {
-    const State& state = primary.broker().state();
-    if (!state.find_retained(kBridgeSite)) return;  // This broker never had a bridge.
-    const std::size_t end = std::min(state.session_slots(), from + kSessionPage);
-    for (; from < end; ++from) {
-      const Session* const session = state.session(static_cast<SessionId>(from));
-      if (session == nullptr || !session->client_id.starts_with(kBridgePrefix)) continue;
-      const std::string name = bridge_of(*session);
-      if (known.contains(name)) continue;
-      if (session->filters.contains(session->client_id + std::string(kRemovedMark))) {
-        Step step(primary.broker().context(), now, primary.effects());
-        delete_session(step, session->client_id);
-        continue;
-      }
-      warn("bridge.file no longer has the bridge '" + name + "', and " +
-           std::to_string(session->outgoing.size()) +
-           " messages wait for it. To delete them, run: tandemqctl bridge remove --force " + name);
-    }
-    if (end < state.session_slots())
-      look_for_orphans(runner, std::move(known), std::move(warn), end);
-  });
-}
-
 }  // namespace
 
-std::vector<std::string> pause_bridges(Primary& primary,
-                                       const std::vector<BridgeSettings>& settings, Instant now) {
-  Step step(primary.broker().context(), now, primary.effects());
-  const State& state = step.state;
-  for (const BridgeSettings& one : settings)
-    if (state.find_session(client_of(one)) == nullptr)
-      prepare_session(step, client_of(one), subscriptions_here(one));
+std::vector<std::string> pause_bridges(Step& step, const std::string& cluster) {
   std::vector<std::string> names;
-  for (std::size_t i = 0; i < state.session_slots(); ++i) {
-    const Session* const session = state.session(static_cast<SessionId>(i));
-    if (session == nullptr || !session->client_id.starts_with(kBridgePrefix)) continue;
-    const std::string name = bridge_of(*session);
-    if (session->client_id != std::string(kBridgePrefix) + name) continue;  // What was refused.
-    set_mark(step, session->client_id, session->client_id + std::string(kPausedMark), true);
-    names.push_back(name);
+  for (const BridgeSettings& one : bridges_in_force(step.state, cluster)) {
+    const std::string client_id = client_of(one);
+    prepare_session(step, client_id, subscriptions_here(one));
+    set_mark(step, client_id, client_id + std::string(kPausedMark), true);
+    names.push_back(one.name);
   }
   return names;
 }
@@ -110,6 +68,8 @@ Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::log
   callbacks_.find_session = [&runner](const BridgeSettings& settings,
                                       std::function<void(BridgeSession)> answer) {
     runner.post([settings, answer = std::move(answer)](Primary& primary, Instant now) {
+      // With other settings in force this link is about to end, and must not change the session.
+      if (primary.broker().state().bridges().at(settings.name).settings != settings.text) return;
       answer(bridge_session(primary, settings, now, Entropy().take()));
     });
   };
@@ -128,8 +88,9 @@ Bridges::~Bridges() {
   thread_.join();
 }
 
-void Bridges::apply(std::vector<BridgeSettings> settings) {
-  report_orphans(settings);
+void Bridges::apply(const State& state, const std::string& cluster) {
+  report_orphans(state);
+  std::vector<BridgeSettings> settings = bridges_in_force(state, cluster);
   if (!thread_.joinable()) {
     if (settings.empty()) return;
     asio::post(io_, [this] { watch(); });
@@ -222,10 +183,14 @@ std::vector<BridgeStatus> Bridges::status() {
 }
 
 // The queue of a bridge that is no longer configured may hold messages that are still wanted.
-void Bridges::report_orphans(const std::vector<BridgeSettings>& settings) {
-  std::set<std::string> known;
-  for (const BridgeSettings& one : settings) known.insert(one.name);
-  look_for_orphans(runner_, std::move(known), callbacks_.warn, 0);
+void Bridges::report_orphans(const State& state) const {
+  for (const auto& [name, bridge] : state.bridges()) {
+    const Session* const session = state.find_session(std::string(kBridgePrefix) + name);
+    if (!bridge.settings.empty() || session == nullptr) continue;
+    callbacks_.warn("this broker no longer has the bridge '" + name + "', and " +
+                    std::to_string(session->outgoing.size()) + " messages wait for it. " +
+                    "To delete them, run: tandemqctl bridge remove --force " + name);
+  }
 }
 
 }  // namespace tandemq

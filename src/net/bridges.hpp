@@ -1,9 +1,10 @@
 // Bridges: the links of this node to other sites, on a thread of their own. A node has them while
-// it serves clients. Without bridge.file there is no thread.
+// it serves clients. Without bridges there is no thread.
 // Owned by MqttServer; core thread, but for status().
 #pragma once
 
 #include "bridge/bridge_link.hpp"
+#include "broker/step.hpp"
 #include "core/clock.hpp"
 #include "core/log.hpp"
 #include "core/runner.hpp"
@@ -24,8 +25,7 @@ namespace tandemq {
 
 // Of data that come from a backup: the broker that they are a copy of may still be connected, and
 // both have the same client id. Returns their names.
-std::vector<std::string> pause_bridges(Primary& primary,
-                                       const std::vector<BridgeSettings>& settings, Instant now);
+std::vector<std::string> pause_bridges(Step& step, const std::string& cluster);
 
 class Bridges {
  public:
@@ -37,8 +37,8 @@ class Bridges {
   Bridges& operator=(const Bridges&) = delete;
 
   // Starts new bridges, and restarts changed ones; stops the others.
-  void apply(std::vector<BridgeSettings> settings);
-  // An operator has paused, resumed or removed it. Any thread.
+  void apply(const State& state, const std::string& cluster);
+  // An operator has paused or resumed it. Any thread.
   void look_again(const std::string& name);
   // Ends all of them and does not wait: the destructor does, a second at most.
   void leave();
@@ -52,7 +52,7 @@ class Bridges {
   void let_go(std::unique_ptr<BridgeLink> link);
   void add(BridgeSettings settings);
   void watch();  // Those without a connection are problems.
-  void report_orphans(const std::vector<BridgeSettings>& settings);
+  void report_orphans(const State& state) const;
 
   Runner& runner_;
   BridgeCallbacks callbacks_;

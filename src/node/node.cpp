@@ -157,6 +157,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
     if (disk_guard_.is_low()) note_disk(problems, config_, now);
     note_certificates(problems, certificates_.figures(clock_.wall()), now);
     if (pair_) note_nodes(problems, pair_->status(), now);
+    note_bridge_file(problems, config_, bridge_file_differs(), now);
     problem_log_.look(broker.context(), runner_.timings(), now);
     take_sample(broker.context(), resident_bytes, now);
     note_served(broker.context(), now);
@@ -186,6 +187,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
       problems.end(ProblemKind::disk_full, config_.node_id);
     }
     if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
+    pass_bridge_file_over();
   });
 }
 
@@ -251,10 +253,12 @@ void Node::reload_and_log() {
 }
 
 void Node::reload(Reloaded reloaded) {
-  reader_.read(config_,
-               [this, reloaded = std::move(reloaded)](Result<SettingsReader::Settings>&& read) {
-                 reloaded(read ? apply(std::move(*read)) : tl::unexpected(std::move(read.error())));
-               });
+  reader_.read(
+      config_, [this, reloaded = std::move(reloaded)](Result<SettingsReader::Settings>&& read) {
+        auto lines = read ? apply(std::move(*read)) : tl::unexpected(std::move(read.error()));
+        if (!lines) return reloaded(lines);
+        reload_bridges(std::move(*lines), reloaded);
+      });
 }
 
 Result<std::vector<std::string>> Node::apply(SettingsReader::Settings&& read) {
@@ -271,13 +275,11 @@ Result<std::vector<std::string>> Node::apply(SettingsReader::Settings&& read) {
     runner_.run([this](Primary& primary, Instant now) {
       primary.broker().reload(with_clients_max(config_), settings_.access, now, primary.effects());
     });
-    if (server_->serves()) server_->bridges().apply(settings_.bridges);
   }
   std::vector<std::string> lines;
   for (const ReloadChange& change : read.changes) lines.push_back(sentence_of(change));
   lines.insert(lines.end(), replaced.begin(), replaced.end());
   lines.emplace_back("users and rights were read again");
-  if (!settings_.bridges.empty()) lines.emplace_back("bridges were read again");
   control_->set_certificate();
   for (std::string& line : server_->set_certificates()) lines.push_back(std::move(line));
   return lines;

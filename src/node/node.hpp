@@ -69,10 +69,18 @@ class Node {
   void note_begin();
   Result<void> lead();
   Result<PairService::Beginning> begin_lone_term();
-  void begin_world(BrokerContext& context);
+  void set_up_broker(BrokerContext& context);
   [[nodiscard]] std::function<Lsn()> archived() const;
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] CoreFigures figures() const;
+
+  // node_bridges.cpp
+  std::vector<std::string> apply_bridge_file(Instant now);  // If it has changed; a line a change.
+  void note_bridge_file_seen();
+  void pass_bridge_file_over();                    // If this node has followed a primary.
+  [[nodiscard]] bool bridge_file_differs() const;  // From the bridges in force.
+  void start_bridges();                            // Those in force, and stops others.
+  void reload_bridges(std::vector<std::string> lines, Reloaded reloaded);  // Ends a reload.
 
   // node_push.cpp
   SettingsPush::Callbacks settings_callbacks();

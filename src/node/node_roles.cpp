@@ -51,7 +51,7 @@ void Node::make_control() {
   callbacks.bridge_changed = [this](const std::string& name) {
     server_->bridges().look_again(name);
   };
-  callbacks.bridge_settings = [this] { return settings_.bridges; };
+  callbacks.bridges_set = [this] { start_bridges(); };
   control_.emplace(ControlService::Parts{io_, clock_, config_, certificates_, data_,
                                          archiver_.get(), history_, runner_, pair_.get(), log_},
                    std::move(callbacks));
@@ -89,6 +89,7 @@ std::function<Lsn()> Node::archived() const {
 // A node that cannot open its listeners begins no term, so that the other one can lead.
 Result<void> Node::lead() {
   if (auto opened = server_->open(); !opened) return opened;
+  pass_bridge_file_over();
   const auto begun = pair_ ? pair_->begin_term() : begin_lone_term();
   if (!begun) return tl::unexpected(begun.error());
   const Term term = begun->term;
@@ -99,12 +100,14 @@ Result<void> Node::lead() {
   feed_ = std::make_unique<Feed>(*data_.state, config_.replication, term, begun->end,
                                  is_relaxed(config_), incarnation_);
   BrokerContext& context = primary_->broker().context();
-  begin_world(context);
+  set_up_broker(context);
   primary_->start(now);
+  for (const std::string& line : apply_bridge_file(now)) log_->info("bridge.file: {}", line);
   // A copy of a broker has the client ids of the original, and both would end each other's
   // connections.
-  if (data_.restored || (pair_ && pair_->holds_bridges()))
-    for (const std::string& name : pause_bridges(*primary_, settings_.bridges, now))
+  if (Step step(context, now, primary_->effects());
+      data_.restored || (pair_ && pair_->holds_bridges()))
+    for (const std::string& name : pause_bridges(step, config_.cluster_id))
       log_->warn(
           "bridge '{0}' is paused, because {1}. If it is not, run: tandemqctl bridge resume {0}",
           name,
@@ -115,6 +118,7 @@ Result<void> Node::lead() {
   data_.store->append({&*record, 1});
   data_.store->sync();
   if (auto decided = end_restore(data_, config_.data_dir); !decided) return decided;
+  note_bridge_file_seen();
   feed_->append(*record, now);
   feed_->local(record->position.lsn, record->position.lsn);
   std::function<void(Instant)> replicate = [](Instant) {};
@@ -124,13 +128,13 @@ Result<void> Node::lead() {
                          [this](LoginToCheck&& check) { server_->check_login(std::move(check)); }});
   log_->info("leading in term {}, from log position {}", term.counter, record->position.lsn);
   server_->serve();
-  server_->bridges().apply(settings_.bridges);
+  start_bridges();
   if (pair_) pair_->wake_clients();
   supervisor_.ready("serving");
   return {};
 }
 
-void Node::begin_world(BrokerContext& context) {
+void Node::set_up_broker(BrokerContext& context) {
   primary_->broker().set_disk_low(disk_guard_.is_low());
   context.logins.known = std::move(known_logins_);
   context.telemetry.notes = std::move(data_.notes);

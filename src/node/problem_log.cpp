@@ -84,6 +84,11 @@ void note_certificates(Problems& problems, const std::vector<CertificateFigures>
   }
 }
 
+void note_bridge_file(Problems& problems, const Config& config, bool differs, Instant now) {
+  if (!differs) return problems.end(ProblemKind::bridge_file, config.node_id);
+  problems.see({ProblemKind::bridge_file, config.node_id, {}, config.bridge_file, {}, 0}, now);
+}
+
 void note_nodes(Problems& problems, const PairStatus& pair, Instant now) {
   if (!pair.other_site.empty())
     problems.see({ProblemKind::two_sites, pair.other_site, {}, pair.peer.address}, now);

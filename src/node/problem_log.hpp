@@ -45,7 +45,7 @@ class ProblemLog {
   Instant commits_at_;  // Looked at last.
 };
 
-// The next four are called about every half a second.
+// The next five are called about every half a second.
 // The disk of data.dir is nearly full.
 void note_disk(Problems& problems, const Config& config, Instant now);
 // What a node waits for that does not lead; see failover::waits_for().
@@ -54,6 +54,8 @@ void note_waiting(Problems& problems, const std::string& node, const std::string
 // Whether a certificate has expired, or should have been renewed by now.
 void note_certificates(Problems& problems, const std::vector<CertificateFigures>& certificates,
                        Instant now);
+// Whether bridge.file differs from the bridges in force.
+void note_bridge_file(Problems& problems, const Config& config, bool differs, Instant now);
 // Whether the other node and the followers are there.
 void note_nodes(Problems& problems, const PairStatus& pair, Instant now);
 // "old-laptop: Its queue is full: ... Connect it again, ..."

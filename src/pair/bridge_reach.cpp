@@ -6,6 +6,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::int64_t kEvery_ms = 3'600'000;
+constexpr std::int64_t kCompareEvery_ms = 1'000;
 
 std::string sentence_of(const BridgeTrials::Step& step) {
   return "the standby does not reach " + step.address + " of bridge '" + step.bridge +
@@ -51,9 +52,13 @@ std::vector<Frame> BridgeReach::due(std::uint16_t version, bool follows) {
 
 void BridgeReach::go_on() {
   if (!trial_) {
-    if (callbacks_.now() < due_at_) return;
-    due_at_ = callbacks_.now().plus_ms(kEvery_ms);
+    const Instant now = callbacks_.now();
+    if (now < due_at_ && ms_between(compared_at_, now) < kCompareEvery_ms) return;
+    compared_at_ = now;
     left_ = callbacks_.bridges();
+    if (now < due_at_ && left_ == tried_) return;
+    due_at_ = now.plus_ms(kEvery_ms);
+    tried_ = left_;
     found_.clear();
     return begin_next();
   }

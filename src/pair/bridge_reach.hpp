@@ -26,7 +26,7 @@ class BridgeReach {
   using Answered = std::function<void(const Result<Steps>&)>;
   struct Callbacks {
     std::function<Instant()> now;
-    std::function<const std::vector<BridgeSettings>&()> bridges;
+    std::function<std::vector<BridgeSettings>()> bridges;  // In force.
     std::function<void(const std::string&)> warn;
   };
 
@@ -53,6 +53,8 @@ class BridgeReach {
   asio::io_context& core_;
   const Callbacks callbacks_;
   Instant due_at_;
+  Instant compared_at_;                // The bridges in force
+  std::vector<BridgeSettings> tried_;  // with these.
   // Of a standby, while it tries.
   std::vector<BridgeSettings> left_;    // The last one is tried.
   std::unique_ptr<BridgeTrial> trial_;  // Null: it does not.

@@ -19,7 +19,7 @@ namespace tandemq {
 struct NodeSettings {
   Config config;
   std::shared_ptr<const Access> access;
-  std::vector<BridgeSettings> bridges;  // Of bridge.file.
+  std::vector<BridgeSettings> bridges;  // Of bridge.file. Those in force are in the State.
   std::vector<std::string> secrets;     // See read_secrets(). Empty without a peer.
   Readiness::Digests digests;           // The same.
 };

@@ -2,6 +2,7 @@
 
 #include "config/command_words.hpp"
 #include "failover/forecast.hpp"
+#include "net/bridge_session.hpp"
 #include "pair/node_witness.hpp"
 #include "pair/pair_status.hpp"
 
@@ -45,7 +46,7 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
       push_(node_.io, callbacks_.settings),
       reach_(node_.io,
              {[this] { return node_.clock.now(); },
-              [this]() -> const std::vector<BridgeSettings>& { return node_.settings.bridges; },
+              [this] { return bridges_in_force(*node_.data.state, node_.config().cluster_id); },
               [log = node_.log](const std::string& text) { log->warn("{}", text); }}),
       sites_(node_, callbacks_.settings.collect_for_followers),
       links_(node_, controller_, sites_, {about_, push_, reach_},

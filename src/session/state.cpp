@@ -406,4 +406,16 @@ void State::apply_to(const SiteMessageTaken& m) {
   marks_.site_blocks.insert(blocks.back().number);
 }
 
+void State::apply_to(const BridgeSet& m) {
+  bridges_.insert_or_assign(m.name, m);
+  marks_.bridges.insert(m.name);
+}
+
+const BridgeSet* State::bridge_of(const Session& session) const {
+  const std::string_view client_id = session.client_id;
+  if (!client_id.starts_with(kBridgePrefix)) return nullptr;
+  const auto found = bridges_.find(client_id.substr(kBridgePrefix.size()));
+  return found == bridges_.end() ? nullptr : &found->second;
+}
+
 }  // namespace tandemq

@@ -80,6 +80,11 @@ class State {
   [[nodiscard]] std::uint64_t inflight_count() const { return inflight_count_; }
   [[nodiscard]] const TermHistory& terms() const { return terms_; }
   [[nodiscard]] const SiteMessages& site_messages() const { return site_messages_; }
+  // By name, including removed ones.
+  [[nodiscard]] const std::map<std::string, BridgeSet, std::less<>>& bridges() const {
+    return bridges_;
+  }
+  [[nodiscard]] const BridgeSet* bridge_of(const Session& session) const;  // Null: of a client.
 
   // The ids that a decision may assign next.
   [[nodiscard]] SessionId free_session_id() const;
@@ -150,6 +155,7 @@ class State {
   void apply_to(const WillCleared& m);
   void apply_to(const TermStart& m);
   void apply_to(const SiteMessageTaken& m);
+  void apply_to(const BridgeSet& m);
 
   Session& existing(SessionId id);
   StoredMessage& refer(MessageId id);
@@ -172,6 +178,7 @@ class State {
   Result<void> restore_retained(ByteView topic, MessageId id);
   Result<void> restore_will(ByteView key, Reader& fields);
   Result<void> restore_site_block(ByteView key, Reader& fields);
+  Result<void> restore_bridge(ByteView key, Reader& fields);
   void count_durable(const Session& session);
   void uncount_durable(const Session& session);
   void keep_will(const std::string& client_id, StoredWill will);
@@ -200,6 +207,7 @@ class State {
   MessageId next_message_id_{1};
   TermHistory terms_;
   SiteMessages site_messages_;
+  std::map<std::string, BridgeSet, std::less<>> bridges_;
 
   TableMarks marks_;
   std::map<MessageId, MessageRow> message_rows_;  // By their first message.

@@ -39,7 +39,8 @@ enum Kind : std::uint64_t {
   kWill,
   kTerm,
   kCounts,
-  kSiteBlock
+  kSiteBlock,
+  kBridgeSet
 };
 
 void write_time(Writer& writer, Instant at) {
@@ -122,6 +123,8 @@ std::uint64_t State::digest() const {
       w.u64(block.number);
       w.bytes(site_block_fields(block));
     });
+  for (const auto& bridge : bridges_)
+    sum.add(kBridgeSet, [&](Writer& w) { write_mutation(w, bridge.second); });
   return sum.value();
 }
 
@@ -148,7 +151,9 @@ std::uint64_t State::digest(std::size_t first, std::size_t last) const {
     w.u64(retained_bytes_);
     w.u64(wills_.size());
     w.u64(terms_.empty() ? 0 : terms_.back().first);
-    w.u64(site_messages_.size());
+    // A primary of an earlier version has neither, and its digest must be the same.
+    if (site_messages_.size() > 0) w.u64(site_messages_.size());
+    if (!bridges_.empty()) w.u64(bridges_.size());
   });
   return sum.value();
 }

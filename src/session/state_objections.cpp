@@ -91,6 +91,9 @@ std::string_view objection(const State& state, const SiteMessageTaken& m) {
   if (m.forgotten > 0 && m.forgotten >= known.blocks().size()) return "its blocks are missing";
   return known.contains({m.high, m.low}) ? "it was taken already" : "";
 }
+std::string_view objection(const State&, const BridgeSet&) {
+  return {};
+}
 template <class M>
 std::string_view objection(const State& state, const M& m) {
   const Session* session = state.session(m.session);

@@ -84,6 +84,12 @@ TableChanges State::collect_changes(const Position& at) {
     if (const SiteBlock* const block = site_messages_.block(number))
       changes.puts.push_back(
           sealed(Table::site_messages, site_block_key(number), site_block_fields(*block)));
+  for (const std::string& name : std::exchange(marks_.bridges, {})) {
+    std::string fields;
+    Writer writer(fields);
+    write_mutation(writer, bridges_.at(name));
+    changes.puts.push_back(sealed(Table::bridges, name, fields));
+  }
   changes.puts.push_back(tables_at_row({at, next_message_id_, terms_}));
   return changes;
 }
@@ -199,6 +205,7 @@ void State::mark_all() {
       [this](std::string_view topic, std::uint32_t) { marks_.retained.emplace(topic); });
   for (const auto& [client_id, will] : wills_) marks_.wills.insert(client_id);
   for (const SiteBlock& block : site_messages_.blocks()) marks_.site_blocks.insert(block.number);
+  for (const auto& [name, bridge] : bridges_) marks_.bridges.insert(name);
 }
 
 void State::tables_written() {
@@ -236,6 +243,8 @@ Result<void> State::restore(Table table, ByteView key, ByteView value) {
       return restore_will(key, fields);
     case Table::site_messages:
       return restore_site_block(key, fields);
+    case Table::bridges:
+      return restore_bridge(key, fields);
     case Table::meta:
     case Table::messages:
     case Table::queue:
@@ -371,6 +380,14 @@ Result<void> State::restore_will(ByteView key, Reader& fields) {
 Result<void> State::restore_site_block(ByteView key, Reader& fields) {
   std::optional<SiteBlock> block = read_site_block(key, fields);
   if (!block || !site_messages_.restore(std::move(*block))) return misfit();
+  return {};
+}
+
+Result<void> State::restore_bridge(ByteView key, Reader& fields) {
+  const Mutation mutation = read_mutation(fields);
+  const auto* set = std::get_if<BridgeSet>(&mutation);
+  if (!fields.done() || set == nullptr || set->name != key) return misfit();
+  bridges_.insert_or_assign(set->name, *set);
   return {};
 }
 

@@ -25,8 +25,8 @@ std::uint32_t row_checksum(Table table, ByteView key, ByteView bytes) {
 
 std::string_view name(Table table) {
   constexpr std::array<std::string_view, kTableCount> kNames = {
-      "meta",  "sessions", "subscriptions", "messages",
-      "queue", "retained", "wills",         "site_messages"};
+      "meta",     "sessions", "subscriptions", "messages", "queue",
+      "retained", "wills",    "site_messages", "bridges"};
   return kNames[static_cast<std::size_t>(table)];
 }
 

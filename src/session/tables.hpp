@@ -11,6 +11,7 @@
 //   retained       topic                              message
 //   wills          client id                          the will, when it is due
 //   site_messages  u64 block                          digests of messages that other sites sent
+//   bridges        name                               its last BridgeSet
 //
 // Every value is: u8 format | fields | u32 checksum of table, key and all before. Numbers in keys
 // are big-endian, so that the queue of a session is one range, oldest first. Items share rows,
@@ -31,7 +32,7 @@
 
 namespace tandemq {
 
-// Since 2 a row of the queue is a whole block. 3 has added Message::via and site_messages.
+// Since 2 a row of the queue is a whole block. 3 has added Message::via, site_messages, bridges.
 inline constexpr std::uint8_t kTableFormat = 3;
 
 // In the order in which they have to be loaded: a row refers to rows of earlier tables only.
@@ -44,6 +45,7 @@ enum class Table : std::uint8_t {
   retained,
   wills,
   site_messages,
+  bridges,
   count
 };
 inline constexpr std::size_t kTableCount = static_cast<std::size_t>(Table::count);

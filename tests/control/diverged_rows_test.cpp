@@ -88,7 +88,8 @@ TEST_CASE("every kind of mutation is shown in words") {
                                      WillCleared{"ann"},
                                      SessionEnded{kAnn},
                                      TermStart{{4, 0}, 7},
-                                     SiteMessageTaken{}};
+                                     SiteMessageTaken{},
+                                     BridgeSet{}};
   REQUIRE(all.size() == std::variant_size_v<Mutation>);
   const auto rows = rows_of(all);
   REQUIRE(rows.size() == all.size());

@@ -70,16 +70,15 @@ def test_a_removed_bridge_leaves_nothing_behind(daemon, edge, tmp_path):
     assert "1 messages wait for 'west'" in ctl.refused("bridge", "remove", "west")
     done = act(one, "remove", "--force")
     assert done["deleted"] == 1 and "is deleted" in done["there"] and "[west]" in done["next"]
-    until(lambda: bridge_of(one)["state"] == "removed", "its end")
+    until(lambda: bridge_of(one)["state"] == "none", "its end")
     with Client(edge.port, V5) as there:
         there.connect()
         there.publish("a", "nobody waits for it", 1)
     with one.connected(V5) as client:
         client.publish("a", "nor for this", 1)
-    assert show(one)["queued"] == 0
-    file.write_text("")
-    assert ctl.run("config", "reload").returncode == 0
-    until(lambda: ctl.run("sessions", "show", WEST).returncode == 1, "the end of its session")
+    one.restart()  # With the same file.
+    assert bridge_of(one)["state"] == "none"
+    assert ctl.run("sessions", "show", WEST).returncode == 1
 
 
 def test_what_a_site_refuses_is_kept_and_sent_again(daemon, tmp_path):

@@ -115,18 +115,19 @@ def test_a_topic_that_the_login_may_not_read(daemon, tmp_path):
     assert "'allowed/#' is granted" in [row["found"] for row in steps]
 
 
-def test_the_standby_lacks_a_key_file(pair, site, tmp_path):
+def test_the_standby_lacks_a_key_file(pair, site, tmp_path, monkeypatch):
     """Each node has files of its own; what the standby lacks is found before it has to lead."""
-    def own(name):
-        folder = tmp_path / name
-        folder.mkdir()
-        (folder / "plant7.key").write_bytes(site.own.key.read_bytes())
-        text = site.file().read_text()
-        (folder / "bridges.conf").write_text(text.replace(str(site.own.key),
-                                                          str(folder / "plant7.key")))
-        return (f"--bridge.file={folder}/bridges.conf",)
+    key = "/proc/self/cwd/plant7.key"  # One path, and another file for each node.
+    file = site.file()
+    file.write_text(file.read_text().replace(str(site.own.key), key))
 
-    one = pair(own=own)
+    def own(name):
+        (tmp_path / name).mkdir()
+        monkeypatch.chdir(tmp_path / name)
+        (tmp_path / name / "plant7.key").write_bytes(site.own.key.read_bytes())
+        return ()
+
+    one = pair(f"--bridge.file={file}", own=own)
     one.await_sync()
     connected(one.primary)
     steps, _ = steps_of(one.primary, 0)
@@ -135,7 +136,7 @@ def test_the_standby_lacks_a_key_file(pair, site, tmp_path):
     steps, text = steps_of(one.primary, 1)
     failed = [row for row in steps if row["result"] == "failed"]
     assert [(row["node"], row["step"]) for row in failed] == [("b", "files")]
-    assert f"{tmp_path}/b/plant7.key" in failed[0]["found"] and "node b" in text
+    assert key in failed[0]["found"] and "node b" in text
 
 
 def test_what_becomes_of_a_topic(daemon, tmp_path):

@@ -53,7 +53,8 @@ std::vector<Mutation> samples() {
           WillScheduled{"c", Instant{7}},
           WillCleared{"c"},
           TermStart{{7, UINT64_MAX}, 300},
-          SiteMessageTaken{UINT64_MAX, 1, Instant{9}, 3}};
+          SiteMessageTaken{UINT64_MAX, 1, Instant{9}, 3},
+          BridgeSet{"west", "[west]\n", 10, UINT64_MAX, true}};
 }
 
 std::string bytes_of(const Mutation& mutation) {

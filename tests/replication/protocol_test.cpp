@@ -187,7 +187,7 @@ TEST_CASE("a length that the frame cannot hold is an error") {
 
 TEST_CASE("a field outside of its bounds is an error that names it") {
   expect_error(ByteView("\x04\x01\x01\x02\x00", 5), "Records", "flush");
-  expect_error(ByteView("\x08\x08\x00", 3), "ImageRows", "table");
+  expect_error(ByteView("\x08\x09\x00", 3), "ImageRows", "table");
   expect_error(frame_of([](Writer& w) {
                  w.u8(11);
                  w.varint(1);

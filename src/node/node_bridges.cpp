@@ -1,0 +1,66 @@
+// Node: how bridge.file gets into the log. The file is applied at a start and on a reload, if it
+// has changed since this node last saw it. A node that follows a primary passes its file over. So
+// an old file brings no old settings back: neither at a takeover, nor when a new password causes a
+// reload.
+#include "net/bridge_session.hpp"
+#include "node/node.hpp"
+
+#include <utility>
+
+namespace tandemq {
+
+// A log that never had a bridge has no settings that the file could replace.
+std::vector<std::string> Node::apply_bridge_file(Instant now) {
+  if (file_text_of(settings_.bridges) == data_.bridge_file && !data_.state->bridges().empty())
+    return {};
+  Step step(primary_->broker().context(), now, primary_->effects());
+  return set_bridges(step, settings_.bridges);
+}
+
+void Node::note_bridge_file_seen() {
+  const auto kept = keep_bridge_file(data_, config_.data_dir, file_text_of(settings_.bridges));
+  if (!kept) log_->error("{}", kept.error().text);
+}
+
+void Node::pass_bridge_file_over() {
+  if (pair_ && (pair_->end().lsn != data_.position.lsn || pair_->status().peer.in_sync))
+    note_bridge_file_seen();
+}
+
+bool Node::bridge_file_differs() const {
+  return !config_.bridge_file.empty() && !bridge_changes(*data_.state, settings_.bridges).empty();
+}
+
+void Node::start_bridges() {
+  if (server_->serves() && stop_at_.is_never())
+    server_->bridges().apply(*data_.state, config_.cluster_id);
+}
+
+void Node::reload_bridges(std::vector<std::string> lines, Reloaded reloaded) {
+  const auto answer = [this, reloaded = std::move(reloaded)](std::vector<std::string> all) {
+    if (bridge_file_differs())
+      all.push_back(
+          std::string("bridge.file differs from the bridges in force, and was not applied: ") +
+          (server_->serves() ? "it has not changed. Run"
+                             : "this node does not lead. On the primary, run") +
+          " 'tandemqctl bridge apply " + config_.bridge_file + "'");
+    reloaded(all);
+  };
+  if (!server_->serves()) {
+    pass_bridge_file_over();
+    return answer(std::move(lines));
+  }
+  runner_.run([&](Primary& primary, Instant now) {
+    const std::vector<std::string> changes = apply_bridge_file(now);
+    lines.insert(lines.end(), changes.begin(), changes.end());
+    const auto finish = [this, answer, lines] {
+      note_bridge_file_seen();
+      start_bridges();
+      answer(lines);
+    };
+    if (changes.empty()) return finish();
+    control_->streams().when_committed(primary, finish);
+  });
+}
+
+}  // namespace tandemq

@@ -1,0 +1,106 @@
+"""The settings of bridges are in the log: `bridge apply`, bridge.file, and the queue of each bridge."""
+
+from bridged import until
+from ports import free_port
+from test_bridge_failures import READER, act
+from test_bridges import bridge_of, connected, write
+from test_ctl import Ctl
+from wire import V5
+
+
+def ctl_of(one):
+    return Ctl(one.folder / "admin.sock")
+
+
+def topics_of(one):
+    lines = ctl_of(one).text("bridge", "settings").splitlines()
+    return [line.removeprefix("topic = ") for line in lines if line.startswith("topic = ")]
+
+
+def test_apply_shows_what_changes_and_survives_a_crash(daemon, tmp_path):
+    one, there = daemon(), daemon()
+    ctl, file = ctl_of(one), write(tmp_path / "b.conf", there.port, "a out 1")
+    assert "bridge 'west': added" in ctl.text("bridge", "apply", str(file), "--dry-run")
+    assert not topics_of(one)
+    ctl.text("bridge", "apply", str(file))
+    connected(one)
+    write(file, there.port, "b out 7")
+    assert f"{file}:3: topic: '7'" in ctl.refused("bridge", "apply", str(file))
+    write(file, there.port, "b out 1")
+    assert ctl.text("bridge", "apply", str(file)).splitlines() == [
+        "bridge 'west': changed", "- topic = a out 1", "+ topic = b out 1"]
+    one.kill()
+    one.start()
+    ctl.text("config", "reload")
+    with there.connected(V5) as reader, one.connected(V5) as device:
+        reader.subscribe(("#", 1))
+        device.publish("a", "stays", 1)
+        device.publish("b", "goes", 1)
+        reader.take("goes")
+    file.write_text(ctl.text("bridge", "settings"))
+    assert "in force already" in ctl.text("bridge", "apply", str(file))
+
+
+def test_a_start_applies_the_file_only_if_it_has_changed(daemon, tmp_path):
+    port = free_port()
+    file = write(tmp_path / "b.conf", port, "first out 1")
+    one = daemon(f"--bridge.file={file}")
+    ctl_of(one).text("bridge", "apply", str(write(tmp_path / "other.conf", port, "second out 1")))
+    one.restart()
+    assert topics_of(one) == ["second out 1"]
+    write(file, port, "third out 1")
+    one.restart()
+    assert topics_of(one) == ["third out 1"]
+
+
+def test_an_old_file_of_the_standby_brings_nothing_back(pair, daemon, tmp_path):
+    there = daemon()
+    one = pair(own=lambda name: (f"--bridge.file={write(tmp_path / name, there.port, 'old out 1')}",))
+    one.await_sync()
+    write(tmp_path / "a", there.port, "new out 1")
+    assert "+ topic = new out 1" in ctl_of(one.primary).text("config", "reload")
+    until(lambda: topics_of(one.standby) == ["new out 1"], "the settings on the standby")
+    assert "does not lead" in ctl_of(one.standby).text("config", "reload")
+    one.kill()
+    one.launch()
+    ctl = ctl_of(one.primary)
+    assert one.primary.name == "b"
+    assert f"bridge apply {tmp_path / 'b'}" in ctl.text("config", "reload")
+    with there.connected(V5) as reader, one.connected(V5) as device:
+        reader.subscribe(("#", 1))
+        device.publish("old", "stays", 1)
+        device.publish("new", "goes", 1)
+        reader.take("goes")
+    for command in ("status", "doctor"):
+        until(lambda c=command: b"Its bridge.file differs" in ctl.run(c).stdout, command, one.text)
+    ctl.text("bridge", "apply", str(tmp_path / "b"))
+    assert topics_of(one.primary) == ["old out 1"]
+
+
+def test_a_takeover_applies_no_file(pair, tmp_path):
+    port = free_port()
+    one = pair(own=lambda name: (f"--bridge.file={write(tmp_path / name, port, name + ' out 1')}",))
+    one.await_sync()
+    one.kill()
+    one.launch()
+    assert one.primary.name == "b" and topics_of(one.primary) == ["a out 1"]
+
+
+def test_qos_0_waits_if_asked_within_the_limit_of_the_bridge(daemon, tmp_path):
+    there = daemon()
+    file = write(tmp_path / "b.conf", there.port, "a out 0",
+                 more=("queue.qos0 = true", "queue.messages = 10"))
+    one = daemon(f"--bridge.file={file}")
+    act(one, "pause")
+    until(lambda: bridge_of(one)["state"] == "paused", "the pause")
+    with one.connected(V5) as device:
+        for number in range(15):
+            device.publish("a", str(number), 0)
+        device.publish("fence", "committed", 1, retain=True)
+    one.await_text("Its queue is full")
+    one.kill()
+    one.start()
+    with there.connected(V5, **READER) as reader:
+        reader.subscribe(("a", 1))
+        act(one, "resume")
+        assert [int(reader.take().payload) for _ in range(10)] == list(range(5, 15))
