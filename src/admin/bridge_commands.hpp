@@ -82,6 +82,7 @@ inline constexpr CommandColumn kBridgeDetails[] = {
     {"empty_in_ms", "nothing waits in", CommandColumn::Show::duration},
     {"repeated", "messages that came again", CommandColumn::Show::count},
     {"refused_kept", "refused by the other site", CommandColumn::Show::count},
+    {"subscriptions", "subscriptions at the other site", CommandColumn::Show::count},
     {"denied", "topics denied by the other site"},
     {"sessions_lost", "sessions lost there", CommandColumn::Show::count},
     {"last_error", "last error"},

@@ -108,14 +108,6 @@ void BridgeDialogue::closed_there(std::string why) {
   finish(phase_ == Phase::greeting ? End::Kind::other_version : End::Kind::lost, std::move(why));
 }
 
-std::string BridgeDialogue::mark_of(std::string_view filter) const {
-  return client_of(settings_) + "/there/" + std::string(filter);
-}
-
-std::string BridgeDialogue::mark_here(std::string_view filter) const {
-  return client_of(settings_) + "/here/" + std::string(filter);
-}
-
 void BridgeDialogue::warn(std::string text) {
   if (ms_between(warned_at_, now_) < 1'000) return;
   warned_at_ = now_;
@@ -126,7 +118,8 @@ void BridgeDialogue::warn(std::string text) {
 std::uint16_t BridgeDialogue::free_packet_id() {
   do {
     --last_packet_id_;
-  } while (last_packet_id_ == 0 || session_.packet_ids.contains(last_packet_id_));
+  } while (last_packet_id_ == 0 || session_.packet_ids.contains(last_packet_id_) ||
+           answers_.open[last_packet_id_]);
   return last_packet_id_;
 }
 
@@ -367,6 +360,9 @@ void BridgeDialogue::tick(Instant now) {
     std::vector<mqtt::SubscribeEntry> again = subscriptions_there();
     std::erase_if(again, [&](const auto& one) { return !denied_.contains(one.filter); });
     ask_for(std::move(again));
+    for (const std::string& filter : denied_)
+      demand_.changed |= demand_.subscribed.erase(filter) > 0;
+    follow_demand();
   }
   // If another node of that site has its address now, this ends the connection at once.
   const bool is_silent = answers_.missing > 0 && ms_between(heard_at_, now) >= kSilence_ms;

@@ -13,6 +13,7 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "bridge/bridge_demand.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "mqtt/packet.hpp"
 
@@ -64,6 +65,9 @@ struct BridgeCounts {
 // The session, and its subscriptions to what goes out.
 std::string client_of(const BridgeSettings& settings);
 std::vector<mqtt::SubscribeEntry> subscriptions_here(const BridgeSettings& settings);
+// What the other site holds for the bridge, as far as the session knows.
+std::vector<std::string> filters_marked_there(const BridgeSettings& settings,
+                                              const BridgeSession& session);
 
 struct BridgeDialect {
   mqtt::Version version{};
@@ -81,6 +85,7 @@ inline constexpr std::array<BridgeDialect, 4> kBridgeDialects = {{{mqtt::Version
 struct SiteLimits {
   std::uint8_t qos_max = 2;
   bool retains = true;
+  bool subscription_ids = false;      // It takes them.
   std::uint16_t window = UINT16_MAX;  // Messages that it has not acknowledged.
   std::uint16_t keep_alive_s = 0;
   std::uint32_t packet_size_max = UINT32_MAX;
@@ -129,6 +134,7 @@ class BridgeDialogue {
   void closed_there(std::string why);  // By the other site.
   // The other site takes nothing for the moment: messages of QoS 0 are dropped.
   void set_congested(bool congested) { congested_ = congested; }
+  void set_demand(DemandedFilters filters);  // All of them, at any time.
 
   Packets take_packets();
   // To be answered with compared(): the topics that this broker has, too.
@@ -167,6 +173,11 @@ class BridgeDialogue {
     std::deque<mqtt::Publish> behind;  // Messages that go out when one has come.
     std::string no_room;               // Why it takes no more; empty: it does.
   };
+  struct Demanded {
+    DemandedFilters wanted;
+    std::set<std::string> subscribed;  // In this connection, whatever the answer was.
+    bool changed = false;              // The other site may have other filters than `wanted`.
+  };
   enum class Phase : std::uint8_t { greeting, comparing, joining, serving };
 
   void greet();
@@ -175,7 +186,9 @@ class BridgeDialogue {
   void take_comparing(mqtt::Packet&& packet);
   void join();
   void subscribe_there(bool session_present);
-  void ask_for(std::vector<mqtt::SubscribeEntry> wanted);
+  void ask_for(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand = false);
+  void give_up(const std::vector<std::string>& filters);  // At the other site.
+  void follow_demand();
   [[nodiscard]] std::vector<mqtt::SubscribeEntry> subscriptions_there();
   void take_suback(const mqtt::SubscriptionAck& packet);
   void join_here();
@@ -196,8 +209,6 @@ class BridgeDialogue {
   void expect_answer(std::uint16_t packet_id);
   void count_answer(std::uint16_t packet_id);
   void take_no_room(mqtt::ReasonCode reason);
-  [[nodiscard]] std::string mark_of(std::string_view filter) const;
-  [[nodiscard]] std::string mark_here(std::string_view filter) const;
   [[nodiscard]] std::uint16_t free_packet_id();
 
   const BridgeSettings& settings_;
@@ -207,6 +218,7 @@ class BridgeDialogue {
   Phase phase_ = Phase::greeting;
   bool session_present_ = false;
   Comparing compare_;
+  Demanded demand_;
   bool congested_ = false;
   bool has_lost_session_ = false;
   Packets packets_;

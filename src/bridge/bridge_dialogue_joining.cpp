@@ -15,6 +15,8 @@ using mqtt::ReasonCode;
 
 constexpr std::uint16_t kReceiveMaximum = 1'000;  // Towards us: it is a whole site.
 constexpr std::size_t kFiltersOfPacket = 8;       // AWS takes no more.
+constexpr std::size_t kDemandedAtOnce = 1'000;    // Filters that wait for their SUBACK.
+constexpr std::size_t kDeniedLogged = 20;         // Filters.
 constexpr std::uint16_t kAheadMax = 1'000;        // Messages that wait here for room in the window.
 constexpr std::uint64_t kTheirsBytesMax = 64U << 20U;
 
@@ -37,7 +39,24 @@ BridgeDialogue::End::Kind kind_of(ReasonCode reason) {
   }
 }
 
+std::string mark_there(const BridgeSettings& settings, std::string_view filter) {
+  return client_of(settings) + "/there/" + std::string(filter);
+}
+
+std::string mark_here(const BridgeSettings& settings, std::string_view filter) {
+  return client_of(settings) + "/here/" + std::string(filter);
+}
+
 }  // namespace
+
+std::vector<std::string> filters_marked_there(const BridgeSettings& settings,
+                                              const BridgeSession& session) {
+  const std::string mark = mark_there(settings, "");
+  std::vector<std::string> filters;
+  for (const std::string& one : session.filters)
+    if (one.starts_with(mark)) filters.push_back(one.substr(mark.size()));
+  return filters;
+}
 
 void BridgeDialogue::greet() {
   mqtt::Connect connect;
@@ -72,6 +91,8 @@ void BridgeDialogue::take_connack(const mqtt::Connack& packet) {
   };
   limits_.qos_max = static_cast<std::uint8_t>(number(PropertyId::maximum_qos, 2));
   limits_.retains = number(PropertyId::retain_available, 1) == 1;
+  limits_.subscription_ids = greeting_.dialect.version == mqtt::Version::v5 &&
+                             number(PropertyId::subscription_identifier_available, 1) == 1;
   limits_.window = static_cast<std::uint16_t>(
       std::min<std::uint32_t>(limits_.window, number(PropertyId::receive_maximum, UINT16_MAX)));
   limits_.keep_alive_s =
@@ -97,7 +118,8 @@ void BridgeDialogue::compare() {
     const bool comes =
         std::any_of(all.begin(), all.end(), [&](const auto& one) { return one.filter == filter; });
     if (row.direction != BridgeDirection::both || !comes || !limits_.retains ||
-        !greeting_.wants_retained || session_.filters.contains(mark_here(row.here + row.filter)))
+        !greeting_.wants_retained ||
+        session_.filters.contains(mark_here(settings_, row.here + row.filter)))
       continue;
     compare_.question.filters.push_back(row.here + row.filter);
     wanted.push_back({filter, QoS::at_most_once, true, true, 0});
@@ -170,7 +192,7 @@ std::vector<mqtt::SubscribeEntry> BridgeDialogue::subscriptions_there() {
   std::set<std::string, std::less<>> filters;
   for (const BridgeTopic& row : settings_.topics) {
     const std::string filter = row.there + row.filter;
-    if (!comes_in(row)) continue;
+    if (!comes_in(row) || row.demand) continue;
     if (echoes && row.direction == BridgeDirection::both && row.here == row.there) {
       if (phase_ != Phase::joining) continue;  // Once.
       warnings_.push_back(
@@ -194,29 +216,77 @@ std::vector<mqtt::SubscribeEntry> BridgeDialogue::subscriptions_there() {
 void BridgeDialogue::subscribe_there(bool session_present) {
   const bool again = greeting_.dialect.version == mqtt::Version::v5;
   std::vector<mqtt::SubscribeEntry> wanted = subscriptions_there();
-  mqtt::Unsubscribe old;
-  const std::string mark = mark_of("");
-  for (const std::string& one : session_.filters) {
-    if (!session_present || !one.starts_with(mark)) continue;
-    const std::string filter = one.substr(mark.size());
+  std::vector<std::string> old;
+  for (const std::string& filter : filters_marked_there(settings_, session_)) {
+    if (!session_present) break;
     const auto is_it = [&](const mqtt::SubscribeEntry& entry) { return entry.filter == filter; };
-    if (std::none_of(wanted.begin(), wanted.end(), is_it)) {
-      old.filters.push_back(filter);
-    } else if (!again) {
+    const bool is_fixed = std::any_of(wanted.begin(), wanted.end(), is_it);
+    if (!is_fixed && demand_.wanted.empty()) {
+      old.push_back(filter);
+    } else if (!is_fixed || !again) {  // follow_demand() decides about those that are not fixed.
       std::erase_if(wanted, is_it);
       held_there_.insert(filter);
     }
   }
   ask_for(std::move(wanted));
-  if (old.filters.empty()) return;
-  old.packet_id = free_packet_id();
-  packets_.there.emplace_back(std::move(old));
+  give_up(old);
 }
 
-void BridgeDialogue::ask_for(std::vector<mqtt::SubscribeEntry> wanted) {
+void BridgeDialogue::set_demand(DemandedFilters filters) {
+  demand_.changed |= filters != demand_.wanted;
+  demand_.wanted = std::move(filters);
+  follow_demand();
+}
+
+// Old filters are given up when the new ones are answered, so that no message falls between them.
+void BridgeDialogue::follow_demand() {
+  if (!demand_.changed || !serves() || !asked_.empty()) return;
+  std::vector<mqtt::SubscribeEntry> added;
+  for (const auto& [filter, qos] : demand_.wanted)
+    if (added.size() < kDemandedAtOnce && demand_.subscribed.insert(filter).second)
+      added.push_back({filter, static_cast<QoS>(qos), true, true, 1});
+  if (!added.empty()) return ask_for(std::move(added), true);
+  demand_.changed = false;
+
+  const auto is_old = [&, fixed = subscriptions_there()](const std::string& filter) {
+    return !demand_.wanted.contains(filter) &&
+           std::ranges::count(fixed, filter, &mqtt::SubscribeEntry::filter) == 0;
+  };
+  std::erase_if(denied_, is_old);
+  std::erase_if(demand_.subscribed, is_old);
+  std::vector<std::string> old;
+  mqtt::Unsubscribe marks;
+  for (const std::string& filter : held_there_) {
+    const auto was_to_replace_it = [&](const std::string& one) {
+      return intersection(one, filter) == filter;
+    };
+    if (!is_old(filter) || std::ranges::any_of(denied_, was_to_replace_it)) continue;
+    old.push_back(filter);
+    marks.filters.push_back(mark_there(settings_, filter));
+  }
+  if (old.empty()) return;
+  for (const std::string& filter : old) held_there_.erase(filter);
+  give_up(old);
+  marks.packet_id = free_packet_id();
+  packets_.here.emplace_back(std::move(marks));
+}
+
+void BridgeDialogue::give_up(const std::vector<std::string>& filters) {
+  for (std::size_t i = 0; i < filters.size(); i += kFiltersOfPacket) {
+    mqtt::Unsubscribe packet;
+    packet.packet_id = free_packet_id();
+    for (std::size_t k = i; k < std::min(filters.size(), i + kFiltersOfPacket); ++k)
+      packet.filters.push_back(filters[k]);
+    packets_.there.emplace_back(std::move(packet));
+  }
+}
+
+void BridgeDialogue::ask_for(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand) {
   for (std::size_t i = 0; i < wanted.size(); i += kFiltersOfPacket) {
     mqtt::Subscribe packet;
     packet.packet_id = free_packet_id();
+    if (on_demand && limits_.subscription_ids)
+      packet.properties.add(PropertyId::subscription_identifier, mqtt::kDemandIdentifier);
     const std::size_t end = std::min(wanted.size(), i + kFiltersOfPacket);
     for (std::size_t k = i; k < end; ++k) {
       asked_[packet.packet_id].push_back(wanted[k].filter);
@@ -229,24 +299,25 @@ void BridgeDialogue::ask_for(std::vector<mqtt::SubscribeEntry> wanted) {
 void BridgeDialogue::take_suback(const mqtt::SubscriptionAck& packet) {
   const auto asked = asked_.find(packet.packet_id);
   if (asked == asked_.end()) return;  // Of an UNSUBSCRIBE.
+  if (denied_.empty()) denied_at_ = now_;
   mqtt::Subscribe marks;
   for (std::size_t i = 0; i < asked->second.size(); ++i) {
     const std::string& filter = asked->second[i];
     if (i < packet.reasons.size() && !is_error(packet.reasons[i])) {
       held_there_.insert(filter);
       denied_.erase(filter);
-      marks.entries.push_back({mark_of(filter), QoS::at_most_once, true, true, 2});
-    } else if (denied_.insert(filter).second) {
+      marks.entries.push_back({mark_there(settings_, filter), QoS::at_most_once, true, true, 2});
+    } else if (denied_.insert(filter).second && denied_.size() <= kDeniedLogged) {
       warnings_.push_back("the other site denies a subscription to '" + filter +
                           "'; it is tried again every 5 minutes");
     }
   }
   asked_.erase(asked);
-  denied_at_ = now_;
   if (phase_ == Phase::joining && asked_.empty()) return join_here();
-  if (phase_ == Phase::joining || marks.entries.empty()) return;
+  if (phase_ == Phase::joining) return;
   marks.packet_id = free_packet_id();
-  packets_.here.emplace_back(std::move(marks));
+  if (!marks.entries.empty()) packets_.here.emplace_back(std::move(marks));
+  follow_demand();
 }
 
 void BridgeDialogue::join_here() {
@@ -266,13 +337,13 @@ void BridgeDialogue::join_here() {
   std::vector<std::string> marks{client_of(settings_) + "/joined"};
   for (mqtt::SubscribeEntry& one : wanted.entries) {
     one.qos = std::min(one.qos, static_cast<QoS>(limits_.qos_max));
-    marks.push_back(mark_here(one.filter));
+    marks.push_back(mark_here(settings_, one.filter));
     // Sent once.
     const bool was_sent = session_.filters.contains(marks.back()) ||
                           std::ranges::count(compare_.question.filters, one.filter) > 0;
     one.retain_handling = was_sent ? 2 : 0;
   }
-  for (const std::string& filter : held_there_) marks.push_back(mark_of(filter));
+  for (const std::string& filter : held_there_) marks.push_back(mark_there(settings_, filter));
   for (std::string& mark : marks)
     wanted.entries.push_back({std::move(mark), QoS::at_most_once, true, true, 2});
   std::set<std::string, std::less<>> filters;
@@ -286,6 +357,7 @@ void BridgeDialogue::join_here() {
   if (!wanted.entries.empty()) packets_.here.emplace_back(std::move(wanted));
   phase_ = Phase::serving;
   for (mqtt::Packet& packet : std::exchange(early_, {})) take_serving(std::move(packet));
+  follow_demand();
 }
 
 }  // namespace tandemq

@@ -221,6 +221,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   BridgeDialogue dialogue;
   asio::steady_timer timer;
   bool served = false;
+  bool demand_posted = false;
 };
 
 BridgeLink::BridgeLink(asio::io_context& io, BridgeSettings settings,
@@ -258,6 +259,20 @@ void BridgeLink::look_again() {
   wire_->go_on();
 }
 
+// The dialogue gets the result behind the calls that wait already: many clients may come at once.
+void BridgeLink::want(const std::vector<std::string>& filters, bool ends_scan) {
+  bool changed = false;
+  for (const std::string& filter : filters) changed |= demand_.want(filter);
+  if (ends_scan) changed |= demand_.end_scan();
+  if (!changed || !wire_ || std::exchange(wire_->demand_posted, true)) return;
+  asio::post(io_, [wire = wire_] {
+    wire->demand_posted = false;
+    if (wire->link == nullptr) return;
+    wire->dialogue.set_demand(wire->link->demand_.filters());
+    wire->go_on();
+  });
+}
+
 // This broker takes another window with a new connection only.
 void BridgeLink::widen_window() {
   if (window_ == settings_.window || ms_between(status_.since, callbacks_.now()) < kProven_ms)
@@ -282,6 +297,7 @@ BridgeStatus BridgeLink::status() const {
   if (!wire_) return status;
   status.counts += wire_->dialogue.counts();
   status.denied = wire_->dialogue.denied_there();
+  status.subscriptions = wire_->dialogue.filters_there().size();
   return status;
 }
 
@@ -340,11 +356,14 @@ void BridgeLink::dial_with(BridgeSession session) {
 
 void BridgeLink::begin(const std::shared_ptr<ClientStream>& there, BridgeSession session,
                        std::optional<std::string> password) {
+  if (!std::exchange(demand_restored_, true))
+    for (const std::string& filter : filters_marked_there(settings_, session)) demand_.keep(filter);
   wire_ = std::make_shared<Wire>(
       *this, there,
       BridgeGreeting{kBridgeDialects[version_], std::move(password), callbacks_.packet_size_max,
                      window_, strikes_ == kStrikesMax},
       std::move(session));
+  wire_->dialogue.set_demand(demand_.filters());
   wire_->run();
 }
 

@@ -43,6 +43,7 @@ struct BridgeStatus {
   std::uint64_t connects = 0;
   std::uint64_t sessions_lost = 0;              // That the other site has forgotten.
   std::set<std::string, std::less<>> denied{};  // Filters, by the other site.
+  std::size_t subscriptions = 0;                // At the other site, while it is connected.
   std::string last_error{};                     // Empty: none since the process has started.
   Instant last_error_at{};
 };
@@ -75,6 +76,8 @@ class BridgeLink {
   void start();
   void retry_now();   // If it waits for its next try.
   void look_again();  // An operator has paused or resumed it.
+  // Clients here have these subscriptions. `ends_scan`: see BridgeDemand.
+  void want(const std::vector<std::string>& filters, bool ends_scan);
   // Says goodbye to the other site; `done` is called when that is sent, or after a second.
   void stop(std::function<void()> done);
   [[nodiscard]] const BridgeSettings& settings() const { return settings_; }
@@ -115,6 +118,8 @@ class BridgeLink {
   std::uint16_t window_;  // Less than that of the settings after a crowded end.
   int strikes_ = 0;       // Such ends with a window of 1.
   bool again_ = false;    // It reconnects as soon as this connection has ended.
+  BridgeDemand demand_{settings_.topics};
+  bool demand_restored_ = false;  // From the session, before the first connection.
   BridgeStatus status_;
   std::minstd_rand random_;
   std::function<void()> stopped_;  // Set while it stops.

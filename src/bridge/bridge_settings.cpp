@@ -128,13 +128,19 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
   constexpr std::array<std::string_view, 3> kDirections = {"out", "in", "both"};
   constexpr std::string_view kForm =
       "expected FILTER out|in|both QOS, and perhaps a prefix here and one there";
-  const std::vector<std::string> words = words_of(text);
+  std::vector<std::string> words = words_of(text);
+  // In quotation marks the word is a prefix.
+  const bool demand = words.size() > 3 && words.back() == "demand" && !text.ends_with('"');
+  if (demand) words.pop_back();
   if (words.size() < 3 || words.size() > 5) return failure(std::string(kForm));
   const auto direction = std::find(kDirections.begin(), kDirections.end(), words[1]);
   if (direction == kDirections.end()) return failure(quoted(words[1]) + ": " + std::string(kForm));
   BridgeTopic topic;
   topic.filter = words[0];
   topic.direction = static_cast<BridgeDirection>(direction - kDirections.begin());
+  topic.demand = demand;
+  if (demand && topic.direction != BridgeDirection::in)
+    return failure("'demand' needs the direction 'in', not " + quoted(words[1]));
   if (auto taken = take_number<std::uint8_t>(topic.qos, words[2], 0, 2); !taken)
     return tl::unexpected(std::move(taken.error()));
   if (words.size() > 3) topic.here = words[3];

@@ -1,6 +1,6 @@
 // BridgeSettings: which topics go to which other site, and how it is reached. The text is the same
 // in a file and in the log. "topic = FILTER DIRECTION QOS [HERE THERE]" has the words and the order
-// of Mosquitto's bridges; "" is nothing.
+// of Mosquitto's bridges; "" is nothing. A line with `in` may end with the word `demand`.
 //
 //   [west]
 //   address = mqtts://west.example.com:8883?ca=/etc/tandemq/west-ca.pem
@@ -24,8 +24,9 @@ struct BridgeTopic {
   std::string filter;
   BridgeDirection direction{};
   std::uint8_t qos = 0;
-  std::string here;   // Before the filter in this broker,
-  std::string there;  // and at the other site.
+  std::string here;     // Before the filter in this broker,
+  std::string there;    // and at the other site.
+  bool demand = false;  // Only what clients here subscribe to comes in.
 
   bool operator==(const BridgeTopic&) const = default;
 };

@@ -16,7 +16,7 @@ std::optional<std::string> renamed(std::string_view topic, const BridgeTopic& ro
   return name;
 }
 
-// As it stands in bridge.file.
+// As it stands in the file.
 std::string text_of(const BridgeTopic& row) {
   constexpr std::array<std::string_view, 3> kDirections = {"out", "in", "both"};
   const auto word = [](const std::string& text) { return text.empty() ? "\"\"" : text; };
@@ -24,7 +24,7 @@ std::string text_of(const BridgeTopic& row) {
                      std::string(kDirections[static_cast<std::size_t>(row.direction)]) + " " +
                      std::to_string(row.qos);
   if (!row.here.empty() || !row.there.empty()) text += " " + word(row.here) + " " + word(row.there);
-  return text;
+  return row.demand ? text + " demand" : text;
 }
 
 }  // namespace

@@ -169,6 +169,7 @@ BridgeTrial::BridgeTrial(asio::io_context& io, BridgeSettings settings, Depth de
   }
   settings_.session_expiry_s = 0;
   settings_.resume = false;
+  for (BridgeTopic& topic : settings_.topics) topic.demand = false;  // A client may want all of it.
   begin();
 }
 

@@ -41,6 +41,7 @@ struct Sites {
   std::uint64_t unlogged = 0;  // and its number.
   // Messages that a bridge of this broker has brought again, by its client id.
   std::map<std::string, std::uint64_t, std::less<>> repeated;
+  std::function<void(const std::string& filter)> demanded;  // Optional, see broker/demand.hpp.
 };
 
 // The client says with MQTT 5 that it is a bridge.

@@ -3,6 +3,7 @@
 #include "base/utf8.hpp"
 #include "broker/audit.hpp"
 #include "broker/block.hpp"
+#include "broker/demand.hpp"
 #include "broker/leave.hpp"
 #include "broker/problem_notes.hpp"
 #include "broker/retain.hpp"
@@ -55,6 +56,7 @@ struct Obstacle {
 
 Obstacle obstacle(const Step& step, const Connection& connection,
                   const mqtt::SubscribeEntry& entry) {
+  if (connection.origin->bridge) return {};  // A refusal would end the connection to its site.
   const MqttConfig& mqtt = step.context.policy.config.mqtt;
   const LimitsConfig& limits = *connection.limits;
   LimitHits& hits = step.context.telemetry.limit_hits;
@@ -122,6 +124,7 @@ void subscribe_to(Step& step, Connection& connection, Subscribing& all,
   const bool is_new = step.state.subscriptions().find(entry.filter, connection.session) == nullptr;
   step.apply(Subscribed{connection.session, entry.filter, encode_options(subscription.options),
                         all.identifier});
+  if (is_new) note_demand(step, connection.session, entry.filter);
   // [MQTT-3.8.4-3]: retained messages are sent again. If the client has asked for those of new
   // subscriptions only, the rest of them must not be lost.
   if (subscription.options.retain_handling != RetainHandling::send_if_new)

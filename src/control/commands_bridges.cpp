@@ -36,6 +36,7 @@ Json to_json(const BridgeReport& report) {
             {"queued_bytes", report.queued_bytes},
             {"sent", status.counts.sent},
             {"received", status.counts.received},
+            {"subscriptions", status.subscriptions},
             {"repeated", report.repeated},
             {"refused", status.counts.refused},
             {"dropped", status.counts.dropped}};

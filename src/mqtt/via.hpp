@@ -38,4 +38,8 @@ bool has_been_at(const Via& via, std::string_view site);
 // Of a message that leaves the site where it was published.
 std::string first_via(std::int64_t published_ms, std::uint64_t id, std::string_view site);
 
+// The Subscription Identifier of what a bridge subscribes to on demand. Such a subscription causes
+// no demand at the other site: two sites would keep each other's subscriptions for ever.
+inline constexpr std::uint32_t kDemandIdentifier = 268'435'399;
+
 }  // namespace tandemq::mqtt

@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::chrono::seconds kAnswerMax{1};
 constexpr std::chrono::seconds kWatchInterval{10};
+constexpr std::chrono::seconds kScanInterval{60 / BridgeDemand::kScansKept};
 
 using CompareAnswer = std::function<void(std::set<std::string>)>;
 
@@ -116,6 +117,43 @@ void Bridges::take_over(std::vector<BridgeSettings> settings) {
     link = links_.erase(link);
   }
   for (BridgeSettings& one : settings) add(std::move(one));
+  if (!settings.empty() || !leaving_.empty()) watch_demand();
+}
+
+void Bridges::watch_demand() {
+  const bool any = std::ranges::any_of(links_, [](const auto& link) {
+    return std::ranges::any_of(link->settings().topics, &BridgeTopic::demand);
+  });
+  runner_.post([this, any](Primary& primary, Instant) {
+    auto& demanded = primary.broker().context().sites.demanded;
+    demanded = nullptr;
+    if (!any) return;
+    demanded = [this](const std::string& filter) {
+      asio::post(io_, [this, filter] { want({filter}, false); });
+    };
+  });
+  ++scans_;
+  if (any) scan(scans_, {});
+}
+
+// The core thread and this one take turns, a page each.
+void Bridges::scan(std::uint64_t number, DemandCursor cursor) {
+  runner_.post([this, number, cursor](Primary& primary, Instant) mutable {
+    std::vector<std::string> page = scan_demand(primary.broker().state(), cursor);
+    asio::post(io_, [this, number, cursor, filters = std::move(page)] {
+      if (number != scans_) return;
+      want(filters, cursor.done);
+      if (!cursor.done) return scan(number, cursor);
+      scan_timer_.expires_after(kScanInterval);
+      scan_timer_.async_wait([this, number](const asio::error_code& error) {
+        if (!error) scan(number, {});
+      });
+    });
+  });
+}
+
+void Bridges::want(const std::vector<std::string>& filters, bool ends_scan) {
+  for (const auto& link : links_) link->want(filters, ends_scan);
 }
 
 // A new link of the same name takes its session over, so it need not wait.
@@ -145,6 +183,8 @@ void Bridges::leave() {
   asio::post(io_, [this] {
     for (auto& link : std::exchange(links_, {})) let_go(std::move(link));
     watch_timer_.cancel();
+    scan_timer_.cancel();
+    ++scans_;
     work_.reset();  // The thread ends when the last link has.
   });
 }
@@ -165,7 +205,7 @@ void Bridges::watch() {
   }
   watch_timer_.expires_after(kWatchInterval);
   watch_timer_.async_wait([this](const asio::error_code& error) {
-    if (!error) watch();
+    if (!error && runs_) watch();
   });
 }
 

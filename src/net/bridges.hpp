@@ -4,6 +4,7 @@
 #pragma once
 
 #include "bridge/bridge_link.hpp"
+#include "broker/demand.hpp"
 #include "broker/step.hpp"
 #include "core/clock.hpp"
 #include "core/log.hpp"
@@ -51,6 +52,9 @@ class Bridges {
   void take_over(std::vector<BridgeSettings> settings);
   void let_go(std::unique_ptr<BridgeLink> link);
   void add(BridgeSettings settings);
+  void watch_demand();  // The links have changed.
+  void scan(std::uint64_t number, DemandCursor cursor);
+  void want(const std::vector<std::string>& filters, bool ends_scan);
   void watch();  // Those without a connection are problems.
   void report_orphans(const State& state) const;
 
@@ -59,6 +63,8 @@ class Bridges {
   asio::io_context io_{1};
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   asio::steady_timer watch_timer_;
+  asio::steady_timer scan_timer_{io_};
+  std::uint64_t scans_ = 0;        // The number of the series of scans that goes on. Others end.
   Links links_;                    // The thread's own.
   Links leaving_;                  // The same; they say goodbye.
   std::atomic<bool> runs_{false};  // The thread does.

@@ -93,4 +93,27 @@ std::string_view LevelsView::next() {
   return text_.substr(start, end - start);
 }
 
+std::optional<std::string> intersection(std::string_view first, std::string_view second) {
+  const auto excludes = [](std::string_view one, std::string_view other) {  // [MQTT-4.7.2-1]
+    return one.starts_with('$') && has_wildcard(other.substr(0, 1));
+  };
+  if (excludes(first, second) || excludes(second, first)) return std::nullopt;
+  LevelsView a(first);
+  LevelsView b(second);
+  std::string both;  // With a '/' behind each level.
+  while (!a.at_end() && !b.at_end()) {
+    const std::string_view rest_a = first.substr(a.position());
+    const std::string_view rest_b = second.substr(b.position());
+    if (rest_a == "#" || rest_b == "#") return both.append(rest_a == "#" ? rest_b : rest_a);
+    const std::string_view level_a = a.next();
+    const std::string_view level_b = b.next();
+    if (level_a != level_b && level_a != "+" && level_b != "+") return std::nullopt;
+    both.append(level_a == "+" ? level_b : level_a).push_back('/');
+  }
+  LevelsView& longer = a.at_end() ? b : a;
+  both.pop_back();
+  if (both.empty() || (!longer.at_end() && longer.next() != "#")) return std::nullopt;
+  return both;  // "a/#" matches "a", too.
+}
+
 }  // namespace tandemq

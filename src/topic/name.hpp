@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace tandemq {
@@ -59,6 +60,10 @@ std::optional<SharedFilter> split_shared(std::string_view filter);
 
 // True if a subscription to the filter (valid, not shared) receives the topic (valid).
 bool matches(std::string_view filter, std::string_view topic);
+
+// The filter that matches exactly the topics that both filters (valid, not shared) match. Nothing
+// if there is no such topic.
+std::optional<std::string> intersection(std::string_view first, std::string_view second);
 
 // A walk over the levels of a name or filter, empty ones included: "/a" has the levels "" and "a".
 // After the last level at_end() holds. Lives no longer than the text.

@@ -1,0 +1,106 @@
+#include "bridge/bridge_demand.hpp"
+
+#include "base/utf8.hpp"
+#include "bridge/bridge_topics.hpp"
+
+#include <algorithm>
+
+namespace tandemq {
+namespace {
+
+// The limits of AWS IoT, which are the narrowest ones.
+constexpr std::size_t kDemandLevelsMax = 8;
+constexpr std::size_t kDemandBytesMax = 256;
+
+// A broker may close the connection because of one filter, and one client here must not cause
+// that. So '#' replaces the levels that are too deep, too long, or have a control character.
+std::string acceptable(std::string_view filter) {
+  LevelsView levels(filter);
+  for (std::size_t count = 1; !levels.at_end(); ++count) {
+    const std::size_t start = levels.position();
+    if (has_control_character(levels.next()) || levels.position() >= kDemandBytesMax ||
+        (count == kDemandLevelsMax && !levels.at_end()))
+      return std::string(filter.substr(0, start)) + "#";
+  }
+  return std::string(filter);
+}
+
+}  // namespace
+
+BridgeDemand::BridgeDemand(const std::vector<BridgeTopic>& topics) {
+  for (const BridgeTopic& topic : topics) {
+    if (topic.demand) lines_.push_back({topic, {}});
+    if (!topic.demand && comes_in(topic)) fixed_.push_back(topic.there + topic.filter);
+  }
+}
+
+bool BridgeDemand::want(std::string_view filter_here) {
+  if (const auto shared = split_shared(filter_here)) filter_here = shared->filter;
+  bool changed = false;
+  for (Line& line : lines_) {
+    const BridgeTopic& topic = line.topic;
+    const auto here = intersection(topic.here + topic.filter, filter_here);
+    if (!here || !here->starts_with(topic.here)) continue;
+    changed |= add(line, acceptable(topic.there + here->substr(topic.here.size())));
+  }
+  return changed;
+}
+
+bool BridgeDemand::keep(std::string_view filter_there) {
+  bool changed = false;
+  for (Line& line : lines_) changed |= add(line, filter_there);
+  return changed;
+}
+
+bool BridgeDemand::add(Line& line, std::string_view filter_there) const {
+  const std::string whole = line.topic.there + line.topic.filter;
+  const auto filter = intersection(whole, filter_there);
+  if (!filter || filter->empty()) return false;
+  const auto brings_it = [&](const std::string& one) {
+    return intersection(one, *filter) == filter;
+  };
+  // A filter that the last scan did not find is about to be forgotten, so it covers nothing here.
+  if (std::ranges::any_of(fixed_, brings_it) ||
+      line.covers(*filter, scan_ - 1, "", LevelsView(*filter)))
+    return false;
+  const bool is_new = line.seen.insert_or_assign(*filter, scan_).second;
+  if (line.seen.size() > kFiltersMax) line.seen = {{whole, scan_}};
+  return is_new;
+}
+
+bool BridgeDemand::end_scan() {
+  std::size_t forgotten = 0;
+  for (Line& line : lines_)
+    forgotten += std::erase_if(
+        line.seen, [this](const auto& one) { return scan_ - one.second >= kScansKept; });
+  ++scan_;
+  return forgotten > 0;
+}
+
+DemandedFilters BridgeDemand::filters() const {
+  DemandedFilters all;
+  for (const Line& line : lines_)
+    for (const auto& [filter, scan] : line.seen)
+      if (!line.covers(filter, 0, "", LevelsView(filter))) all.emplace(filter, line.topic.qos);
+  return all;
+}
+
+bool BridgeDemand::Line::covers(std::string_view filter, std::uint64_t since,
+                                const std::string& prefix, LevelsView rest) const {
+  const auto first = seen.lower_bound(prefix);
+  if (first == seen.end() || !first->first.starts_with(prefix)) return false;
+  const auto has = [&](const std::string& other) {
+    const auto found = seen.find(other);
+    return found != seen.end() && found->second >= since && other != filter;
+  };
+  if (has(prefix + "#")) return true;
+  if (rest.at_end()) return false;
+  const std::string level(rest.next());
+  const auto covers_with = [&](const std::string& levels) {
+    return (rest.at_end() && has(levels)) || covers(filter, since, levels + "/", rest);
+  };
+  return level != "#" &&
+         (covers_with(prefix + "+") || (level != "+" && covers_with(prefix + level)));
+}
+
+}  // namespace tandemq

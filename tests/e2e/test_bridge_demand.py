@@ -1,0 +1,53 @@
+"""Lines with `demand`: a bridge brings only what clients here subscribe to."""
+
+from bridged import until
+from client import Client
+from test_bridge_failures import READER, fixture_edge  # pylint: disable=unused-import
+from test_bridge_settings import ctl_of
+from test_bridges import bridge_of, connected, write
+from wire import V5
+
+
+def await_subscriptions(one, count):
+    until(lambda: bridge_of(one).get("subscriptions") == count, f"{count} subscriptions", one.text)
+
+
+def test_only_what_is_wanted_comes_also_over_a_failover(pair, edge, tmp_path):
+    file = write(tmp_path / "b.conf", edge.port, '# in 1 west/ "" demand')
+    one = pair(f"--bridge.file={file}")
+    one.await_sync()
+    connected(one.primary)
+    with Client(edge.port, V5) as there:
+        there.connect()
+        there.publish("hall/state", "retained", 1, retain=True)
+        with one.connected(V5, **READER) as reader:
+            reader.subscribe(("west/hall/#", 1))
+            reader.take("retained")
+            there.publish("yard/t", "not wanted", 1)
+            there.publish("hall/t", "wanted", 1)
+            reader.take("wanted")
+        assert bridge_of(one.primary)["received"] == 2
+        one.kill()
+        there.publish("hall/t", "meanwhile", 1)
+        one.launch()
+        with one.connected(V5, **READER) as reader:  # QoS 1: the first two may come again.
+            assert b"meanwhile" in (reader.take().payload for _ in range(5))
+
+
+def test_two_sites_do_not_repeat_each_others_demand(daemon, tmp_path):
+    east, west = daemon(), daemon()
+    with east.connected(V5) as first, west.connected(V5) as second:
+        first.subscribe(("a/1", 1), ("a/2", 1))  # Before there is a bridge.
+        for one, other in ((east, west), (west, east)):
+            file = write(tmp_path / "b.conf", other.port, "# in 1 demand")
+            ctl_of(one).text("bridge", "apply", str(file))
+        await_subscriptions(east, 2)
+        first.subscribe(("a/#", 1))
+        await_subscriptions(east, 1)
+        second.subscribe(("b", 1))
+        await_subscriptions(west, 1)
+        second.publish("a/3", "to the east", 1)
+        first.take("to the east")
+        first.publish("b", "to the west", 1)
+        second.take("to the west")
+        assert [bridge_of(one)["subscriptions"] for one in (east, west)] == [1, 1]
