@@ -67,6 +67,11 @@ Objection protocol_objection(const Step& step, const Connection& connection,
   return {};
 }
 
+std::string forwarded_of(const Connection& connection, const mqtt::Publish& packet) {
+  if (connection.bridge) return forwarded_properties(without_via(packet.properties));
+  return forwarded_properties(packet.properties);
+}
+
 Objection message_objection(const Step& step, const Connection& connection,
                             const mqtt::Publish& packet) {
   const Config& config = step.context.policy.config;
@@ -93,8 +98,9 @@ Objection message_objection(const Step& step, const Connection& connection,
   if (claims_text && config.mqtt.check_payload_format && !is_payload_utf8(packet.payload))
     return {ReasonCode::payload_format_invalid, "the payload is not the UTF-8 it claims to be"};
   if (!packet.retain || packet.payload.empty()) return {};
-  const Limit limit =
-      retain_obstacle(step.context, packet.topic, packet.topic.size() + packet.payload.size());
+  const std::size_t size =
+      packet.topic.size() + packet.payload.size() + forwarded_of(connection, packet).size();
+  const Limit limit = retain_obstacle(step.context, packet.topic, size);
   if (limit != Limit::count)
     return {ReasonCode::quota_exceeded, full_text(limit), DropReason::queue_full, false, limit};
   return {};
@@ -162,8 +168,7 @@ std::shared_ptr<Message> message_from(const Step& step, const Connection& connec
   if (packet.properties.empty()) return made;
   if (const auto expiry_s = packet.properties.number(PropertyId::message_expiry_interval))
     message.expires_at = step.now.plus_s(*expiry_s);
-  message.forwarded =
-      forwarded_properties(connection.bridge ? without_via(packet.properties) : packet.properties);
+  message.forwarded = forwarded_of(connection, packet);
   return made;
 }
 
@@ -232,7 +237,7 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
     packet.payload = std::move(publication.message->payload);
     return refuse_or_block(step, connection, std::move(packet), routed);
   }
-  // Not in a PUBREC: subscribers may still come before the PUBREL.
+  // The code is optional (3.4.2.1, 3.5.2.1), and only PUBACK carries it.
   const bool is_unmatched =
       routed == Routed::no_subscribers && connection.is_v5() && packet.qos == QoS::at_least_once;
   answer(step, connection, packet, level,

@@ -271,6 +271,18 @@ TEST_CASE("beyond their limits new lasting sessions and wills are refused, and o
   CHECK(hits(lab, Limit::wills_bytes_max) == 1);
 }
 
+TEST_CASE("the properties of a retained message count toward limits.retained_bytes_max") {
+  Config config = quiet();
+  config.limits.retained_bytes_max = 20;
+  Lab lab(config);
+  Client& client = lab.join(v5("p"));
+  mqtt::Publish packet = retained("t", "1", 1);
+  CHECK(client.publish(packet) == ReasonCode::no_matching_subscribers);
+  packet.properties.add_user("note", std::string(100, 'x'));
+  CHECK(client.publish(packet) == ReasonCode::quota_exceeded);
+  CHECK(lab.state().retained_bytes() == 2);
+}
+
 TEST_CASE("retained messages have as many bytes as they may; one may take the place of another") {
   Config config = quiet();
   config.limits.retained_bytes_max = 20;
