@@ -44,29 +44,29 @@ Result<void> GatewayProbe::start() {
     gateways_.push_back(asio::ip::make_address(text, error));
     if (error) return failure("failover.gateway = '" + text + "': expected an IP address");
   }
-  for (Door& door : doors_) {
+  for (PingSocket& ping : sockets_) {
     const bool needed = std::any_of(
         gateways_.begin(), gateways_.end(),
-        [&door](const asio::ip::address& one) { return family_of(one) == door.family; });
+        [&ping](const asio::ip::address& one) { return family_of(one) == ping.family; });
     if (!needed) continue;
-    if (auto opened = open(door); !opened) return opened;
-    receive(door);
+    if (auto opened = open(ping); !opened) return opened;
+    receive(ping);
   }
   ask();
   ask_later();
   return {};
 }
 
-Result<void> GatewayProbe::open(Door& door) {
-  const int socket = open_socket(door.family);
+Result<void> GatewayProbe::open(PingSocket& ping) {
+  const int socket = open_socket(ping.family);
   if (socket < 0)
     return failure(std::string("failover.gateway: this process may not ping (") +
                    std::strerror(errno) +
                    "): allow its group with 'sysctl -w net.ipv4.ping_group_range=\"0 "
                    "2147483647\"', or give it CAP_NET_RAW");
   asio::error_code error;
-  door.socket.emplace(io_);
-  door.socket->assign(socket, error);
+  ping.socket.emplace(io_);
+  ping.socket->assign(socket, error);
   if (!error) return {};
   ::close(socket);
   return failure("failover.gateway: " + error.message());
@@ -76,8 +76,8 @@ void GatewayProbe::stop() {
   stopped_ = true;
   timer_.cancel();
   asio::error_code ignored;  // Closing is all that can be done.
-  for (Door& door : doors_)
-    if (door.socket) door.socket->close(ignored);
+  for (PingSocket& ping : sockets_)
+    if (ping.socket) ping.socket->close(ignored);
 }
 
 // ---------------------------------------------------------------- ask
@@ -97,10 +97,10 @@ void GatewayProbe::ask() {
   sent_.push_back({++number_, callbacks_.now()});
   if (sent_.size() > kSentKept) sent_.pop_front();
   for (const asio::ip::address& gateway : gateways_) {
-    Door& door = doors_[gateway.is_v4() ? 0 : 1];
+    PingSocket& ping = sockets_[gateway.is_v4() ? 0 : 1];
     const asio::ip::icmp::endpoint to(gateway, 0);
-    const std::string packet = echo_request(door.family, config_.nonce, number_);
-    static_cast<void>(::sendto(door.socket->native_handle(), packet.data(), packet.size(), 0,
+    const std::string packet = echo_request(ping.family, config_.nonce, number_);
+    static_cast<void>(::sendto(ping.socket->native_handle(), packet.data(), packet.size(), 0,
                                to.data(), static_cast<socklen_t>(to.size())));
   }
 }
@@ -121,28 +121,28 @@ void GatewayProbe::tell() {
 
 // ---------------------------------------------------------------- hear
 
-void GatewayProbe::receive(Door& door) {
-  door.socket->async_wait(asio::posix::stream_descriptor::wait_read,
-                          [this, &door](const asio::error_code& error) {
+void GatewayProbe::receive(PingSocket& ping) {
+  ping.socket->async_wait(asio::posix::stream_descriptor::wait_read,
+                          [this, &ping](const asio::error_code& error) {
                             if (error || stopped_) return;
-                            read(door);
-                            receive(door);
+                            read(ping);
+                            receive(ping);
                           });
 }
 
-void GatewayProbe::read(Door& door) {
+void GatewayProbe::read(PingSocket& ping) {
   std::array<char, kPacketMax> input{};
   while (true) {
     asio::ip::icmp::endpoint from;
     auto size = static_cast<socklen_t>(from.capacity());
     const ssize_t count =
-        ::recvfrom(door.socket->native_handle(), input.data(), input.size(), 0, from.data(), &size);
+        ::recvfrom(ping.socket->native_handle(), input.data(), input.size(), 0, from.data(), &size);
     if (count < 0 && errno == EINTR) continue;
     if (count < 0) return;
     from.resize(size);
     const bool asked =
         std::find(gateways_.begin(), gateways_.end(), from.address()) != gateways_.end();
-    const auto number = read_echo_reply(door.family, config_.nonce,
+    const auto number = read_echo_reply(ping.family, config_.nonce,
                                         ByteView(input.data(), static_cast<std::size_t>(count)));
     if (asked && number) take(*number);
   }

@@ -55,16 +55,16 @@ class GatewayProbe {
     Instant at;
   };
   // Of one family; none of its gateways: no socket.
-  struct Door {
+  struct PingSocket {
     std::optional<asio::posix::stream_descriptor> socket;
     EchoFamily family{};
   };
 
-  Result<void> open(Door& door);
+  Result<void> open(PingSocket& ping);
   void ask();
   void ask_later();
-  void receive(Door& door);
-  void read(Door& door);
+  void receive(PingSocket& ping);
+  void read(PingSocket& ping);
   void take(std::uint64_t number);
   void tell();
 
@@ -73,7 +73,8 @@ class GatewayProbe {
   const Callbacks callbacks_;
   GatewayRecord record_;
   std::vector<asio::ip::address> gateways_;
-  std::array<Door, 2> doors_{Door{{}, EchoFamily::v4}, Door{{}, EchoFamily::v6}};
+  std::array<PingSocket, 2> sockets_{PingSocket{{}, EchoFamily::v4},
+                                     PingSocket{{}, EchoFamily::v6}};
   asio::steady_timer timer_;
   std::uint64_t number_ = 0;
   std::deque<Sent> sent_;     // The last ones.

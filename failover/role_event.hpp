@@ -35,7 +35,7 @@ struct RoleEvent {
 };
 
 // The event with which a node ends its role and restarts in the same process.
-inline constexpr std::string_view kAnew = "starts anew";
+inline constexpr std::string_view kRestarts = "starts anew";
 // The operator had failover.fence_command run: no change of the role.
 inline constexpr std::string_view kFenced = "fence";
 inline constexpr std::string_view kRoleEventsHead = "tandemq role events 1\n";

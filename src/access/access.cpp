@@ -153,7 +153,7 @@ std::string_view Access::topic_of_dead_letter(std::string_view topic) const {
   return slash == std::string_view::npos ? std::string_view() : topic.substr(slash + 1);
 }
 
-Verdict Access::ask(const Acl* acl, const WhoView& client, Action action,
+Verdict Access::ask(const Acl* acl, const PrincipalView& client, Action action,
                     std::string_view topic) const {
   if (acl == nullptr || client.operates) return {true, 0};
   const Verdict verdict = acl->check(client, action, topic);
@@ -162,19 +162,19 @@ Verdict Access::ask(const Acl* acl, const WhoView& client, Action action,
   return original.empty() || !verdict.allowed ? verdict : acl->check(client, action, original);
 }
 
-Verdict Access::check(const WhoView& client, Action action, std::string_view topic) const {
+Verdict Access::check(const PrincipalView& client, Action action, std::string_view topic) const {
   return ask(acl(client.listener), client, action, topic);
 }
 
-bool Access::may_publish(const WhoView& client, std::string_view topic) const {
+bool Access::may_publish(const PrincipalView& client, std::string_view topic) const {
   return check(client, Action::publish, topic).allowed;
 }
 
-bool Access::may_subscribe(const WhoView& client, std::string_view filter) const {
+bool Access::may_subscribe(const PrincipalView& client, std::string_view filter) const {
   return check(client, Action::subscribe, filter).allowed;
 }
 
-bool Access::may_receive(const WhoView& client, std::string_view topic) const {
+bool Access::may_receive(const PrincipalView& client, std::string_view topic) const {
   return check(client, Action::receive, topic).allowed;
 }
 
@@ -191,7 +191,8 @@ std::vector<std::string> Access::unknown_roles(const std::vector<std::string>& r
   return unknown;
 }
 
-bool Access::may_while_away(const WhoView& client, Action action, std::string_view topic) const {
+bool Access::may_while_away(const PrincipalView& client, Action action,
+                            std::string_view topic) const {
   return std::any_of(away_rules_.begin(), away_rules_.end(), [&](const Acl* acl) {
     const Verdict verdict = ask(acl, client, action, topic);
     return verdict.allowed || (verdict.line == 0 && roles_come_with_login());

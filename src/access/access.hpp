@@ -162,14 +162,14 @@ class Access {
   [[nodiscard]] bool rules_differ() const { return away_rules_.size() > 1; }
   // An operator may do everything. Receiving a dead letter requires the right to receive the
   // original message.
-  Verdict check(const WhoView& client, Action action, std::string_view topic) const;
-  bool may_publish(const WhoView& client, std::string_view topic) const;
-  bool may_subscribe(const WhoView& client, std::string_view filter) const;
-  bool may_receive(const WhoView& client, std::string_view topic) const;
+  Verdict check(const PrincipalView& client, Action action, std::string_view topic) const;
+  bool may_publish(const PrincipalView& client, std::string_view topic) const;
+  bool may_subscribe(const PrincipalView& client, std::string_view filter) const;
+  bool may_receive(const PrincipalView& client, std::string_view topic) const;
   // Checks an offline client. It may reconnect to any listener, so one listener that allows the
   // action is enough. If logins supply roles, only a deny rule refuses. Messages that pass are
   // checked again at delivery.
-  bool may_while_away(const WhoView& client, Action action, std::string_view topic) const;
+  bool may_while_away(const PrincipalView& client, Action action, std::string_view topic) const;
   // Null: every client may do everything.
   [[nodiscard]] const Acl* acl(std::uint16_t listener) const { return of(listener).acl.get(); }
 
@@ -184,7 +184,7 @@ class Access {
   }
   static Login decide_certified(const LoginRequestView& request);
   [[nodiscard]] bool allows_anonymous(const LoginRequestView& request) const;
-  [[nodiscard]] Verdict ask(const Acl* acl, const WhoView& client, Action action,
+  [[nodiscard]] Verdict ask(const Acl* acl, const PrincipalView& client, Action action,
                             std::string_view topic) const;
   [[nodiscard]] std::string_view topic_of_dead_letter(std::string_view topic) const;
 

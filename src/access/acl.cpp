@@ -201,7 +201,7 @@ Result<Acl> Acl::parse(std::string_view text) {
 }
 
 template <class Use>
-void Acl::for_each_tree(const WhoView& client, Use use) const {
+void Acl::for_each_tree(const PrincipalView& client, Use use) const {
   if (client.user.empty()) {
     use(anonymous_);
   } else if (const auto found = users_.find(client.user); found != users_.end()) {
@@ -212,13 +212,13 @@ void Acl::for_each_tree(const WhoView& client, Use use) const {
     if (const auto found = roles_.find(role); found != roles_.end()) use(shared_[found->second]);
 }
 
-RuleHits Acl::granted_to(RuleHits hits, const WhoView& client) {
+RuleHits Acl::granted_to(RuleHits hits, const PrincipalView& client) {
   if (is_unsafe_name(client.client_id) || is_unsafe_name(client.user))
     hits.read = hits.write = hits.subscribe = RuleHits::kNoLine;
   return hits;
 }
 
-Verdict Acl::check(const WhoView& client, Action action, std::string_view topic) const {
+Verdict Acl::check(const PrincipalView& client, Action action, std::string_view topic) const {
   RuleHits hits;
   if (action != Action::subscribe) {
     patterns_.match(topic, client, hits);
@@ -254,7 +254,7 @@ Acl::Place Acl::place_of(std::uint32_t line) const {
   return place;
 }
 
-std::string Acl::rules_left_out(const WhoView& client) const {
+std::string Acl::rules_left_out(const PrincipalView& client) const {
   std::string text = pattern_left_out(client);
   const bool has_rules = users_.contains(client.user) || !client.roles.empty();
   if (client.user.empty() || has_rules || anonymous_.empty()) return text;
@@ -264,7 +264,7 @@ std::string Acl::rules_left_out(const WhoView& client) const {
          (text.empty() ? "" : " " + text);
 }
 
-std::string Acl::pattern_left_out(const WhoView& client) const {
+std::string Acl::pattern_left_out(const PrincipalView& client) const {
   const auto holds = [](std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;
   };

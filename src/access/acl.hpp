@@ -50,7 +50,7 @@ class Acl {
   // with %u does not apply to anonymous clients. A client id or user name with '/' expands to
   // several levels. If the client id or user name contains '+' or '#', global patterns allow
   // nothing, as in Mosquitto. If a deny pattern would need such a name, everything is denied.
-  Verdict check(const WhoView& client, Action action, std::string_view topic) const;
+  Verdict check(const PrincipalView& client, Action action, std::string_view topic) const;
 
   [[nodiscard]] bool has_role(std::string_view name) const { return roles_.contains(name); }
   // A rule's section ("role viewer", "user ann", "pattern") and its text, for display.
@@ -60,11 +60,11 @@ class Acl {
   };
   [[nodiscard]] Place place_of(std::uint32_t line) const;
   // Explains why rules that seem to apply to this client do not. Empty if there are no such rules.
-  [[nodiscard]] std::string rules_left_out(const WhoView& client) const;
+  [[nodiscard]] std::string rules_left_out(const PrincipalView& client) const;
 
  private:
   // The first pattern that allows nothing to this client because of its names.
-  [[nodiscard]] std::string pattern_left_out(const WhoView& client) const;
+  [[nodiscard]] std::string pattern_left_out(const PrincipalView& client) const;
 
   class Parser;
   struct User {
@@ -76,9 +76,9 @@ class Acl {
 
   // Those of the client, its groups and roles, without the patterns for all clients.
   template <class Use>
-  void for_each_tree(const WhoView& client, Use use) const;
+  void for_each_tree(const PrincipalView& client, Use use) const;
   // What the patterns for all clients say about this client: see check().
-  static RuleHits granted_to(RuleHits hits, const WhoView& client);
+  static RuleHits granted_to(RuleHits hits, const PrincipalView& client);
 
   RuleTree anonymous_;
   RuleTree patterns_;

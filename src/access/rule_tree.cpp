@@ -21,18 +21,18 @@ bool begins_with_dollar(std::string_view level) {
 }
 
 // True if the level of a pattern can be filled in for this client.
-bool applies_to(std::string_view level, const WhoView& client) {
+bool applies_to(std::string_view level, const PrincipalView& client) {
   if (names(level, kClient) && is_unsafe_name(client.client_id)) return false;
   return !names(level, kUser) || (!client.user.empty() && !is_unsafe_name(client.user));
 }
 
 // True if the level of a pattern becomes several levels for this client.
-bool becomes_several(std::string_view level, const WhoView& client) {
+bool becomes_several(std::string_view level, const PrincipalView& client) {
   return (names(level, kClient) && names(client.client_id, "/")) ||
          (names(level, kUser) && names(client.user, "/"));
 }
 
-std::string filled(std::string_view pattern, const WhoView& client) {
+std::string filled(std::string_view pattern, const PrincipalView& client) {
   std::string text;
   while (!pattern.empty()) {
     const std::string_view mark = pattern.substr(0, 2);
@@ -44,7 +44,7 @@ std::string filled(std::string_view pattern, const WhoView& client) {
 }
 
 // True if the level of a pattern, filled in for this client, is the level of the topic.
-bool fills_to(std::string_view pattern, const WhoView& client, std::string_view level) {
+bool fills_to(std::string_view pattern, const PrincipalView& client, std::string_view level) {
   while (!pattern.empty()) {
     const std::string_view mark = pattern.substr(0, 2);
     const bool is_mark = mark == kClient || mark == kUser;
@@ -83,7 +83,7 @@ void note(RuleHits& rules, RuleKind kind, std::uint32_t line) {
 // once at the most, and the depth is that of the deepest rule.
 class RuleTree::Match {
  public:
-  Match(const RuleTree& tree, const WhoView& client, std::string_view topic, RuleHits& hits)
+  Match(const RuleTree& tree, const PrincipalView& client, std::string_view topic, RuleHits& hits)
       : tree_(tree), client_(client), hits_(hits), is_reserved_(begins_with_dollar(topic)) {
     visit(kRoot, LevelsView(topic));
   }
@@ -115,7 +115,7 @@ class RuleTree::Match {
   }
 
   const RuleTree& tree_;
-  const WhoView& client_;
+  const PrincipalView& client_;
   RuleHits& hits_;
   const bool is_reserved_;
 };
@@ -124,7 +124,8 @@ class RuleTree::Match {
 // which the filter's levels so far describe is described by the rule's, too.
 class RuleTree::Overlap {
  public:
-  Overlap(const RuleTree& tree, const WhoView& client, std::string_view filter, RuleHits& hits)
+  Overlap(const RuleTree& tree, const PrincipalView& client, std::string_view filter,
+          RuleHits& hits)
       : tree_(tree), client_(client), hits_(hits), is_reserved_(begins_with_dollar(filter)) {
     visit(kRoot, LevelsView(filter), true);
   }
@@ -211,7 +212,7 @@ class RuleTree::Overlap {
   }
 
   const RuleTree& tree_;
-  const WhoView& client_;
+  const PrincipalView& client_;
   RuleHits& hits_;
   const bool is_reserved_;
 };
@@ -233,12 +234,12 @@ void RuleTree::add_pattern(std::string_view pattern, RuleKind kind, std::uint32_
   if (names(pattern, kUser)) keep_first(deny_by_user_, line);
 }
 
-void RuleTree::match(std::string_view topic, const WhoView& client, RuleHits& hits) const {
+void RuleTree::match(std::string_view topic, const PrincipalView& client, RuleHits& hits) const {
   deny_unsafe(client, hits);
   Match(*this, client, topic, hits);
 }
 
-void RuleTree::overlap(std::string_view filter, const WhoView& client, RuleHits& hits) const {
+void RuleTree::overlap(std::string_view filter, const PrincipalView& client, RuleHits& hits) const {
   deny_unsafe(client, hits);
   Overlap(*this, client, filter, hits);
 }
@@ -272,7 +273,7 @@ std::uint32_t RuleTree::obtain_child(std::uint32_t parent, std::string_view leve
   return child;
 }
 
-void RuleTree::deny_unsafe(const WhoView& client, RuleHits& hits) const {
+void RuleTree::deny_unsafe(const PrincipalView& client, RuleHits& hits) const {
   if (deny_by_client_ != RuleHits::kNoLine && is_unsafe_name(client.client_id))
     keep_first(hits.deny, deny_by_client_);
   if (deny_by_user_ != RuleHits::kNoLine && is_unsafe_name(client.user))

@@ -15,7 +15,7 @@
 namespace tandemq {
 
 // The client whose rights are checked. Must not outlive the strings that it refers to.
-struct WhoView {
+struct PrincipalView {
   std::string_view client_id;
   std::string_view user;  // Empty: anonymous.
   // Roles supplied by the login. Roles that the ACL assigns are looked up by user name.
@@ -57,10 +57,10 @@ class RuleTree {
   void add_pattern(std::string_view pattern, RuleKind kind, std::uint32_t line);
 
   // Adds to `hits` every rule that matches the topic.
-  void match(std::string_view topic, const WhoView& client, RuleHits& hits) const;
+  void match(std::string_view topic, const PrincipalView& client, RuleHits& hits) const;
   // Adds every read and write rule that matches some topic of the filter, and every subscribe and
   // deny rule that matches all of them.
-  void overlap(std::string_view filter, const WhoView& client, RuleHits& hits) const;
+  void overlap(std::string_view filter, const PrincipalView& client, RuleHits& hits) const;
   [[nodiscard]] bool empty() const { return nodes_.size() == 1; }  // The root.
   [[nodiscard]] bool has_subscribe_rules() const { return has_subscribe_rules_; }
 
@@ -82,7 +82,7 @@ class RuleTree {
   void add(std::string_view filter, bool is_pattern, RuleKind kind, std::uint32_t line);
   std::uint32_t obtain_child(std::uint32_t parent, std::string_view level, bool is_template);
   // Applies to clients whose name must not be put into a pattern, see acl.hpp.
-  void deny_unsafe(const WhoView& client, RuleHits& hits) const;
+  void deny_unsafe(const PrincipalView& client, RuleHits& hits) const;
 
   std::vector<Node> nodes_;
   // The first deny patterns that name the client id, the user.

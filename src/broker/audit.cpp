@@ -69,7 +69,7 @@ AuditEvent denied_event(const Step& step, const Session& session, Action action,
   event.client_id = session.client_id;
   event.user_name = session.user_name;
   event.topic = topic;
-  WhoView identity{session.client_id, session.user_name};
+  PrincipalView identity{session.client_id, session.user_name};
   if (const Connection* connection = step.context.clients.connections.of(session.id)) {
     event.address = connection->origin->address;
     event.listener = connection->origin->listener.text();

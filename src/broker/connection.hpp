@@ -135,7 +135,7 @@ struct Connection {
   [[nodiscard]] const LoginDetails& login_details() const {
     return login ? *login : kNoLoginDetails;
   }
-  [[nodiscard]] WhoView identity() const {
+  [[nodiscard]] PrincipalView identity() const {
     return {client_id, user_name, login_details().roles, origin->admin, origin->listener_number};
   }
 };

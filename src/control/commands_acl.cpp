@@ -54,7 +54,7 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
   if (question.takes_connection && session != nullptr) question.user = session->user_name;
   if (question.takes_connection && connection != nullptr)
     question.roles = connection->login_details().roles;
-  WhoView client{question.client_id, question.user, question.roles};
+  PrincipalView client{question.client_id, question.user, question.roles};
   if (connection != nullptr) client.listener = connection->origin->listener_number;
   const auto& listeners = context.policy.config.listeners;
   if (!question.listener.empty()) {

@@ -85,11 +85,11 @@ void Hub::offer(int socket, std::unique_ptr<Origin> origin, Transport transport)
   count_of(origin->listener_number).fetch_add(1, std::memory_order_relaxed);
   asio::post(io_, [this, offered = OfferedSocket(socket), from = std::move(origin),
                    below = std::move(transport)]() mutable {
-    adopt(offered.release(), std::move(from), std::move(below));
+    add_socket(offered.release(), std::move(from), std::move(below));
   });
 }
 
-void Hub::adopt(int socket, std::unique_ptr<Origin> origin, Transport transport) {
+void Hub::add_socket(int socket, std::unique_ptr<Origin> origin, Transport transport) {
   if (slots_.full()) {
     ::close(socket);
     counters_.connections.fetch_sub(1, std::memory_order_relaxed);

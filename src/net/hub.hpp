@@ -55,7 +55,7 @@ struct HubCounters {
     return listener < by_listener.size() ? listener : 0;
   }
 
-  std::atomic<std::uint64_t> connections{0};            // Open, or offered and not adopted yet.
+  std::atomic<std::uint64_t> connections{0};            // Open, or offered and not added yet.
   std::vector<std::atomic<std::uint32_t>> by_listener;  // The same; 0: of none.
   std::atomic<std::uint64_t> bytes_received{0};
   std::atomic<std::uint64_t> bytes_sent{0};
@@ -94,7 +94,7 @@ class Hub {
     std::uint32_t count = 0;
   };
 
-  void adopt(int socket, std::unique_ptr<Origin> origin, Transport transport);
+  void add_socket(int socket, std::unique_ptr<Origin> origin, Transport transport);
   [[nodiscard]] ConnectionSetup::Callbacks setup_callbacks();
   void open(ClientSocket& socket, std::unique_ptr<Origin> origin);  // With an Opened event.
   [[nodiscard]] std::atomic<std::uint32_t>& count_of(std::uint16_t listener) {

@@ -40,15 +40,15 @@ void LimitLog::look(const LimitHits& hits, Instant now) {
   for (std::size_t i = 0; i < kLimits; ++i) {
     const auto limit = static_cast<Limit>(i);
     const std::uint64_t count = hits.count(limit);
-    if (count == told_[i]) continue;
-    if (told_[i] > 0 && ms_between(told_at_[i], now) < kLimitLineMs) continue;
-    std::string text = std::string(key(limit)) + " was reached, " +
-                       std::string(what_happens(limit)) + ": " + std::to_string(count - told_[i]) +
-                       (told_[i] > 0 ? " times more" : " times");
+    if (count == logged_[i]) continue;
+    if (logged_[i] > 0 && ms_between(logged_at_[i], now) < kLimitLineMs) continue;
+    std::string text =
+        std::string(key(limit)) + " was reached, " + std::string(what_happens(limit)) + ": " +
+        std::to_string(count - logged_[i]) + (logged_[i] > 0 ? " times more" : " times");
     if (!hits.last(limit).empty()) text += ", last '" + hits.last(limit) + "'";
     warn_(text);
-    told_[i] = count;
-    told_at_[i] = now;
+    logged_[i] = count;
+    logged_at_[i] = now;
   }
 }
 

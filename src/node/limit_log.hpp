@@ -21,8 +21,8 @@ class LimitLog {
 
  private:
   std::function<void(const std::string&)> warn_;
-  std::array<std::uint64_t, kLimits> told_{};
-  std::array<Instant, kLimits> told_at_{};
+  std::array<std::uint64_t, kLimits> logged_{};
+  std::array<Instant, kLimits> logged_at_{};
 };
 
 }  // namespace tandemq

@@ -68,7 +68,7 @@ Result<void> Node::begin_role() {
 // If this run follows another one in the same process, the last event already says why.
 void Node::note_begin() {
   const auto& events = history_.events();
-  if (!events.empty() && events.back().event == failover::kAnew) return;
+  if (!events.empty() && events.back().event == failover::kRestarts) return;
   const failover::Role role = pair_ ? failover::Role::reconciling : failover::Role::solo;
   failover::RoleEvent begun{clock_.now(),
                             file_.state().term_seen.counter,

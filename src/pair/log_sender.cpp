@@ -98,7 +98,7 @@ void LogSender::replicate(Instant now) {
     log_->warn("replication: the link to the standby {} is closed: {}", peer_, *why);
     drop_link();
   }
-  if (feed_.superseded_by() && !std::exchange(told_, true))
+  if (feed_.superseded_by() && !std::exchange(superseded_reported_, true))
     callbacks_.superseded("the node " + peer_ + " has seen a newer term");
 }
 
@@ -163,7 +163,7 @@ void LogSender::call(const PeerConnector::Link& link, Hello&& about_us) {
     peer_ = one->peer();
     peer_end_ = refused->end;
     callbacks_.answered();
-    if (refused->why == Refused::Why::superseded && !std::exchange(told_, true))
+    if (refused->why == Refused::Why::superseded && !std::exchange(superseded_reported_, true))
       callbacks_.superseded("the node " + peer_ + " leads in a newer term");
   };
   handlers.closed = [this](const std::string&, bool) { call_.reset(); };

@@ -79,9 +79,9 @@ class LogSender {
   PeerConnector::Link call_;  // By which we have called.
   std::string peer_;
   Position peer_end_;
-  Switchover::Phase moved_{};  // When it was looked at last.
-  bool told_ = false;          // the port was called.
-  std::string complaint_;      // The last one about node.state.
+  Switchover::Phase moved_{};         // When it was looked at last.
+  bool superseded_reported_ = false;  // the port was called.
+  std::string complaint_;             // The last one about node.state.
   FeedReader reader_;
 };
 

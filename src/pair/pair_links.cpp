@@ -157,12 +157,12 @@ void PairLinks::add_role_to(PairStatus& status) const {
     return add(status, LeadingView{feed_->status(now), feed_->committed(), has_link(),
                                    sender_->peer_end().lsn});
   const Standby& standby = receiver_->standby();
-  FollowingView view{standby.status(),
-                     has_link(),
-                     standby.primary_end().lsn,
-                     controller_.peer().end,
-                     node_.file.state().outdated,
-                     std::nullopt};
+  ReceiverView view{standby.status(),
+                    has_link(),
+                    standby.primary_end().lsn,
+                    controller_.peer().end,
+                    node_.file.state().outdated,
+                    std::nullopt};
   if (const auto& snapshot = receiver_->snapshot())
     view.snapshot = {snapshot->begin, snapshot->progress.rows, ms_between(snapshot->began_at, now)};
   add(status, view, now);

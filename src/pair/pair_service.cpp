@@ -266,7 +266,7 @@ void PairService::restart(const std::string& why, bool aside) {
   if (!controller_.end_run(aside)) return;
   node_.log->warn("this node restarts with its new role: {}", why);
   switchover_.end_run();
-  note_role(std::string(name_of(controller_.machine().role())), failover::kAnew,
+  note_role(std::string(name_of(controller_.machine().role())), failover::kRestarts,
             std::string(name_of(failover::Role::reconciling)), why);
   if (links_.leads()) links_.feed().end();
   callbacks_.restart();

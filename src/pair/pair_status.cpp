@@ -32,7 +32,7 @@ void add(PairStatus& status, const LeadingView& view) {
     replication.snapshot = {feed.snapshot, feed.snapshot_rows, feed.snapshot_ms};
 }
 
-void add(PairStatus& status, const FollowingView& view, Instant now) {
+void add(PairStatus& status, const ReceiverView& view, Instant now) {
   const StandbyStatus& standby = view.standby;
   const bool follows = view.connected && !standby.greeting;
   const Lsn theirs = std::max(view.primary_end, standby.end.lsn);

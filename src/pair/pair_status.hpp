@@ -20,7 +20,7 @@ struct LeadingView {
   Lsn peer_end = 0;        // Where its log ended when it was connected last.
 };
 
-struct FollowingView {
+struct ReceiverView {
   StandbyStatus standby;
   bool connected = false;                  // To the primary.
   Lsn primary_end = 0;                     // Of its log, as it has said.
@@ -30,7 +30,7 @@ struct FollowingView {
 };
 
 void add(PairStatus& status, const LeadingView& view);
-void add(PairStatus& status, const FollowingView& view, Instant now);
+void add(PairStatus& status, const ReceiverView& view, Instant now);
 
 // `events`: of the role of this node, the newest last. There is at least one.
 FailoverStatus failover_status(failover::Role role, const failover::Facts& facts,

@@ -218,7 +218,7 @@ TEST_CASE("where tokens are taken a name alone is no proof, and a bad token is n
 }
 
 TEST_CASE("without an ACL everything is allowed, with one what it says") {
-  const WhoView bob{"client", "bob"};
+  const PrincipalView bob{"client", "bob"};
   const Access open(policy_with(Anonymous::nowhere, false));
   CHECK(open.may_publish(bob, "a"));
   CHECK(open.may_subscribe(bob, "#"));
@@ -252,7 +252,7 @@ TEST_CASE("a dead letter may be received by those that may receive the message")
   policy.acl = std::make_shared<const Acl>(*Acl::parse("topic read #\ntopic deny secret/#\n"));
   policy.dead_letter_topic = "dead";
   const Access access(std::move(policy));
-  const WhoView who{"client", ""};
+  const PrincipalView who{"client", ""};
   CHECK(access.may_receive(who, "dead/queue_full/line/1"));
   CHECK(access.may_receive(who, "dead/queue_full"));
   CHECK(access.may_receive(who, "deadline/x/secret/code"));

@@ -25,14 +25,14 @@ TEST_CASE("a name with slashes reaches the levels that it spells, and no others"
   for (const Row& row : kRows) {
     CAPTURE(row.user);
     CAPTURE(row.topic);
-    const WhoView who{"c1", row.user};
+    const PrincipalView who{"c1", row.user};
     CHECK(acl.check(who, Action::publish, row.topic).allowed == row.allowed);
     CHECK(acl.check(who, Action::receive, row.topic).allowed == row.allowed);
     CHECK(acl.check(who, Action::subscribe, row.topic).allowed == row.allowed);
   }
   CHECK(acl.check({"p/q", ""}, Action::publish, "id-p/q-x/end").allowed);
   CHECK_FALSE(acl.check({"p/q", ""}, Action::publish, "id-p/end").allowed);
-  const WhoView who{"c1", "a/b"};
+  const PrincipalView who{"c1", "a/b"};
   for (const char* filter : {"#", "home/#", "home/+/b/#", "home/a/+", "+/a/b", "home/a/b/c/+"})
     CHECK_MESSAGE(acl.check(who, Action::subscribe, filter).allowed, filter);
   for (const char* filter : {"home/+", "home/b/#", "+/b/#", "home/a/c/#", "id-a-x/#"})

@@ -23,7 +23,7 @@ Acl parsed(const std::string& text) {
 }
 
 struct Row {
-  WhoView who;
+  PrincipalView who;
   Action action;
   const char* topic;
   bool allowed;
@@ -40,9 +40,9 @@ void check_rows(const Acl& acl, const std::vector<Row>& rows) {
   }
 }
 
-constexpr WhoView kNobody{"c1", ""};
-constexpr WhoView kAnn{"c1", "ann"};
-constexpr WhoView kBob{"c1", "bob"};
+constexpr PrincipalView kNobody{"c1", ""};
+constexpr PrincipalView kAnn{"c1", "ann"};
+constexpr PrincipalView kBob{"c1", "bob"};
 
 }  // namespace
 
@@ -421,8 +421,8 @@ TEST_CASE("roles: rules for whoever has them, by the file or by the login") {
                       {kNobody, receive, "line/1", false, 0},
                   });
   const std::vector<std::string> brought = {"unknown", "viewer"};
-  const WhoView bob{"c1", "bob", brought};
-  const WhoView nobody{"c1", "", brought};
+  const PrincipalView bob{"c1", "bob", brought};
+  const PrincipalView nobody{"c1", "", brought};
   check_rows(acl, {
                       {bob, receive, "line/1", true, 5},
                       {bob, subscribe, "line/+", true, 5},
@@ -443,7 +443,7 @@ TEST_CASE("groups: members have its rules and its roles, wherever these stand in
       "topic write shift/a\n"     // 5
       "role viewer\n"             // 6
       "topic read line/#\n");     // 7
-  const WhoView builder{"c1", "bob the builder"};
+  const PrincipalView builder{"c1", "bob the builder"};
   check_rows(acl, {
                       {kAnn, publish, "shift/a", true, 5},
                       {kAnn, receive, "line/1", true, 7},

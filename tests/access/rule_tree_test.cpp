@@ -9,7 +9,7 @@ using namespace tandemq;
 namespace {
 
 constexpr std::uint32_t kNone = RuleHits::kNoLine;
-constexpr WhoView kAnn{"c1", "ann"};
+constexpr PrincipalView kAnn{"c1", "ann"};
 
 RuleHits matched(const RuleTree& tree, std::string_view topic) {
   RuleHits hits;

@@ -52,7 +52,7 @@ TEST_CASE("changes are counted, and those by which a node leads") {
   counts.add({Instant{2}, 1, "reconciling", "promote", "promoting", "w"});
   counts.add({Instant{3}, 2, "promoting", "serves", "solo", "w"});
   counts.add({Instant{4}, 2, "solo", std::string(kFenced), "solo", "w"});
-  counts.add({Instant{5}, 2, "demoting", std::string(kAnew), "reconciling", "w"});
+  counts.add({Instant{5}, 2, "demoting", std::string(kRestarts), "reconciling", "w"});
   CHECK(counts.changes == 3);
   CHECK(counts.leads == 1);
 }

@@ -19,7 +19,7 @@ using namespace tandemq;
 
 constexpr std::size_t kTextsMax = 24;  // Each is asked about with each.
 
-constexpr std::array<WhoView, 5> kClients = {{
+constexpr std::array<PrincipalView, 5> kClients = {{
     {"c1", ""},
     {"c1", "ann"},
     {"ann", "bob"},
@@ -39,7 +39,7 @@ std::vector<std::string_view> last_words(std::string_view text) {
 }
 
 // `narrows`: some rule may be a subscribe rule.
-void check_topic(const Acl& acl, const WhoView& who, std::string_view topic,
+void check_topic(const Acl& acl, const PrincipalView& who, std::string_view topic,
                  const std::vector<std::string_view>& filters, bool narrows) {
   const Verdict publish = acl.check(who, Action::publish, topic);
   ENSURE(!publish.allowed || publish.line > 0, "only a rule allows");
@@ -68,7 +68,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   const auto words = last_words(text);
   const bool narrows = text.find("subscribe") != std::string_view::npos;
-  for (const WhoView& who : kClients)
+  for (const PrincipalView& who : kClients)
     for (const std::string_view word : words)
       if (is_valid_name(word)) check_topic(*acl, who, word, words, narrows);
   return 0;

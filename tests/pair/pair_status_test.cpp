@@ -8,8 +8,8 @@ namespace {
 
 constexpr Instant kNow{1'700'000'000'000};
 
-FollowingView standby() {
-  FollowingView view;
+ReceiverView standby() {
+  ReceiverView view;
   view.standby.end = {Term{3, 1}, 90, 0};
   view.standby.heard_at = kNow.plus_ms(-20);
   view.primary_end = 100;
@@ -17,7 +17,7 @@ FollowingView standby() {
   return view;
 }
 
-PairStatus status_of(const FollowingView& view) {
+PairStatus status_of(const ReceiverView& view) {
   PairStatus status;
   add(status, view, kNow);
   return status;
@@ -69,7 +69,7 @@ TEST_CASE("a standby shows its primary, and what it lacks itself") {
 }
 
 TEST_CASE("a standby that has not been answered yet has no primary") {
-  FollowingView view = standby();
+  ReceiverView view = standby();
   view.standby.greeting = true;
   CHECK(status_of(view).peer.role == "unknown");
   CHECK(status_of(view).replication.phase == "no connection");
