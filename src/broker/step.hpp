@@ -1,6 +1,6 @@
 // Step: what Broker does for one event, timer or command. It has the BrokerContext, the time and
 // the effects, and each rule takes it as its first argument. A rule changes the State with
-// Step::apply() and sends with Step::send() or Step::deliver(), never in another way. Made for one
+// Step::apply() and sends with the methods of Step, never to a connection directly. Made for one
 // call, core thread.
 #pragma once
 

@@ -25,7 +25,7 @@ struct LimitsConfig {
   std::uint32_t max_connections = 0;          // 0: what files and memory of the process allow.
   std::uint32_t accept_rate = 0;              // New connections a second; 0: no limit.
   std::uint32_t max_packet_size = 2'000'000;  // Bytes of a whole packet from a client.
-  std::uint16_t receive_maximum = 65'535;     // QoS 1 and 2 messages a client may have unanswered.
+  std::uint16_t receive_maximum = 65'535;     // Announced to clients; enforced for QoS 2.
   std::uint16_t max_inflight = 100;           // The same towards a client, unless it asks for less.
   std::uint32_t max_queued_messages = 100'000;        // A session.
   std::uint64_t max_queued_bytes = 268'435'456;       // A session.

@@ -75,7 +75,7 @@ struct Exception {
   std::string_view word;
 };
 constexpr Exception kExceptions[] = {
-    {"src/base/mailbox.hpp", "std::mutex"},  // The one place where threads meet.
+    {"src/base/mailbox.hpp", "std::mutex"},  // It carries values between threads.
                                              // The JSON key "who" of a problem.
     {"src/admin/client_commands.hpp", "who"},
     {"src/control/commands_problems.cpp", "who"},
