@@ -185,7 +185,7 @@ inline constexpr CommandColumn kSessionDetails[] = {
     {"connected", "connected"},
     {"durable", "durable"},
     {"opened_at", "opened", Show::time},
-    {"suspended_at", "away since", Show::time},
+    {"suspended_at", "offline since", Show::time},
     {"expires_at", "expires", Show::time},
     {"expiry_s", "session expiry", Show::seconds},
     {"inflight", "in flight", Show::count},
@@ -265,9 +265,9 @@ inline constexpr CommandColumn kProblemColumns[] = {
     {"text", "WHAT, AND WHAT TO DO"},
 };
 inline constexpr CommandColumn kTopColumns[] = {
-    {"share_percent", "SHARE %"},          {"in_s", "PUBLISHED/S", Show::count},
-    {"out_s", "DELIVERED/S", Show::count}, {"bytes_s", "BYTES/S", Show::bytes},
-    {"qos2_s", "QOS 2/S", Show::count},    {"name", "NAME"},
+    {"share_percent", "SHARE %", Show::count}, {"in_s", "PUBLISHED/S", Show::count},
+    {"out_s", "DELIVERED/S", Show::count},     {"bytes_s", "BYTES/S", Show::bytes},
+    {"qos2_s", "QOS 2/S", Show::count},        {"name", "NAME"},
 };
 inline constexpr CommandColumn kBranchColumns[] = {
     {"topic", "TOPIC"},

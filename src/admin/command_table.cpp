@@ -53,7 +53,7 @@ constexpr Command kCommands[] = {
      "Lists what 'doctor' has found last on both machines, the worst first, with what to do. The "
      "package runs 'doctor' every 10 minutes."},
     {"findings take", Answer::record, Effect::changes, kTakeFindingsArguments, kTakenFindings,
-     "Takes the findings of this machine; doctor sends them in this way if root runs it."},
+     "Used by 'doctor' to store its results for the web console, if root runs it."},
     {"watch",
      Answer::live,
      Effect::shows,
@@ -227,8 +227,8 @@ constexpr Command kCommands[] = {
     {"clients show", Answer::record, Effect::shows, kClientArguments, kClientDetails,
      "Shows one connected client."},
     {"clients top", Answer::rows, Effect::shows, kTopArguments, kTopColumns,
-     "Measures for a second which clients or topics have most messages: messages a second from "
-     "and to clients, payload, and the share of all."},
+     "Lists the busiest clients or topics, measured for one second: messages published and "
+     "delivered, bytes of payload, and the share of all messages."},
     {"topics list", Answer::rows, Effect::shows, kBranchArguments, kBranchColumns,
      "Lists the topics directly below a branch, with the messages a second that are published "
      "there and below. Topics without a retained message appear with their next message."},
@@ -316,7 +316,7 @@ constexpr Command kCommands[] = {
      "broker is running already, connected clients get their waiting messages, too.",
      Command::Place::assisted},
     {"import lines", Answer::record, Effect::changes, kImportLinesArguments, kImportColumns,
-     "Imports some lines. 'import' sends a file in this way, 1,000 lines or 1 MB at a time."},
+     "Used by 'import' to send a part of a file: 1,000 lines or 1 MB at a time."},
     {"acl test", Answer::record, Effect::reveals, kAclTestArguments, kAclTestColumns,
      "Shows whether a client may publish, subscribe or receive, and which rule of auth.acl_file "
      "decides, with its user, group or role."},

@@ -42,6 +42,8 @@ std::string quoted_topic(const DeliveryReport& delivery, const std::vector<Histo
 
 std::string presence(const Present& present, const std::vector<HistoryRow>& rows, ShowTime show) {
   const std::string client = "The client '" + present.client_id + "' ";
+  if (!present.session && rows.empty() && !present.problems.empty())  // An address, for example.
+    return "'" + present.client_id + "' has no session, but it is in the list of problems.";
   if (!present.session && rows.empty())
     return client +
            "has no session, and neither the log nor the events have it: it has never connected, or "
@@ -69,7 +71,7 @@ std::string presence(const Present& present, const std::vector<HistoryRow>& rows
     return client + "is connected since " + show(present.client->connected_at.ms) + " from " +
            present.client->address + " (MQTT " + std::string(present.client->protocol) + ").";
   const Instant expires = present.session->expires_at;
-  return client + "is away since " + show(present.session->suspended_at.ms) +
+  return client + "has been offline since " + show(present.session->suspended_at.ms) +
          "; its session waits for it" +
          (expires.is_never() ? "." : " until " + show(expires.ms) + ".");
 }
@@ -116,7 +118,8 @@ std::string inflight_sentence(const DeliveryReport& delivery, const std::vector<
 }
 
 std::string why_it_waits(const Present& present, ShowTime show) {
-  if (!present.client) return "the client is away since " + show(present.session->suspended_at.ms);
+  if (!present.client)
+    return "the client has been offline since " + show(present.session->suspended_at.ms);
   const std::uint32_t window = std::min(present.receive_maximum, present.inflight_max);
   if (present.outstanding >= window) {
     const std::string limit = present.receive_maximum <= present.inflight_max
@@ -194,9 +197,11 @@ void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
   for (std::size_t i = 0; i < drops.size(); ++i) {
     if (drops[i] == 0) continue;
     const auto reason = static_cast<DropReason>(i);
-    sentences.push_back(count_of(drops[i], "message") + (drops[i] == 1 ? " was" : " were") +
-                        " dropped (" + std::string(name(reason)) + "), the last at " +
-                        show(last[i].ms) + ": " + std::string(meaning(reason)) + ".");
+    // Only the last events are remembered.
+    sentences.push_back("At least " + count_of(drops[i], "message") +
+                        (drops[i] == 1 ? " was" : " were") + " dropped (" +
+                        std::string(name(reason)) + "), the last at " + show(last[i].ms) + ": " +
+                        std::string(meaning(reason)) + ".");
   }
   if (passed_over > 0)
     sentences.push_back(count_of(passed_over, "message") +
@@ -216,8 +221,8 @@ std::vector<std::string> conclude(const Present& present, const std::vector<Hist
     if (problem.kind == ProblemKind::held_up && !problem.over) continue;  // See held_by.
     sentences.push_back((problem.over ? "Problem until " : "Problem since ") +
                         show(problem.over ? problem.last.ms : problem.since.ms) + ", " +
-                        count_of(problem.count, "time") + ": " + finding_of(problem) + " " +
-                        remedy_of(problem));
+                        count_of(problem.count, "time") + ": " + finding_of(problem) +
+                        (problem.over ? "" : " " + remedy_of(problem)));
   }
   if (!present.held_by.empty())
     sentences.push_back(

@@ -37,7 +37,7 @@ std::string port_for(const BrokerContext& context, bool tls, bool websocket) {
         one.unix_path.empty())
       return "port " + std::to_string(one.port);
   const std::string scheme = websocket ? (tls ? "wss" : "ws") : (tls ? "mqtts" : "mqtt");
-  return "a port for it: this broker has none yet, and needs a 'listener = " + scheme + "://...'";
+  return "a new port: add 'listener = " + scheme + "://...' to tandemq.conf first";
 }
 
 // The client gets the same answer for all three, so that it cannot find out which users exist.

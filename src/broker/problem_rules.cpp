@@ -61,8 +61,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Correct the password of '{other}'."},
     {Kind::wrong_login, "wrong_login", 1, kMinute, 10 * kMinute,
      "Cannot log in: {detail}. It connects from {address}.",
-     "Correct it in the device. 'tandemqctl passwd set' sets another one here, for all devices "
-     "with that user name.",
+     "Correct it in the device. 'tandemqctl passwd set' changes it in the broker, but then all "
+     "devices with that user name need the new one.",
      true},
     {Kind::connection_limit, "connection_limit", 1, kMinute, 5 * kMinute, "Was refused: {detail}.",
      "Look for connections that are not needed ('tandemqctl clients list'), or raise the limit."},

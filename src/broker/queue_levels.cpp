@@ -153,12 +153,14 @@ std::string sentence_of(const QueueReport& report, std::string (*show)(std::int6
   std::string text =
       "the queue of '" + report.client_id + "' is " + std::to_string(report.percent) + " % full (" +
       std::to_string(report.messages) + " messages, " + std::to_string(report.bytes) + " bytes)";
-  text += report.away_since.is_never() ? "; the client is connected and takes them too slowly"
-                                       : "; the client is away since " + show(report.away_since.ms);
+  text += report.away_since.is_never()
+              ? "; the client is connected and takes them too slowly"
+              : "; the client has been offline since " + show(report.away_since.ms);
   if (report.per_hour >= kSecondsAnHour) {
-    text += "; it gets " + std::to_string(report.per_hour / kSecondsAnHour) + " messages a second";
+    text +=
+        "; it grows by " + std::to_string(report.per_hour / kSecondsAnHour) + " messages a second";
   } else if (report.per_hour > 0) {
-    text += "; it gets " + std::to_string(report.per_hour) + " messages an hour";
+    text += "; it grows by " + std::to_string(report.per_hour) + " messages an hour";
   }
   if (report.full_in_ms > 0) text += " and is full in about " + about(report.full_in_ms);
   if (report.bridge) return text.append("; ").append(what_follows(QueueFull::drop_oldest));

@@ -95,7 +95,8 @@ TEST_CASE("after a restart the log still says what happened before") {
   CHECK(told.rows == Lines{"session opened log", "SUBSCRIBE (t) log", "PUBLISH out #1 t log",
                            "PUBACK in #1 t log", "PUBLISH out #2 t log", "PUBREC in #2 t log",
                            "disconnected (the broker stopped) log"});
-  CHECK(told.says("The client 'c' is away since T+0; its session waits for it until T+100."));
+  CHECK(told.says(
+      "The client 'c' has been offline since T+0; its session waits for it until T+100."));
   CHECK(
       told.says("Packet id 2 (QoS 2, topic 't') was received by it at T+0 and waits for PUBCOMP; "
                 "it is sent again when the client is back."));
@@ -117,9 +118,9 @@ TEST_CASE("what waits for a client that is away says since when, and QoS 0 that 
   CHECK(told.rows[told.rows.size() - 2] == "queued t (the client was not connected) log");
   CHECK(told.rows.back() ==
         "not queued t (QoS 0, and the client was not connected; mqtt.queue_qos0 is off)");
-  CHECK(
-      told.says("1 message waits, the oldest since T+5, topic 't': the client is away since "
-                "T+0."));
+  CHECK(told.says(
+      "1 message waits, the oldest since T+5, topic 't': the client has been offline since "
+      "T+0."));
   CHECK(
       told.says("1 message of QoS 0 came while it was not connected and was not kept: "
                 "mqtt.queue_qos0 is off, or the session does not outlive its connection."));
@@ -169,9 +170,9 @@ TEST_CASE("a topic that the ACL denies is said to be denied, and what it has cos
   publisher.publish("b/x", "x", 1);
   const Explained told = explain(lab, "c", "b/x");
   CHECK(told.rows.back() == "dropped b/x (not_authorized)");
-  CHECK(
-      told.says("1 message was dropped (not_authorized), the last at T+0: the ACL denies the "
-                "topic to the client."));
+  CHECK(told.says(
+      "At least 1 message was dropped (not_authorized), the last at T+0: the ACL denies the "
+      "topic to the client."));
   CHECK(told.says("But the ACL denies 'b/x' to the client: it is dropped."));
 }
 
@@ -197,9 +198,9 @@ TEST_CASE("expired and purged messages are told with their reason, many as one r
   lab.join(v5("c", 1'000));
   const Explained told = explain(lab, "c");
   CHECK(told.rows.back() == "dropped t (expired, and 2 more) log");
-  CHECK(
-      told.says("3 messages were dropped (expired), the last at T+20: their Message Expiry "
-                "Interval ran out before they could be sent."));
+  CHECK(told.says(
+      "At least 3 messages were dropped (expired), the last at T+20: their Message Expiry "
+      "Interval ran out before they could be sent."));
 }
 
 TEST_CASE("who never subscribed to the topic, and who was never here, is told so") {

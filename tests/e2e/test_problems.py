@@ -198,7 +198,7 @@ def test_messages_that_do_not_arrive(plant, symptoms):
             sleeper.subscribe(("x/#", 1), ("x/1", 1))
             plc.publish("x/1", b"on", 1, retain=True)
             sleeper.expect(wire.PUBLISH)
-        plant.says("explain sleeper", "away since")
+        plant.says("explain sleeper", "offline since")
         plc.publish("x/1", b"off", retain=True)
         sleeper = plant.device("sleeper", clean=False, props=KEEP)
         hmi.subscribe("late/t", "secret/#")

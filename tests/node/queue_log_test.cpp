@@ -20,7 +20,7 @@ TEST_CASE("many queues that fill up together make ten lines and one that says ho
   REQUIRE(lines.size() == 11);
   CHECK(
       lines[0].starts_with("the queue of 'client0' is 50 % full (1 messages, 2 bytes); the "
-                           "client is away since 2023-11-14 22:13:20Z"));
+                           "client has been offline since 2023-11-14 22:13:20Z"));
   CHECK(lines[10].starts_with("the queues of 20 more sessions fill up"));
   log_queues(lab.context(), lab.now, warn);
   CHECK(lines.size() == 11);
