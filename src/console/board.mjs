@@ -57,7 +57,7 @@ export const board = new DashboardBuilder('tandemq')
     .textMode(BigValueTextMode.Name).noValue('No node'))
   .withPanel(stat('If a node fails now', 'Whether the clients keep a broker. To see why not, run: '
     + 'tandemqctl doctor', `min by (pair) (${one('tandemq_would_serve')})`, GOOD)
-    .mappings(words({ 0: 'nobody takes over', 1: 'the other one serves' })).noValue('unknown'))
+    .mappings(words({ 0: 'no node takes over', 1: 'the other one serves' })).noValue('unknown'))
   .withPanel(stat('Standby', 'Whether acknowledged messages are on both nodes.',
     `min by (pair) (${one('tandemq_peer_in_sync')})`, GOOD)
     .mappings(words({ 0: 'not in sync', 1: 'in sync' })).noValue('none'))

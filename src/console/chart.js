@@ -19,7 +19,7 @@ const CHARTS = [
   [['connections', 'clients connected']],
   [['received_s', 'messages/s in'], ['sent_s', 'out']],
   [['queued', 'messages waiting']],
-  [['dropped', 'not delivered in 24 hours', true]],
+  [['dropped', 'dropped in 24 hours', true]],
 ];
 
 const pointed = signal(null);  // The place in the samples.

@@ -1,4 +1,4 @@
-// Who serves the clients, and whether the other node could: in sentences, and what to do if not.
+// Which node serves the clients, and whether the other node could: in sentences, and what to do if not.
 import { duration, moment } from './words.js';
 
 const PATIENCE_MS = 3000;  // A failover may take so long before it is called a failure.
@@ -32,19 +32,19 @@ export function judge(status, answeredAt, now) {
     };
   }
   const [leader, spare] = role === 'primary' ? [node, other] : [other, node];
-  if (!peer) return { level: 'alone', title: `${leader} serves the clients, without a standby` };
+  if (!peer) return { level: 'alone', title: `Node ${leader} serves the clients, without a standby` };
   const reason = !peer.connected ? 'The nodes have no connection.'
     : (role === 'primary' ? peer : failover).obstacle
       ?? (peer.in_sync ? null : 'It does not have all messages yet.');
   if (reason) {
     return {
-      level: 'bad', title: `${leader} serves the clients, but ${spare} could not take over`,
+      level: 'bad', title: `Node ${leader} serves the clients, but ${spare} could not take over`,
       text: `${reason} On the machine of ${spare}, run:`, command: 'tandemqctl doctor',
     };
   }
   if (failover.policy === 'manual') {
-    return { level: 'good', title: `${leader} serves the clients, ${spare} is ready`,
+    return { level: 'good', title: `Node ${leader} serves the clients, ${spare} is ready`,
       text: `If ${leader} fails, run on the machine of ${spare}:`, command: 'tandemqctl promote' };
   }
-  return { level: 'good', title: `${leader} serves the clients, ${spare} takes over if it fails` };
+  return { level: 'good', title: `Node ${leader} serves the clients, ${spare} takes over if it fails` };
 }

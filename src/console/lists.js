@@ -195,7 +195,7 @@ function Answer({ command, args, sorts, take }) {
   };
   return html`
     ${error && html`<p class="error" role="status">${error}</p>`}
-    ${!rows && !error && command.answer === 'live' && html`<p class="soft">Waits for the next.</p>`}
+    ${!rows && !error && command.answer === 'live' && html`<p class="soft">Nothing yet. New rows appear here.</p>`}
     ${rows?.length === 0 && html`<p class="sentence">Nothing.</p>`}
     ${rows && html`<${Table} command=${command} rows=${rows} order=${order} sort=${sort} />`}
     ${rows?.length === ROWS_MAX && html`<p>These are ${ROWS_MAX}. Filter to see others.</p>`}`;

@@ -124,7 +124,7 @@ function Facts() {
       : [peer.node || 'The other node', 'not connected', peer.address]),
     last && ['Last failover', moment(last.at),
       `the first client was back after ${(last.unserved_ms / 1000).toFixed(2)} s`],
-    room && ['Disk', `${bytes(room.disk_free_bytes)} free`, `memory ${bytes(room.memory_bytes)}`],
+    room && ['Disk', `${bytes(room.disk_free_bytes)} free`, `${bytes(room.memory_bytes)} of memory in use`],
     differ && ['Settings differ between the nodes', differ.join(', '),
       html`To copy them from ${leader}, run there: <code>tandemqctl pair push</code>`],
   ].filter(Boolean);

@@ -24,7 +24,7 @@ void add_rows(const Json& report, const std::string& node, std::vector<Json>& ro
   if (!report.is_object()) {
     rows.push_back({{"node", node},
                     {"state", "not checked"},
-                    {"finding", "Run 'sudo tandemqctl doctor' on this machine."}});
+                    {"finding", "Run 'sudo tandemqctl doctor' on that node."}});
     return;
   }
   const Json findings = report.value("findings", Json::array());

@@ -8,21 +8,21 @@ const primary = { node: 'a', role: 'primary', failover: { policy: 'heartbeat' } 
 const standby = { node: 'b', role: 'standby', connected: true, in_sync: true };
 
 for (const [what, status, level, title] of [
-  ['a pair in order', { ...primary, peer: standby }, 'good', 'a serves the clients, b takes over if it fails'],
+  ['a pair in order', { ...primary, peer: standby }, 'good', 'Node a serves the clients, b takes over if it fails'],
   ['the same, as the standby says it', { ...standby, node: 'b', failover: {}, peer: { ...standby, node: 'a', role: 'primary' } },
-    'good', 'a serves the clients, b takes over if it fails'],
+    'good', 'Node a serves the clients, b takes over if it fails'],
   ['a pair that waits for the operator', { ...primary, failover: { policy: 'manual' }, peer: standby },
-    'good', 'a serves the clients, b is ready'],
-  ['a broker without a standby', primary, 'alone', 'a serves the clients, without a standby'],
+    'good', 'Node a serves the clients, b is ready'],
+  ['a broker without a standby', primary, 'alone', 'Node a serves the clients, without a standby'],
   ['both serve', { ...primary, peer: { ...standby, role: 'primary' } }, 'bad', 'Both a and b serve clients'],
   ['none serves', { ...primary, role: 'standby', peer: standby }, 'bad', 'No node serves the clients'],
   ['the standby is away', { ...primary, peer: { address: '192.0.2.2:7411', connected: false } },
-    'bad', 'a serves the clients, but 192.0.2.2:7411 could not take over'],
+    'bad', 'Node a serves the clients, but 192.0.2.2:7411 could not take over'],
   ['the standby lacks messages', { ...primary, peer: { ...standby, in_sync: false } },
-    'bad', 'a serves the clients, but b could not take over'],
+    'bad', 'Node a serves the clients, but b could not take over'],
   ['the standby could not open a port',
     { ...primary, peer: { ...standby, obstacle: 'Port 1883 is in use.' } },
-    'bad', 'a serves the clients, but b could not take over'],
+    'bad', 'Node a serves the clients, but b could not take over'],
 ]) {
   test(what, () => {
     const said = judge(status, NOW, NOW + 1000);

@@ -39,7 +39,7 @@ TEST_CASE("a machine in order has one row, and one that was not checked says how
   Findings findings;
   CHECK(findings.news().empty());
   CHECK(summary_of(findings, false) ==
-        std::vector<std::string>{"a not checked: Run 'sudo tandemqctl doctor' on this machine."});
+        std::vector<std::string>{"a not checked: Run 'sudo tandemqctl doctor' on that node."});
   REQUIRE(findings.take("a", kSound, Instant{1'000}));
   const auto lines = summary_of(findings);
   REQUIRE(lines.size() == 2);
