@@ -140,11 +140,13 @@ void BridgeDialogue::from_there(mqtt::Packet&& packet, Instant now) {
 
 void BridgeDialogue::take_goodbye(const mqtt::Disconnect& packet) {
   const bool taken_over = packet.reason == ReasonCode::session_taken_over;
-  finish(End::Kind::lost,
-         "it ends the connection: " + std::string(name(packet.reason)) +
-             (taken_over ? "; another client has the client id '" + settings_.client_id +
-                               "': does the other node of the pair lead, too?"
-                         : ""));
+  finish(
+      End::Kind::lost,
+      "it ends the connection: " + std::string(name(packet.reason)) +
+          (taken_over
+               ? "; another client has the client id '" + settings_.client_id +
+                     "': does the other node of the pair lead, too? If not, set another client_id"
+               : ""));
   end_->taken_over = taken_over;
   end_->too_large = packet.reason == ReasonCode::packet_too_large;
   name_other_server(packet.properties);
@@ -181,6 +183,8 @@ void BridgeDialogue::take_message(mqtt::Publish&& packet) {
   if (!topic) warn("a message of '" + packet.topic + "' has no name here, or one that is too long");
   if (topic) {
     packet.topic = std::move(topic->topic);
+    // A retained copy would go stale when the demand ends, and replace newer values later.
+    if (topic->row->demand) packet.retain = false;
     ++counts_.received;
     packets_.here.emplace_back(std::move(packet));
     return;

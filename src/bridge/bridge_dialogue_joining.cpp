@@ -244,7 +244,7 @@ void BridgeDialogue::follow_demand() {
   std::vector<mqtt::SubscribeEntry> added;
   for (const auto& [filter, qos] : demand_.wanted)
     if (added.size() < kDemandedAtOnce && demand_.subscribed.insert(filter).second)
-      added.push_back({filter, static_cast<QoS>(qos), true, true, 1});
+      added.push_back({filter, static_cast<QoS>(qos), true, true, 2});
   if (!added.empty()) return ask_for(std::move(added), true);
   demand_.changed = false;
 

@@ -84,6 +84,7 @@ TEST_CASE("for any two filters, demand brings their topics and an intersection t
 }
 
 TEST_CASE("a filter that the other site might not accept is widened") {
+  CHECK(demanded("# in 1 demand", {"a/\uFFFF", "b/\uFDD0", "c/\u00E4"}) == "a/# b/# c/\u00E4");
   CHECK(demanded("# in 1 demand", {"1/2/3/4/5/6/7/8/9", "a/" + std::string(300, 'x'), "b/\t/c"}) ==
         "1/2/3/4/5/6/7/# a/# b/#");
 }

@@ -1,6 +1,6 @@
 """Lines with `demand`: a bridge brings only what clients here subscribe to."""
 
-from bridged import until
+from bridged import retained_of, until
 from client import Client
 from test_bridge_failures import READER, fixture_edge  # pylint: disable=unused-import
 from test_bridge_settings import ctl_of
@@ -22,15 +22,16 @@ def test_only_what_is_wanted_comes_also_over_a_failover(pair, edge, tmp_path):
         there.publish("hall/state", "retained", 1, retain=True)
         with one.connected(V5, **READER) as reader:
             reader.subscribe(("west/hall/#", 1))
-            reader.take("retained")
+            await_subscriptions(one.primary, 1)
             there.publish("yard/t", "not wanted", 1)
-            there.publish("hall/t", "wanted", 1)
+            there.publish("hall/t", "wanted", 1, retain=True)
             reader.take("wanted")
-        assert bridge_of(one.primary)["received"] == 2
+        assert bridge_of(one.primary)["received"] == 1
+        assert not retained_of(one.port, "west/#")
         one.kill()
         there.publish("hall/t", "meanwhile", 1)
         one.launch()
-        with one.connected(V5, **READER) as reader:  # QoS 1: the first two may come again.
+        with one.connected(V5, **READER) as reader:  # QoS 1: the first one may come again.
             assert b"meanwhile" in (reader.take().payload for _ in range(5))
 
 
