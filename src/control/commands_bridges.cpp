@@ -86,10 +86,10 @@ class BridgeTest {
     if (!trial_.done()) {
       io_.restart();
       io_.run_for(std::chrono::milliseconds(kRowsWait_ms));
-      for (const BridgeStep& one : trial_.take_steps())
-        add(rows, node_, one.address, one.step, one.passed, one.found);
-      return true;
     }
+    for (const BridgeStep& one : trial_.take_steps())
+      add(rows, node_, one.address, one.step, one.passed, one.found);
+    if (!trial_.done()) return true;
     const auto waited = standby_.wait_for(std::chrono::milliseconds(kRowsWait_ms));
     if (waited != std::future_status::ready && std::chrono::steady_clock::now() < until_)
       return true;

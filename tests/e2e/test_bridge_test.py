@@ -100,6 +100,12 @@ def test_our_certificate_has_expired(daemon, site):
     assert "certificate expired" in steps[-1]["found"], "the site refuses it, too"
 
 
+def test_a_missing_file(daemon, site):
+    site.secret.unlink()
+    steps, text = steps_of(daemon(f"--bridge.file={site.file()}"), 1)
+    assert steps[0]["step"] == "files" and str(site.secret) in text
+
+
 def test_a_wrong_password(daemon, site):
     site.secret.write_text("wrong\n")
     failure_of(daemon, site.file(), "CONNECT", "check user, password_file and client_id")
