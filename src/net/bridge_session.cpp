@@ -24,6 +24,17 @@ std::vector<BridgeSet> unwanted(const State& state, const std::vector<BridgeSett
   return bridges;
 }
 
+// prepare_session() leaves the QoS of a subscription alone, because the other site may have lowered
+// it. So a subscription whose line has another QoS now is removed first.
+void drop_changed_lines(Step& step, const BridgeSettings& next) {
+  const auto before = parse_bridges(text_in_force(step.state, next.name), next.name, "");
+  std::vector<mqtt::SubscribeEntry> kept;
+  if (before && !before->empty()) kept = subscriptions_here(before->front());
+  const std::vector<mqtt::SubscribeEntry> wanted = subscriptions_here(next);
+  std::erase_if(kept, [&](const auto& one) { return std::ranges::count(wanted, one) == 0; });
+  prepare_session(step, client_of(next), kept);
+}
+
 // Adds the lines of `text` that `other` lacks.
 void add_difference(std::vector<std::string>& lines, const char* sign, const std::string& text,
                     const std::string& other) {
@@ -66,6 +77,7 @@ std::vector<std::string> set_bridges(Step& step, const std::vector<BridgeSetting
   }
   for (const BridgeSettings& one : wanted) {
     if (text_in_force(step.state, one.name) == one.text) continue;
+    drop_changed_lines(step, one);
     step.apply(BridgeSet{one.name, one.text, one.queue_messages, one.queue_bytes, one.queue_qos0});
     prepare_session(step, client_of(one), subscriptions_here(one));
   }

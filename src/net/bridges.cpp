@@ -50,12 +50,14 @@ void compare_page(Runner& runner, const std::shared_ptr<Comparing>& work) {
 }  // namespace
 
 std::vector<std::string> pause_bridges(Step& step, const std::string& cluster) {
+  for (const BridgeSettings& one : bridges_in_force(step.state, cluster))
+    prepare_session(step, client_of(one), subscriptions_here(one));
   std::vector<std::string> names;
-  for (const BridgeSettings& one : bridges_in_force(step.state, cluster)) {
-    const std::string client_id = client_of(one);
-    prepare_session(step, client_id, subscriptions_here(one));
+  for (const auto& [name, bridge] : step.state.bridges()) {  // Stopped ones may be applied again.
+    const std::string client_id = std::string(kBridgePrefix) + name;
+    if (step.state.find_session(client_id) == nullptr) continue;
     set_mark(step, client_id, client_id + std::string(kPausedMark), true);
-    names.push_back(one.name);
+    names.push_back(name);
   }
   return names;
 }

@@ -11,8 +11,8 @@ namespace tandemq {
 
 // A log that never had a bridge has no settings that the file could replace.
 std::vector<std::string> Node::apply_bridge_file(Instant now) {
-  if (file_text_of(settings_.bridges) == data_.bridge_file && !data_.state->bridges().empty())
-    return {};
+  const bool changed = file_text_of(settings_.bridges) != data_.bridge_file && !data_.restored;
+  if (config_.bridge_file.empty() || !(changed || data_.state->bridges().empty())) return {};
   Step step(primary_->broker().context(), now, primary_->effects());
   return set_bridges(step, settings_.bridges);
 }
@@ -41,7 +41,7 @@ void Node::reload_bridges(std::vector<std::string> lines, Reloaded reloaded) {
     if (bridge_file_differs())
       all.push_back(
           std::string("bridge.file differs from the bridges in force, and was not applied: ") +
-          (server_->serves() ? "it has not changed. Run"
+          (server_->serves() ? "it has not changed since this node last read it. Run"
                              : "this node does not lead. On the primary, run") +
           " 'tandemqctl bridge apply " + config_.bridge_file + "'");
     reloaded(all);

@@ -51,6 +51,30 @@ def test_a_start_applies_the_file_only_if_it_has_changed(daemon, tmp_path):
     write(file, port, "third out 1")
     one.restart()
     assert topics_of(one) == ["third out 1"]
+    one.options = ()
+    one.restart()
+    assert topics_of(one) == ["third out 1"]
+
+
+def test_a_restored_backup_keeps_its_settings(daemon, tmp_path):
+    port, backup = free_port(), str(tmp_path / "backup")
+    one, copy = daemon(f"--bridge.file={write(tmp_path / 'old', port, 'old out 1')}"), daemon()
+    ctl_of(one).text("bridge", "apply", str(write(tmp_path / "new", port, "new out 1")))
+    ctl_of(one).text("backup", "create", backup)
+    copy.stop()
+    ctl_of(copy).text("backup", "restore", backup, f"--data-dir={copy.folder / 'data'}", "--replace")
+    copy.options = one.options
+    copy.start()
+    assert topics_of(copy) == ["new out 1"]
+
+
+def test_a_higher_qos_holds_at_once_while_the_other_site_is_away(daemon, tmp_path):
+    one, port = daemon(), free_port()
+    for row in ("a out 0", "a out 1"):
+        ctl_of(one).text("bridge", "apply", str(write(tmp_path / "b.conf", port, row)))
+    with one.connected(V5) as device:
+        device.publish("a", "waits", 1)
+    assert bridge_of(one)["queued"] == 1
 
 
 def test_an_old_file_of_the_standby_brings_nothing_back(pair, daemon, tmp_path):
