@@ -12,11 +12,12 @@ namespace tandemq {
 namespace {
 
 // The kind of a frame is its index here, from 1 on.
-constexpr std::array<const char*, 23> kNames = {
-    "Hello",        "Welcome",        "Refused",    "Records",     "Durable",     "Ping",
-    "ImageBegin",   "ImageRows",      "ImageTaken", "ImageEnd",    "StateDigest", "Differs",
-    "Outdated",     "About",          "HandOver",   "Ephemeral",   "KnownLogins", "Readiness",
-    "SettingsPart", "SettingsAnswer", "Observed",   "ConsoleNews", "BridgeTrials"};
+constexpr std::array<const char*, 24> kNames = {
+    "Hello",       "Welcome",     "Refused",      "Records",       "Durable",
+    "Ping",        "ImageBegin",  "ImageRows",    "ImageTaken",    "ImageEnd",
+    "StateDigest", "Differs",     "Outdated",     "About",         "HandOver",
+    "Ephemeral",   "KnownLogins", "Readiness",    "SettingsPart",  "SettingsAnswer",
+    "Observed",    "ConsoleNews", "BridgeTrials", "DoctorFindings"};
 static_assert(kNames.size() == std::variant_size_v<Frame>);
 
 constexpr std::size_t kBootIdBytesMax = 255;
@@ -312,9 +313,10 @@ void visit_news(F& f, M& m) {
     f.name("problems", problems, kObservedBytesMax);
     f.name("visits", visits, kObservedBytesMax);
   } else if constexpr (std::is_same_v<T, ConsoleNews>) {
-    auto& [samples, ended, used, findings] = m;
+    auto& [samples, ended, used] = m;
     f.name("samples", samples, kObservedBytesMax), f.fixed("ended", ended), f.closed("used", used);
-    f.name("findings", findings, kObservedBytesMax);
+  } else if constexpr (std::is_same_v<T, DoctorFindings>) {
+    f.name("findings", m.findings, kObservedBytesMax);
   } else {
     auto& [push, taken, lines] = m;  // SettingsAnswer.
     f.fixed("push", push), f.flag("taken", taken), f.records("lines", lines);

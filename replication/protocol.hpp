@@ -247,7 +247,6 @@ struct ConsoleNews {
   std::string samples;              // Of broker/samples.hpp: new ones of the primary.
   std::uint64_t ended_ms = 0;       // Sessions that began until then have ended; 0: nothing new.
   std::vector<std::uint64_t> used;  // Codes that are good no more.
-  std::string findings;             // Of node/findings.hpp; empty: nothing new.
   bool operator==(const ConsoleNews&) const = default;
 };
 
@@ -270,11 +269,20 @@ struct BridgeTrials {
   bool operator==(const BridgeTrials&) const = default;
 };
 
-using Frame = std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin,
-                           SnapshotRows, SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated,
-                           About, HandOver, Ephemeral, KnownLogins, Readiness, SettingsPart,
-                           SettingsAnswer, Observed, ConsoleNews,
-                           BridgeTrials>;  // See kSince of those that have it.
+// The last results of `doctor` on the machine of the sender, for the console. In no log and no
+// State.
+struct DoctorFindings {
+  static constexpr std::uint16_t kSince = 7;
+  std::string findings;  // See control/findings.hpp; empty: none.
+
+  bool operator==(const DoctorFindings&) const = default;
+};
+
+using Frame =
+    std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin, SnapshotRows,
+                 SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated, About, HandOver,
+                 Ephemeral, KnownLogins, Readiness, SettingsPart, SettingsAnswer, Observed,
+                 ConsoleNews, BridgeTrials, DoctorFindings>;  // See kSince of those that have it.
 
 // The kind and the fields: what stands between the length and the tag of a frame.
 void write_frame(Writer& writer, const Frame& frame);

@@ -95,7 +95,8 @@ void read_sample(int format, MemoryStore& store, std::uint64_t& digest) {
 }  // namespace
 
 TEST_CASE("what this version and every earlier one wrote can be recovered, to the last bit") {
-  if (std::getenv("TANDEMQ_WRITE_SAMPLE") != nullptr) write_sample(kTableFormat);
+  if (std::getenv("TANDEMQ_WRITE_SAMPLE") != nullptr && !std::ifstream(sample_path(kTableFormat)))
+    write_sample(kTableFormat);
   static_assert(kRecordFormat == 2);  // A sample has the format of its tables.
   for (int format = 1; format <= kTableFormat; ++format) {
     INFO("format ", format);
@@ -116,6 +117,10 @@ TEST_CASE("what this version and every earlier one wrote can be recovered, to th
     CHECK(recover(store, again, RecoverOptions{}).damage.empty());
     CHECK(again.digest() == digest);
   }
+}
+
+TEST_CASE("the digest that two nodes compare is that of earlier versions") {
+  CHECK(State().digest(0, 1) == 238'639'628'236'444'198U);
 }
 
 }  // namespace tandemq

@@ -161,7 +161,6 @@ Result<void> ConsoleService::end_sessions(Instant until) {
 
 ConsoleNews ConsoleService::news() const {
   ConsoleNews news;
-  news.findings = findings_.news();
   if (!logins_) return news;
   news.ended_ms = static_cast<std::uint64_t>(logins_->ended_ms());
   for (const auto& [code, ends_at_ms] : logins_->used())
@@ -169,8 +168,11 @@ ConsoleNews ConsoleService::news() const {
   return news;
 }
 
+void ConsoleService::take(const DoctorFindings& theirs) {
+  if (!theirs.findings.empty()) findings_.take_news(theirs.findings);
+}
+
 void ConsoleService::take(const ConsoleNews& news) {
-  if (!news.findings.empty()) findings_.take_news(news.findings);
   if (!logins_) return;
   const std::int64_t now_ms = clock_.wall().ms;
   for (const std::uint64_t code : news.used) logins_->use(code, now_ms + ConsoleLogins::kCodeMs);

@@ -37,6 +37,8 @@ class ConsoleService {
   Result<Json> carry_out(const Json& arguments);  // `tandemqctl console`
   [[nodiscard]] ConsoleNews news() const;
   void take(const ConsoleNews& news);  // Of the other node.
+  [[nodiscard]] DoctorFindings own_findings() const { return {findings_.news()}; }
+  void take(const DoctorFindings& theirs);
   [[nodiscard]] std::vector<Json> findings() const;
   Result<Json> take_findings(const Json& arguments);  // Of the doctor on this machine.
 

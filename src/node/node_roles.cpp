@@ -27,6 +27,10 @@ void Node::make_pair() {
   callbacks.settings = settings_callbacks();
   callbacks.console = [this] { return control_->console().news(); };
   callbacks.take_console = [this](const ConsoleNews& news) { control_->console().take(news); };
+  callbacks.findings = [this] { return control_->console().own_findings(); };
+  callbacks.take_findings = [this](const DoctorFindings& theirs) {
+    control_->console().take(theirs);
+  };
   pair_ = std::make_unique<PairService>(
       NodeParts{io_, clock_, settings_, data_, file_, history_, role_counts_, runner_,
                 known_logins_, incarnation_, log_},

@@ -147,7 +147,7 @@ void LogSender::share_notes(Instant now) {
   if (!observed.problems.empty() || !observed.visits.empty()) link_->send(std::move(observed));
   if (link_->version() < ConsoleNews::kSince) return;
   if (std::string samples = notes_.samples.take_unshared(kNotesOfFrame); !samples.empty())
-    link_->send(ConsoleNews{std::move(samples), 0, {}, {}});
+    link_->send(ConsoleNews{std::move(samples), 0, {}});
 }
 
 void LogSender::call(const PeerConnector::Link& link, Hello&& about_us) {

@@ -50,6 +50,8 @@ class PairService {
     SettingsPush::Callbacks settings;
     std::function<ConsoleNews()> console;  // See PeerAbout.
     std::function<void(const ConsoleNews&)> take_console;
+    std::function<DoctorFindings()> findings;
+    std::function<void(const DoctorFindings&)> take_findings;
   };
   // Where a node begins to lead.
   struct Beginning {

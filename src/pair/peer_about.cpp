@@ -33,10 +33,11 @@ std::vector<Frame> PeerAbout::due(Instant now, std::uint16_t version) {
   about.version = kVersion;
   if (here) about.address = *here ? About::Address::here : About::Address::absent;
   std::vector<Frame> frames;
-  frames.reserve(3);  // With push_back() alone, GCC 12 warns of an overflow that cannot happen.
+  frames.reserve(4);  // With push_back() alone, GCC 12 warns of an overflow that cannot happen.
   frames.emplace_back(about);
   if (version >= Readiness::kSince) frames.emplace_back(callbacks_.readiness());
   if (version >= ConsoleNews::kSince) frames.emplace_back(callbacks_.console());
+  if (version >= DoctorFindings::kSince) frames.emplace_back(callbacks_.findings());
   return frames;
 }
 
@@ -47,6 +48,10 @@ bool PeerAbout::take(const Frame& frame, const std::string& node, Instant now) {
   }
   if (const auto* news = std::get_if<ConsoleNews>(&frame)) {
     callbacks_.take_console(*news);
+    return true;
+  }
+  if (const auto* findings = std::get_if<DoctorFindings>(&frame)) {
+    callbacks_.take_findings(*findings);
     return true;
   }
   const auto* about = std::get_if<About>(&frame);

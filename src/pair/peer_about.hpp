@@ -30,6 +30,8 @@ class PeerAbout {
     // Of the web console: what the other node has to know, and what it says.
     std::function<ConsoleNews()> console;
     std::function<void(const ConsoleNews&)> take_console;
+    std::function<DoctorFindings()> findings;
+    std::function<void(const DoctorFindings&)> take_findings;
   };
 
   explicit PeerAbout(Callbacks callbacks) : callbacks_(std::move(callbacks)) {}

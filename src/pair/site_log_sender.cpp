@@ -185,7 +185,8 @@ void SiteLogSender::take(Remote& remote, Frame&& frame) {
   } else if (std::holds_alternative<SettingsAnswer>(frame)) {
     remote.push.take(frame);
   } else if (!std::holds_alternative<ConsoleNews>(frame) &&
-             !std::holds_alternative<BridgeTrials>(frame)) {
+             !std::holds_alternative<BridgeTrials>(frame) &&
+             !std::holds_alternative<DoctorFindings>(frame)) {
     remote.feed.take(frame, clock_.now());
     remote.feed.advance(committed_, clock_.now());
   }

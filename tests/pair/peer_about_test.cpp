@@ -17,13 +17,16 @@ struct Lab {
   std::vector<std::string> complaints;
   std::int64_t log_ahead_ms = 0;
   ConsoleNews taken;
+  DoctorFindings findings;
   PeerAbout about{{[this] { return here; }, [this] { return ours; },
                    [this](std::int64_t ahead_ms) { log_ahead_ms = ahead_ms; },
                    [this](const std::string& text) { complaints.push_back(text); },
                    [] {
-                     return ConsoleNews{"", 7, {8}, "{}"};
+                     return ConsoleNews{"", 7, {8}};
                    },
-                   [this](const ConsoleNews& news) { taken = news; }}};
+                   [this](const ConsoleNews& news) { taken = news; },
+                   [] { return DoctorFindings{"{}"}; },
+                   [this](const DoctorFindings& theirs) { findings = theirs; }}};
 
   void hear(std::int64_t offset_ms, About::Address address = About::Address::unknown) {
     about.take(About{static_cast<std::uint64_t>(kNow.ms + offset_ms), address, "1"}, "b", kNow);
@@ -55,7 +58,15 @@ TEST_CASE("sessions that have ended and codes that were used are known to both n
   const auto frames = lab.about.due(kNow, ConsoleNews::kSince);
   REQUIRE(frames.size() == 3);
   CHECK(lab.about.take(frames[2], "b", kNow));
-  CHECK(lab.taken == ConsoleNews{"", 7, {8}, "{}"});
+  CHECK(lab.taken == ConsoleNews{"", 7, {8}});
+}
+
+TEST_CASE("the findings of the doctor go only to a node whose version knows them") {
+  Lab lab;
+  CHECK(lab.about.due(kNow, DoctorFindings::kSince - 1).size() == 3);
+  lab.about.renew();
+  CHECK(lab.about.take(lab.about.due(kNow, DoctorFindings::kSince).at(3), "b", kNow));
+  CHECK(lab.findings == DoctorFindings{"{}"});
 }
 
 TEST_CASE("clocks a second apart are told once, until they have come together again") {

@@ -17,11 +17,12 @@ namespace {
 using tests::bytes_of;
 using tests::sample_frames;
 
-constexpr const char* kNames[] = {
-    "Hello",        "Welcome",        "Refused",    "Records",     "Durable",     "Ping",
-    "ImageBegin",   "ImageRows",      "ImageTaken", "ImageEnd",    "StateDigest", "Differs",
-    "Outdated",     "About",          "HandOver",   "Ephemeral",   "KnownLogins", "Readiness",
-    "SettingsPart", "SettingsAnswer", "Observed",   "ConsoleNews", "BridgeTrials"};
+constexpr const char* kNames[] = {"Hello",       "Welcome",     "Refused",      "Records",
+                                  "Durable",     "Ping",        "ImageBegin",   "ImageRows",
+                                  "ImageTaken",  "ImageEnd",    "StateDigest",  "Differs",
+                                  "Outdated",    "About",       "HandOver",     "Ephemeral",
+                                  "KnownLogins", "Readiness",   "SettingsPart", "SettingsAnswer",
+                                  "Observed",    "ConsoleNews", "BridgeTrials", "DoctorFindings"};
 
 template <std::size_t index = 0>
 void add_empty_frames(std::vector<Frame>& frames) {
@@ -96,7 +97,9 @@ TEST_CASE("frames have the bytes that the README draws") {
 }
 
 TEST_CASE("the frames that this version and every earlier one wrote can be read") {
-  if (std::getenv("TANDEMQ_WRITE_SAMPLE") != nullptr)
+  // A sample is never replaced: nodes of its version would no longer understand this one.
+  if (std::getenv("TANDEMQ_WRITE_SAMPLE") != nullptr &&
+      !std::ifstream(sample_path(kProtocolNewest)))
     std::ofstream(sample_path(kProtocolNewest), std::ios::binary) << written_sample();
   for (std::uint16_t version = kProtocolOldest; version <= kProtocolNewest; ++version) {
     INFO("version ", version);
@@ -147,7 +150,7 @@ TEST_CASE("whatever bit is changed, what is read can be written and read again")
 }
 
 TEST_CASE("a kind that does not exist is an error that says its number") {
-  for (const int kind : {0, 24, 255})
+  for (const int kind : {0, 25, 255})
     CHECK(error_of(std::string(5, static_cast<char>(kind))) ==
           "no frame is of kind " + std::to_string(kind));
 }

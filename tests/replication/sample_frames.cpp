@@ -58,8 +58,9 @@ std::vector<Frame> sample_frames() {
       SettingsPart{5, true, {{"settings", "auth.acl_file = rules\n"}, {"rules", "topic a\n"}}},
       SettingsAnswer{6, true, {"auth.acl_file", "users"}},
       Observed{std::string(20, 'p'), std::string(200, 'v')},
-      ConsoleNews{std::string(56, 's'), 1'700'000'000'123, {1, 0xFEDCBA9876543210}, "{}"},
+      ConsoleNews{std::string(56, 's'), 1'700'000'000'123, {1, 0xFEDCBA9876543210}},
       BridgeTrials{7, 6, {{"west", "mqtts://w", "TLS", false, "its certificate is refused"}}},
+      DoctorFindings{"{}"},
   };
 }
 
