@@ -101,7 +101,7 @@ std::string mismatch(const Greeting& theirs, const Reader& rest, Channel::Side s
            quoted(us.cluster) +
            ": set the same cluster.id on both nodes, or put the address of the right node into "
            "replication.peer";
-  if (!is_node_id(theirs.node)) return "has a node.id that is none: " + quoted(theirs.node);
+  if (!is_node_id(theirs.node)) return "has a node.id that is not valid: " + quoted(theirs.node);
   if (theirs.node == us.node)
     return "has our own node.id, " + quoted(us.node) +
            ": if replication.peer is an address of this node, put the other node's there; "
@@ -258,7 +258,7 @@ Result<void> Channel::take_frame(ByteView step, const std::function<void(Frame&&
     return failure("sent frame " + number +
                    " with a wrong tag: it is damaged, out of order or forged");
   auto read = read_frame(frame.substr(kLengthBytes));
-  if (!read) return failure("sent frame " + number + " that is none: " + read.error().text);
+  if (!read) return failure("sent frame " + number + " that is not valid: " + read.error().text);
   visit(std::move(*read));
   return {};
 }

@@ -61,7 +61,7 @@ Result<ListenerConfig> parse_listener_url(std::string_view url) {
     listener.websocket.emplace();
     listener.port = kPortWebSocketTls;
   } else if (listener.scheme != "mqtt" && listener.scheme != kUnix) {
-    return refused("the scheme is none of mqtt, mqtts, ws, wss and unix");
+    return refused("the scheme is not one of mqtt, mqtts, ws, wss and unix");
   }
   std::string_view authority = url.substr(colon + 3);
   const std::size_t query = std::min(authority.find('?'), authority.size());

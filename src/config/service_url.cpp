@@ -21,7 +21,7 @@ Result<EtcdUrl> parse_etcd_url(const std::string& text) {
   if (rest.ends_with('/')) rest.remove_suffix(1);
   const auto address = parse_host_port(rest);
   if (!address) return failure("witness.etcd: " + address.error().text);
-  if (address->port == 0) return failure("witness.etcd: '" + text + "': port 0 is none");
+  if (address->port == 0) return failure("witness.etcd: '" + text + "': port 0 is not valid");
   url.host = address->host;
   url.port = address->port;
   return url;

@@ -80,7 +80,7 @@ Result<KeepalivedConfig> keepalived_choice(const Config& config, const Keepalive
   if (choice.peer_address.empty())
     return failure("the address of the other node beside " + choice.own_address +
                    " is not known, for replication.peer = '" + config.replication.peer +
-                   "' is none: name it with --peer-ip");
+                   "' is not one: name it with --peer-ip");
   return choice;
 }
 

@@ -57,13 +57,13 @@ std::optional<int> status_of(std::string_view line) {
 
 Result<void> take_field(std::string_view line, Head& head) {
   const std::size_t colon = line.find(':');
-  if (colon == 0 || colon == std::string_view::npos) return failure("a header that is none");
+  if (colon == 0 || colon == std::string_view::npos) return failure("a header that is not valid");
   const std::string name = lower(line.substr(0, colon));
   const std::string value = lower(trimmed(line.substr(colon + 1)));
   if (name == "content-length") {
     const auto size = number_of(value, 10);
     if (!size || (head.body_size && head.body_size != size))
-      return failure("a Content-Length that is none");
+      return failure("a Content-Length that is not valid");
     head.body_size = size;
   } else if (name == "transfer-encoding") {
     if (value != "chunked") return failure("a Transfer-Encoding that we did not ask for");
@@ -109,7 +109,7 @@ Parsed parse_chunks(const Head& head, std::string_view rest, bool ended) {
     if (line_end == std::string_view::npos) return more_unless(ended);
     const std::string_view line = rest.substr(0, line_end);
     const auto size = number_of(trimmed(line.substr(0, line.find(';'))), 16);
-    if (!size || *size > kHttpAnswerMax) return failure("a chunk whose size is none");
+    if (!size || *size > kHttpAnswerMax) return failure("a chunk whose size is not valid");
     if (*size == 0) break;
     rest.remove_prefix(line_end + kLineEnd.size());
     if (rest.size() < *size + kLineEnd.size()) return more_unless(ended);

@@ -154,7 +154,7 @@ TEST_CASE("headers that mean more than is known here are refused") {
   CHECK(with_header("alg").ends_with("not JSON"));
 }
 
-TEST_CASE("a token that is none is refused") {
+TEST_CASE("a token that is not valid is refused") {
   const JwtKeys keys = keys_from(std::string(kKey));
   const std::string good = secret_token(kKey, kHs256, kAnn);
   CHECK(verdict("", keys) == "the token has not three parts");

@@ -29,7 +29,7 @@ METHOD = """\
 Two hosts in network namespaces with keepalived, their witness an etcd on a third one, time-outs as
 shipped. A client that knows the virtual IP alone begins to connect every 20 ms. A switchover counts
 from the end of a client's connection; the clients of the crowd have a keep-alive of an hour, and
-one thread of Python connects them anew when the new primary has woken them.
+one thread of Python reconnects them when the new primary has woken them.
 
 """
 RESET = struct.pack("ii", 1, 0)

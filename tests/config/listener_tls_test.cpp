@@ -133,7 +133,7 @@ TEST_CASE("shared keys need no certificate, and a short one is told") {
                                          listener.tls->psk + "': line 1: expected IDENTITY:KEY");
 }
 
-TEST_CASE("an OCSP response that is none is refused, and one is shown only while it holds") {
+TEST_CASE("an OCSP response that is not valid is refused, and one is shown only while it holds") {
   const TlsFolder files;
   ListenerConfig listener = files.listener();
   listener.tls->ocsp = files.folder.path() + "/ocsp.der";

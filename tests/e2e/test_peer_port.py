@@ -26,7 +26,7 @@ STRANGERS = {
     "a huge greeting": (b"TMQR\xff\xff", "announces a greeting of 65541 bytes"),
     "a greeting of another length": (greeting(b"x").replace(b"\x01x", b"\x02x"),
                                      "fields do not fit their length"),
-    "no node.id": (greeting(b""), "has a node.id that is none"),
+    "no node.id": (greeting(b""), "has a node.id that is not valid"),
     "another cluster": (greeting(b"x", b"other"), "belongs to the cluster 'other'"),
     "a version of the future": (greeting(b"x", versions=(9, 9)), "speaks the versions 9 to 9"),
     "an acceptor": (greeting(b"x", side=1), "takes itself for the acceptor"),
@@ -34,11 +34,11 @@ STRANGERS = {
 
 # What somebody says who knows the secret, and what the log says of it.
 BAD_FRAMES = {
-    "an unknown kind": (lambda peer: peer.say(b"\x63"), "that is none"),
-    "an empty frame": (lambda peer: peer.say(b""), "that is none"),
+    "an unknown kind": (lambda peer: peer.say(b"\x63"), "that is not valid"),
+    "an empty frame": (lambda peer: peer.say(b""), "that is not valid"),
     "records before Hello": (lambda peer: peer.say(b"\x04\x01\x00\x00\x00"),
                              "has not said Hello first"),
-    "a truncated Hello": (lambda peer: peer.say(b"\x01\x01\x00\x00"), "that is none"),
+    "a truncated Hello": (lambda peer: peer.say(b"\x01\x01\x00\x00"), "that is not valid"),
     "a huge frame": (lambda peer: peer.say(b"", HUGE), f"announces a frame of {HUGE} bytes"),
     "a wrong tag": (lambda peer: peer.send(b"\x00\x00\x00\x01\x06" + bytes(16)), "wrong tag"),
     "a frame left out": (lambda peer: (setattr(peer, "number", 1), peer.say(b"\x06\x00\x00")),

@@ -286,9 +286,9 @@ TEST_CASE("a greeting that does not fit is refused with a sentence that says wha
   expect_refused(greeting(Side::dialler, us),
                  "'a' belongs to the cluster 'office', we belong to 'plant'");
   expect_refused(greeting(Side::dialler, identity("b", 'A')), "has our own node.id, 'b'");
-  expect_refused(greeting(Side::dialler, identity("", 'A')), "has a node.id that is none: ''");
+  expect_refused(greeting(Side::dialler, identity("", 'A')), "has a node.id that is not valid: ''");
   expect_refused(greeting(Side::dialler, identity("a\nb", 'A')),
-                 "has a node.id that is none: 'a?b'");
+                 "has a node.id that is not valid: 'a?b'");
   expect_refused(greeting(Side::acceptor, identity("a", 'A')), "takes itself for the acceptor");
   expect_refused(greeting(kProtocolNewest + 1, 99, Side::dialler, identity("a", 'A')),
                  " to 99 of the replication protocol, we speak 1 to ");
@@ -480,7 +480,7 @@ TEST_CASE("a frame over the limit is refused before it has come") {
         "the peer 'a' announces a frame of 536870913 bytes, at most 536870912 are allowed");
 }
 
-TEST_CASE("a frame with a true tag that is none is refused with its kind") {
+TEST_CASE("a frame with a true tag that is not valid is refused with its kind") {
   const auto us = identity("a", 'A');
   End acceptor(Side::acceptor, identity("b", 'B'));
   const std::string greetings = greeting(Side::dialler, us) + acceptor.said();
@@ -490,10 +490,10 @@ TEST_CASE("a frame with a true tag that is none is refused with its kind") {
   const std::string frame("\0\0\0\2\6\x80", 6);
   const std::string tag = hmac_sha256(key, std::string(8, '\0') + frame).substr(0, 16);
   CHECK_FALSE(acceptor.give(frame + tag));
-  CHECK(
-      acceptor.error ==
-      "the peer 'a' sent frame 0 that is none: Ping: its field 'committed' is cut short or out of "
-      "bounds");
+  CHECK(acceptor.error ==
+        "the peer 'a' sent frame 0 that is not valid: Ping: its field 'committed' is cut short or "
+        "out of "
+        "bounds");
 }
 
 }  // namespace tandemq

@@ -85,7 +85,7 @@ TEST_CASE("what is no answer in HTTP is refused") {
   CHECK(whole("HTTP/1.1 200\r\nContent-Length: 0\r\n\r\n").status == 200);
 }
 
-TEST_CASE("a chunk of a size that is none, too large or wrong is refused") {
+TEST_CASE("a chunk of a size that is not valid, too large or wrong is refused") {
   const std::string head = std::string(kOkHead) + "Transfer-Encoding: chunked\r\n\r\n";
   for (const std::string body :
        {"\r\n", "x\r\n", "-1\r\n", "10001\r\n", "ffffffffffffffff\r\n", "1\r\nabc\r\n"})
