@@ -253,6 +253,7 @@ void ProblemWatch::look_at_topics(BrokerContext& context, Instant now) {
       const auto shared = split_shared(filter);
       const std::string_view inner = shared ? shared->filter : std::string_view(filter);
       for (const std::string& topic : topics_) {
+        if (!may_be_misspelled(inner, topic)) continue;
         const NearMiss miss = near_miss(inner, topic);
         if (miss == NearMiss::none || miss == NearMiss::level) continue;  // Levels may be meant.
         if (gets(*session, topic)) continue;

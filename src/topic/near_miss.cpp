@@ -82,7 +82,26 @@ bool matches_but_for_a_level(std::string_view filter, std::string_view topic) {
   return false;
 }
 
+// Whether both agree up to the first wildcard, apart from case, blanks, slashes and hyphens.
+template <class Iterator>
+bool begin_alike(Iterator filter, Iterator filter_end, Iterator topic, Iterator topic_end) {
+  constexpr char kCaseBit = 0x20;
+  const auto is_separator = [](char c) { return c == '/' || c == ' ' || c == '-' || c == '_'; };
+  for (;; ++filter, ++topic) {
+    while (filter != filter_end && is_separator(*filter)) ++filter;
+    while (topic != topic_end && is_separator(*topic)) ++topic;
+    if (filter == filter_end) return topic == topic_end;
+    if (*filter == '+' || *filter == '#') return true;
+    if (topic == topic_end || (*filter | kCaseBit) != (*topic | kCaseBit)) return false;
+  }
+}
+
 }  // namespace
+
+bool may_be_misspelled(std::string_view filter, std::string_view topic) {
+  return begin_alike(filter.rbegin(), filter.rend(), topic.rbegin(), topic.rend()) &&
+         begin_alike(filter.begin(), filter.end(), topic.begin(), topic.end());
+}
 
 NearMiss near_miss(std::string_view filter, std::string_view topic) {
   if (filter.empty() || topic.empty() || matches(filter, topic)) return NearMiss::none;

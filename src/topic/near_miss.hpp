@@ -22,4 +22,7 @@ NearMiss near_miss(std::string_view filter, std::string_view topic);
 // "differs in upper case"; empty for none.
 std::string_view sentence_of(NearMiss miss);
 
+// False: near_miss() gives `none` or `level`. It allocates nothing, so a search calls it first.
+bool may_be_misspelled(std::string_view filter, std::string_view topic);
+
 }  // namespace tandemq

@@ -4,6 +4,21 @@
 
 namespace tandemq {
 
+TEST_CASE("the quick look passes every misspelled topic, and few others") {
+  const auto topics = {"hall/7/temp",       "Hall/7/Temp",       "/hall/7/temp/", "hall /7/ temp",
+                       "hall/press_7/temp", "hall/press7/te-mp", "hall",          "HALL/"};
+  for (const char* filter : {"hall/+/temp", "hall/#", "+/7/temp", "hall/press-7/temp", "/hall/7/+"})
+    for (const char* topic : topics) {
+      const NearMiss miss = near_miss(filter, topic);
+      INFO(std::string(filter), " ", std::string(topic));
+      CHECK(
+          (miss == NearMiss::none || miss == NearMiss::level || may_be_misspelled(filter, topic)));
+    }
+  CHECK_FALSE(may_be_misspelled("hall/7/temp", "hall/8/temp"));
+  CHECK_FALSE(may_be_misspelled("hall/+/temp", "hall/7/speed"));
+  CHECK_FALSE(may_be_misspelled("hall/#", "yard/7/temp"));
+}
+
 TEST_CASE("a filter that nearly matches a topic says in what it differs") {
   struct Row {
     std::string_view filter;
