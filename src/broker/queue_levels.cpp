@@ -116,7 +116,7 @@ QueueReport inspect_queue(const BrokerContext& context, const Session& session, 
   report.messages = queue.queued_count();
   report.bytes = queue.queued_bytes();
   report.away_since = session.suspended_at;
-  report.policy = context.policy.config.limits.queue_full;
+  report.policy = session.bridge ? QueueFull::drop_oldest : context.policy.config.limits.queue_full;
   report.bridge = session.bridge;
   report.has_rules = !context.policy.config.queue_full_rules.empty();
   if (report.messages == 0) return report;
@@ -163,7 +163,7 @@ std::string sentence_of(const QueueReport& report, std::string (*show)(std::int6
     text += "; it grows by " + std::to_string(report.per_hour) + " messages an hour";
   }
   if (report.full_in_ms > 0) text += " and is full in about " + about(report.full_in_ms);
-  if (report.bridge) return text.append("; ").append(what_follows(QueueFull::drop_oldest));
+  if (report.bridge) return text.append("; ").append(what_follows(report.policy));
   return text.append("; ").append(what_follows(report.policy)) +
          " (limits.queue_full = " + std::string(name(report.policy)) + ")" +
          (report.has_rules ? ", except for topics with a rule of their own (queue_full)" : "");

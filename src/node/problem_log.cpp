@@ -22,7 +22,8 @@ void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
   if (peer.connected) return;
   const std::string prefix = peer.address + ": ";
   std::string why = peer.problem.empty() ? "it does not answer" : peer.problem;
-  if (why.starts_with(prefix)) why.erase(0, prefix.size());
+  // The row has the address already.
+  if (const std::size_t at = why.rfind(prefix); at != why.npos) why.erase(0, at + prefix.size());
   problems.see({ProblemKind::no_standby, peer.address, {}, why}, now);
 }
 
