@@ -63,7 +63,9 @@ function Chart({ lines, samples }) {
     const observer = new ResizeObserver(() =>
       drawn.setSize({ width: box.current.clientWidth, height: HEIGHT }));
     observer.observe(box.current);
-    return () => { observer.disconnect(); drawn.destroy(); };
+    const scheme = matchMedia('(prefers-color-scheme: dark)');
+    scheme.onchange = () => drawn.redraw();
+    return () => { scheme.onchange = null; observer.disconnect(); drawn.destroy(); };
   }, []);
   useEffect(() => plot.current.setData(data), [samples]);
   const at = pointed.value;
@@ -71,7 +73,7 @@ function Chart({ lines, samples }) {
     : data[row].reduce((sum, value) => sum + value, 0));
   return html`<figure><figcaption>${lines.map(([, title, isSum], row) => {
     const number = count(shown(row + 1, isSum) ?? 0);
-    const unit = isSum && at != null ? 'not delivered' : title;
+    const unit = isSum && at != null ? 'dropped' : title;
     return html`<span><b>${number}</b> ${number === '1' ? unit.replace(/^(\w+)s /, '$1 ') : unit}</span>`;
   })}
       ${at != null && html`<time>${moment(data[0][at] * 1000)}</time>`}</figcaption>
