@@ -75,6 +75,10 @@ History::History(std::size_t events_max)
   events_.reserve(mask_ + 1);
 }
 
+[[gnu::noinline]] void History::grow() {
+  events_.emplace_back();
+}
+
 HistoryText History::put_text(std::string_view text) {
   const std::uint64_t at = texts_size_;
   const std::size_t size = std::min(text.size(), kTextMax);

@@ -107,7 +107,7 @@ class History {
 
   // The next event, to be filled in; it takes the place of the oldest.
   HistoryEvent& append() {
-    if (appended_ <= mask_) events_.emplace_back();
+    if (appended_ <= mask_) grow();
     return events_[appended_++ & mask_];
   }
   HistoryText put_text(std::string_view text);
@@ -133,6 +133,7 @@ class History {
                                              Lsn next_lsn) const;
 
  private:
+  void grow();  // Apart from append(), so that the compiler inlines that.
   [[nodiscard]] std::uint64_t size() const;
   [[nodiscard]] std::string_view text_at(HistoryText place) const;
 
