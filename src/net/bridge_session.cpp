@@ -53,6 +53,11 @@ std::vector<BridgeSettings> bridges_in_force(const State& state, const std::stri
   return bridges;
 }
 
+bool are_in_force(const State& state, const std::vector<BridgeSettings>& wanted) {
+  const auto is_same = [&](const auto& one) { return text_in_force(state, one.name) == one.text; };
+  return std::ranges::all_of(wanted, is_same) && unwanted(state, wanted).empty();
+}
+
 std::vector<std::string> bridge_changes(const State& state,
                                         const std::vector<BridgeSettings>& wanted) {
   std::vector<std::string> lines;

@@ -17,6 +17,7 @@ namespace tandemq {
 // In the order of their names. `cluster`: cluster.id.
 std::vector<BridgeSettings> bridges_in_force(const State& state, const std::string& cluster);
 
+bool are_in_force(const State& state, const std::vector<BridgeSettings>& wanted);  // And no others.
 // What set_bridges() would change, in lines for an operator. Empty: nothing.
 std::vector<std::string> bridge_changes(const State& state,
                                         const std::vector<BridgeSettings>& wanted);

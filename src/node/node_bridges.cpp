@@ -28,7 +28,7 @@ void Node::pass_bridge_file_over() {
 }
 
 bool Node::bridge_file_differs() const {
-  return !config_.bridge_file.empty() && !bridge_changes(*data_.state, settings_.bridges).empty();
+  return !config_.bridge_file.empty() && !are_in_force(*data_.state, settings_.bridges);
 }
 
 void Node::start_bridges() {
@@ -37,17 +37,19 @@ void Node::start_bridges() {
 }
 
 void Node::reload_bridges(std::vector<std::string> lines, Reloaded reloaded) {
-  const auto answer = [this, reloaded = std::move(reloaded)](std::vector<std::string> all) {
+  // During a switchover the log must not grow.
+  const bool leads = server_->serves() && !feed_->switchover().is_under_way();
+  const auto answer = [this, leads, reloaded = std::move(reloaded)](std::vector<std::string> all) {
     if (bridge_file_differs())
       all.push_back(
           std::string("bridge.file differs from the bridges in force, and was not applied: ") +
-          (server_->serves() ? "it has not changed since this node last read it. Run"
-                             : "this node does not lead. On the primary, run") +
+          (leads ? "it has not changed since this node last read it. Run"
+                 : "this node does not lead. On the primary, run") +
           " 'tandemqctl bridge apply " + config_.bridge_file + "'");
     reloaded(all);
   };
-  if (!server_->serves()) {
-    pass_bridge_file_over();
+  if (!leads) {
+    if (!runner_.leads()) pass_bridge_file_over();
     return answer(std::move(lines));
   }
   runner_.run([&](Primary& primary, Instant now) {
