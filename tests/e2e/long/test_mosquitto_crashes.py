@@ -13,11 +13,12 @@ from test_bridge_failures import act, show
 from test_bridges import bridge_of, connected, write
 
 KILLS = 20
+WIPED = (7, 14)  # These kills cost the Mosquitto its database, and so the session of the bridge.
 ROUND = 400  # Messages between two kills.
 
 
 class Seen:
-    """A client of the Mosquitto that counts what it gets, and subscribes anew each time."""
+    """A client of the Mosquitto that counts what it gets, and subscribes again each time."""
 
     def __init__(self, port):
         self.counts = collections.Counter()
@@ -69,30 +70,40 @@ def acknowledged_by(link):
 
 
 def test_twenty_crashes(daemon, tmp_path):
-    edge = Edge(tmp_path, None, "autosave_interval 1")
-    way = Address(edge)
+    edge = Edge(tmp_path, None, "autosave_interval 1", "max_queued_messages 0")
+    way, database = Address(edge), tmp_path / "mosquitto.db"
     one = daemon(f"--bridge.file={write(tmp_path / 'b.conf', way.port, 'load/# out 2')}")
     connected(one)
     seen, sent, began = Seen(edge.port), [], time.monotonic()
     try:
         with one.connected(wire.V5) as client:
             for kill in range(KILLS + 1):
+                # Without a saved database, each crash would lose the session.
+                ready = time.time()
+                until(lambda t=ready: database.exists() and database.stat().st_mtime > t, "a save")
                 for n in range(ROUND):
                     sent.append(b"%d" % len(sent))
                     client.publish("load/x", sent[-1], 1 + n % 2, 1 + n)
                     if kill < KILLS and n == ROUND // 2:  # The other half comes while it is away.
                         edge.kill()
+                if kill in WIPED:
+                    database.unlink()
                 if kill < KILLS:
                     edge.start()
                     act(one, "retry")  # After each short connection the bridge waits longer.
                     connected(one)
         until(lambda: bridge_of(one).get("queued") == 0, "the end of the queue", one.text)
+        until(lambda: seen.counts[sent[-1]], "the last message", edge.text)
         shown = show(one)
+        new_sessions = sum(not packet.session_present for link in way.links for packet in
+                           packets_of(link.recorded["client"], version_of(link), wire.CONNACK))
         acknowledged = set().union(*(acknowledged_by(link) for link in way.links))
         missing = {payload for payload in sent if not seen.counts[payload]}
         twice = sum(count > 1 for count in seen.counts.values())
         print(f"{len(sent)} messages, {KILLS} crashes, {time.monotonic() - began:.0f} s: "
-              f"{len(missing)} acknowledged and forgotten by the Mosquitto, {twice} came twice")
+              f"{len(missing)} acknowledged and forgotten by the Mosquitto, {twice} came twice, "
+              f"{shown['sessions_lost']} sessions lost")
+        assert shown["sessions_lost"] == new_sessions - 1 >= len(WIPED)
         assert missing <= acknowledged, sorted(missing - acknowledged)
         assert shown["refused_kept"] == 0, "no message was taken for the reason of a crash"
     finally:
