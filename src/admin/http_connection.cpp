@@ -216,10 +216,17 @@ std::chrono::milliseconds HttpConnection::time_left() const {
 
 void HttpEngine::answer_request(HttpConnection& connection,
                                 const std::function<void(httplib::Request&)>& prepare) {
+  // cpp-httplib prefers Brotli, which takes 20 times as long as gzip: 29 ms for 17 KB of metrics.
+  const auto set_up = [&](httplib::Request& request) {
+    const bool gzip = request.get_header_value("Accept-Encoding").find("gzip") != std::string::npos;
+    request.headers.erase("Accept-Encoding");
+    if (gzip) request.set_header("Accept-Encoding", "gzip");
+    prepare(request);
+  };
   const auto process = [&](auto& stream) {
     bool closed = false;
     if constexpr (requires { this->process_request(stream, true, closed, prepare); }) {
-      this->process_request(stream, true, closed, prepare);
+      this->process_request(stream, true, closed, set_up);
     } else {  // 0.18 does not get the addresses from the stream.
       std::string peer;
       std::string own;
@@ -227,7 +234,7 @@ void HttpEngine::answer_request(HttpConnection& connection,
       int own_port = 0;
       stream.get_remote_ip_and_port(peer, port);
       stream.get_local_ip_and_port(own, own_port);
-      this->process_request(stream, peer, port, own, own_port, true, closed, prepare);
+      this->process_request(stream, peer, port, own, own_port, true, closed, set_up);
     }
   };
   process(connection);

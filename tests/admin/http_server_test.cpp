@@ -179,6 +179,17 @@ TEST_CASE("HEAD says what GET would say, without its body") {
         std::to_string(served.get("/health/primary").body.size()));
 }
 
+TEST_CASE("an answer is compressed with gzip, and never with the much slower Brotli") {
+  const Served served;
+  const auto encoding = [&](const char* accepted) {
+    const auto answer = served.client().Get("/health/primary", {{"Accept-Encoding", accepted}});
+    REQUIRE(answer);
+    return answer->get_header_value("Content-Encoding");
+  };
+  CHECK(encoding("gzip, deflate, br") == "gzip");
+  CHECK(encoding("br").empty());
+}
+
 TEST_CASE("a range of an answer is not given, however many are asked for") {
   const Served served;
   std::string ranges = "bytes=0-";
