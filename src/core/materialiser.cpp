@@ -2,6 +2,7 @@
 
 #include "base/ensure.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace tandemq {
@@ -10,6 +11,14 @@ namespace {
 // Long enough for messages to subscribers that are there to come and go, short enough for a
 // recovery that has little to replay.
 constexpr std::int64_t kRoundMs = 1'000;
+// Each busy session costs a row in each round, so thousands of them get half as many rounds. Beyond
+// that range a round of two seconds would hold up the core for too long.
+constexpr std::size_t kCrowdMin = 1'000;
+constexpr std::size_t kCrowdMax = 8'192;
+// While queues grow, rounds follow each other closely. They are kept to about half a millisecond.
+// A round writes the last block of each queue again, so more sessions need larger rounds.
+constexpr std::size_t kGrowthMin = 2'048;
+constexpr std::size_t kGrowthPerSession = 32;
 // A round that holds up the core for a few milliseconds at most begins when this much stays:
 // subscriptions, wills and retained topics, which have a row each, or messages that wait in queues.
 constexpr std::size_t kSingleRowsMax = 4'096;
@@ -28,11 +37,21 @@ bool Materialiser::due(Lsn last, Instant now) const {
                     marks.waiting_deliveries >= kWaitingMax ||
                     marks.waiting_bytes >= kWaitingBytesMax || marks.blocks.size() >= kBlocksMax ||
                     marks.unwritten_bytes >= kBytesMax;
-  return much || (last > collected_at_ && now >= next_round_);
+  return much || has_backlog_grown() || now >= next_due(last);
+}
+
+// Only growth counts. Messages that wait briefly for a busy receiver keep the total level.
+bool Materialiser::has_backlog_grown() const {
+  const TableMarks& marks = state_.marks();
+  const std::size_t growth = std::max(kGrowthMin, kGrowthPerSession * marks.sessions.size());
+  return marks.waiting_deliveries >= growth && state_.queued_count() >= queued_ + growth;
 }
 
 Instant Materialiser::next_due(Lsn last) const {
-  return under_way_ || last <= collected_at_ ? Instant::never() : next_round_;
+  if (under_way_ || last <= collected_at_) return Instant::never();
+  const std::size_t sessions = state_.marks().sessions.size();
+  const bool crowded = sessions >= kCrowdMin && sessions <= kCrowdMax;
+  return crowded ? next_round_.plus_ms(kRoundMs) : next_round_;
 }
 
 void Materialiser::collect(const Position& at, Instant now) {
@@ -41,6 +60,7 @@ void Materialiser::collect(const Position& at, Instant now) {
   changes_ = state_.collect_changes(at);
   collected_at_ = at.lsn;
   next_round_ = now.plus_ms(kRoundMs);
+  queued_ = state_.queued_count();
 }
 
 std::optional<TableChanges> Materialiser::take(Lsn committed) {

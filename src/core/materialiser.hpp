@@ -28,9 +28,12 @@ class Materialiser {
   [[nodiscard]] bool under_way() const { return under_way_; }
 
  private:
+  [[nodiscard]] bool has_backlog_grown() const;
+
   State& state_;
   Lsn collected_at_;
-  Instant next_round_;  // Not before, unless there is much to write.
+  Instant next_round_;        // Not before, unless there is much to write.
+  std::uint64_t queued_ = 0;  // Messages in all queues at the last round.
   std::optional<TableChanges> changes_;
   bool under_way_ = false;
 };

@@ -35,6 +35,19 @@ void queue(State& state, std::uint64_t sequence, std::size_t size) {
   state.apply(queued);
 }
 
+void open_more(State& state, std::uint32_t count) {
+  for (std::uint32_t i = 0; i < count; ++i) {
+    const SessionId id = state.free_session_id();
+    state.apply(SessionOpened{id, "device " + std::to_string(index(id)), "", 60, kStart, true});
+  }
+}
+
+void write_round(Materialiser& materialiser, Lsn lsn) {
+  materialiser.collect(at(lsn), kStart);
+  REQUIRE(materialiser.take(lsn).has_value());
+  materialiser.written();
+}
+
 }  // namespace
 
 TEST_CASE("where the log stands as the tables do there is nothing to write") {
@@ -55,9 +68,7 @@ TEST_CASE("a round follows a second after the one before began, if there is some
   State state;
   open(state);
   Materialiser materialiser(state, 0);
-  materialiser.collect(at(1), kStart);
-  REQUIRE(materialiser.take(1).has_value());
-  materialiser.written();
+  write_round(materialiser, 1);
   CHECK_FALSE(materialiser.due(1, kStart.plus_ms(5'000)));
   CHECK(materialiser.next_due(1).is_never());
   CHECK_FALSE(materialiser.due(2, kStart.plus_ms(999)));
@@ -69,10 +80,9 @@ TEST_CASE("what waits in queues is written early: from 16384 deliveries or 4 MB 
   State state;
   open(state);
   Materialiser materialiser(state, 0);
-  materialiser.collect(at(1), kStart);
-  REQUIRE(materialiser.take(1).has_value());
-  materialiser.written();
+  write_round(materialiser, 1);
   SUBCASE("deliveries") {
+    open_more(state, 600);  // With fewer sessions the growth would begin a round first.
     for (std::uint64_t i = 0; i < 16'383; ++i) queue(state, i, 1);
     CHECK_FALSE(materialiser.due(2, kStart));
     queue(state, 16'383, 1);
@@ -93,13 +103,54 @@ TEST_CASE("what waits in queues is written early: from 16384 deliveries or 4 MB 
   }
 }
 
+TEST_CASE("a backlog that grows is written in short rounds, and one that stays level is not") {
+  State state;
+  open(state);
+  Materialiser materialiser(state, 0);
+  write_round(materialiser, 1);
+  std::uint64_t sequence = 0;
+  while (sequence < 2'047) queue(state, sequence++, 1);
+  CHECK_FALSE(materialiser.due(2, kStart));
+  queue(state, sequence++, 1);
+  CHECK(materialiser.due(2, kStart));
+  write_round(materialiser, 2);
+  SUBCASE("the receiver takes as many as arrive") {
+    for (std::uint16_t id = 1; id <= 5'000; ++id) {
+      queue(state, sequence++, 1);
+      state.apply(Sent{kAnn, id});
+      state.apply(Acknowledged{kAnn, id});
+    }
+    REQUIRE(state.marks().waiting_deliveries == 2'048);
+    CHECK_FALSE(materialiser.due(3, kStart));
+  }
+  SUBCASE("each session that has changed makes the round larger by 32 messages") {
+    open_more(state, 99);
+    while (sequence < 2'048 + 3'199) queue(state, sequence++, 1);
+    CHECK_FALSE(materialiser.due(3, kStart));
+    queue(state, sequence++, 1);
+    CHECK(materialiser.due(3, kStart));
+  }
+}
+
+TEST_CASE("with 1000 to 8192 busy sessions a round follows after two seconds") {
+  State state;
+  Materialiser materialiser(state, 0);
+  write_round(materialiser, 1);
+  open_more(state, 999);
+  CHECK(materialiser.next_due(2) == kStart.plus_ms(1'000));
+  open_more(state, 1);
+  CHECK(materialiser.next_due(2) == kStart.plus_ms(2'000));
+  CHECK_FALSE(materialiser.due(2, kStart.plus_ms(1'999)));
+  CHECK(materialiser.due(2, kStart.plus_ms(2'000)));
+  open_more(state, 7'193);
+  CHECK(materialiser.next_due(2) == kStart.plus_ms(1'000));
+}
+
 TEST_CASE("what is in flight waits for the round of each second") {
   State state;
   open(state);
   Materialiser materialiser(state, 0);
-  materialiser.collect(at(1), kStart);
-  REQUIRE(materialiser.take(1).has_value());
-  materialiser.written();
+  write_round(materialiser, 1);
   for (std::uint16_t id = 1; id <= 20'000; ++id) {
     queue(state, id, 100);
     state.apply(Sent{kAnn, id});

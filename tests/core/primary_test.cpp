@@ -189,10 +189,10 @@ TEST_CASE("a round begins early when there is much to write, but one at a time")
       bare.send(1, message("t", std::string(size, 'p'), 1, static_cast<std::uint16_t>(i + 1)));
     bare.seal();
   };
-  SUBCASE("16384 deliveries that wait") {
-    publish(16'000, 1);
+  SUBCASE("2048 more deliveries that wait") {
+    publish(2'000, 1);
     CHECK_FALSE(bare.take_round());
-    publish(384, 1);
+    publish(48, 1);
   }
   SUBCASE("4 MB of bodies") {
     publish(3, 1'000'000);
