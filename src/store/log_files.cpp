@@ -27,6 +27,7 @@ constexpr std::string_view kFilePrefix = "records-";
 constexpr std::size_t kFileDigits = 20;  // Of the greatest lsn.
 constexpr std::uint64_t kMarkEveryBytes = 64U << 10U;
 constexpr std::size_t kPartsMax = 1'024;  // That one pwritev() takes.
+constexpr std::size_t kClosingMax = 4;    // Deleted files that are still open.
 constexpr mode_t kLogFileMode = 0600;
 constexpr std::size_t kZeroedBytes = 64U << 10U;  // Ahead of the end, at a time.
 constexpr std::size_t kSmallGroupBytes =
@@ -265,7 +266,19 @@ void LogFiles::trim(Lsn before) {
   sizes_.forget_before(before);
   first_lsn_ = before;
   publish(last_lsn());
-  for (const std::string& path : ended) ::unlink(path.c_str());
+  if (!ended.empty()) delete_files(ended);
+}
+
+// The kernel frees the pages and blocks of a file at its last close(). That takes milliseconds, so
+// another thread does it while commits continue. The names are removed at once, oldest first.
+void LogFiles::delete_files(const std::vector<std::string>& paths) {
+  std::vector<std::shared_ptr<const int>> open;
+  for (const std::string& path : paths) {
+    const int file = open.size() < kClosingMax ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC) : -1;
+    if (file >= 0) open.push_back(own(file));
+    ::unlink(path.c_str());
+  }
+  closing_ = std::async([files = std::move(open)]() mutable { files.clear(); });
 }
 
 // The newest file goes first: a crash on the way leaves a log without a hole.

@@ -11,6 +11,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -86,6 +87,7 @@ class LogFiles {
   void begin_file(Lsn first);
   void open_newest();
   void drop_newest();
+  void delete_files(const std::vector<std::string>& paths);
   void shorten_newest(Lsn from);
   void write_all(std::vector<iovec> parts, std::uint64_t offset);
   void zero_ahead(std::uint64_t end);
@@ -96,6 +98,7 @@ class LogFiles {
   std::string headers_;           // Of the records of one append().
   std::uint64_t zeroed_end_ = 0;  // Of the newest file: zeros follow its records up to here.
   LogSizes sizes_;
+  std::future<void> closing_;  // See delete_files().
 
   mutable std::mutex mutex_;           // Guards the next two.
   std::vector<File> files_;            // Oldest first.

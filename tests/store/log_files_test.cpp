@@ -3,6 +3,7 @@
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -90,6 +91,16 @@ bool says(const std::string& text, const std::string& words) {
   return text.find(words) != std::string::npos;
 }
 
+// Such a file still takes disk space.
+bool has_deleted_file_open(const std::string& folder) {
+  for (const auto& descriptor : fs::directory_iterator("/proc/self/fd")) {
+    std::error_code closed;
+    const std::string target = fs::read_symlink(descriptor.path(), closed);
+    if (target.starts_with(folder) && target.ends_with(" (deleted)")) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 TEST_CASE("a log goes on after a reopen, over many files") {
@@ -122,6 +133,9 @@ TEST_CASE("a trimmed log gives its disk space back, file by file, unless a copy 
   }
   log->trim(101);
   CHECK(files_of(folder.path()).size() < before * 2 / 3);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  while (has_deleted_file_open(folder.path()))
+    REQUIRE(std::chrono::steady_clock::now() < deadline);
   const auto again = opened(folder.path());
   CHECK(again->first_lsn() <= 101);
   CHECK(again->first_lsn() > 80);
