@@ -14,6 +14,7 @@ constexpr ByteView kMagic = "TMQR";
 constexpr std::size_t kGreetingHeadBytes = 6;  // Magic | u16 length.
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::size_t kIdBytesMax = 255;
+constexpr std::uint16_t kUntaggedSince = 8;  // Under TLS.
 // Stands in the place of the acceptor's proof if the dialler's was wrong, so that both logs say so.
 constexpr std::array<char, kSha256Size> kNoProof{};
 // A buffer that one huge frame has made larger is given back.
@@ -166,7 +167,7 @@ void Channel::send(const Frame& frame) {
   std::string length;
   Writer(length).u32(static_cast<std::uint32_t>(size));
   output_.replace(begin, kLengthBytes, length);
-  output_.append(view_of(sent_->next(ByteView(output_).substr(begin))));
+  if (sent_) output_.append(view_of(sent_->next(ByteView(output_).substr(begin))));
 }
 
 bool Channel::is_open() const {
@@ -199,7 +200,7 @@ Result<std::size_t> Channel::step_size(ByteView have) const {
   if (size > kFrameBytesMax)
     return failure("announces a frame of " + std::to_string(size) + " bytes, at most " +
                    std::to_string(kFrameBytesMax) + " are allowed");
-  return kLengthBytes + size + kTagBytes;
+  return kLengthBytes + size + (received_ ? kTagBytes : 0);
 }
 
 Result<void> Channel::take_step(ByteView step, const std::function<void(Frame&&)>& visit) {
@@ -244,21 +245,25 @@ Result<void> Channel::take_proof(ByteView step) {
     output_.append(proved ? proof_of(side_) : std::string(view_of(kNoProof)));
   if (!proved)
     return failure("does not know our secret: copy the same replication.secret_file to both nodes");
-  sent_.emplace(tags_of(side_));
-  received_.emplace(tags_of(other(side_)));
+  if (below_.empty() || version_ < kUntaggedSince) {
+    sent_.emplace(tags_of(side_));
+    received_.emplace(tags_of(other(side_)));
+  }
   phase_ = Phase::open;
   return {};
 }
 
 Result<void> Channel::take_frame(ByteView step, const std::function<void(Frame&&)>& visit) {
-  const std::string number = std::to_string(received_->number);
-  const ByteView frame = step.substr(0, step.size() - kTagBytes);
-  const auto tag = received_->next(frame);
-  if (!equal_in_constant_time(step.substr(frame.size()), view_of(tag)))
-    return failure("sent frame " + number +
-                   " with a wrong tag: it is damaged, out of order or forged");
+  const std::uint64_t number = frames_received_++;
+  const ByteView frame = step.substr(0, step.size() - (received_ ? kTagBytes : 0));
+  const auto refuse = [number](const std::string& why) {
+    return failure("sent frame " + std::to_string(number) + why);
+  };
+  if (received_ &&
+      !equal_in_constant_time(step.substr(frame.size()), view_of(received_->next(frame))))
+    return refuse(" with a wrong tag: it is damaged, out of order or forged");
   auto read = read_frame(frame.substr(kLengthBytes));
-  if (!read) return failure("sent frame " + number + " that is not valid: " + read.error().text);
+  if (!read) return refuse(" that is not valid: " + read.error().text);
   visit(std::move(*read));
   return {};
 }

@@ -23,7 +23,7 @@
 namespace tandemq {
 
 inline constexpr std::uint16_t kProtocolOldest = 1;
-inline constexpr std::uint16_t kProtocolNewest = 7;
+inline constexpr std::uint16_t kProtocolNewest = 8;
 inline constexpr std::size_t kNonceBytes = 32;
 inline constexpr std::size_t kHandshakeBytesMax = 1'024;  // Of one step, before the proof.
 
@@ -41,7 +41,8 @@ class Channel {
 
   Channel(Side side, Identity us);
   // Sets a secret of the connection below: the channel binding of TLS (RFC 9266). The proofs cover
-  // it, so a relay between two connections fails. Call it before the first receive().
+  // it, so a relay between two connections fails. TLS then protects the frames, and from version 8
+  // on they have no tag. Call it before the first receive().
   void bind(std::string below) { below_ = std::move(below); }
 
   // Appends what has to be sent now, and forgets it.
@@ -89,10 +90,11 @@ class Channel {
   std::string error_;
   std::string peer_;
   std::uint16_t version_ = 0;
-  std::string below_;      // See bind().
-  std::string greetings_;  // Ours; then both whole, the dialler's first.
-  std::optional<Tags> sent_;
+  std::string below_;         // See bind().
+  std::string greetings_;     // Ours; then both whole, the dialler's first.
+  std::optional<Tags> sent_;  // Both are empty if the frames have no tags.
   std::optional<Tags> received_;
+  std::uint64_t frames_received_ = 0;
   std::string input_;  // A step that is not whole yet.
   std::string output_;
 };
