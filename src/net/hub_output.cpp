@@ -10,7 +10,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kShareBytes = 8'192;    // Payloads from here on are referred to, not copied.
+constexpr std::size_t kShareBytes = 2'048;    // Payloads from here on are referred to, not copied.
 constexpr std::size_t kFlushBytes = 131'072;  // So much is sent without waiting for the turn's end.
 constexpr std::chrono::seconds kCloseMax{1};  // For a peer to take our last packet and to close.
 
@@ -74,7 +74,6 @@ void Hub::deliver(ClientSocket& socket, const Deliver& delivery, const MessageRe
 }
 
 void Hub::send_publish(ClientSocket& socket, mqtt::PublishParts& parts, const MessageRef& message) {
-  static_assert(kFastPayloadMax < kShareBytes, "the fast path has no message to refer to");
   if (socket.output_lost) return;
   const std::size_t size_before = socket.outbox.size();
   if (parts.qos == mqtt::QoS::at_most_once && size_before > limits_.outbox_bytes) {
@@ -92,7 +91,7 @@ void Hub::send_publish(ClientSocket& socket, mqtt::PublishParts& parts, const Me
     if (choice.known) parts.topic = {};  // [MQTT-3.3.2-12]
   }
   std::string& tail = socket.outbox.tail(pool_);
-  if (parts.payload.size() < kShareBytes) {
+  if (parts.payload.size() < kShareBytes || !message) {  // The fast path has no message.
     mqtt::encode_publish(parts, socket.inbox.version(), tail);
     socket.outbox.written();
   } else {
