@@ -72,7 +72,7 @@ CXXFLAGS := -std=c++20 $(FLAVOUR_FLAGS) -pthread -ffile-prefix-map=$(CURDIR)=. \
 CXXFLAGS += $(if $(filter g++ %-g++,$(COMPILER)),-Wno-restrict -Wno-dangling-reference)
 # In a large unit g++ soon stops inlining. Where each message passes, higher limits save 6 % of the
 # instructions. -O3 saves 2 %.
-MESSAGE_PATH := $(addsuffix %,$(addprefix src/,broker mqtt net session))
+MESSAGE_PATH := $(addsuffix %,$(addprefix src/,broker journal mqtt net session))
 INLINING := $(if $(filter release,$(FLAVOUR)),$(addprefix --param=,inline-unit-growth=200 \
               early-inlining-insns=14 max-inline-insns-auto=40 max-inline-insns-single=150))
 LDFLAGS := $(FLAVOUR_FLAGS) -pthread -Wl,--as-needed,-z,now

@@ -2,6 +2,8 @@
 
 #include "base/ensure.hpp"
 
+#include <algorithm>
+
 namespace tandemq {
 
 std::uint32_t Reader::u32() {
@@ -29,13 +31,16 @@ std::uint32_t Reader::long_variable_u32() {
   return 0;
 }
 
-std::uint64_t Reader::varint() {
+std::uint64_t Reader::long_varint() {
+  constexpr std::size_t kBytesMax = 10;  // The last one has room for one bit.
   std::uint64_t value = 0;
-  for (unsigned shift = 0; shift < 64; shift += 7) {
-    const std::uint64_t byte = u8();
-    if (shift == 63 && byte > 1) break;
-    value |= (byte & 0x7FU) << shift;
-    if ((byte & 0x80U) == 0) return ok_ ? value : 0;
+  for (std::size_t i = 0; i < std::min(rest_.size(), kBytesMax); ++i) {
+    const std::uint64_t byte = static_cast<std::uint8_t>(rest_[i]);
+    value |= (byte & 0x7FU) << (7 * i);
+    if (byte >= 0x80U) continue;
+    if (i + 1 == kBytesMax && byte > 1) break;
+    rest_.remove_prefix(i + 1);
+    return value;
   }
   fail();
   return 0;

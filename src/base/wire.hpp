@@ -24,7 +24,7 @@ class Reader {
   // 1 to 4 bytes of 7 bits, low first [MQTT-1.5.5-1]; a longer form than needed is an error.
   std::uint32_t variable_u32() { return is_short() ? take() : long_variable_u32(); }
   // 1 to 10 bytes of 7 bits, low first: LEB128, for our own formats.
-  std::uint64_t varint();
+  std::uint64_t varint() { return is_short() ? take() : long_varint(); }
   ByteView bytes(std::size_t size);
   ByteView u16_bytes();     // 2 bytes of length, then the bytes.
   ByteView varint_bytes();  // A varint of length, then the bytes.
@@ -40,6 +40,7 @@ class Reader {
   [[nodiscard]] bool is_short() const { return !rest_.empty() && (rest_.front() & 0x80) == 0; }
   std::uint8_t take();
   std::uint32_t long_variable_u32();
+  std::uint64_t long_varint();
 
   ByteView rest_;
   bool ok_ = true;

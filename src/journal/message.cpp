@@ -36,8 +36,8 @@ Message read_message(Reader& reader) {
   message.retain = (flags & kRetain) != 0;
   message.published_at = read_instant(reader);
   message.expires_at = read_instant(reader);
-  message.topic = reader.varint_bytes();
-  message.payload = reader.varint_bytes();
+  message.topic = std::string(reader.varint_bytes());
+  message.payload = std::string(reader.varint_bytes());
   message.forwarded = reader.varint_bytes();
   message.publisher = reader.varint_bytes();
   if ((flags & kVia) != 0) message.via = std::make_shared<const std::string>(reader.varint_bytes());

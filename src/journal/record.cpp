@@ -2,12 +2,14 @@
 
 #include "base/checksum.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
 constexpr std::size_t kChecksumSize = 8;
+constexpr std::uint64_t kMutationsExpectedMax = 16'384;  // A wrong count reserves no more.
 
 std::string at(Lsn lsn) {
   return "record " + std::to_string(lsn) + ": ";
@@ -73,6 +75,7 @@ Result<OpenedRecord> open_record(ByteView bytes) {
   Reader body(reader.bytes(reader.size() - kChecksumSize));
   const std::uint64_t count = body.varint();
   if (count > body.size()) body.fail();
+  record.mutations.reserve(std::min(count, kMutationsExpectedMax));
   for (std::uint64_t i = 0; body.ok() && i < count; ++i)
     record.mutations.push_back(read_mutation(body));
   if (!body.done()) return failure("mutations do not fit their frame");
