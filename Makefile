@@ -171,7 +171,7 @@ BENCH := $(if $(BENCH_SOURCES),$(P)/tandemq_bench)
 
 .PHONY: all help deps dev-deps run demo test check unit-tests monitoring-test model asan tsan sim \
         fuzz fuzzers e2e soak long bench format lint clang-tidy install install-sink-postgresql deb rpm \
-        repo docs console clean FORCE
+        repo docs console clean sanitizer-builds FORCE
 
 all: $(DAEMON) $(CTL) $(SINK)
 
@@ -306,7 +306,8 @@ demo: all
 # ---------------------------------------------------------------- test
 
 # Everything that CI runs in the release flavour. The steps do not run at the same time, because
-# they measure time and share two cores.
+# they measure time and share two cores. The end-to-end tests mostly wait, so CI compiles during
+# them, with MEANWHILE=sanitizer-builds.
 test:
 	@$(MAKE) dev-deps
 	@$(MAKE) all
@@ -314,7 +315,7 @@ test:
 	@$(MAKE) monitoring-test
 	@$(MAKE) build/model/checked
 	@$(MAKE) fuzz
-	@$(MAKE) e2e
+	@$(MAKE) e2e $(MEANWHILE)
 
 # The rules for this code base (tests/tidy_test.cpp) are unit tests like the others.
 check: unit-tests
@@ -329,6 +330,10 @@ unit-tests: $(UNIT_TESTS)
 
 asan tsan:
 	@$(MAKE) FLAVOUR=$@ unit-tests
+# Only with processor time that no other process wants.
+sanitizer-builds:
+	@chrt --idle 0 $(MAKE) FLAVOUR=asan build/asan/unit_tests
+	@chrt --idle 0 $(MAKE) FLAVOUR=tsan build/tsan/unit_tests
 
 # The alerts: their syntax, the story of each, and the job that fetches the metrics.
 PROMTOOL := build/prometheus/usr/bin/promtool
