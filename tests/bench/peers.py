@@ -3,6 +3,7 @@ CPU. It keeps everything in memory, tandemq writes to the disk. Used by `run`, w
 
 import contextlib
 import json
+import os
 import pathlib
 import statistics
 import subprocess
@@ -176,19 +177,25 @@ def backlogs(run, rounds, disk):
 
 
 def others(run, rounds, disk):
+    """On one core the threads that write tables take turns with the core thread. So the broker is
+    also measured where it may use the cores of the loads."""
     rows = []
     for what, arguments, budget in GROWING:
-        found = []
+        shared, single = [], []
         for _ in range(rounds):
             note(f"others, a backlog grows {what}")
-            # 100 in flight, as by default.
-            with run.Broker("tandemq", disk, ROOM[:2]) as broker, ThreadPoolExecutor() as pool:
-                growing = pool.submit(run.run_load, broker, f"{FILLING} {arguments}", 600)
-                found.append(run.run_load(broker, OTHERS, 4))
-                growing.result()
-        rows.append([what, *(f"{median(found, f'latency_{name}_us') / 1000:.1f}"
-                             for name in ("p50", "p99")), f"{budget}"])
-    head = ["others, 1,000 a second, while a backlog grows", "p50, ms", "p99, ms", "p99 wanted"]
+            for cpus, found in ((os.sched_getaffinity(0), shared), ({min(run.broker_cpus())}, single)):
+                # 100 in flight, as by default.
+                with run.Broker("tandemq", disk, ROOM[:2], cpus) as broker, \
+                        ThreadPoolExecutor() as pool:
+                    growing = pool.submit(run.run_load, broker, f"{FILLING} {arguments}", 600)
+                    found.append(run.run_load(broker, OTHERS, 4))
+                    growing.result()
+        figures = [median(shared, "latency_p50_us"), median(shared, "latency_p99_us"),
+                   median(single, "latency_p99_us")]
+        rows.append([what, *(f"{us / 1000:.1f}" for us in figures), f"{budget}"])
+    head = ["others, 1,000 a second, while a backlog grows", "p50, ms", "p99, ms",
+            "p99, broker on one core", "p99 wanted"]
     return "\n" + run.table(head, rows)
 
 

@@ -16,7 +16,7 @@ from tls_client import TlsClient, context  # noqa: E402
 
 CONNECTIONS = 500  # Of each kind and round.
 IDLE = 5_000
-IDLE_BUDGET_KB = 12
+IDLE_BUDGET_KB = 10
 RATIO_BUDGET = 0.5
 KEYS = {"ECDSA P-256": "ec", "RSA 2048": "rsa"}
 VERSIONS = {"1.2": ssl.TLSVersion.TLSv1_2, "1.3": ssl.TLSVersion.TLSv1_3}
