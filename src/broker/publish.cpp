@@ -205,10 +205,11 @@ void take_back(mqtt::Publish& packet, Message& message) {
 // Topic and payload of the packet are in the publication.
 void route_and_answer(Step& step, Connection& connection, mqtt::Publish& packet, CommitLevel level,
                       Publication& publication) {
-  count(step, connection, *publication.message, packet.packet_id);
+  if (!packet.retried) count(step, connection, *publication.message, packet.packet_id);
   const Routed routed = route(step, publication);
   if (routed == Routed::queue_full || routed == Routed::disk_full) {
     take_back(packet, *publication.message);
+    packet.retried = true;
     return refuse_or_block(step, connection, std::move(packet), routed);
   }
   // The code is optional (3.4.2.1, 3.5.2.1), and only PUBACK carries it.

@@ -97,20 +97,26 @@ void narrow(Step& step, const Publication& publication, Target& target) {
   target.subscription_ids = std::move(left.subscription_ids);
 }
 
-void drop_unreadable(Step& step, const Publication& publication) {
+// A receiver that must not get the message. Its drop is recorded once the message is accepted,
+// because one that waits for room is routed again.
+struct Excluded {
+  const Session* session = nullptr;
+  DropReason reason{};
+  bool audited = false;
+};
+
+void exclude_unreadable(Step& step, const Publication& publication,
+                        std::vector<Excluded>& excluded) {
   if (!step.context.policy.access->has_rules()) return;
   const Message& message = *publication.message;
   auto& targets = step.context.routing.targets.list();
-  MessageRef copy;  // The message itself gets its id and times later.
   for (Target& target : targets) narrow(step, publication, target);
   std::erase_if(targets, [&](const Target& target) {
     const Session& session = *target.session;
     if (!target.denied && (target.granted || is_granted(step.context, session, target.connection,
                                                         Action::receive, message.topic)))
       return false;
-    if (!target.denied) audit_receive_denied(step, session, message.topic);
-    if (!copy) copy = std::make_shared<Message>(message);
-    step.drop(DropReason::not_authorized, session.client_id, copy);
+    excluded.push_back({&session, DropReason::not_authorized, !target.denied});
     return true;
   });
 }
@@ -161,18 +167,23 @@ void split_by_identifier(Step& step, const Message& message) {
 }
 
 // [MQTT-3.1.2-24]. Decided before the message has an id: the log must not hold it for them.
-void drop_too_large(Step& step, const Publication& publication) {
-  const Message& message = *publication.message;
-  MessageRef copy;
+void exclude_too_large(Step& step, const Message& message, std::vector<Excluded>& excluded) {
   std::erase_if(step.context.routing.targets.list(), [&](const Target& target) {
     if (target.connection == nullptr ||
         fits(*target.connection, message, static_cast<mqtt::QoS>(target.qos),
              target.subscription_ids))
       return false;
-    if (!copy) copy = std::make_shared<Message>(message);
-    step.drop(DropReason::packet_too_large, target.session->client_id, copy);
+    excluded.push_back({target.session, DropReason::packet_too_large});
     return true;
   });
+}
+
+void record_drops(Step& step, const Message& message, const std::vector<Excluded>& excluded) {
+  const MessageRef copy = std::make_shared<Message>(message);  // The message gets its id later.
+  for (const Excluded& one : excluded) {
+    if (one.audited) audit_receive_denied(step, *one.session, message.topic);
+    step.drop(one.reason, one.session->client_id, copy);
+  }
 }
 
 // QoS 0 is queued for an absent client only if mqtt.queue_qos0 is set.
@@ -265,22 +276,18 @@ Routed route(Step& step, Publication& publication) {
     choose_targets(step, publication);
   }
   const std::vector<Target>& targets = step.context.routing.targets.list();
-  const std::size_t chosen = targets.size();
   Message& taken = *publication.message;
-  if (!is_known) drop_unreadable(step, publication);
+  std::vector<Excluded> excluded;
+  if (!is_known) exclude_unreadable(step, publication, excluded);
   const bool matched = !targets.empty();
   if (!is_known && publication.publisher != SessionId::none)
     step.context.telemetry.unmatched.note(taken.topic, matched);
-  if (step.context.telemetry.topic_meter.active(step.now))
-    step.context.telemetry.topic_meter.add(taken.topic, taken.payload.size(), targets.size(),
-                                           step.now);
-  drop_too_large(step, publication);
-  const bool is_complete = targets.size() == chosen;
   if (!is_known && step.context.routing.matches.direct.size() > 1) split_by_identifier(step, taken);
+  exclude_too_large(step, taken, excluded);
   if (publication.busy_publisher != nullptr)
     grant_route(step, *publication.busy_publisher, taken,
-                is_complete && (taken.qos != mqtt::QoS::at_most_once ||
-                                is_only_forwarded(step.context, taken)));
+                excluded.empty() && (taken.qos != mqtt::QoS::at_most_once ||
+                                     is_only_forwarded(step.context, taken)));
   const bool retains = taken.retain && !is_outdated(step, taken, publication.publisher);
   // Before mark_full(), which may drop messages to make room.
   if (step.context.backpressure.disk_low && publication.yields && needs_log(step, taken, retains))
@@ -291,6 +298,10 @@ Routed route(Step& step, Publication& publication) {
     if (policy == QueueFull::reject || policy == QueueFull::block) return Routed::queue_full;
   }
 
+  if (!excluded.empty()) record_drops(step, taken, excluded);
+  if (step.context.telemetry.topic_meter.active(step.now))
+    step.context.telemetry.topic_meter.add(taken.topic, taken.payload.size(), targets.size(),
+                                           step.now);
   const bool logged = needs_log(step, taken, retains);
   if (logged) taken.id = step.state.next_message_id();
   if (retains) outdate_retained(step, taken);

@@ -159,6 +159,7 @@ Arrival arrive(Step& step, const Connection& connection, const mqtt::Publish& pa
   const auto via = found == list.rend() ? std::nullopt : mqtt::read_via(found->value);
   if (!via) {
     Arrival arrival;
+    if (packet.retried) return arrival;  // Each attempt would look like another round of a ring.
     arrival.repeated = step.context.sites.loops.comes_back(content_of(packet.topic, packet.payload),
                                                            connection.session, step.now);
     if (!arrival.repeated) return arrival;

@@ -90,6 +90,20 @@ TEST_CASE("reject and block: the messages of a 3.1.1 publisher wait for room and
   }
 }
 
+TEST_CASE("block: a message is counted once, however often it is tried") {
+  Lab lab(full_at(1, QueueFull::block));
+  sleeper(lab);
+  lab.join(with(v5("small"), mqtt::PropertyId::maximum_packet_size, 40U)).subscribe("t", 0);
+  Client& publisher = lab.join(v5("p"));
+  publisher.publish("t", "1", 1);
+  publisher.send(message("t", std::string(60, 'x'), 1, 2));
+  CHECK(publisher.next().empty());
+  lab.join(v5("s", 1'000)).all();
+  CHECK(publisher.all() == Lines{"PUBACK #2"});
+  CHECK(lab.context().telemetry.counters.messages_received[1] == 2);
+  CHECK(lab.drops(DropReason::packet_too_large) == 1);
+}
+
 TEST_CASE("block: a publisher that has waited limits.block_max_ms is told 0x97 and closed") {
   Lab lab(full_at(1, QueueFull::block));
   sleeper(lab);

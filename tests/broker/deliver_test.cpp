@@ -86,6 +86,20 @@ TEST_CASE(
   CHECK(lab.drops(DropReason::packet_too_large) == 1);
 }
 
+TEST_CASE("the Maximum Packet Size applies to each copy of a message, with its own identifier") {
+  Lab lab;
+  Client& small = lab.join(with(v5("c"), PropertyId::maximum_packet_size, 40U));
+  small.subscribe({"t", mqtt::QoS::at_least_once}, 1);
+  small.subscribe({"+", mqtt::QoS::at_least_once}, 2);
+  Client& publisher = lab.join(v5("p"));
+  publisher.publish("t", std::string(30, 'x'), 1);  // Each copy has 40 bytes.
+  CHECK(small.all().size() == 2);
+  CHECK(lab.drops(DropReason::packet_too_large) == 0);
+  publisher.publish("t", std::string(31, 'x'), 1);
+  CHECK(small.all().empty());
+  CHECK(lab.drops(DropReason::packet_too_large) == 2);
+}
+
 TEST_CASE("a message that is too large for one client reaches the others that keep sessions") {
   Lab lab;
   const auto limited = [](std::string_view id) {

@@ -163,6 +163,29 @@ TEST_CASE("packet ids of a session that the other site has lost are free for the
   }
 }
 
+TEST_CASE("a message of a bridge that waits for room is not mistaken for a ring") {
+  Config config = quiet();
+  config.limits.max_queued_messages = 1;
+  config.limits.queue_full = QueueFull::block;
+  Lab lab(config);
+  Client& away = lab.join(v5("reader", 1'000));
+  away.subscribe("t", 1);
+  away.lose();
+  mqtt::Connect connect = v311("edge", false);
+  connect.bridge = true;
+  Client& edge = lab.join(std::move(connect));
+  join_bridge(lab, "next").subscribe("t", 1);
+  Client& device = lab.join(v5("device"));
+  device.publish("t", "on", 1);
+  edge.send(message("t", "on", 1, 1));
+  for (int attempt = 0; attempt < 500; ++attempt) {
+    lab.context().backpressure.room_made = true;  // As when any other queue shrinks.
+    device.publish("other", "x", 1);
+  }
+  CHECK(lab.drops(DropReason::ring) == 0);
+  CHECK(payloads(lab.join(v5("reader", 1'000))).size() == 2);
+}
+
 TEST_CASE("a ring without MQTT 5 is cut, and a problem names the bridge") {
   Lab lab;
   mqtt::Connect connect = v311("edge", false);

@@ -88,13 +88,13 @@ TEST_CASE("a PUBLISH of each version survives the way there and back") {
   for (const Version version : kBefore5) {
     check_sample({version, "30 0001 'a'", Publish{.topic = "a", .payload = {}, .properties = {}}});
     check_sample({version, "3D 0003 'a/b' 0010 'hello'",
-                  Publish{true, QoS::exactly_once, true, 16, false, "a/b", "hello", {}}});
+                  Publish{true, QoS::exactly_once, true, 16, false, false, "a/b", "hello", {}}});
   }
   check_sample({Version::v5, "32 0001 'a' FFFF 00 'x'",
-                Publish{false, QoS::at_least_once, false, 65535, false, "a", "x", {}}});
-  check_sample(
-      {Version::v5, "31 0000 03 23 0001 'x'",
-       Publish{false, QoS::at_most_once, true, 0, false, "", "x", with(Id::topic_alias, 1)}});
+                Publish{false, QoS::at_least_once, false, 65535, false, false, "a", "x", {}}});
+  check_sample({Version::v5, "31 0000 03 23 0001 'x'",
+                Publish{false, QoS::at_most_once, true, 0, false, false, "", "x",
+                        with(Id::topic_alias, 1)}});
 }
 
 TEST_CASE("a PUBLISH with a Remaining Length of more than one byte survives") {
