@@ -102,7 +102,9 @@ bool LogFileReader::skip_damage() {
     at += std::min(mark, part.size());
     Lsn first = 0;
     Lsn synced = 0;
-    if (mark < part.size() && read_group(at, first, synced) && first >= lsn_) {
+    // The search passes payloads, and one of them may be a part of another log.
+    if (mark < part.size() && read_group(at, first, synced) && first >= lsn_ && synced < first &&
+        first - lsn_ <= (at - at_) / kRecordHeaderBytes) {
       at_ = behind_ = at;
       lsn_ = first;
       return true;

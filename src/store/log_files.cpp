@@ -115,7 +115,8 @@ Result<Lsn> LogFiles::find_end() {
         *last >= first ||
         LogFileReader(path_of(first), 0, first, files_.back().size).has_header(first);
     if (is_begun) return last;
-    drop_newest();  // The power was lost before anything was in it.
+    // The power was lost before anything was in it.
+    options_.keeps_tail ? files_.pop_back() : drop_newest();
   }
   return 0;
 }
@@ -150,7 +151,7 @@ Result<Lsn> LogFiles::scan_newest() {
   while (!newest.marks.empty() && newest.marks.back().lsn >= end) newest.marks.pop_back();
   sizes_.forget_from(end);
   newest.size = std::max(size, kLogFileHeaderBytes);
-  if (::truncate(path.c_str(), static_cast<off_t>(newest.size)) != 0)
+  if (!options_.keeps_tail && ::truncate(path.c_str(), static_cast<off_t>(newest.size)) != 0)
     return failure(path + " cannot be written: " + std::strerror(errno));
   return end - 1;
 }

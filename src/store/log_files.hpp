@@ -33,6 +33,7 @@ class LogFiles {
     // Gets a sentence for each part that cannot be read and is skipped. Null: damage is an error.
     std::function<void(const std::string&)> skipped;
     std::uint64_t file_bytes = kFileBytes;
+    bool keeps_tail = false;  // For a check: open() changes no file. Nothing may be appended.
   };
   // Truncates a tail that a power loss left incomplete.
   static Result<std::unique_ptr<LogFiles>> open(Options options);

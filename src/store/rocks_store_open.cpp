@@ -113,7 +113,8 @@ Result<void> RocksStore::open_log() {
   if (is_old)  // The process ended while it was taken over.
     for (const auto& entry : fs::directory_iterator(options_.folder, error))
       if (LogFiles::is_file_of_log(entry.path())) fs::remove(entry.path(), error);
-  auto log = LogFiles::open({options_.folder, options_.skipped, options_.log_file_bytes});
+  auto log = LogFiles::open(
+      {options_.folder, options_.skipped, options_.log_file_bytes, !options_.may_rebuild});
   if (!log) return tl::unexpected(log.error());
   log_ = std::move(*log);
   if (is_old)

@@ -1,5 +1,6 @@
 #include "store/log_files.hpp"
 
+#include "store/log_file.hpp"
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
@@ -134,8 +135,7 @@ TEST_CASE("a trimmed log gives its disk space back, file by file, unless a copy 
   log->trim(101);
   CHECK(files_of(folder.path()).size() < before * 2 / 3);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (has_deleted_file_open(folder.path()))
-    REQUIRE(std::chrono::steady_clock::now() < deadline);
+  while (has_deleted_file_open(folder.path())) REQUIRE(std::chrono::steady_clock::now() < deadline);
   const auto again = opened(folder.path());
   CHECK(again->first_lsn() <= 101);
   CHECK(again->first_lsn() > 80);
@@ -235,6 +235,38 @@ TEST_CASE("a hole in what was not on the disk yet is the end of the log, and no 
   const auto log = opened(folder.path());
   CHECK(log->last_lsn() == 0);
   CHECK(content_of(*log).empty());
+}
+
+TEST_CASE("a payload with a part of another log does not turn a torn tail into damage") {
+  const TempFolder folder;
+  std::string payload;
+  put_group_header(payload, 90'000, 89'999);
+  put_record_header(payload, 90'000, "record");
+  payload += "record" + noise(5, 5'000);
+  {
+    const auto log = opened(folder.path());
+    write(*log, 1, 4);
+    log->append(std::vector{record_of(5, payload)});
+  }
+  const fs::path file = files_of(folder.path()).back();
+  fs::resize_file(file, fs::file_size(file) - 100);
+  CHECK(holds(*opened(folder.path()), 1, 4));
+}
+
+TEST_CASE("a check of a damaged log changes no file, so the next start still finds the damage") {
+  const TempFolder folder;
+  write(*opened(folder.path()), 1, 5);
+  const fs::path file = files_of(folder.path()).back();
+  const std::uintmax_t size = fs::file_size(file);
+  flip_byte(file, size - 1);    // Record 5. Its group says that record 4 was on the disk.
+  flip_byte(file, size - 250);  // Record 4.
+  std::vector<std::string> skipped;
+  LogFiles::Options options = options_of(folder.path(), &skipped);
+  options.keeps_tail = true;
+  CHECK(LogFiles::open(options).has_value());
+  CHECK(skipped.size() == 1);
+  CHECK(fs::file_size(file) == size);
+  CHECK_FALSE(LogFiles::open(options_of(folder.path())).has_value());
 }
 
 TEST_CASE("damage in what was on the disk is an error, and in repair skipped and told") {
