@@ -2,7 +2,8 @@
 // nonce, prove that they know the secret of the cluster, and from then on exchange frames, each
 // with a tag that covers its number: a damaged, truncated, replayed, reordered, forged or oversized
 // frame ends the connection and never becomes a Frame. README.md draws the bytes. It does not
-// encrypt (peer_link does, with TLS), and knows no socket, clock or randomness. Pure; one thread.
+// encrypt. peer_link does, with TLS, which then replaces the tags (see bind()). It knows no socket,
+// clock or randomness. Pure; one thread.
 //
 // Mutual challenge-response with HMAC-SHA256, as SCRAM (RFC 5802) and TLS-PSK have it: each side's
 // proof covers both greetings whole, so neither can be played back or reflected.

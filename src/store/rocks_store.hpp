@@ -35,7 +35,9 @@ struct RocksOptions {
   // rebuilt from its remains. Otherwise both are errors. Damaged files stay in place and would stop
   // a compaction, so copy the data into a new store.
   std::function<void(const std::string& sentence)> skipped;
-  bool may_rebuild = true;  // False: `skipped` is for reading; a damaged database is an error.
+  // False, for a check: `skipped` is for reading, a damaged database is an error, and the files of
+  // the log stay as they are.
+  bool may_rebuild = true;
   bool create_if_missing = true;
   std::uint64_t cache_bytes = 32ULL << 20;
   // Of a file of the log. The tables are written to files after twice as much.
