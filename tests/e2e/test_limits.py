@@ -67,25 +67,15 @@ def test_slow_receiver_qos0(daemon, version, threads):
 def test_slow_receiver_qos1(daemon, version):
     total, size = 3000, 10000  # More than the kernel's buffers hold.
     options = {"clean": False, **({"props": KEEP} if version == V5 else {})}
-
-    def queue_messages(name, connected):
-        """A broker with messages for a client that does not read, and its growth in MB."""
-        one = daemon("--limits.outbox_bytes=64K", "--limits.max_inflight=65535",
-                     "--limits.max_queued_messages=10000")
-        slow, sender = one.connected(version, name, **options), one.connected(version)
-        before_mb = memory_mb(one)
-        slow.subscribe(("t", 1))
-        if not connected:
-            slow.drop()
-        for n in range(total):
-            sender.publish("t", b"%08d" % n + b"x" * (size if n % 2 else 100), 1, 1 + n)
-        wait_for(lambda: not ctl_of(one).record("sessions", "show", name)["connected"])
-        slow.drop()
-        return one, memory_mb(one) - before_mb
-
-    one, growth_mb = queue_messages("slow", connected=True)
-    _, away_mb = queue_messages("away", connected=False)
-    assert growth_mb < away_mb + total * size / 2 / 1e6, "its packets wait in memory, too"
+    one = daemon("--limits.outbox_bytes=64K", "--limits.max_inflight=65535",
+                 "--limits.max_queued_messages=10000")
+    slow, sender = one.connected(version, "slow", **options), one.connected(version)
+    slow.subscribe(("t", 1))
+    for n in range(total):  # Large payloads are shared. Small ones are copied and fill the outbox.
+        sender.publish("t", b"%08d" % n + b"x" * (size if n % 2 else 1000), 1, 1 + n)
+    wait_for(lambda: not ctl_of(one).record("sessions", "show", "slow")["connected"])
+    wait_for(lambda: "reads too slowly" in one.text())
+    slow.drop()
     with one.connected(version, "slow", **options) as back:
         assert [int(back.take().payload[:8]) for _ in range(total)] == list(range(total))
     assert dropped(one) == {}

@@ -195,6 +195,20 @@ TEST_CASE("an outbox far beyond its bound is told once") {
   CHECK(loop.last<Closed>().why == "too slow");
 }
 
+TEST_CASE("large payloads that wait for a slow client are not copied into its outbox") {
+  LimitsConfig limits;
+  limits.outbox_bytes = 50'000;
+  Loopback loop(limits);
+  auto peer = loop.connect();
+  const ConnectionId id = loop.last<Opened>().connection;
+  constexpr std::size_t kCount = 3'000;  // 30 MB: copies would overflow the outbox.
+  const std::string payload(10'000, 'x');
+  for (std::size_t i = 0; i < kCount; ++i) loop.deliver(id, QoS::at_least_once, "t", payload);
+  REQUIRE(loop.run_until(
+      [&] { return peer->read() && peer->received.size() > kCount * payload.size(); }));
+  CHECK(loop.count<OutboxOverflowed>() == 0);
+}
+
 TEST_CASE("a client is not read while the broker forbids it") {
   Loopback loop;
   auto peer = loop.connect();
