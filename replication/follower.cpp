@@ -27,8 +27,8 @@ Result<void> Follower::apply(std::string&& bytes) {
     return failure(where + " is of a term that it cannot be of");
   for (const Mutation& mutation : record->mutations) {
     // A whole log has none; and a standby should not end because of it.
-    if (const std::string why = state_.objection_to(mutation); !why.empty())
-      return failure(where + " does not fit this State: " + why);
+    if (const std::string_view why = state_.objection_to(mutation); !why.empty())
+      return failure(where + " does not fit this State: " + std::string(why));
     state_.apply(mutation);
   }
   end_ = record->position;

@@ -132,11 +132,11 @@ class Recoverer {
 
   void apply(const std::string& where, const Mutation& mutation) {
     if (!result_.damage.empty()) {
-      if (std::string why = state_.objection_to(mutation); !why.empty()) {
+      if (const std::string_view why = state_.objection_to(mutation); !why.empty()) {
         std::string bytes;
         Writer writer(bytes);
         write_mutation(writer, mutation);
-        return add({where, std::move(why), std::move(bytes)});
+        return add({where, std::string(why), std::move(bytes)});
       }
     }
     state_.apply(mutation);

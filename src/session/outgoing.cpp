@@ -21,7 +21,10 @@ std::optional<std::size_t> Outgoing::find_inflight(std::uint16_t packet_id) cons
   if (packet_id == oldest) return 0;
   // Ids rise by one, so it stands as far behind the oldest as its id does, or before that place.
   const std::size_t likely = std::min(steps_between(oldest, packet_id), inflight_ - 1);
-  for (std::size_t i = likely + 1; i-- > 0;)
+  if (deliveries_[likely].packet_id == packet_id) return likely;
+  // A standby checks that each new id is free. That must not cost a scan of the window.
+  if (is_known_free(packet_id)) return std::nullopt;
+  for (std::size_t i = likely; i-- > 0;)
     if (deliveries_[i].packet_id == packet_id) return i;
   for (std::size_t i = likely + 1; i < inflight_; ++i)
     if (deliveries_[i].packet_id == packet_id) return i;
@@ -87,11 +90,14 @@ std::uint16_t Outgoing::free_packet_id() const {
   return id;
 }
 
+bool Outgoing::is_known_free(std::uint16_t id) const {
+  return steps_between(last_packet_id_, id) < steps_between(last_packet_id_, taken_ahead_);
+}
+
 void Outgoing::note_packet_id(std::uint16_t id) {
-  const bool was_ahead =
-      steps_between(last_packet_id_, id) < steps_between(last_packet_id_, taken_ahead_);
+  const bool was_free = is_known_free(id);
   last_packet_id_ = id;
-  if (was_ahead) return;
+  if (was_free) return;
   // Once a round of the circle, and at each id that an old delivery still has.
   taken_ahead_ = id;
   for (std::size_t i = 0; i < inflight_; ++i)

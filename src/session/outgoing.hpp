@@ -88,6 +88,7 @@ class Outgoing {
     std::uint64_t next = 0;               // The sequence from which it goes on.
   };
 
+  [[nodiscard]] bool is_known_free(std::uint16_t id) const;  // False: it may be in flight.
   void note_packet_id(std::uint16_t id);  // Of the delivery that comes into the window.
   void note_expiry(Instant at);           // Of the delivery that comes into the queue.
 

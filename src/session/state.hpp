@@ -102,7 +102,7 @@ class State {
   [[nodiscard]] std::vector<std::string> check() const;
   // The reason why the mutation cannot be applied; empty if it can. Every mutation of an intact log
   // can be applied. After a damaged record, some cannot.
-  [[nodiscard]] std::string objection_to(const Mutation& mutation) const;
+  [[nodiscard]] std::string_view objection_to(const Mutation& mutation) const;
 
   // ---- The tables.
   [[nodiscard]] const TableMarks& marks() const { return marks_; }

@@ -102,7 +102,7 @@ std::string_view objection(const State& state, const M& m) {
 
 }  // namespace
 
-std::string State::objection_to(const Mutation& mutation) const {
+std::string_view State::objection_to(const Mutation& mutation) const {
   const auto judge = [this](const auto& m) -> std::string_view {
     // Not next_message_id(): logs of earlier versions go on with the ids of the term before.
     if constexpr (std::is_same_v<std::decay_t<decltype(m)>, MessageStored>)
@@ -110,7 +110,7 @@ std::string State::objection_to(const Mutation& mutation) const {
     else
       return objection(*this, m);
   };
-  return std::string(std::visit(judge, mutation));
+  return std::visit(judge, mutation);
 }
 
 }  // namespace tandemq

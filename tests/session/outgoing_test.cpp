@@ -132,6 +132,29 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("exactly the ids in flight are found, also if an import chose them at random") {
+  std::mt19937 random(11);
+  const auto any_id = [&] {  // Few ids, on both sides of the wrap-around.
+    return static_cast<std::uint16_t>(1 + (UINT16_MAX - 20 + random() % 40) % UINT16_MAX);
+  };
+  for (int round = 0; round < 200; ++round) {
+    Outgoing outgoing;
+    std::set<std::uint16_t> taken;
+    for (int i = 0; i < 200; ++i) {
+      const std::uint16_t id = i % 3 == 2 ? outgoing.free_packet_id() : any_id();
+      const auto found = outgoing.find_inflight(id);
+      REQUIRE(found.has_value() == taken.contains(id));
+      if (found) {
+        REQUIRE(outgoing.remove(*found).packet_id == id);
+        taken.erase(id);
+      } else {
+        outgoing.add(delivery(outgoing, QoS::at_least_once, id));
+        taken.insert(id);
+      }
+    }
+  }
+}
+
 TEST_CASE("a window of all ids has none left") {
   Outgoing outgoing;
   for (std::uint32_t i = 1; i <= UINT16_MAX; ++i)

@@ -167,7 +167,7 @@ TEST_CASE("of a log that is whole there is no objection to anything") {
     RandomSteps steps(seed, false);
     for (int i = 0; i < 300; ++i) {
       for (const Mutation& mutation : steps.next(state)) {
-        const std::string objection = state.objection_to(mutation);
+        const std::string_view objection = state.objection_to(mutation);
         CHECK_MESSAGE(objection.empty(), objection);
         state.apply(mutation);
       }
