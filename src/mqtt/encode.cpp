@@ -170,6 +170,11 @@ void encode(const Packet& packet, Version version, std::string& out) {
 }
 
 void encode_ack(const Ack& packet, Version version, std::string& out) {
+  if (packet.reason == ReasonCode::success && packet.properties.empty()) {  // Nearly all of them.
+    constexpr std::uint32_t kRemainingLength = 2;
+    const std::uint32_t first = first_byte(packet.type, 0);
+    return Writer(out).u32(first << 24U | kRemainingLength << 16U | packet.packet_id);
+  }
   const std::size_t start = begin_packet(first_byte(packet.type, 0), out);
   Encoder to{.writer = Writer(out), .version = version};
   write_body(to, packet);

@@ -83,10 +83,12 @@ TEST_CASE("an acknowledgement has the same bytes with and without a Packet aroun
        {PacketType::puback, PacketType::pubrec, PacketType::pubrel, PacketType::pubcomp}) {
     for (const Version version : {Version::v31, Version::v311, Version::v5}) {
       for (const Properties& properties : {Properties{}, long_reason}) {
-        const Ack ack{type, 7, ReasonCode::unspecified_error, properties};
-        std::string out;
-        encode_ack(ack, version, out);
-        CHECK(out == encoded(ack, version));
+        for (const ReasonCode reason : {ReasonCode::success, ReasonCode::unspecified_error}) {
+          const Ack ack{type, 0xFE07, reason, properties};
+          std::string out;
+          encode_ack(ack, version, out);
+          CHECK(out == encoded(ack, version));
+        }
       }
     }
   }
