@@ -1,10 +1,10 @@
 #include "control/ask.hpp"
 #include "control/commands.hpp"
+#include "core/semaphore.hpp"
 #include "recovery/reports.hpp"
 
 #include <chrono>
 #include <memory>
-#include <semaphore>
 #include <thread>
 #include <utility>
 
@@ -80,7 +80,7 @@ class BackupRun {
     news_.put({std::move(row), true});
   }
 
-  std::counting_semaphore<> wake_{0};
+  Semaphore wake_;
   Mailbox<News> news_;
   std::thread thread_;
 };

@@ -6,12 +6,12 @@
 #include "base/mailbox.hpp"
 #include "base/time.hpp"
 #include "broker/trace.hpp"
+#include "core/semaphore.hpp"
 #include "journal/message.hpp"
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <semaphore>
 #include <string>
 #include <variant>
 #include <vector>
@@ -53,7 +53,7 @@ class StreamBuffer {
   Taken take(int wait_ms);  // Waits until there is an item, or for the timeout.
 
  private:
-  std::counting_semaphore<> wake_{0};
+  Semaphore wake_;
   Mailbox<StreamItem> items_;
   std::atomic<std::size_t> waiting_count_{0};
   std::atomic<std::size_t> waiting_bytes_{0};

@@ -30,6 +30,9 @@ class Semaphore {
       if (errno != EINTR) return false;
     return true;
   }
+  bool try_acquire_for(std::chrono::milliseconds time) {
+    return try_acquire_until(std::chrono::steady_clock::now() + time);
+  }
 
  private:
   sem_t count_{};
