@@ -25,6 +25,16 @@ constexpr std::size_t kReadSize = 4'096;
 constexpr char kHandshake = 0x16;  // The type of the first record (RFC 8446, section 5.1).
 constexpr std::string_view kHeadEnd = "\r\n\r\n";
 
+// socat and `nc -N` shut down their output after the request, and then read the answer. A unix
+// socket reports a full close as POLLHUP. With TCP both look the same.
+bool is_half_closed_unix(int socket) {
+  int domain = 0;
+  socklen_t size = sizeof domain;
+  pollfd hangup{socket, 0, 0};
+  return getsockopt(socket, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX &&
+         poll(&hangup, 1, 0) == 0;
+}
+
 }  // namespace
 
 void HttpConnection::Free::operator()(SSL* connection) const {
@@ -169,7 +179,8 @@ bool HttpConnection::has_left() const {
   char byte = 0;
   if (!tls_) {
     const ssize_t count = recv(socket_, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-    return count == 0 || (count < 0 && errno != EAGAIN && errno != EINTR);
+    if (count == 0) return !is_half_closed_unix(socket_);
+    return count < 0 && errno != EAGAIN && errno != EINTR;
   }
   ERR_clear_error();
   const int count = SSL_peek(tls_.get(), &byte, 1);

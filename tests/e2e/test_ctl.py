@@ -4,6 +4,7 @@ import base64
 import json
 import os
 import select
+import socket
 import stat
 import subprocess
 import time
@@ -90,6 +91,17 @@ def test_the_status_counts_what_is_there(started):
 def test_only_owner_and_group_may_use_the_socket(started):
     one, _ = started
     assert stat.S_IMODE(os.stat(one.folder / "admin.sock").st_mode) == 0o660
+
+
+def test_a_script_that_shuts_down_its_output_gets_the_whole_list(started):
+    one, _ = started
+    with one.connected(5, "press-7"), socket.socket(socket.AF_UNIX) as script:
+        script.settimeout(TIMEOUT_S)
+        script.connect(str(one.folder / "admin.sock"))
+        script.sendall(b"POST /v1/clients/list HTTP/1.1\r\nContent-Length: 0\r\n\r\n")
+        script.shutdown(socket.SHUT_WR)  # As socat does at the end of its input.
+        answer = script.makefile("rb").read()
+    assert b"press-7" in answer and answer.endswith(b"\r\n0\r\n\r\n")
 
 
 def test_wrong_usage_and_no_broker_are_exit_code_2(started, tmp_path):
