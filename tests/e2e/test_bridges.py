@@ -88,7 +88,7 @@ def test_nothing_is_lost_when_either_side_dies(pair, tmp_path):
         sites.close()
 
 
-def test_what_waits_for_a_site_that_is_away_stops_nobody(daemon, tmp_path):
+def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
     port = free_port()
     file = write(tmp_path / "b.conf", port, "a out 1")
     one = daemon(f"--bridge.file={file}", "--limits.queue_full=block",

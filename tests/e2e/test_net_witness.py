@@ -121,7 +121,7 @@ def test_row_12_a_witness_that_has_lost_its_data_is_told_anew_by_command(witness
     assert pair.primary is a
 
 
-def test_row_13_a_witness_that_stalls_for_two_seconds_stops_nobody(witnessed):
+def test_row_13_a_witness_that_stalls_for_two_seconds_stops_no_client(witnessed):
     pair = witnessed()
     a = pair.primary
     with watched(pair):
