@@ -25,16 +25,6 @@ constexpr std::size_t kReadSize = 4'096;
 constexpr char kHandshake = 0x16;  // The type of the first record (RFC 8446, section 5.1).
 constexpr std::string_view kHeadEnd = "\r\n\r\n";
 
-// socat and `nc -N` shut down their output after the request, and then read the answer. A unix
-// socket reports a full close as POLLHUP. With TCP both look the same.
-bool is_half_closed_unix(int socket) {
-  int domain = 0;
-  socklen_t size = sizeof domain;
-  pollfd hangup{socket, 0, 0};
-  return getsockopt(socket, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX &&
-         poll(&hangup, 1, 0) == 0;
-}
-
 }  // namespace
 
 void HttpConnection::Free::operator()(SSL* connection) const {
@@ -174,17 +164,14 @@ bool HttpConnection::is_writable() const {
   return !has_left() && await(POLLOUT);
 }
 
-// A client that reads an answer sends nothing more, but may disconnect.
+// socat and `nc -N` shut down their output after the request, and then read the answer. A unix
+// socket reports a full close as POLLHUP. With TCP both look the same, and count as a disconnect.
 bool HttpConnection::has_left() const {
-  char byte = 0;
-  if (!tls_) {
-    const ssize_t count = recv(socket_, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-    if (count == 0) return !is_half_closed_unix(socket_);
-    return count < 0 && errno != EAGAIN && errno != EINTR;
-  }
-  ERR_clear_error();
-  const int count = SSL_peek(tls_.get(), &byte, 1);
-  return count <= 0 && wanted_by_tls(count) == 0;
+  int domain = 0;
+  socklen_t size = sizeof domain;
+  getsockopt(socket_, SOL_SOCKET, SO_DOMAIN, &domain, &size);
+  pollfd closed{socket_, static_cast<short>(domain == AF_UNIX ? POLLHUP : POLLRDHUP), 0};
+  return poll(&closed, 1, 0) > 0;
 }
 
 void HttpConnection::get_remote_ip_and_port(std::string& ip, int& port) const {

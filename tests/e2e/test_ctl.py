@@ -104,6 +104,19 @@ def test_a_script_that_shuts_down_its_output_gets_the_whole_list(started):
     assert b"press-7" in answer and answer.endswith(b"\r\n0\r\n\r\n")
 
 
+def test_a_stream_ends_when_its_script_leaves_with_a_stray_newline(started):
+    one, ctl = started
+    body = b'{"filter": ["quiet"]}'
+    with socket.socket(socket.AF_UNIX) as script:
+        script.settimeout(TIMEOUT_S)
+        script.connect(str(one.folder / "admin.sock"))
+        script.sendall(b"POST /v1/subscribe HTTP/1.1\r\nContent-Length: %d\r\n\r\n" % len(body) + body)
+        assert b" 200 " in script.recv(4096)
+        wait_for(lambda: ctl.record("status")["subscriptions"] == 1)
+        script.sendall(b"\r\n")
+    wait_for(lambda: ctl.record("status")["subscriptions"] == 0)
+
+
 def test_wrong_usage_and_no_broker_are_exit_code_2(started, tmp_path):
     _, ctl = started
     assert "Unknown command 'dance'" in ctl.refused("dance", code=2)
