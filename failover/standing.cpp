@@ -33,6 +33,11 @@ bool peer_has_begun(const Standing& standing) {
          !is_ahead(standing.end, *standing.peer_end);
 }
 
+// The peer has called as the primary of a term that this node has not followed yet.
+bool peer_has_led_since(const Standing& standing) {
+  return !standing.peer_end && standing.term_seen < standing.peer_term && !is_empty(standing);
+}
+
 }  // namespace
 
 bool is_ahead(const Position& one, const Position& other) {
@@ -44,7 +49,7 @@ Objection promotion_blocker(const Standing& standing) {
   if (!standing.can_serve) return Objection::cannot_serve;
   if (!standing.whole) return Objection::not_whole;
   if (standing.restored) return Objection::restored;
-  if (standing.outdated) return Objection::outdated;
+  if (standing.outdated || peer_has_led_since(standing)) return Objection::outdated;
   if (peer_has_more(standing) || peer_has_begun(standing)) return Objection::peer_has_more;
   if (standing.peer_returns) return Objection::peer_returns;
   if (standing.in_sync || standing.peer_end || led_alone(standing)) return Objection::none;
@@ -60,6 +65,7 @@ Objection establish_blocker(const Standing& standing) {
 
 bool leads_again(const Standing& standing) {
   if (is_empty(standing) || standing.restored || !standing.can_serve) return false;
+  if (peer_has_led_since(standing)) return false;
   // All that it had is here, and the end of its log too; it will not lead again.
   if (standing.peer_yields && standing.whole && !standing.outdated) return true;
   if (standing.was == NodeState::Role::standby) return false;

@@ -21,8 +21,8 @@ struct Standing {
   bool in_sync = false;   // The last primary has said so last.
   Term term_seen;
   Position end;                      // Of its log.
-  std::optional<Position> peer_end;  // Of a peer that has said that it does not lead,
-  Term peer_term;                    // and the highest term that it has seen.
+  std::optional<Position> peer_end;  // Of a peer that has said that it does not lead.
+  Term peer_term;                    // The highest term that the peer has seen, or leads in.
   bool peer_yields = false;          // It led with this node in sync, has less data, and knows it.
   bool peer_returns = false;  // It led with this node in sync, and may lead again at any moment.
 };

@@ -17,15 +17,15 @@ constexpr std::uint64_t kUs = 7;
 // A standby in sync, with a primary that has just sent something.
 class Node {
  public:
-  explicit Node(Was was = Was::standby)
+  explicit Node(Was was = Was::standby, bool follows = true)
       : file(state_of(was), [this](const NodeState&) {
           return disk_full ? Result<void>(failure("no space left")) : Result<void>();
         }) {
     view.now = Instant{1'000'000};
     view.end = view.standby.end = {kTerm, 100, 0};
-    view.standby.in_sync = true;
+    view.standby.in_sync = follows;
     view.standby.heard_at = view.now;
-    view.has_link = true;
+    view.has_link = follows;
     controller.look();
     controller.look();
   }
@@ -132,6 +132,23 @@ TEST_CASE("a node says that it led last only until it follows another one") {
   const Hello hello = node.controller.greet("a");
   CHECK_FALSE(hello.led_paired);
   CHECK(hello.term_seen == Term{4, 1});
+}
+
+// After `promote --force` on the peer, its call can arrive before the answer to this node's call.
+TEST_CASE("a node that led alone does not lead again if a primary of a newer term calls") {
+  const auto role_after_call = [](Term term, Objection objection) {
+    Node node(Was::solo, false);
+    Hello hello;
+    hello.is_primary = true;
+    hello.term_seen = term;
+    hello.end = {term, 90, 0};
+    CHECK(node.controller.take_call("a", hello).has_value());
+    node.controller.unreachable(true);  // The loss of that primary changes nothing.
+    CHECK(node.controller.objection() == objection);
+    return node.role();
+  };
+  CHECK(role_after_call(Term{1'002, 1}, Objection::outdated) == Role::reconciling);
+  CHECK(role_after_call(Term{2, 1}, Objection::none) == Role::promoting);
 }
 
 TEST_CASE("a peer that calls and does not lead gets to know how far the log here goes") {
