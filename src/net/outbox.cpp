@@ -119,4 +119,8 @@ std::size_t Outbox::owned_size() const {
   return pending_ == nullptr ? 0 : pending_->bytes.size() - pending_->bytes_sent;
 }
 
+std::size_t Outbox::shared_count() const {
+  return pending_ == nullptr ? 0 : pending_->shared.size() - pending_->shared_count;
+}
+
 }  // namespace tandemq

@@ -65,6 +65,7 @@ class Outbox {
   // Without the payloads that are only referred to: they are in memory anyway until they are
   // acknowledged.
   [[nodiscard]] std::size_t owned_size() const;
+  [[nodiscard]] std::size_t shared_count() const;  // Payloads that are not sent completely.
 
  private:
   std::unique_ptr<PendingOutput> pending_;

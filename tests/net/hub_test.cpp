@@ -209,6 +209,28 @@ TEST_CASE("large payloads that wait for a slow client are not copied into its ou
   CHECK(loop.count<OutboxOverflowed>() == 0);
 }
 
+TEST_CASE("a client is read while one window of large payloads waits for it, but not with more") {
+  LimitsConfig limits;
+  limits.outbox_bytes = 50'000;
+  Loopback loop(limits);
+  auto peer = loop.connect();
+  const ConnectionId id = loop.last<Opened>().connection;
+  const auto deliver_window = [&] {  // 40 MB: more than the kernel's buffers hold.
+    const std::string payload(400'000, 'x');
+    for (int i = 0; i < limits.max_inflight; ++i)
+      loop.deliver(id, QoS::at_least_once, "t", payload);
+  };
+  deliver_window();
+  peer->send(encoded(mqtt::Ping{}));
+  REQUIRE(loop.run_until([&] { return loop.count<Received>() == 1; }));
+  deliver_window();
+  peer->send(encoded(mqtt::Ping{}));
+  auto other = loop.connect();
+  other->send(encoded(mqtt::Ping{}));
+  REQUIRE(loop.run_until([&] { return loop.last<Received>().connection != id; }));
+  CHECK(loop.count<Received>() == 2);
+}
+
 TEST_CASE("a client is not read while the broker forbids it") {
   Loopback loop;
   auto peer = loop.connect();

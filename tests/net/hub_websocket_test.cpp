@@ -246,14 +246,12 @@ TEST_CASE("pings of a client that reads nothing fill no memory") {
   std::string flood;
   for (int i = 0; i < 100; ++i) flood += client_frame(kFin | kPing, std::string(125, 'p'));
   const std::uint64_t before = loop.hub.counters().bytes_received;
-  // Over its bound it is not read from at all: what it sends stays in the kernel.
-  peer->send(flood);
-  loop.put_out(id, ping_answer());
-  auto other = call(loop);  // Whose word comes later, and is heard.
-  other->send("GET");
-  REQUIRE(loop.run_until([&] { return loop.hub.counters().bytes_received >= before + 3; }));
-  CHECK(loop.hub.counters().bytes_received == before + 3);
-  // Then all of it is read, and one pong is behind it.
+  // The pings are read one after the other while the payload waits. Only the last one is answered.
+  for (std::size_t round = 1; round <= 5; ++round) {
+    peer->send(flood);
+    REQUIRE(loop.run_until(
+        [&] { return loop.hub.counters().bytes_received == before + round * flood.size(); }));
+  }
   std::vector<ServerFrame> frames;
   REQUIRE(loop.run_until([&] {
     const bool open = peer->read();
@@ -261,10 +259,9 @@ TEST_CASE("pings of a client that reads nothing fill no memory") {
       frames.push_back(std::move(frame));
     return open && !frames.empty() && frames.back().first == 0x8A;
   }));
-  CHECK(loop.hub.counters().bytes_received == before + 3 + flood.size());
   std::size_t pongs = 0;
   for (const ServerFrame& frame : frames) pongs += frame.first == 0x8A ? 1 : 0;
-  CHECK(pongs <= 2);
+  CHECK(pongs == 1);
 }
 
 TEST_CASE("WebSocket over TLS is WebSocket, with the user of the certificate") {
