@@ -96,11 +96,17 @@ DropReason obstacle(const Step& step, const Connection& connection, const Delive
   return DropReason::count;
 }
 
+// Whether there is something to send or to send again, and room for it.
+bool can_send_next(const Step& step, const Connection& connection, const Outgoing& outgoing) {
+  return connection.resent < outgoing.size() && connection.outstanding < window(connection) &&
+         !would_fill_outbox(step.context, connection, outgoing[connection.resent]);
+}
+
 // [MQTT-4.4.0-1]: what an earlier connection left in flight, in its order, with its packet ids.
 void resend(Step& step, Connection& connection, Page& page) {
   const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
   while (page.has_room() && connection.resent < outgoing.inflight_count() &&
-         connection.outstanding < window(connection)) {
+         can_send_next(step, connection, outgoing)) {
     const Delivery& delivery = outgoing[connection.resent];
     if (waits_for_body(delivery)) return;
     page.add(delivery);
@@ -165,17 +171,15 @@ std::size_t send_page(Step& step, Connection& connection) {
   resend(step, connection, page);
   const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
   if (outgoing.queued_count() > 0) step.context.backpressure.room_made = true;
-  while (page.has_room() && outgoing.queued_count() > 0 &&
-         connection.outstanding < window(connection) &&
-         connection.resent == outgoing.inflight_count()) {
+  while (page.has_room() && connection.resent == outgoing.inflight_count() &&
+         can_send_next(step, connection, outgoing)) {
     const Delivery& next = outgoing[connection.resent];
     if (waits_for_body(next) && !next.expired_at(step.now)) break;
     page.add(next);
     send_next(step, connection);
   }
-  fetch_ahead(step, connection, connection.outstanding < window(connection));
-  const bool goes_on =
-      connection.resent < outgoing.size() && connection.outstanding < window(connection);
+  const bool goes_on = can_send_next(step, connection, outgoing);
+  fetch_ahead(step, connection, goes_on);
   if (goes_on && !page.has_room()) {
     connection.sending = true;
     step.context.ongoing.sending.push_back(connection.id);
@@ -195,6 +199,12 @@ std::uint32_t inflight_max(const Connection& connection) {
   const std::uint32_t max = std::min<std::uint32_t>(connection.limits->max_inflight, kMost);
   if (connection.sink) return std::max(max, kSinkMin);
   return connection.bridge && !connection.is_v5() ? std::min(max, kMosquittoMax) : max;
+}
+
+bool would_fill_outbox(const BrokerContext& context, const Connection& connection,
+                       const Delivery& next) {
+  if (connection.outstanding < kPageMessages || next.phase == DeliveryPhase::released) return false;
+  return connection.outstanding * next.size() >= context.policy.config.limits.outbox_bytes;
 }
 
 std::uint16_t receive_maximum(const Connection& connection) {

@@ -34,6 +34,12 @@ void continue_sending(Step& step);
 // gets as many as it asks for, up to 1,000.
 std::uint32_t inflight_max(const Connection& connection);
 
+// Whether a backlog must wait for acknowledgements although the window has room. Sent at once, a
+// large window would overflow the outbox, and the client would be disconnected at each return. The
+// messages in flight are taken to be as large as `next`. The first 100 never wait.
+bool would_fill_outbox(const BrokerContext& context, const Connection& connection,
+                       const Delivery& next);
+
 // limits.receive_maximum, and at least 1,000 for a bridge: it carries the messages of a whole site.
 std::uint16_t receive_maximum(const Connection& connection);
 

@@ -169,8 +169,8 @@ Present present_of(const BrokerContext& context, const std::string& client_id,
     if (problem.subject == Problems::cut(client_id)) present.problems.push_back(problem);
   if (session == nullptr) return present;
 
-  if (const Connection* connection = context.clients.connections.of(session->id))
-    present.inflight_max = inflight_max(*connection);
+  const Connection* const connection = context.clients.connections.of(session->id);
+  if (connection != nullptr) present.inflight_max = inflight_max(*connection);
   present.shared = shared_with(context.state, *session);
   present.stopped = stopped_topics(context, *session, topic);
   present.session = inspect_session(context, client_id);
@@ -180,10 +180,12 @@ Present present_of(const BrokerContext& context, const std::string& client_id,
   if (session->outgoing.queued_count() > 0) {
     present.oldest = peek_queue(*session, inflight, 1).front();
     present.oldest_on_disk = session->outgoing[inflight].on_disk();
+    present.oldest_fills_outbox =
+        connection != nullptr &&
+        would_fill_outbox(context, *connection, session->outgoing[inflight]);
   }
   QueueReport queue = inspect_queue(context, *session, now);
   if (queue.percent >= QueueLevels::kPercent.front()) present.queue = std::move(queue);
-  const Connection* connection = context.clients.connections.of(session->id);
   if (!topic.empty())
     present.may_receive = is_granted(context, *session, connection, Action::receive, topic);
   if (connection != nullptr) {

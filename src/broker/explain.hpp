@@ -39,6 +39,7 @@ struct Present {
   std::vector<DeliveryReport> inflight;  // The oldest.
   std::optional<DeliveryReport> oldest;  // That waits.
   bool oldest_on_disk = false;
+  bool oldest_fills_outbox = false;
   std::uint32_t receive_maximum = 0;  // Of the connection.
   std::uint32_t inflight_max = 0;     // limits.max_inflight
   std::uint32_t outstanding = 0;      // In flight on this connection.

@@ -136,6 +136,9 @@ std::string why_it_waits(const Present& present, ShowTime show) {
     return count_of(present.outstanding, "message") + are(present.outstanding) + " in flight and " +
            limit + std::to_string(window);
   }
+  if (present.oldest_fills_outbox)
+    return count_of(present.outstanding, "message") +
+           " are in flight, and more would exceed limits.outbox_bytes";
   if (present.oldest_on_disk) return "it is on disk, being read";
   return "it is about to be sent";
 }

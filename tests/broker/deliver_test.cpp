@@ -249,6 +249,35 @@ TEST_CASE("a large window is sent in pages, others' messages in between") {
   }
 }
 
+TEST_CASE("a backlog is sent, and sent again, only as far as it fits into the outbox") {
+  Config config = quiet();
+  config.limits.max_inflight = 2'000;
+  config.limits.outbox_bytes = 150'000;
+  struct Case {
+    bool was_in_flight;
+    std::size_t size;
+    std::size_t sent;
+  };
+  for (const Case one : {Case{false, 1'000, 150}, {true, 1'000, 150}, {false, 10'000, 100}}) {
+    Lab lab(config);
+    Client& first = lab.join(v5("c", 100));
+    first.subscribe("t", 1);
+    if (!one.was_in_flight) first.lose();
+    Client& publisher = lab.join(v5("p"));
+    const std::string payload(one.size - 1, 'x');  // The topic counts, too.
+    lab.batch([&] {
+      for (int i = 0; i < 300; ++i) publisher.send(message("t", payload, 1, 1));
+    });
+    if (one.was_in_flight) first.lose();
+    Client& client = lab.join(v5("c", 100));
+    lab.advance_ms(0);
+    const std::vector<mqtt::Packet> got = client.drain();
+    REQUIRE(got.size() == one.sent);
+    client.acknowledge(std::get<mqtt::Publish>(got.front()));
+    CHECK(client.drain().size() == 1);
+  }
+}
+
 TEST_CASE("what comes while a large window is sent stays behind it, and acknowledgements count") {
   Config config = quiet();
   config.limits.max_inflight = 500;

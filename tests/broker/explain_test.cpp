@@ -160,6 +160,21 @@ TEST_CASE("a window that its listener makes smaller is told as it is there") {
       "limits.max_inflight is 1."));
 }
 
+TEST_CASE("a backlog that waits for room in the outbox is explained by that limit") {
+  Config config = quiet();
+  config.limits.max_inflight = 2'000;
+  config.limits.outbox_bytes = 4'096;
+  Lab lab(config);
+  lab.join(v5("c", 100)).subscribe("t", 1);
+  lab.join(v5("c", 100)).lose();
+  Client& publisher = lab.join(v5("p"));
+  for (int i = 0; i < 101; ++i) publisher.publish("t", std::string(100, 'x'), 1);
+  lab.join(v5("c", 100));
+  CHECK(explain(lab, "c").says(
+      "1 message waits, the oldest since T+0, topic 't': 100 messages are in flight, and more "
+      "would exceed limits.outbox_bytes."));
+}
+
 TEST_CASE("a topic that the ACL denies is said to be denied, and what it has cost") {
   Policy policy{Anonymous::everywhere, {}, {}};
   policy.acl = std::make_shared<const Acl>(*Acl::parse("topic readwrite a/#\ntopic write #\n"));

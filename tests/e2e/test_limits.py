@@ -78,7 +78,19 @@ def test_slow_receiver_qos1(daemon, version):
     slow.drop()
     with one.connected(version, "slow", **options) as back:
         assert [int(back.take().payload[:8]) for _ in range(total)] == list(range(total))
+        back.ping()  # The backlog has not overflowed its outbox again.
     assert dropped(one) == {}
+
+
+@rule("acknowledgements count while a backlog of large messages still waits to be sent")
+def test_large_backlog_on_a_slow_link(daemon, version):
+    one, total = daemon(), 60  # 30 MB: more than the outbox and the kernel's buffers hold.
+    back, sender = away(one, version, "t", "slow"), one.connected(version)
+    for n in range(total):
+        sender.publish("t", bytes(500_000), 1, 1 + n)
+    with back() as slow:
+        slow.take()
+        wait_for(lambda: ctl_of(one).record("sessions", "show", "slow")["inflight"] == total - 1)
 
 
 # --- a queue that is full
