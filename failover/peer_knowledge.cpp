@@ -11,9 +11,9 @@ void PeerKnowledge::take(const Hello& hello, Term term_seen, const Position& our
   if (hello.led_paired && !yields) returns_at = now;
 }
 
-void PeerKnowledge::take(const Welcome&) {
+void PeerKnowledge::take(const Welcome& welcome) {
   end.reset();
-  term = {};
+  term = welcome.term;
   may_lead = yields = false;
 }
 

@@ -33,7 +33,7 @@ bool peer_has_begun(const Standing& standing) {
          !is_ahead(standing.end, *standing.peer_end);
 }
 
-// The peer has called as the primary of a term that this node has not followed yet.
+// The peer has called or answered as the primary of a term that this node has not followed yet.
 bool peer_has_led_since(const Standing& standing) {
   return !standing.peer_end && standing.term_seen < standing.peer_term && !is_empty(standing);
 }

@@ -11,6 +11,7 @@ import time
 CHUNK = 65536
 BUFFER = 65536  # Of the sockets here, so that little is on its way while a link stands still.
 RECORDED_MAX = 1 << 20
+HANG_S = 60
 CONNECT_S = 5
 
 
@@ -130,6 +131,9 @@ class PeerProxy:
     def __init__(self):
         self.to = {"a": Direction(), "b": Direction()}
         self.refusing = False
+        self.may_dial = {name: threading.Event() for name in "ab"}  # Clear: its calls hang.
+        for event in self.may_dial.values():
+            event.set()
         self.links = []
         self._listeners = []
 
@@ -153,6 +157,7 @@ class PeerProxy:
                 caller = listener.accept()[0]
             except OSError:
                 return  # It was closed.
+            self.may_dial[dialler].wait(HANG_S)
             callee = None if self.refusing else self._reach(port)
             if callee is None:
                 caller.close()

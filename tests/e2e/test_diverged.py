@@ -66,6 +66,30 @@ def switch_to(one, node):
     one.await_sync()
 
 
+def test_a_former_primary_follows_a_forced_one_that_calls_it_first(pair, proxy):
+    one = pair(peer_ports=proxy.between)
+    a, b = one.nodes
+    one.await_equal()
+    alone = a.says("goes on alone")
+    b.kill()
+    one.until(lambda: a.says("goes on alone") > alone, "a to go on alone")
+    a.kill()
+    b.launch()
+    one.promote(b, "--force")
+    b.await_port()
+    with b.connected() as sender:
+        sender.publish("own", b"own", 1, retain=True)
+    term = b.status()["term"]
+    proxy.may_dial["a"].clear()
+    a.launch()
+    one.until(lambda: (a.ask("status") or {}).get("failover", {}).get("waits"),
+              "a to take the call of b, and to wait")
+    proxy.may_dial["a"].set()
+    one.await_equal()
+    assert b.leads() and b.status()["term"] == term
+    assert [row["topic"] for row in rows(b, "retained", "list")] == ["own"]
+
+
 def test_what_one_node_took_alone_is_shown_and_published_again(pair):
     one = pair("--replication.timeout_ms=1500")
     a, b = one.nodes

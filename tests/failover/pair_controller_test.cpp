@@ -151,6 +151,19 @@ TEST_CASE("a node that led alone does not lead again if a primary of a newer ter
   CHECK(role_after_call(Term{2, 1}, Objection::none) == Role::promoting);
 }
 
+TEST_CASE("a node that led alone does not lead again between a Welcome and following it") {
+  Node node(Was::solo, false);
+  Hello hello;
+  hello.is_primary = true;
+  hello.term_seen = Term{1'002, 1};
+  CHECK(node.controller.take_call("a", hello).has_value());
+  Welcome welcome;
+  welcome.term = hello.term_seen;
+  node.controller.take_answer(welcome);
+  CHECK(node.role() == Role::reconciling);
+  CHECK_FALSE(has<BeginTerm>(node.actions()));
+}
+
 TEST_CASE("a peer that calls and does not lead gets to know how far the log here goes") {
   Node node;
   Hello hello;
