@@ -315,7 +315,8 @@ void accept(Step& step, Connection& connection, std::string_view data) {
       packet->properties.number(PropertyId::topic_alias_maximum).value_or(0),
       connection.limits->topic_alias_max);
   connection.sends_aliases = alias_max > 0;
-  step.send(connection, Accepted{connection.version, static_cast<std::uint16_t>(alias_max)});
+  step.send(connection, Accepted{connection.version, static_cast<std::uint16_t>(alias_max), true,
+                                 static_cast<std::uint16_t>(send_window(connection))});
   connack.session_present = present && connection.version != Version::v31;
   if (connection.identified) announce_identity(step, connection, connack.properties);
   step.send_packet(connection, std::move(connack));

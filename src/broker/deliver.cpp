@@ -40,10 +40,6 @@ struct Page {
   }
 };
 
-std::uint32_t window(const Connection& connection) {
-  return std::min<std::uint32_t>(connection.receive_maximum, inflight_max(connection));
-}
-
 // [MQTT-3.3.2-6] the interval sent is what is left of it.
 std::uint32_t expiry_left_s(const Message& message, Instant now) {
   if (message.expires_at.is_never()) return Deliver::kNoExpiry;
@@ -98,7 +94,7 @@ DropReason obstacle(const Step& step, const Connection& connection, const Delive
 
 // Whether there is something to send or to send again, and room for it.
 bool can_send_next(const Step& step, const Connection& connection, const Outgoing& outgoing) {
-  return connection.resent < outgoing.size() && connection.outstanding < window(connection) &&
+  return connection.resent < outgoing.size() && connection.outstanding < send_window(connection) &&
          !would_fill_outbox(step.context, connection, outgoing[connection.resent]);
 }
 
@@ -201,6 +197,10 @@ std::uint32_t inflight_max(const Connection& connection) {
   return connection.bridge && !connection.is_v5() ? std::min(max, kMosquittoMax) : max;
 }
 
+std::uint32_t send_window(const Connection& connection) {
+  return std::min<std::uint32_t>(connection.receive_maximum, inflight_max(connection));
+}
+
 bool would_fill_outbox(const BrokerContext& context, const Connection& connection,
                        const Delivery& next) {
   if (connection.outstanding < kPageMessages || next.phase == DeliveryPhase::released) return false;
@@ -237,7 +237,7 @@ bool sends_at_once(const Session& session, const Connection* connection, mqtt::Q
   if (connection == nullptr || qos == mqtt::QoS::at_most_once) return connection != nullptr;
   return session.outgoing.queued_count() == 0 &&
          connection->resent == session.outgoing.inflight_count() &&
-         connection->outstanding < window(*connection);
+         connection->outstanding < send_window(*connection);
 }
 
 void assign(Step& step, const Session& session, const MessageRef& message,

@@ -33,6 +33,8 @@ void continue_sending(Step& step);
 // Maximum: Mosquitto 2.0 acknowledges and loses what is over its limit, and 2.1 disconnects. A sink
 // gets as many as it asks for, up to 1,000.
 std::uint32_t inflight_max(const Connection& connection);
+// The same, or the Receive Maximum of the client if that is smaller.
+std::uint32_t send_window(const Connection& connection);
 
 // Whether a backlog must wait for acknowledgements although the window has room. Sent at once, a
 // large window would overflow the outbox, and the client would be disconnected at each return. The

@@ -38,6 +38,7 @@ struct Accepted {
   mqtt::Version version{};
   std::uint16_t topic_alias_max = 0;  // Ours towards the client.
   bool logged_in = true;              // False: the login continues with AUTH.
+  std::uint16_t inflight_max = 0;     // Messages that may be unacknowledged by the client.
 };
 
 // Any packet that is neither a forwarded message nor an Ack.
@@ -50,7 +51,7 @@ struct ReadFrom {
 };
 
 // Answer with the event SentAll when everything put out before is with the kernel: the broker waits
-// for this before it continues a long answer (retained messages).
+// for this before it continues a long answer (retained messages). One at a time.
 struct NotifyWhenSent {};
 
 // Send what was put out before, then close.

@@ -79,8 +79,8 @@ constexpr ConfigOption kLimitOptions[] = {
     {"limits.max_inflight", [](Config& c) -> ConfigField { return &c.limits.max_inflight; },
      number(1, 65'535), kLive,
      "QoS 1 and 2 messages that are sent to a client before it acknowledges the first, at most "
-     "32,768. A client may ask for fewer. Of a backlog, more than 100 are in flight only if they "
-     "fit into limits.outbox_bytes."},
+     "32,768. A client may ask for fewer. Beyond 100, a backlog is also limited by "
+     "limits.outbox_bytes."},
     {"limits.max_queued_messages",
      [](Config& c) -> ConfigField { return &c.limits.max_queued_messages; }, number(1, 0xFFFF'FFFF),
      kLive, "Messages that may wait for one session while its client is away or slow."},

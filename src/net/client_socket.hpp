@@ -80,10 +80,11 @@ class ClientSocket {
   bool throttled : 1 = false;     // Its gate is shut; nothing is read meanwhile.
   bool logged_in : 1 = false;     // Its CONNACK is out.
   bool end_known : 1 = false;     // The broker knows that its client has hung up before that.
-  bool inside : 1 = false;  // Its client is a part of this process: it may publish at any rate.
-  bool routed : 1 = false;  // It may have routes in the FastPath.
-  std::uint16_t notify_count = 0;  // SentAll events that are owed.
-  std::uint16_t listener = 0;      // ListenerConfig::number
+  bool inside : 1 = false;     // Its client is a part of this process: it may publish at any rate.
+  bool routed : 1 = false;     // It may have routes in the FastPath.
+  bool notify : 1 = false;     // A SentAll event is owed.
+  std::uint16_t listener = 0;  // ListenerConfig::number
+  std::uint16_t inflight_max = 0;  // See Accepted.
   std::uint32_t held_bytes = 0;    // See Hub::hold().
   TimePoint progress_at;           // When the socket took something last, while send_waiting.
   Inbox inbox;

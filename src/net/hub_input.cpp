@@ -17,14 +17,14 @@ constexpr int kLastReadsMax = 16;  // Of a client that has hung up, before it is
 // Before the login and after it.
 constexpr std::array<std::size_t, 2> kHeldBytesMax{32U << 20U, 256U << 20U};
 constexpr std::array<std::uint32_t, 2> kHeldBytesFree{4'096, 65'536};  // Of one client.
-constexpr std::size_t kSharedMax = 100;  // The default of limits.max_inflight.
 
 // Whether the client must take some of its output before it is read again. One window of large
 // payloads does not count: on a slow link it takes minutes, and the client's acknowledgements and
 // pings must be read meanwhile. More would let a client that acknowledges unread messages pin them.
-bool is_backed_up(const Outbox& outbox, std::size_t bytes_max) {
+bool is_backed_up(const ClientSocket& socket, std::size_t bytes_max) {
+  const Outbox& outbox = socket.outbox;
   return outbox.size() > bytes_max &&
-         (outbox.owned_size() > bytes_max || outbox.shared_count() > kSharedMax);
+         (outbox.owned_size() > bytes_max || outbox.shared_count() > socket.inflight_max);
 }
 
 }  // namespace
@@ -32,7 +32,7 @@ bool is_backed_up(const Outbox& outbox, std::size_t bytes_max) {
 bool Hub::wants_input(const ClientSocket& socket) const {
   if (socket.phase == ClientSocket::Phase::serving)
     return socket.may_read && !socket.awaits_answer() && !socket.deferred && !socket.throttled &&
-           !socket.inbox.broken() && !is_backed_up(socket.outbox, limits_.outbox_bytes);
+           !socket.inbox.broken() && !is_backed_up(socket, limits_.outbox_bytes);
   return socket.phase == ClientSocket::Phase::lingering ||
          (socket.in_setup() && setup_.wants_input(socket));
 }

@@ -38,6 +38,7 @@ void Hub::carry_out(ClientSocket& socket, Output& output, const Outputs& outputs
     if (accepted->topic_alias_max > 0) {
       socket.aliases = std::make_unique<mqtt::OutboundAliases>(accepted->topic_alias_max);
     }
+    socket.inflight_max = accepted->inflight_max;
     if (accepted->logged_in) {
       hold(socket, 0);
       socket.logged_in = true;
@@ -50,7 +51,7 @@ void Hub::carry_out(ClientSocket& socket, Output& output, const Outputs& outputs
     socket.may_read = reading->enabled;
     update_interest(socket);
   } else if (std::holds_alternative<NotifyWhenSent>(output.action)) {
-    ++socket.notify_count;
+    socket.notify = true;
     mark_dirty(socket);
   } else if (auto* close = std::get_if<Close>(&output.action)) {
     begin_close(socket, std::move(close->why));
@@ -181,7 +182,8 @@ void Hub::all_sent(ClientSocket& socket) {
   const bool changes =
       socket.send_waiting || socket.phase != ClientSocket::Phase::serving || !socket.interest.input;
   socket.send_waiting = false;
-  for (; socket.notify_count > 0; --socket.notify_count) add_event(SentAll{socket.id});
+  if (socket.notify) add_event(SentAll{socket.id});
+  socket.notify = false;
   if (!changes) return;  // As each time but few.
   if (socket.phase == ClientSocket::Phase::flushing) socket.phase = ClientSocket::Phase::lingering;
   update_interest(socket);

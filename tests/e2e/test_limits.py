@@ -83,14 +83,21 @@ def test_slow_receiver_qos1(daemon, version):
 
 
 @rule("acknowledgements count while a backlog of large messages still waits to be sent")
-def test_large_backlog_on_a_slow_link(daemon, version):
-    one, total = daemon(), 60  # 30 MB: more than the outbox and the kernel's buffers hold.
+@pytest.mark.parametrize("window", [100, 65535])
+def test_large_backlog_on_a_slow_link(daemon, version, window):
+    sizes = [500_000] * 60 + [3000] * 200  # 30 MB: more than the outbox and the kernel hold.
+    one = daemon(f"--limits.max_inflight={window}")
     back, sender = away(one, version, "t", "slow"), one.connected(version)
-    for n in range(total):
-        sender.publish("t", bytes(500_000), 1, 1 + n)
+    for n, size in enumerate(sizes):
+        sender.publish("t", bytes(size), 1, 1 + n)
+
+    def count(*keys):
+        return sum(map(ctl_of(one).record("sessions", "show", "slow").get, keys))
+
     with back() as slow:
+        wait_for(lambda: count("inflight") == min(window, len(sizes)))
         slow.take()
-        wait_for(lambda: ctl_of(one).record("sessions", "show", "slow")["inflight"] == total - 1)
+        wait_for(lambda: count("inflight", "queued") == len(sizes) - 1)
 
 
 # --- a queue that is full

@@ -215,10 +215,11 @@ TEST_CASE("a client is read while one window of large payloads waits for it, but
   Loopback loop(limits);
   auto peer = loop.connect();
   const ConnectionId id = loop.last<Opened>().connection;
+  constexpr std::uint16_t kWindow = 200;
+  loop.put_out(id, Accepted{mqtt::Version::v311, 0, true, kWindow});
   const auto deliver_window = [&] {  // 40 MB: more than the kernel's buffers hold.
-    const std::string payload(400'000, 'x');
-    for (int i = 0; i < limits.max_inflight; ++i)
-      loop.deliver(id, QoS::at_least_once, "t", payload);
+    const std::string payload(200'000, 'x');
+    for (int i = 0; i < kWindow; ++i) loop.deliver(id, QoS::at_least_once, "t", payload);
   };
   deliver_window();
   peer->send(encoded(mqtt::Ping{}));

@@ -240,6 +240,7 @@ TEST_CASE("pings of a client that reads nothing fill no memory") {
   Loopback loop(limits);
   auto peer = upgraded(loop);
   const ConnectionId id = loop.last<Opened>().connection;
+  loop.put_out(id, Accepted{mqtt::Version::v311, 0, true, 1});
   // The socket takes no more.
   loop.deliver(id, QoS::at_least_once, "big", std::string(30'000'000, 'x'));
   CHECK(loop.hub.counters().bytes_sent < 30'000'000);
