@@ -14,7 +14,7 @@ E2E = pathlib.Path(__file__).resolve().parents[1] / "e2e"
 sys.path.insert(0, str(E2E))
 
 # pylint: disable=wrong-import-position
-from fortress import Fortress  # noqa: E402
+from support.fortress import Fortress  # noqa: E402
 from hostile import ATTACKS  # noqa: E402
 
 SECONDS = 8

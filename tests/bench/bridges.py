@@ -11,13 +11,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
 import far  # noqa: E402
-import wire  # noqa: E402
-from client import Client  # noqa: E402
-from conftest import Daemon  # noqa: E402
-from netns import Network, require  # noqa: E402
-from pair import Node  # noqa: E402
-from ports import free_port  # noqa: E402
-from test_operation import ctl_of  # noqa: E402
+from support import wire  # noqa: E402
+from support.client import Client  # noqa: E402
+from support.daemon import Daemon  # noqa: E402
+from support.netns import Network  # noqa: E402
+from support.pair import Node  # noqa: E402
+from support.ports import free_port  # noqa: E402
+from support.ctl import ctl_of  # noqa: E402
 from tls import cpu_us  # noqa: E402
 
 MESSAGES = 900_000
@@ -168,5 +168,4 @@ def latencies(run, seconds, rounds):
 
 
 def text(run, seconds, rounds):
-    require()
     return METHOD + drains(run, rounds) + "\n" + latencies(run, seconds, rounds)

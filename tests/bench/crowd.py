@@ -12,8 +12,9 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
-from conftest import ROOT, Daemon  # noqa: E402
-from pair import Pair, as_shipped  # noqa: E402
+from support.daemon import Daemon  # noqa: E402
+from support.paths import ROOT  # noqa: E402
+from support.pair import Pair, as_shipped  # noqa: E402
 
 BENCH = ROOT / "build/release/tandemq_bench"
 

@@ -20,10 +20,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/e2e"))
 
 # pylint: disable=wrong-import-position
-from crash_load import Load  # noqa: E402
-from netns import GATEWAY, Network, NetPair, end_all, require  # noqa: E402
-from pair import as_shipped  # noqa: E402
-from test_crash import busy_moment  # noqa: E402
+from support.crash_load import Load  # noqa: E402
+from support.netns import GATEWAY, NetPair, Network, end_all  # noqa: E402
+from support.pair import as_shipped  # noqa: E402
+from support.crash_load import busy_moment  # noqa: E402
 
 RATE = 400  # Messages a second, all publishers together.
 WORK = RATE // 4  # Messages that prove that all is well again.
@@ -189,7 +189,6 @@ def main():
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
     parser.add_argument("--kind", action="append", choices=KINDS, help="only these")
     arguments = parser.parse_args()
-    require()
     network = Network()
     started = [network]
     try:

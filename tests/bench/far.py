@@ -1,4 +1,4 @@
-"""A line between two hosts of tests/e2e/netns.py on which each packet takes its time. A program hands the
+"""A line between two hosts of tests/e2e/support/netns.py on which each packet takes its time. A program hands the
 packets over between two TUN devices: not every kernel has netem."""
 
 import collections

@@ -10,8 +10,8 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
-from fleet import WRONG, Fleet, password_file  # noqa: E402
-from pair import Pair, as_shipped  # noqa: E402
+from support.fleet import WRONG, Fleet, password_file  # noqa: E402
+from support.pair import Pair, as_shipped  # noqa: E402
 
 
 def report(what, fleet, is_whole):

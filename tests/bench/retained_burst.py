@@ -14,9 +14,9 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
-import wire  # noqa: E402
-from client import Client  # noqa: E402
-from pair import Pair, as_shipped  # noqa: E402
+from support import wire  # noqa: E402
+from support.client import Client  # noqa: E402
+from support.pair import Pair, as_shipped  # noqa: E402
 
 LASTING = {"session_expiry": 3600}
 BLOCK = 1000  # Publications of one write.
@@ -90,7 +90,7 @@ def main():
             visitor = threading.Thread(target=come_and_go)
             visitor.start()
             print("with the visitor:   ", probe.measure(lambda: not visitor.is_alive()), flush=True)
-            queued = leader.ask("clients", "show", "visitor") or {}
+            queued = leader.ask("clients show", client="visitor") or {}
             print("queued for it:", queued.get("queued"))
             print("takeover:", "no" if leader.leads() and not pair.standby.leads() else "YES")
         finally:

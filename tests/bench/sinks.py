@@ -10,10 +10,11 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
-import wire  # noqa: E402
-from client import Client  # noqa: E402
-from conftest import Daemon  # noqa: E402
-from postgres import Postgres, Sink, until  # noqa: E402
+from support import wire  # noqa: E402
+from support.client import Client  # noqa: E402
+from support.daemon import Daemon  # noqa: E402
+from support.postgres import Postgres, Sink  # noqa: E402
+from support.wait import wait_until  # noqa: E402
 from tls import cpu_us  # noqa: E402
 
 MESSAGES = 200_000
@@ -54,7 +55,7 @@ def measure(postgres, payload):
             fill(one.port, payload)
             broker_us, began = cpu_us(one.process.pid), time.monotonic()
             sink.start()
-            until(lambda: postgres.count() == MESSAGES, "the rows", sink.text)
+            wait_until(lambda: postgres.count() == MESSAGES, "the rows", sink.text)
             took_s = time.monotonic() - began
             figures = (MESSAGES / took_s, (cpu_us(one.process.pid) - broker_us) / MESSAGES,
                        cpu_us(sink.process.pid) / MESSAGES)

@@ -12,12 +12,12 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
-from client import Client  # noqa: E402
-from netns import GATEWAY, MQTT_PORT, VIP, Network, NetPair, end_all, require  # noqa: E402
-from pair import as_shipped  # noqa: E402
-from test_net_failover import connect, fail_over  # noqa: E402
-from test_wake import connect_all_anew, idle_clients  # noqa: E402
-from witnessed_pair import WitnessedPair  # noqa: E402
+from support.client import Client  # noqa: E402
+from support.netns import GATEWAY, MQTT_PORT, VIP, NetPair, Network, end_all  # noqa: E402
+from support.pair import as_shipped  # noqa: E402
+from support.net_failover import connect, fail_over  # noqa: E402
+from support.net_failover import connect_all_anew, idle_clients  # noqa: E402
+from support.witnessed_pair import WitnessedPair  # noqa: E402
 
 ROUNDS = 20
 SESSIONS = 100_000
@@ -141,7 +141,6 @@ def crowd():
 
 
 def text(run):
-    require()
     rows = []
     for what, make, harm, budget in KINDS:
         print(f"failover: {what}", file=sys.stderr, flush=True)

@@ -10,9 +10,9 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
-from certificates import Authority  # noqa: E402
-from client import Client  # noqa: E402
-from tls_client import TlsClient, context  # noqa: E402
+from support.certificates import Authority  # noqa: E402
+from support.client import Client  # noqa: E402
+from support.tls_client import TlsClient, context  # noqa: E402
 
 CONNECTIONS = 500  # Of each kind and round.
 IDLE = 5_000

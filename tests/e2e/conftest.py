@@ -1,170 +1,121 @@
-"""Starts the real daemon. TANDEMQD names the binary (build/release/tandemqd by default)."""
+"""How the end-to-end tests run, and the fixtures that most of them use."""
 
 import os
 import pathlib
 import shutil
-import signal
-import socket
-import subprocess
 import tempfile
-import time
 
 import pytest
 
-import wire
-from client import Client
-from peer_proxy import PeerProxy
-from peer_speaker import PLAIN
-from ports import free_port
+from support import netns, profile, scale
+from support.daemon import Daemon, stop_and_remove
+from support.machine import Machine
+from support.pair import Node, Pair, meeting, write_secret
+from support.peer_proxy import PeerProxy
+from support.peer_speaker import PLAIN
+from support.ports import free_port
+from support.symptoms import Symptoms
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-DAEMON = os.environ.get("TANDEMQD", str(ROOT / "build/release/tandemqd"))
-START_TIMEOUT_S = 15
-STOP_TIMEOUT_S = 30
-ALARMS = ("broken invariant", "ENSURE", "Sanitizer", "runtime error:", "terminate called")
+# Modules with further fixtures.
+pytest_plugins = ["support.bridges", "support.mosquitto", "support.net_failover",
+                  "support.witnessed_pair"]
 
-
-class Daemon:
-    def __init__(self, options, wrapper=lambda folder: []):
-        """`wrapper` gives the words of a command that runs the daemon."""
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-e2e-"))
-        self.wrapper = wrapper(self.folder)
-        self.port = free_port()
-        self.options = options
-        self.process = None
-        self.log = self.folder / "stderr.log"
-        try:
-            self.begin()
-        except BaseException:
-            self.remove()
-            raise
-
-    def begin(self):
-        self.start()
-
-    def launch(self):
-        """Starts the process and waits for nothing."""
-        command = [
-            *self.wrapper, DAEMON, f"--data.dir={self.folder / 'data'}",
-            f"--listener=mqtt://127.0.0.1:{self.port}",
-            f"--admin.socket={self.folder / 'admin.sock'}", *self.options
-        ]
-        if not any(option.startswith("--admin.http") for option in self.options):
-            command.append("--admin.http=")  # Two of them would want one port.
-        if not any(option.startswith(("--node.id", "--config")) for option in self.options):
-            command.append("--node.id=a")
-        with self.log.open("ab") as log:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log)
-
-    def start(self):
-        self.launch()
-        self.await_port()
-
-    def await_port(self):
-        deadline = time.monotonic() + START_TIMEOUT_S
-        while True:
-            assert self.process.poll() is None, f"the daemon did not start:\n{self.text()}"
-            try:
-                socket.create_connection(("127.0.0.1", self.port), timeout=1).close()
-                return
-            except OSError:
-                assert time.monotonic() < deadline, f"the daemon does not listen:\n{self.text()}"
-                time.sleep(0.02)
-
-    def stop(self):
-        """SIGTERM must end it in order: exit code 0 and nothing alarming said."""
-        self.check()
-        self.process.send_signal(signal.SIGTERM)
-        code = self.process.wait(STOP_TIMEOUT_S)
-        assert code == 0, f"exit code {code} after SIGTERM:\n{self.text()}"
-        self.check_log()
-
-    def kill(self):
-        """As a crash: the process has no say. What it has given to the kernel is written."""
-        self.check()
-        self.process.kill()
-        self.process.wait()
-
-    def restart(self):
-        self.kill()
-        self.start()
-
-    def is_alive(self):
-        return self.process.poll() is None
-
-    def may_be_killed(self):
-        return True
-
-    def check(self):
-        assert self.process.poll() is None, (
-            f"the daemon died with {self.process.returncode}:\n{self.text()}")
-
-    def check_log(self):
-        text = self.text()
-        assert not any(alarm in text for alarm in ALARMS), text
-
-    def text(self):
-        return self.log.read_text(errors="replace")[-20000:]
-
-    def await_text(self, text):
-        """Waits until the log says so: what it tells of is done before it is written."""
-        deadline = time.monotonic() + START_TIMEOUT_S
-        while text not in self.text():
-            assert time.monotonic() < deadline, f"the log does not say {text!r}:\n{self.text()}"
-            time.sleep(0.02)
-
-    def remove(self):
-        if self.process and self.process.poll() is None:
-            self.process.kill()
-            self.process.wait()
-        shutil.rmtree(self.folder, ignore_errors=True)
-
-    def client(self, version=wire.V5):
-        return Client(self.port, version)
-
-    def connected(self, version=wire.V5, client_id=None, **options):
-        client = Client(self.port, version)
-        client.connect(client_id, **options)
-        return client
+WORKERS_PER_CORE = 4  # The tests mostly wait.
+WORKERS_MAX = 16
+TMPFS = "/dev/shm"
+TMPFS_MIN_BYTES = 4 << 30
+DISK = tempfile.gettempdir()
 
 
 def pytest_addoption(parser):
+    parser.addoption("--full", action="store_true",
+                     help="full durations and new seeds for the tests marked as scaled")
     parser.addoption("--symptoms", metavar="FILE",
                      help="write a table of the symptoms that were played, with their answers")
 
 
-@pytest.hookimpl(tryfirst=True)  # Before -m chooses.
+def pytest_configure(config):
+    if config.getoption("--full"):
+        os.environ[scale.FULL_VARIABLE] = "1"
+
+
+def pytest_xdist_auto_num_workers():
+    return min(WORKERS_PER_CORE * len(os.sched_getaffinity(0)), WORKERS_MAX)
+
+
+def pytest_generate_tests(metafunc):
+    if metafunc.definition.get_closest_marker("also_without_net_threads"):
+        metafunc.parametrize("net_threads", [2, 0], ids="threads.net={}".format, indirect=True)
+
+
+@pytest.hookimpl(tryfirst=True)  # Before -m chooses, and before pytest-xdist reads the groups.
 def pytest_collection_modifyitems(items):
     for item in items:
         if "symptoms" in item.fixturenames:
             item.add_marker("symptoms")
-    items.sort(key=lambda item: item.path.stem == "test_symptoms")  # It counts what others played.
+            item.add_marker(pytest.mark.xdist_group("symptoms"))  # They fill one table.
+        if item.path.parent.name in ("long", "packages") or scale.scaled(False, True):
+            item.add_marker(pytest.mark.timeout(3600))
+    # Long tests begin first, so that the workers end together. test_symptoms counts the others.
+    items.sort(key=lambda item: (item.path.stem == "test_symptoms",
+                                 not item.get_closest_marker("symptoms"),
+                                 not item.get_closest_marker("scaled")))
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport():
+    """CI can run every test, so a skip is a failure there."""
+    report = (yield).get_result()
+    if report.skipped and os.environ.get("CI"):
+        report.outcome, report.longrepr = "failed", f"CI allows no skip. {report.longrepr[-1]}"
+
+
+@pytest.fixture(scope="session")
+def scratch():
+    """The temporary directories of this worker: one in memory if there is room, and one on disk."""
+    has_room = os.access(TMPFS, os.W_OK) and shutil.disk_usage(TMPFS).free >= TMPFS_MIN_BYTES
+    can_execute = has_room and not os.statvfs(TMPFS).f_flag & os.ST_NOEXEC
+    with (tempfile.TemporaryDirectory(prefix="tandemq-", dir=TMPFS if can_execute else DISK) as fast,
+          tempfile.TemporaryDirectory(prefix="tandemq-", dir=DISK) as disk):
+        for directory in (fast, disk):
+            os.chmod(directory, 0o711)  # PostgreSQL runs as another user.
+        yield fast, disk
+
+
+@pytest.fixture(autouse=True)
+def temporary_directory(request, scratch, monkeypatch):
+    """Where the module tempfile puts the files of this test."""
+    fast, disk = scratch
+    on_disk = request.node.get_closest_marker("on_disk") or "machines" in request.fixturenames
+    monkeypatch.setattr(tempfile, "tempdir", disk if on_disk else fast)
+
+
+@pytest.fixture
+def tmp_path(temporary_directory):
+    """As that of pytest, but beside the other files of the test, and removed after it."""
+    with tempfile.TemporaryDirectory(prefix="test-") as directory:
+        yield pathlib.Path(directory)
+
+
+@pytest.fixture(autouse=True)
+def net_threads(request, monkeypatch):
+    """The value of threads.net for the daemons of this test."""
+    monkeypatch.setattr(profile, "net_threads", getattr(request, "param", profile.net_threads))
+    return profile.net_threads
 
 
 @pytest.fixture(scope="session")
 def symptoms(request):
     """The table of symptoms, to which tests add rows."""
-    from symptoms import Symptoms  # pylint: disable=import-outside-toplevel  # It builds on this file.
     table = Symptoms()
     yield table
     if path := request.config.getoption("--symptoms"):
         pathlib.Path(path).write_text(table.table())
 
 
-def stop_and_remove(started):
-    """Ends what a fixture has started. All of it is removed even if a stop fails."""
-    try:
-        for one in started:
-            one.stop()
-    finally:
-        for one in started:
-            one.remove()
-
-
 @pytest.fixture
 def daemon():
-    """A function that starts a daemon with options of the test's own."""
+    """A function that starts a daemon with the strict profile and options of the test's own."""
     started = []
 
     def start(*options):
@@ -176,28 +127,29 @@ def daemon():
 
 
 @pytest.fixture(scope="session")
-def shared_daemon():
-    one = Daemon([])
-    try:
-        yield one
-        one.stop()
-    finally:
-        one.remove()
+def shared_daemons(scratch):
+    """The daemons behind `broker`, by their number of network threads."""
+    started = {}
+    yield started
+    stop_and_remove(started.values())
 
 
 @pytest.fixture
-def broker(shared_daemon):
-    """The daemon with default settings. Who kills it fails; the next test starts it again."""
-    if shared_daemon.process.poll() is not None:
-        shared_daemon.start()
-    yield shared_daemon
-    shared_daemon.check()
+def broker(shared_daemons, net_threads):
+    """A daemon with the strict profile that the tests of a worker share. A test that kills it
+    fails, and the next one starts it again."""
+    if net_threads not in shared_daemons:
+        shared_daemons[net_threads] = Daemon([])
+    one = shared_daemons[net_threads]
+    if not one.is_alive():
+        one.start()
+    yield one
+    one.check()
 
 
 @pytest.fixture
 def pair(tmp_path):
     """A function that starts a pair of nodes; `a` leads."""
-    from pair import Pair  # pylint: disable=import-outside-toplevel  # It builds on this file.
     started = []
 
     def start(*options, **how):
@@ -211,9 +163,6 @@ def pair(tmp_path):
 @pytest.fixture
 def machines():
     """A function that boots bare machines on a network of their own, such as machines("a", "b")."""
-    import netns  # pylint: disable=import-outside-toplevel  # Both build on this file.
-    from machine import Machine  # pylint: disable=import-outside-toplevel
-    netns.require()
     network = netns.Network()
     started = []
 
@@ -232,7 +181,6 @@ def machines():
 @pytest.fixture
 def lone_primary(tmp_path):
     """A node that leads, whose standby the test is: the node, its port for that, the secret."""
-    from pair import Node, meeting, write_secret  # pylint: disable=import-outside-toplevel
     secret = write_secret(tmp_path / "secret")
     port = free_port()
     node = Node("a", (*meeting(port, free_port(), secret), PLAIN, "--failover.policy=manual"))

@@ -11,10 +11,9 @@ import random
 import shutil
 import tempfile
 
-from crash_load import PUBLISHERS, SUBSCRIBERS, Load
-from netns import TOOLS, Network, NetPair
-from pair import Pair, as_shipped
-from test_crash import busy_moment
+from support.crash_load import PUBLISHERS, SUBSCRIBERS, Load, busy_moment
+from support.netns import TOOLS, NetPair, Network
+from support.pair import Pair, as_shipped
 
 RATE = 1000
 BEFORE_S, AFTER_S = 5, 5

@@ -13,8 +13,8 @@ import ssl
 import sys
 import time
 
-import wire
-from ws_client import BINARY, CONTINUATION, FIN, PING, frame, header, request
+from support import wire
+from support.ws_client import BINARY, CONTINUATION, FIN, PING, frame, header, request
 
 USER, PASSWORD = "mallory", "let-me-in"
 SOURCES = 100  # Addresses of loopback that attackers come from.

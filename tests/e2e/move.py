@@ -15,9 +15,9 @@ import tempfile
 import threading
 import time
 
-import wire
-from client import Client
-from conftest import ROOT
+from support import wire
+from support.client import Client
+from support.paths import ROOT
 
 PORT = 1883
 DEVICES, MESSAGES = 20, 10

@@ -11,9 +11,8 @@ import statistics
 import tempfile
 import time
 
-from crash_load import Load
-from pair import Pair, as_shipped
-from test_crash import busy_moment
+from support.crash_load import Load, busy_moment
+from support.pair import Pair, as_shipped
 
 RATE = 500  # Messages a second, all publishers together.
 WORK = RATE // 5  # Messages between two failovers at least.

@@ -4,11 +4,11 @@ import select
 
 import pytest
 
-import wire
-from client import Client
-from ports import free_port
-from test_auth import scram_line
-from test_ctl import Ctl
+from support import wire
+from support.client import Client
+from support.ctl import Ctl
+from support.logins import scram_line
+from support.ports import free_port
 
 # A standby that stands still is not taken for lost within a test.
 PATIENT = "--replication.timeout_ms=60000"

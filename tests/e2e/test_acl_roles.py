@@ -2,13 +2,12 @@
 
 import pytest
 
-import wire
-from client import unique
-from rule import NEW, rule
-from test_auth import scram_line, written
-from test_ctl import Ctl
-from test_jwt import Key, key_set, options
-from test_rights import as_user
+from support import wire
+from support.client import unique
+from support.ctl import Ctl
+from support.logins import as_user, scram_line, written
+from support.rule import NEW, rule
+from support.tokens import Key, key_set, token_options
 
 RULES = """
 role line
@@ -77,7 +76,7 @@ def test_an_unknown_role_names_its_line(daemon, tmp_path):
 @pytest.fixture
 def tokens(daemon, tmp_path):
     key = Key(tmp_path, "EdDSA")
-    one = daemon(*options(key_set(tmp_path / "keys.json", key), "--auth.jwt_roles_claim=roles",
+    one = daemon(*token_options(key_set(tmp_path / "keys.json", key), "--auth.jwt_roles_claim=roles",
                           f"--auth.acl_file={written(tmp_path / 'rules', RULES)}"))
     one.key = key
     return one

@@ -8,12 +8,11 @@ import time
 import urllib.parse
 import urllib.request
 
-from certificates import Authority
-from conftest import ROOT
-from pair import PATIENCE_S, write_secret
-from ports import free_port
+from support.certificates import Authority
+from support.pair import PATIENCE_S, write_secret
+from support.paths import ROOT, TOOLS
+from support.ports import free_port
 
-TOOLS = ROOT / "build/prometheus/usr/bin"
 FOR_S = 5  # Instead of up to a minute. No planned switchover takes so long.
 
 

@@ -8,12 +8,12 @@ import stat
 
 import pytest
 
-from client import unique
-from rule import BOTH, rule
-from test_auth import scram_line, written
-from test_ctl import Ctl, wait_for
-from test_rights import as_user
-from wire import V5
+from support.client import unique
+from support.ctl import Ctl
+from support.logins import as_user, scram_line, written
+from support.rule import BOTH, rule
+from support.wait import wait_until
+from support.wire import V5
 
 RULES = """user ann
 topic readwrite own/#
@@ -47,7 +47,7 @@ def await_lines(one, client_id, count):
     """The lines about a client, when there are so many."""
     def mine():
         return [line for line in lines(one.trail) if line.get("client") == client_id]
-    wait_for(lambda: len(mine()) >= count)
+    wait_until(lambda: len(mine()) >= count)
     return mine()
 
 
@@ -100,7 +100,7 @@ def test_commands_name_the_process_and_no_payload(audited):
 
     def commands():
         return [line for line in lines(audited.trail) if line["event"] == "admin_command"]
-    wait_for(lambda: len(commands()) == 3)
+    wait_until(lambda: len(commands()) == 3)
     published, kicked, listed = commands()
     assert published["uid"] == os.getuid() and published["pid"] > 0
     assert published["arguments"] == {"topic": "t/x", "payload_size": 9}
@@ -116,7 +116,7 @@ def test_the_file_is_opened_anew_on_sighup(audited):
     assert stat.S_IMODE(audited.trail.stat().st_mode) & 0o137 == 0
     audited.trail.rename(moved)
     audited.process.send_signal(signal.SIGHUP)
-    wait_for(audited.trail.exists)
+    wait_until(audited.trail.exists)
     with as_user(audited, "ann") as client:
         client.disconnect()
     await_lines(audited, client.client_id, 2)

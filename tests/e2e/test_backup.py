@@ -7,7 +7,9 @@ import time
 
 import pytest
 
-from test_ctl import CTL, Ctl, wait_for
+from support.ctl import Ctl
+from support.paths import CTL
+from support.wait import wait_until
 
 SESSION = {"clean": False, "props": {"session_expiry": 100000}}
 
@@ -16,7 +18,7 @@ SESSION = {"clean": False, "props": {"session_expiry": 100000}}
 def started(daemon):
     one = daemon()
     ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: ctl.run("status").returncode == 0)
     return one, ctl
 
 
@@ -39,7 +41,7 @@ def publish(one, *payloads, topic="t"):
 def queued(one, name="away"):
     """What waits for the session, all of it."""
     ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: ctl.run("status").returncode == 0)
     return [row["payload"] for row in ctl.rows("queue", "peek", name, "--limit=100000")]
 
 
@@ -71,11 +73,11 @@ def test_a_backup_under_load_holds_all_that_was_acknowledged_before(started, tmp
     one, ctl = started
     leave_session(one)
     with Load(one) as load:
-        wait_for(lambda: load.acknowledged > 100)
+        wait_until(lambda: load.acknowledged > 100)
         before = load.acknowledged
         rows = ctl.rows("backup", "create", str(tmp_path / "backup"))
         after = load.acknowledged
-        wait_for(lambda: load.acknowledged > after + 100)
+        wait_until(lambda: load.acknowledged > after + 100)
     assert rows[-1]["folder"] == str(tmp_path / "backup")
     assert rows[-1]["sessions"] == 1
     one.kill()
@@ -175,7 +177,7 @@ def test_a_point_in_time_is_brought_back(daemon, tmp_path):
     ctl = Ctl(one.folder / "admin.sock")
     leave_session(one)
     publish(one, "1")
-    wait_for(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: ctl.run("status").returncode == 0)
     backup = str(tmp_path / "backup")
     ctl.text("backup", "create", backup)
     publish(one, "2")
@@ -223,7 +225,7 @@ def test_an_archive_that_cannot_be_written_holds_nobody_up(daemon, tmp_path):
     archive.unlink()
     one.await_text("the log is archived again")
     ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.record("store", "info")["archived"] >= 3)
+    wait_until(lambda: ctl.record("store", "info")["archived"] >= 3)
     assert list(archive.glob("log-*.tqlog"))
 
 

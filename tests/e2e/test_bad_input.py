@@ -5,12 +5,11 @@ import socket
 
 import pytest
 
-import bad_packets
-import wire
-from bad_packets import CLOSE
-from client import Client, unique
-from rule import BOTH, VERSION_NAMES
-from wire import V5, V311
+from support import bad_packets, wire
+from support.bad_packets import CLOSE
+from support.client import Client, unique
+from support.rule import BOTH, VERSION_NAMES
+from support.wire import V311, V5
 
 
 @pytest.fixture(scope="module")

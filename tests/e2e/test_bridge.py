@@ -1,22 +1,20 @@
 """A Mosquitto whose bridge connects to us, and what its users' clients do when one message is refused."""
 
 import os
-import pathlib
 import subprocess
 
 import pytest
 
-from bridged import STATE, VERSIONS, Address, Edge, Sites, until
-from client import Client, unique
-from ports import free_port
-from rule import OLD, rule
-from symptoms import PROBLEMS
-from test_auth import scram_line
-from test_clients import Paho
-from wire import V5, V311
+from support.bridged import STATE, VERSIONS, Edge, Sites
+from support.bridges import expect_ten
+from support.client import Client, unique
+from support.logins import scram_line
+from support.paths import SUPPORT
+from support.real_clients import Paho
+from support.rule import OLD, rule
+from support.symptoms import PROBLEMS
+from support.wire import V311, V5
 
-HERE = pathlib.Path(__file__).parent
-RIGHTS = "topic read #\ntopic write ok/#\n"
 BRIDGES = pytest.mark.parametrize("version", VERSIONS)
 SOON = "restart_timeout 1"  # Else it waits for 5 s and more.
 
@@ -74,29 +72,6 @@ def test_a_bridge_survives_restarts_and_failovers(pair, tmp_path, version):
         sites.close()
 
 
-@pytest.fixture(name="strict")
-def strict_hub(daemon, tmp_path):
-    """A hub where clients publish below ok/ only, the address by which they come, a subscriber."""
-    rights = tmp_path / "rights"
-    rights.write_text(RIGHTS)
-    ws = free_port()
-    hub = daemon(f"--auth.acl_file={rights}", f"--listener=ws://127.0.0.1:{ws}")
-    hub.ws = ws
-    address = Address(hub)
-    with hub.connected(V5) as watcher:
-        watcher.subscribe(("ok/#", 1))
-        yield hub, address, watcher
-    address.close()
-
-
-def expect_ten(strict, client_count=1):
-    hub, address, watcher = strict
-    for n in range(10):
-        watcher.take(str(n))
-    assert len(address.links) == client_count, "it has connected again"
-    until(lambda: "The message was acknowledged and dropped" in hub.text(), "a line in the log")
-
-
 @rule("paho goes on behind a message that is refused", OLD)
 def test_paho_python(strict, version):
     with Paho(strict[1], version) as client:
@@ -107,7 +82,7 @@ def test_paho_python(strict, version):
 
 
 def test_mqttjs(strict):
-    subprocess.run(["node", HERE / "refused.js", str(strict[1].port), "$SYS/x", "ok/js"],
+    subprocess.run(["node", SUPPORT / "refused.js", str(strict[1].port), "$SYS/x", "ok/js"],
                    check=True, timeout=30, env={**os.environ, "NODE_PATH": "/usr/share/nodejs"})
     expect_ten(strict)
     assert "clients cannot publish to $SYS" in strict[0].text()
@@ -129,7 +104,7 @@ def test_mosquitto_bridge(strict, tmp_path):
 @pytest.fixture(scope="module", name="paho_c")
 def build_paho_c(tmp_path_factory):
     program = tmp_path_factory.mktemp("paho") / "paho_c"
-    subprocess.run(["g++", "-o", program, HERE / "paho_c.cpp", "-lpaho-mqtt3c"], check=True)
+    subprocess.run(["g++", "-o", program, SUPPORT / "paho_c.cpp", "-lpaho-mqtt3c"], check=True)
 
     def run(*words):
         done = subprocess.run([program, *words], capture_output=True, text=True, timeout=60)

@@ -1,22 +1,22 @@
 """Lines with `demand`: a bridge brings only what clients here subscribe to."""
 
-from bridged import retained_of, until
-from client import Client
-from test_bridge_failures import READER, fixture_edge  # pylint: disable=unused-import
-from test_bridge_settings import ctl_of
-from test_bridges import bridge_of, connected, write
-from wire import V5
+from support.bridged import retained_of
+from support.bridges import READER, await_connected, bridge_of, write_bridge
+from support.client import Client
+from support.ctl import ctl_of
+from support.wait import wait_until
+from support.wire import V5
 
 
 def await_subscriptions(one, count):
-    until(lambda: bridge_of(one).get("subscriptions") == count, f"{count} subscriptions", one.text)
+    wait_until(lambda: bridge_of(one).get("subscriptions") == count, f"{count} subscriptions", one.text)
 
 
 def test_only_what_is_wanted_comes_also_over_a_failover(pair, edge, tmp_path):
-    file = write(tmp_path / "b.conf", edge.port, '# in 1 west/ "" demand')
+    file = write_bridge(tmp_path / "b.conf", edge.port, '# in 1 west/ "" demand')
     one = pair(f"--bridge.file={file}")
     one.await_sync()
-    connected(one.primary)
+    await_connected(one.primary)
     with Client(edge.port, V5) as there:
         there.connect()
         there.publish("hall/state", "retained", 1, retain=True)
@@ -40,7 +40,7 @@ def test_two_sites_do_not_repeat_each_others_demand(daemon, tmp_path):
     with east.connected(V5) as first, west.connected(V5) as second:
         first.subscribe(("a/1", 1), ("a/2", 1))  # Before there is a bridge.
         for one, other in ((east, west), (west, east)):
-            file = write(tmp_path / "b.conf", other.port, "# in 1 demand")
+            file = write_bridge(tmp_path / "b.conf", other.port, "# in 1 demand")
             ctl_of(one).text("bridge", "apply", str(file))
         await_subscriptions(east, 2)
         first.subscribe(("a/#", 1))

@@ -2,49 +2,30 @@
 
 import subprocess
 
-import pytest
-
-from bridged import Edge, until
-from certificates import Authority
-from client import Client
-from pair import Pair
-from ports import free_port
-from test_bridges import bridge_of, connected, write
-from test_ctl import Ctl
-from test_full_sync import start_with_long_log
-from wire import V5
+from support.bridges import READER, act, await_connected, bridge_of, show, write_bridge
+from support.certificates import Authority
+from support.client import Client
+from support.ctl import Ctl
+from support.full_sync import start_with_long_log
+from support.pair import Pair
+from support.ports import free_port
+from support.wait import wait_until
+from support.wire import V5
 
 WEST = "$bridge/west"
-READER = {"client_id": "reader", "clean": False, "props": {"session_expiry": 1000}}
-
-
-def show(one):
-    return Ctl(one.folder / "admin.sock").record("bridge", "show", "west")
-
-
-def act(one, *words):
-    return Ctl(one.folder / "admin.sock").record("bridge", *words, "west")
-
-
-@pytest.fixture(name="edge")
-def fixture_edge(tmp_path):
-    (tmp_path / "edge").mkdir()
-    edge = Edge(tmp_path / "edge", None)
-    yield edge
-    edge.stop()
 
 
 def test_a_paused_bridge_stays_paused_over_a_failover(pair, edge, tmp_path):
-    one = pair(f"--bridge.file={write(tmp_path / 'b.conf', edge.port, 'a out 1')}")
+    one = pair(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 'a out 1')}")
     one.await_sync()
-    connected(one.primary)
+    await_connected(one.primary)
     assert "paused" in act(one.primary, "pause")["result"]
-    until(lambda: bridge_of(one.primary)["state"] == "paused", "the pause")
+    wait_until(lambda: bridge_of(one.primary)["state"] == "paused", "the pause")
     with one.connected(V5) as client:
         client.publish("a", "1", 1)
     one.kill()
     one.launch()
-    until(lambda: bridge_of(one.primary)["state"] == "paused", "the pause", one.text)
+    wait_until(lambda: bridge_of(one.primary)["state"] == "paused", "the pause", one.text)
     shown = show(one.primary)
     assert shown["queued"] == 1 and "bridge resume west" in shown["text"]
     assert shown["oldest_at"] <= shown["since"] + 60_000
@@ -54,23 +35,23 @@ def test_a_paused_bridge_stays_paused_over_a_failover(pair, edge, tmp_path):
         there.expect_silence()
         act(one.primary, "resume")
         there.take("1")
-    until(lambda: show(one.primary)["queued"] == 0, "the end of the queue")
+    wait_until(lambda: show(one.primary)["queued"] == 0, "the end of the queue")
     assert show(one.primary)["text"] == "connected: messages go both ways"
 
 
 def test_a_removed_bridge_leaves_nothing_behind(daemon, edge, tmp_path):
-    file = write(tmp_path / "b.conf", edge.port, "a both 1")
+    file = write_bridge(tmp_path / "b.conf", edge.port, "a both 1")
     one = daemon(f"--bridge.file={file}")
     ctl = Ctl(one.folder / "admin.sock")
-    connected(one)
+    await_connected(one)
     act(one, "pause")
-    until(lambda: bridge_of(one)["state"] == "paused", "the pause")
+    wait_until(lambda: bridge_of(one)["state"] == "paused", "the pause")
     with one.connected(V5) as client:
         client.publish("a", "1", 1)
     assert "1 messages wait for 'west'" in ctl.refused("bridge", "remove", "west")
     done = act(one, "remove", "--force")
     assert done["deleted"] == 1 and "is deleted" in done["there"] and "[west]" in done["next"]
-    until(lambda: bridge_of(one)["state"] == "none", "its end")
+    wait_until(lambda: bridge_of(one)["state"] == "none", "its end")
     with Client(edge.port, V5) as there:
         there.connect()
         there.publish("a", "nobody waits for it", 1)
@@ -86,8 +67,8 @@ def test_what_a_site_refuses_is_kept_and_sent_again(daemon, tmp_path):
     rules = tmp_path / "acl"
     rules.write_text("topic read #\ntopic write ok/#\n")
     other = daemon(f"--auth.acl_file={rules}")
-    one = daemon(f"--bridge.file={write(tmp_path / 'b.conf', other.port, '# out 2')}")
-    connected(one)
+    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', other.port, '# out 2')}")
+    await_connected(one)
     with other.connected(V5) as there, one.connected(V5) as here:
         there.subscribe(("#", 2))
         for qos in (1, 2):
@@ -95,7 +76,7 @@ def test_what_a_site_refuses_is_kept_and_sent_again(daemon, tmp_path):
         here.publish("ok/a", "passes", 1)
         there.take("passes")
         there.expect_silence("ok/")
-        until(lambda: show(one)["refused_kept"] == 2, "the refusals", one.text)
+        wait_until(lambda: show(one)["refused_kept"] == 2, "the refusals", one.text)
         rows = Ctl(one.folder / "admin.sock").rows("queue", "peek", f"{WEST}/refused")
         assert [row["topic"] for row in rows] == ["no", "no"]
         rules.write_text("topic readwrite #\n")
@@ -107,12 +88,12 @@ def test_what_a_site_refuses_is_kept_and_sent_again(daemon, tmp_path):
 
 def test_a_site_that_has_lost_its_sessions(daemon, edge, tmp_path):
     """Row 7: a Mosquitto that has written nothing to the disk yet."""
-    one = daemon(f"--bridge.file={write(tmp_path / 'b.conf', edge.port, 'a both 1')}")
-    connected(one)
+    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 'a both 1')}")
+    await_connected(one)
     edge.kill()
-    until(lambda: bridge_of(one)["state"] != "connected", "the loss")
+    wait_until(lambda: bridge_of(one)["state"] != "connected", "the loss")
     edge.start()
-    connected(one)
+    await_connected(one)
     assert show(one)["sessions_lost"] == 1 and show(one)["last_error"]
     with one.connected(V5) as here, Client(edge.port, V5) as there:
         there.connect()
@@ -126,7 +107,7 @@ def test_a_name_that_cannot_be_resolved_stops_no_client(daemon, tmp_path):
     file = tmp_path / "b.conf"
     file.write_text("[west]\naddress = mqtt://no-such-host.invalid\ntopic = a out 1\n")
     one = daemon(f"--bridge.file={file}")
-    until(lambda: "no such name" in bridge_of(one).get("why", ""), "the reason", one.text)
+    wait_until(lambda: "no such name" in bridge_of(one).get("why", ""), "the reason", one.text)
     with one.connected(V5) as client:
         client.publish("a", "1", 1)
     assert show(one)["queued"] == 1
@@ -143,7 +124,7 @@ def test_both_pairs_fail_over(pair, tmp_path):
                                                for node in there.nodes), "topic = t out 2"]) + "\n")
         here = pair(f"--bridge.file={file}")
         here.await_sync()
-        connected(here.primary)
+        await_connected(here.primary)
         with there.connected(V5, "reader", clean=False, props={"session_expiry": 1000}) as reader:
             reader.subscribe(("t", 2))
             reader.disconnect()
@@ -159,7 +140,7 @@ def test_both_pairs_fail_over(pair, tmp_path):
                 one.kill()
             for one in harm:
                 one.launch()
-        until(lambda: bridge_of(here.primary).get("queued") == 0, "the end of the queue", here.text)
+        wait_until(lambda: bridge_of(here.primary).get("queued") == 0, "the end of the queue", here.text)
         with there.connected(V5, "reader", clean=False,
                              props={"session_expiry": 1000}) as reader:
             for n in range(1, sent + 1):
@@ -173,10 +154,10 @@ def test_both_pairs_fail_over(pair, tmp_path):
 def test_a_primary_that_hangs_and_wakes(pair, daemon, tmp_path):
     """Row 1: the new primary has the bridge, and the old one does not connect again."""
     there = daemon()
-    one = pair(f"--bridge.file={write(tmp_path / 'b.conf', there.port, 't out 2')}",
+    one = pair(f"--bridge.file={write_bridge(tmp_path / 'b.conf', there.port, 't out 2')}",
                policy="heartbeat")
     one.await_sync()
-    connected(one.primary)
+    await_connected(one.primary)
     with there.connected(**READER) as reader:
         reader.subscribe(("t", 2))
 
@@ -189,7 +170,7 @@ def test_a_primary_that_hangs_and_wakes(pair, daemon, tmp_path):
     hung = one.primary
     hung.pause()
     one.await_takeover()
-    connected(one.primary)
+    await_connected(one.primary)
     publish(201)
     hung.go_on()
     one.until(lambda: not hung.leads(), "the old primary to step down")
@@ -205,9 +186,9 @@ def test_a_primary_that_hangs_and_wakes(pair, daemon, tmp_path):
 def test_a_standby_that_got_everything_anew_has_the_bridge_too(pair, daemon, tmp_path):
     """Row 14: a full sync."""
     there = daemon()
-    file = write(tmp_path / "b.conf", there.port, "t out 2")
+    file = write_bridge(tmp_path / "b.conf", there.port, "t out 2")
     one, _ = start_with_long_log(pair, "1G", f"--bridge.file={file}")
-    connected(one.primary)
+    await_connected(one.primary)
     act(one.primary, "pause")
     with one.connected() as client:
         for n in range(1, 201):
@@ -228,9 +209,9 @@ def test_a_standby_that_got_everything_anew_has_the_bridge_too(pair, daemon, tmp
 def test_a_restored_copy_does_not_take_the_place_of_the_original(daemon, tmp_path):
     """Row 14: both have the same client id at the other site."""
     there = daemon()
-    file = write(tmp_path / "b.conf", there.port, "t out 2")
+    file = write_bridge(tmp_path / "b.conf", there.port, "t out 2")
     one, copy = daemon(f"--bridge.file={file}"), daemon()
-    connected(one)
+    await_connected(one)
     backup = str(tmp_path / "backup")
     Ctl(one.folder / "admin.sock").text("backup", "create", backup)
     copy.stop()
@@ -238,14 +219,14 @@ def test_a_restored_copy_does_not_take_the_place_of_the_original(daemon, tmp_pat
                                            f"--data-dir={copy.folder / 'data'}", "--replace")
     copy.options = one.options
     copy.start()
-    until(lambda: bridge_of(copy)["state"] == "paused", "the pause", copy.text)
+    wait_until(lambda: bridge_of(copy)["state"] == "paused", "the pause", copy.text)
     assert "'west' is paused, because the data come from a backup" in copy.text()
     assert show(one)["state"] == "connected"
     one.stop()
     act(copy, "resume")
-    connected(copy)
+    await_connected(copy)
     copy.restart()
-    connected(copy)
+    await_connected(copy)
     one.start()
 
 
@@ -253,7 +234,7 @@ def test_the_doctor_sees_what_a_bridge_will_lack(daemon, tmp_path):
     """Rows 9 and 11."""
     authority = Authority(tmp_path / "authority")
     own = authority.issue("plant7")
-    file = write(tmp_path / "b.conf", free_port(), "a out 1", scheme="mqtts",
+    file = write_bridge(tmp_path / "b.conf", free_port(), "a out 1", scheme="mqtts",
                  query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
     one = daemon(f"--bridge.file={file}")
     ctl = Ctl(one.folder / "admin.sock")

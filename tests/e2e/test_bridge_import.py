@@ -3,10 +3,12 @@
 import socket
 import subprocess
 
-from bridged import Edge, until
-from client import Client
-from test_ctl import CTL, Ctl
-from wire import V5
+from support.bridged import Edge
+from support.client import Client
+from support.ctl import Ctl
+from support.paths import CTL
+from support.wait import wait_until
+from support.wire import V5
 
 
 def counted(client, topic, first, count):
@@ -22,7 +24,7 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
                "remote_username plant7", "remote_password secret", "restart_timeout 1",
                "bridge_attempt_unsubscribe false", "start_type automatic")
     client_id = f"{socket.gethostname()}.site"
-    until(lambda: f"as {client_id}" in far.text(), "the bridge of the Mosquitto", far.text)
+    wait_until(lambda: f"as {client_id}" in far.text(), "the bridge of the Mosquitto", far.text)
     try:
         far.stop()
         with Client(old.port, V5) as here:
@@ -59,7 +61,7 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
                           for _ in range(20)) == list(range(20))
             there.expect_silence()
         ctl = Ctl(one.folder / "admin.sock")
-        until(lambda: ctl.rows("bridge", "list")[0]["received"] == 20, "what has waited there",
+        wait_until(lambda: ctl.rows("bridge", "list")[0]["received"] == 20, "what has waited there",
               one.text)
     finally:
         far.stop()

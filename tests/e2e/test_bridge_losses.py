@@ -2,35 +2,35 @@
 
 import time
 
-from bridged import Edge, retained_of, until
-from client import Client
-from ports import free_port
-from test_bridge_failures import act, fixture_edge, show  # pylint: disable=unused-import
-from test_bridge_settings import ctl_of
-from test_bridges import bridge_of, connected, write
-from wire import V5
+from support.bridged import Edge, retained_of
+from support.bridges import act, await_connected, bridge_of, show, write_bridge
+from support.client import Client
+from support.ctl import ctl_of
+from support.ports import free_port
+from support.wait import wait_until
+from support.wire import V5
 
 
 def apply(one, folder, port, *rows, words=(), **more):
-    return ctl_of(one).text("bridge", "apply", str(write(folder / "b.conf", port, *rows, **more)), *words)
+    return ctl_of(one).text("bridge", "apply", str(write_bridge(folder / "b.conf", port, *rows, **more)), *words)
 
 
 def pause(one):
     act(one, "pause")
-    until(lambda: bridge_of(one)["state"] == "paused", "the pause")
+    wait_until(lambda: bridge_of(one)["state"] == "paused", "the pause")
 
 
 def test_a_restored_copy_exchanges_messages_with_the_original(daemon, tmp_path):
     one, copy, backup = daemon(), daemon(), str(tmp_path / "backup")
     apply(one, tmp_path, copy.port, "t both 1")
-    connected(one)
+    await_connected(one)
     act(one, "remove")
     ctl_of(one).text("backup", "create", backup)
     copy.stop()
     ctl_of(copy).text("backup", "restore", backup, f"--data-dir={copy.folder / 'data'}", "--replace")
     copy.start()
     apply(copy, tmp_path, one.port, "in in 1", "out out 1")
-    connected(copy)
+    await_connected(copy)
     with one.connected(V5) as there, copy.connected(V5) as here:
         for topic, sender, reader in (("in", there, here), ("out", here, there)):
             reader.subscribe((topic, 1))
@@ -42,7 +42,7 @@ def test_a_message_above_the_size_limit_of_mosquitto_is_refused_at_once(daemon, 
     edge, one = Edge(tmp_path, None, "message_size_limit 1000"), daemon()
     try:
         apply(one, tmp_path, edge.port, "ok/# out 2")
-        connected(one)
+        await_connected(one)
         with one.connected(V5) as here, Client(edge.port, V5) as there:
             there.connect()
             there.subscribe(("ok/#", 1))
@@ -61,7 +61,7 @@ def test_lines_that_overlap_bring_a_message_once(daemon, edge, tmp_path):
     with one.connected(V5) as here, Client(edge.port, V5) as there:
         here.subscribe(("west/#", 2))
         apply(one, tmp_path, edge.port, 'i/x in 2 west/ ""', 'i/# in 0 west/ ""', '# in 1 west/ "" demand')
-        until(lambda: bridge_of(one).get("subscriptions") == 3, "the subscriptions", one.text)
+        wait_until(lambda: bridge_of(one).get("subscriptions") == 3, "the subscriptions", one.text)
         there.connect()
         sent = [(topic, qos) for qos in (2, 1, 0) for topic in ("i/x", "i/x", "i/y", "other", "other")]
         for topic, qos in (*sent, ("end", 2)):
@@ -74,7 +74,7 @@ def test_what_a_changed_file_loses_is_announced_and_counted(daemon, edge, tmp_pa
     one = daemon()
     ctl = ctl_of(one)
     apply(one, tmp_path, edge.port, "a out 1", "b out 1", "c in 1")
-    connected(one)
+    await_connected(one)
     pause(one)
     with one.connected(V5) as here, Client(edge.port, V5) as there:
         there.connect()
@@ -85,7 +85,7 @@ def test_what_a_changed_file_loses_is_announced_and_counted(daemon, edge, tmp_pa
     assert "No line carries 2 of" in said and "to 'c' that wait" in said and "for 'tandemq.west'" in said
     assert "No line carries 2 of" in apply(one, tmp_path, edge.port, "b out 1")
     act(one, "resume")
-    until(lambda: bridge_of(one)["queued"] == 0 and "not_carried" in ctl.text("drops"), "the drop")
+    wait_until(lambda: bridge_of(one)["queued"] == 0 and "not_carried" in ctl.text("drops"), "the drop")
     shown = show(one)
     assert (shown["refused"], shown["refused_kept"], shown["dropped"]) == (0, 2, 1)
     assert "no line gives it a name" in ctl.text("problems")
@@ -94,11 +94,11 @@ def test_what_a_changed_file_loses_is_announced_and_counted(daemon, edge, tmp_pa
 def test_a_site_that_has_lost_everything_gets_the_retained_messages_again(daemon, edge, tmp_path):
     one = daemon()
     apply(one, tmp_path, edge.port, "state/out/# out 1", "state/both/# both 1")
-    connected(one)
+    await_connected(one)
     with one.connected(V5) as here:
         for topic in ("out/a", "out/changed", "both/a", "both/deleted"):
             here.publish(f"state/{topic}", "old", 1, retain=True)
-        until(lambda: len(retained_of(edge.port)) == 4, "the retained messages")
+        wait_until(lambda: len(retained_of(edge.port)) == 4, "the retained messages")
         pause(one)
         edge.kill()
         here.publish("state/out/changed", "new", 1, retain=True)
@@ -106,31 +106,31 @@ def test_a_site_that_has_lost_everything_gets_the_retained_messages_again(daemon
     edge.start()
     act(one, "resume")
     wanted = {"state/out/a": b"old", "state/out/changed": b"new", "state/both/a": b"old"}
-    until(lambda: retained_of(edge.port) == wanted, "the retained messages", one.text)
+    wait_until(lambda: retained_of(edge.port) == wanted, "the retained messages", one.text)
     assert retained_of(one.port) == wanted
 
 
 def test_the_later_retained_message_stays_at_both_sites(daemon, tmp_path):
     one, other = daemon(), daemon()
     apply(one, tmp_path, other.port, "state/# both 1")
-    connected(one)
+    await_connected(one)
     pause(one)
     for site, topic, value in ((one, "a", "1"), (other, "b", "1"), (other, "a", "2"), (one, "b", "2")):
         with site.connected(V5) as device:
             device.publish(f"state/{topic}", value, 1, retain=True)
         # "Later" is decided in milliseconds, and a fast disk takes several messages in one.
-        until(lambda done=time.time(): time.time() > done + 0.01, "the clock")
+        wait_until(lambda done=time.time(): time.time() > done + 0.01, "the clock")
     for site, topic in ((one, "here"), (other, "there")):
         with site.connected(V5) as device:
             device.publish(f"state/{topic}", "end", 1, retain=True)
     act(one, "resume")
     wanted = {"state/a": b"2", "state/b": b"2", "state/here": b"end", "state/there": b"end"}
     for site in (one, other):
-        until(lambda s=site: retained_of(s.port) == wanted, "equal retained messages")
+        wait_until(lambda s=site: retained_of(s.port) == wanted, "equal retained messages")
 
 
 def test_an_address_whose_file_is_missing_does_not_block_the_next_one(daemon, edge, tmp_path):
     one = daemon()
     apply(one, tmp_path, free_port(), "a out 1", scheme="mqtts", query=f"?ca={tmp_path}/missing.pem",
           more=(f"address = mqtt://127.0.0.1:{edge.port}",))
-    connected(one)
+    await_connected(one)

@@ -2,13 +2,13 @@
 
 import collections
 
-from bridged import Edge, until
-from client import Client
-from ports import free_port
-from test_bridges import bridge_of
-from test_ctl import Ctl
-from test_http import ANY_PORT, metrics, value
-from wire import V5
+from support.bridged import Edge
+from support.client import Client
+from support.ctl import Ctl
+from support.monitoring import ANY_PORT, metrics, value
+from support.ports import free_port
+from support.wait import wait_until
+from support.wire import V5
 
 ROUNDS = 30
 
@@ -30,12 +30,12 @@ def bridges(one):
 
 
 def await_bridges(sites):
-    until(lambda: all(row["state"] == "connected" for one in sites for row in bridges(one)),
+    wait_until(lambda: all(row["state"] == "connected" for one in sites for row in bridges(one)),
           "the bridges", lambda: "\n".join(one.text() for one in sites))
 
 
 def await_empty(sites):
-    until(lambda: all(row["queued"] == 0 for one in sites for row in bridges(one)),
+    wait_until(lambda: all(row["queued"] == 0 for one in sites for row in bridges(one)),
           "the end of what waits", lambda: str([bridges(one) for one in sites]))
 
 
@@ -111,13 +111,13 @@ def test_a_ring_through_mqtt_3_is_found_and_cut(daemon, tmp_path):
         second = start(daemon, tmp_path, "second", ports[1], edge.port, rows=("t/# out 1",))
         await_bridges((first, second))
         ctl = Ctl(first.folder / "admin.sock")
-        until(lambda: any(row["client"].endswith("site") for row in ctl.rows("clients", "list")),
+        wait_until(lambda: any(row["client"].endswith("site") for row in ctl.rows("clients", "list")),
               "the bridge of Mosquitto", edge.text)
         with first.connected(V5) as device, Client(edge.port) as there:
             there.connect()
             there.subscribe(("t/#", 1))
             device.publish("t/a", "round", 1)
-            until(lambda: any(row.get("kind") == "ring" for row in ctl.rows("problems")), "the problem",
+            wait_until(lambda: any(row.get("kind") == "ring" for row in ctl.rows("problems")), "the problem",
                   first.text)
             await_empty((first, second))
             device.publish("t/a", "once more", 1)

@@ -1,15 +1,10 @@
 """The settings of bridges are in the log: `bridge apply`, bridge.file, and the queue of each bridge."""
 
-from bridged import until
-from ports import free_port
-from test_bridge_failures import READER, act
-from test_bridges import bridge_of, connected, write
-from test_ctl import Ctl
-from wire import V5
-
-
-def ctl_of(one):
-    return Ctl(one.folder / "admin.sock")
+from support.bridges import READER, act, await_connected, bridge_of, write_bridge
+from support.ctl import ctl_of
+from support.ports import free_port
+from support.wait import wait_until
+from support.wire import V5
 
 
 def topics_of(one):
@@ -19,14 +14,14 @@ def topics_of(one):
 
 def test_apply_shows_what_changes_and_survives_a_crash(daemon, tmp_path):
     one, there = daemon(), daemon()
-    ctl, file = ctl_of(one), write(tmp_path / "b.conf", there.port, "a out 1")
+    ctl, file = ctl_of(one), write_bridge(tmp_path / "b.conf", there.port, "a out 1")
     assert "bridge 'west': added" in ctl.text("bridge", "apply", str(file), "--dry-run")
     assert not topics_of(one)
     ctl.text("bridge", "apply", str(file))
-    connected(one)
-    write(file, there.port, "b out 7")
+    await_connected(one)
+    write_bridge(file, there.port, "b out 7")
     assert f"{file}:3: topic: '7'" in ctl.refused("bridge", "apply", str(file))
-    write(file, there.port, "b out 1")
+    write_bridge(file, there.port, "b out 1")
     assert ctl.text("bridge", "apply", str(file)).splitlines() == [
         "bridge 'west': changed", "- topic = a out 1", "+ topic = b out 1"]
     one.kill()
@@ -43,12 +38,12 @@ def test_apply_shows_what_changes_and_survives_a_crash(daemon, tmp_path):
 
 def test_a_start_applies_the_file_only_if_it_has_changed(daemon, tmp_path):
     port = free_port()
-    file = write(tmp_path / "b.conf", port, "first out 1")
+    file = write_bridge(tmp_path / "b.conf", port, "first out 1")
     one = daemon(f"--bridge.file={file}")
-    ctl_of(one).text("bridge", "apply", str(write(tmp_path / "other.conf", port, "second out 1")))
+    ctl_of(one).text("bridge", "apply", str(write_bridge(tmp_path / "other.conf", port, "second out 1")))
     one.restart()
     assert topics_of(one) == ["second out 1"]
-    write(file, port, "third out 1")
+    write_bridge(file, port, "third out 1")
     one.restart()
     assert topics_of(one) == ["third out 1"]
     one.options = ()
@@ -58,8 +53,8 @@ def test_a_start_applies_the_file_only_if_it_has_changed(daemon, tmp_path):
 
 def test_a_restored_backup_keeps_its_settings(daemon, tmp_path):
     port, backup = free_port(), str(tmp_path / "backup")
-    one, copy = daemon(f"--bridge.file={write(tmp_path / 'old', port, 'old out 1')}"), daemon()
-    ctl_of(one).text("bridge", "apply", str(write(tmp_path / "new", port, "new out 1")))
+    one, copy = daemon(f"--bridge.file={write_bridge(tmp_path / 'old', port, 'old out 1')}"), daemon()
+    ctl_of(one).text("bridge", "apply", str(write_bridge(tmp_path / "new", port, "new out 1")))
     ctl_of(one).text("backup", "create", backup)
     copy.stop()
     ctl_of(copy).text("backup", "restore", backup, f"--data-dir={copy.folder / 'data'}", "--replace")
@@ -71,7 +66,7 @@ def test_a_restored_backup_keeps_its_settings(daemon, tmp_path):
 def test_a_higher_qos_holds_at_once_while_the_other_site_is_away(daemon, tmp_path):
     one, port = daemon(), free_port()
     for row in ("a out 0", "a out 1"):
-        ctl_of(one).text("bridge", "apply", str(write(tmp_path / "b.conf", port, row)))
+        ctl_of(one).text("bridge", "apply", str(write_bridge(tmp_path / "b.conf", port, row)))
     with one.connected(V5) as device:
         device.publish("a", "waits", 1)
     assert bridge_of(one)["queued"] == 1
@@ -79,11 +74,11 @@ def test_a_higher_qos_holds_at_once_while_the_other_site_is_away(daemon, tmp_pat
 
 def test_an_old_file_of_the_standby_brings_nothing_back(pair, daemon, tmp_path):
     there = daemon()
-    one = pair(own=lambda name: (f"--bridge.file={write(tmp_path / name, there.port, 'old out 1')}",))
+    one = pair(own=lambda name: (f"--bridge.file={write_bridge(tmp_path / name, there.port, 'old out 1')}",))
     one.await_sync()
-    write(tmp_path / "a", there.port, "new out 1")
+    write_bridge(tmp_path / "a", there.port, "new out 1")
     assert "+ topic = new out 1" in ctl_of(one.primary).text("config", "reload")
-    until(lambda: topics_of(one.standby) == ["new out 1"], "the settings on the standby")
+    wait_until(lambda: topics_of(one.standby) == ["new out 1"], "the settings on the standby")
     assert "does not lead" in ctl_of(one.standby).text("config", "reload")
     one.kill()
     one.launch()
@@ -96,14 +91,14 @@ def test_an_old_file_of_the_standby_brings_nothing_back(pair, daemon, tmp_path):
         device.publish("new", "goes", 1)
         reader.take("goes")
     for command in ("status", "doctor"):
-        until(lambda c=command: b"Its bridge.file differs" in ctl.run(c).stdout, command, one.text)
+        wait_until(lambda c=command: b"Its bridge.file differs" in ctl.run(c).stdout, command, one.text)
     ctl.text("bridge", "apply", str(tmp_path / "b"))
     assert topics_of(one.primary) == ["old out 1"]
 
 
 def test_a_takeover_applies_no_file(pair, tmp_path):
     port = free_port()
-    one = pair(own=lambda name: (f"--bridge.file={write(tmp_path / name, port, name + ' out 1')}",))
+    one = pair(own=lambda name: (f"--bridge.file={write_bridge(tmp_path / name, port, name + ' out 1')}",))
     one.await_sync()
     one.kill()
     one.launch()
@@ -112,11 +107,11 @@ def test_a_takeover_applies_no_file(pair, tmp_path):
 
 def test_qos_0_waits_if_asked_within_the_limit_of_the_bridge(daemon, tmp_path):
     there = daemon()
-    file = write(tmp_path / "b.conf", there.port, "a out 0",
+    file = write_bridge(tmp_path / "b.conf", there.port, "a out 0",
                  more=("queue.qos0 = true", "queue.messages = 10"))
     one = daemon(f"--bridge.file={file}")
     act(one, "pause")
-    until(lambda: bridge_of(one)["state"] == "paused", "the pause")
+    wait_until(lambda: bridge_of(one)["state"] == "paused", "the pause")
     with one.connected(V5) as device:
         for number in range(15):
             device.publish("a", str(number), 0)

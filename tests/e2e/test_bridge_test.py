@@ -7,11 +7,11 @@ import subprocess
 
 import pytest
 
-from bridged import Edge
-from certificates import PAST, Authority
-from ports import free_port
-from test_bridges import connected, write
-from test_ctl import Ctl
+from support.bridged import Edge
+from support.bridges import await_connected, write_bridge
+from support.certificates import PAST, Authority
+from support.ctl import Ctl
+from support.ports import free_port
 
 
 class Site:
@@ -69,7 +69,7 @@ def failure_of(daemon, file, step, why):
 
 def test_all_steps_of_a_bridge_that_works(daemon, site):
     one = daemon(f"--bridge.file={site.file()}")
-    connected(one)
+    await_connected(one)
     steps, _ = steps_of(one, 0)
     assert [row["step"] for row in steps] == ["files", "name", "TCP", "TLS", "CONNECT", "limits",
                                               "subscribe", "round trip"]
@@ -118,7 +118,7 @@ def test_a_topic_that_the_login_may_not_read(daemon, tmp_path):
     rules = tmp_path / "acl"
     rules.write_text("topic read allowed/#\ntopic write #\n")
     other = daemon(f"--auth.acl_file={rules}")
-    file = write(tmp_path / "b.conf", other.port, "allowed/# in 1", "secret/# in 1")
+    file = write_bridge(tmp_path / "b.conf", other.port, "allowed/# in 1", "secret/# in 1")
     steps = failure_of(daemon, file, "subscribe", "'secret/#' is denied")
     assert "'allowed/#' is granted" in [row["found"] for row in steps]
 
@@ -137,7 +137,7 @@ def test_the_standby_lacks_a_key_file(pair, site, tmp_path, monkeypatch):
 
     one = pair(f"--bridge.file={file}", own=own)
     one.await_sync()
-    connected(one.primary)
+    await_connected(one.primary)
     steps, _ = steps_of(one.primary, 0)
     assert [row["step"] for row in steps if row["node"] == "b"] == ["files", "name", "TCP", "TLS"]
     (tmp_path / "b" / "plant7.key").unlink()
@@ -148,7 +148,7 @@ def test_the_standby_lacks_a_key_file(pair, site, tmp_path, monkeypatch):
 
 
 def test_what_becomes_of_a_topic(daemon, tmp_path):
-    file = write(tmp_path / "b.conf", free_port(), "line/# out 1 plant/ site7/", "cmd/# in 1")
+    file = write_bridge(tmp_path / "b.conf", free_port(), "line/# out 1 plant/ site7/", "cmd/# in 1")
     one = daemon(f"--bridge.file={file}")
     text = Ctl(one.folder / "admin.sock").text("bridge", "test", "west", "--topic=plant/line/t")
     assert "goes out and is 'site7/line/t' there (topic = line/# out 1 plant/ site7/)" in text
@@ -169,7 +169,7 @@ def test_tls_asks_for_the_protocol_of_alpn(daemon, tmp_path):
     context.set_alpn_protocols(["x-amzn-mqtt-ca"])
     with socket.create_server(("127.0.0.1", 0)) as server:
         server.settimeout(30)
-        file = write(tmp_path / "b.conf", server.getsockname()[1], "a out 1", scheme="mqtts",
+        file = write_bridge(tmp_path / "b.conf", server.getsockname()[1], "a out 1", scheme="mqtts",
                      query=f"?ca={authority.pem}&alpn=x-amzn-mqtt-ca")
         daemon(f"--bridge.file={file}")
         with context.wrap_socket(server.accept()[0], server_side=True) as link:

@@ -4,32 +4,19 @@ import subprocess
 
 import pytest
 
-from bridged import Edge, Sites, until
-from certificates import Authority
-from client import Client
-from conftest import DAEMON
-from ports import free_port
-from test_ctl import Ctl
-from test_http import ANY_PORT, metrics, value
-from wire import V5
+from support.bridged import Edge, Sites
+from support.bridges import await_connected, bridge_of, write_bridge
+from support.certificates import Authority
+from support.client import Client
+from support.ctl import Ctl
+from support.monitoring import ANY_PORT, metrics, value
+from support.paths import DAEMON
+from support.ports import free_port
+from support.wait import wait_until
+from support.wire import V5
 
 # As the rows of bridged.Sites, seen from the other side.
 ROWS = ("sensors/# both 1", "up/# in 2", "down/# out 2", "state/# both 1")
-
-
-def write(path, port, *rows, more=(), scheme="mqtt", query=""):
-    path.write_text("\n".join(["[west]", f"address = {scheme}://127.0.0.1:{port}{query}", *more,
-                               *(f"topic = {row}" for row in rows)]) + "\n")
-    return path
-
-
-def bridge_of(one):
-    rows = Ctl(one.folder / "admin.sock").rows("bridge", "list")
-    return next((row for row in rows if row.get("name") == "west"), {"state": "none"})
-
-
-def connected(one):
-    until(lambda: bridge_of(one)["state"] == "connected", "the bridge", one.text)
 
 
 class OwnSites(Sites):
@@ -43,16 +30,16 @@ class OwnSites(Sites):
         return self.given
 
     def await_bridge(self):
-        connected(self.one.primary)
+        await_connected(self.one.primary)
 
 
 def test_messages_go_both_ways_with_other_names(daemon, tmp_path):
     edge = Edge(tmp_path, None)
-    file = write(tmp_path / "b.conf", edge.port, 'line/# out 1 plant/ site7/', 'cmd/# in 1 "" site7/',
+    file = write_bridge(tmp_path / "b.conf", edge.port, 'line/# out 1 plant/ site7/', 'cmd/# in 1 "" site7/',
                  "both/# both 1", "q0 out 0")
     one = daemon(f"--bridge.file={file}", ANY_PORT)
     try:
-        connected(one)
+        await_connected(one)
         with (one.connected(V5) as here, one.connected(V5) as press, Client(edge.port, V5) as there,
               Client(edge.port, V5) as pump):
             there.connect()
@@ -79,7 +66,7 @@ def test_messages_go_both_ways_with_other_names(daemon, tmp_path):
 
 def test_nothing_is_lost_when_either_side_dies(pair, tmp_path):
     edge = Edge(tmp_path, None)
-    one = pair(f"--bridge.file={write(tmp_path / 'b.conf', edge.port, *ROWS)}")
+    one = pair(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, *ROWS)}")
     one.await_sync()
     sites = OwnSites(tmp_path, one, edge)
     try:
@@ -90,17 +77,17 @@ def test_nothing_is_lost_when_either_side_dies(pair, tmp_path):
 
 def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
     port = free_port()
-    file = write(tmp_path / "b.conf", port, "a out 1")
+    file = write_bridge(tmp_path / "b.conf", port, "a out 1")
     one = daemon(f"--bridge.file={file}", "--limits.queue_full=block",
                  "--limits.bridge_queued_messages=100")
-    until(lambda: "cannot be reached" in bridge_of(one).get("why", ""), "the reason", one.text)
+    wait_until(lambda: "cannot be reached" in bridge_of(one).get("why", ""), "the reason", one.text)
     with one.connected(V5) as client:
         client.publish("a", "early", 1)
     (tmp_path / "edge").mkdir()
     edge = Edge(tmp_path / "edge", None)
-    write(file, edge.port, "a out 1")
+    write_bridge(file, edge.port, "a out 1")
     assert Ctl(one.folder / "admin.sock").run("config", "reload").returncode == 0
-    connected(one)
+    await_connected(one)
     with Client(edge.port, V5) as there:
         there.connect()
         there.subscribe(("a", 1))
@@ -109,9 +96,9 @@ def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
         there.take("first")
         client.drop()
     assert bridge_of(one)["sent"] == 2
-    until(lambda: bridge_of(one)["queued"] == 0, "the acknowledgement", one.text)
+    wait_until(lambda: bridge_of(one)["queued"] == 0, "the acknowledgement", one.text)
     edge.kill()
-    until(lambda: bridge_of(one)["state"] != "connected", "the loss", one.text)
+    wait_until(lambda: bridge_of(one)["state"] != "connected", "the loss", one.text)
     with one.connected(V5) as client:
         for n in range(150):
             client.publish("a", str(n), 1)
@@ -131,9 +118,9 @@ def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
 
 def test_a_message_that_is_too_large_for_the_site_holds_up_none(daemon, tmp_path):
     edge = Edge(tmp_path, None, "max_packet_size 1000")
-    one = daemon(f"--bridge.file={write(tmp_path / 'b.conf', edge.port, 'a out 1')}")
+    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 'a out 1')}")
     try:
-        connected(one)
+        await_connected(one)
         with one.connected(V5) as sender, Client(edge.port, V5) as there:
             there.connect()
             there.subscribe(("a", 1))
@@ -156,23 +143,23 @@ def test_tls_and_passwords(daemon, tmp_path):
     edge = Edge(tmp_path, None, f"listener {port} 127.0.0.1", f"cafile {authority.pem}",
                 f"certfile {server.cert}", f"keyfile {server.key}", "require_certificate true",
                 f"password_file {passwords}")
-    file = write(tmp_path / "b.conf", port, "a out 1", scheme="mqtts",
+    file = write_bridge(tmp_path / "b.conf", port, "a out 1", scheme="mqtts",
                  more=("user = plant7", f"password_file = {secret}"),
                  query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
     one = daemon(f"--bridge.file={file}")
     try:
-        until(lambda: bridge_of(one)["state"] == "refused", "the refusal", one.text)
+        wait_until(lambda: bridge_of(one)["state"] == "refused", "the refusal", one.text)
         assert "check user, password_file" in bridge_of(one)["why"]
         secret.write_text("right\n")
-        write(file, port, "a out 1", "b out 1", scheme="mqtts",
+        write_bridge(file, port, "a out 1", "b out 1", scheme="mqtts",
               more=("user = plant7", f"password_file = {secret}"),
               query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
         assert Ctl(one.folder / "admin.sock").run("config", "reload").returncode == 0
-        connected(one)
+        await_connected(one)
         # Somebody else's certificate.
-        write(file, port, "a out 1", scheme="mqtts", query="")
+        write_bridge(file, port, "a out 1", scheme="mqtts", query="")
         assert Ctl(one.folder / "admin.sock").run("config", "reload").returncode == 0
-        until(lambda: "its certificate is refused" in bridge_of(one).get("why", ""), "the reason")
+        wait_until(lambda: "its certificate is refused" in bridge_of(one).get("why", ""), "the reason")
     finally:
         edge.stop()
 

@@ -3,8 +3,8 @@ primary, and the standby takes over."""
 
 import pytest
 
-from conftest import stop_and_remove
-from pair import Pair
+from support.daemon import stop_and_remove
+from support.pair import Pair
 from test_durable import (test_delayed_will, test_delayed_will_of_one_who_returns, test_in_flight,
                           test_inbound_qos2, test_message_expiry, test_outbound_qos2,
                           test_properties, test_retained, test_session, test_session_expiry,

@@ -3,10 +3,10 @@ first and its last packet, how a handshake begins and ends, and what it leaves o
 
 import pytest
 
-import wire
-from client import Client, unique
-from rule import ALL, NEW, rule
-from wire import V5
+from support import wire
+from support.client import Client, unique
+from support.rule import ALL, NEW, rule
+from support.wire import V5
 
 KEEP = {"clean": False, "props": {"session_expiry": 100}}
 IDS = (1, 255, 256, 65535)

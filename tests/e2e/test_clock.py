@@ -2,15 +2,14 @@
 time that has passed."""
 
 import json
-import pathlib
 import subprocess
 import time
 
 import pytest
 
-from test_ctl import CTL
+from support.paths import CTL, SUPPORT
 
-SOURCE = pathlib.Path(__file__).with_name("wall_clock.cpp")
+SOURCE = SUPPORT / "wall_clock.cpp"
 DAY_S = 86_400
 LASTING = {"clean": False, "props": {"session_expiry": 600}}
 

@@ -5,10 +5,10 @@ import time
 
 import pytest
 
-import wire
-from client import TIMEOUT_S, Client, unique
-from rule import ALL, NEW, OLD, rule
-from wire import V5, V31, V311
+from support import wire
+from support.client import TIMEOUT_S, Client, unique
+from support.rule import ALL, NEW, OLD, rule
+from support.wire import V31, V311, V5
 
 
 @rule("[MQTT-3.1.4-5, MQTT311-3.1.4-4] a valid CONNECT is answered by a CONNACK with code 0", ALL)

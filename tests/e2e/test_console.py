@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from conftest import ROOT
+from support.paths import ROOT
 
 FILES = sorted((ROOT / "tests/console").glob("*_test.mjs"))
 

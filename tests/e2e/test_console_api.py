@@ -9,10 +9,11 @@ import time
 
 import pytest
 
-from certificates import openssl
-from conftest import Daemon
-from ports import free_port
-from test_ctl import Ctl, wait_for
+from support.certificates import openssl
+from support.ctl import Ctl, ctl_of
+from support.daemon import Daemon
+from support.ports import free_port
+from support.wait import wait_until
 
 TIMEOUT_S = 20
 
@@ -62,7 +63,7 @@ class Browser:
 
 
 def code_of(node, *words):
-    return node.ask("console", *words)["url"].split("/#")[1]
+    return ctl_of(node).record("console", *words)["url"].split("/#")[1]
 
 
 @pytest.fixture
@@ -129,7 +130,7 @@ def test_wrong_codes_and_ended_sessions_get_nothing(consoles):
     other = browser_at(pair.standby)
     other.token = browser.token
     assert other.call("status")[0] == 200
-    assert pair.primary.ask("console", "--end")["ended"]
+    assert ctl_of(pair.primary).record("console", "--end")["ended"]
     assert browser.call("status")[0] == 401
     pair.until(lambda: other.call("status")[0] == 401, "the other node to end the session")
     pair.standby.restart()
@@ -190,7 +191,7 @@ def test_the_status_comes_each_second_until_the_session_ends(consoles):
     states = [json.loads(stream.readline()) for _ in range(3)]
     assert 1.5 < time.monotonic() - since < TIMEOUT_S
     assert all(one["role"] == "primary" and one["peer"]["in_sync"] for one in states)
-    assert pair.primary.ask("console", "--end")["ended"]
+    assert ctl_of(pair.primary).record("console", "--end")["ended"]
     while stream.readline():
         assert time.monotonic() - since < TIMEOUT_S, "the stream goes on without a session"
 
@@ -225,7 +226,7 @@ def test_beyond_loopback_the_console_wants_tls(tmp_path):
     node = Daemon((f"--admin.http=0.0.0.0:{port}", f"--admin.http_token_file={token}"))
     try:
         browser = Browser(port)
-        wait_for(lambda: browser.open("GET", "/health/live").status == 200)
+        wait_until(lambda: browser.open("GET", "/health/live").status == 200)
         code = Ctl(node.folder / "admin.sock").record("console")["url"].split("/#")[1]
         status, answer = browser.log_in(code)
         assert status == 403 and "needs TLS" in answer["error"]["text"]

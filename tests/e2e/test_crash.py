@@ -8,16 +8,13 @@ import os
 import random
 import subprocess
 
-from crash_clients import RETRY_S
-from crash_ledger import now
-from crash_load import Load
-from test_ctl import CTL
+from support.crash_clients import RETRY_S
+from support.crash_load import Load, busy_moment
+from support.paths import CTL
 
 RATE = 1000  # Messages a second, all publishers together.
 KILLS, SECONDS = 50, 120
 SERVED_EVERY = 10  # Each tenth start may go on until it serves again.
-BUSY = 10  # Messages in flight that make a moment worth waiting for,
-BUSY_S = 0.2  # and how long.
 
 
 def moment(dice):
@@ -28,12 +25,6 @@ def moment(dice):
 def serving_again(load):
     wanted = load.ledger.acknowledged + RATE // 10
     return lambda: load.ledger.acknowledged >= wanted
-
-
-async def busy_moment(load):
-    until = now() + BUSY_S * 1e9
-    while load.in_flight() < BUSY and now() < until:
-        await asyncio.sleep(0)
 
 
 async def kill_at_random(load, kills, seconds):

@@ -6,11 +6,11 @@ import time
 
 import pytest
 
-import wire
-from client import Client, unique
-from conftest import Daemon
-from rule import BOTH, NEW, rule
-from test_operation import ctl_of
+from support import wire
+from support.client import Client, unique
+from support.ctl import ctl_of
+from support.daemon import Daemon
+from support.rule import BOTH, NEW, rule
 
 FILES = 256  # Of which the node keeps 124.
 CLIENTS = FILES - 124

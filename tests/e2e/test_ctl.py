@@ -7,63 +7,19 @@ import select
 import socket
 import stat
 import subprocess
-import time
 
 import pytest
 
-from conftest import ROOT
-
-CTL = os.environ.get("TANDEMQCTL", str(ROOT / "build/release/tandemqctl"))
-TIMEOUT_S = 20
-
-
-class Ctl:
-    def __init__(self, socket):
-        self.socket = str(socket)
-
-    def run(self, *words, input=None):
-        command = [CTL, f"--socket={self.socket}", *words]
-        return subprocess.run(command, capture_output=True, input=input, timeout=TIMEOUT_S)
-
-    def text(self, *words, **options):
-        done = self.run(*words, **options)
-        assert done.returncode == 0, done.stderr.decode()
-        return done.stdout.decode()
-
-    def rows(self, *words):
-        return [json.loads(line) for line in self.text("--json", *words).splitlines()]
-
-    def record(self, *words, **options):
-        return json.loads(self.text("--json", *words, **options))
-
-    def refused(self, *words, code=1):
-        done = self.run(*words)
-        assert done.returncode == code, (done.returncode, done.stdout, done.stderr)
-        assert done.stdout == b""
-        return done.stderr.decode()
-
-    def stream(self, *words):
-        return subprocess.Popen([CTL, f"--socket={self.socket}", "--json", *words],
-                                stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-
-
-def wait_for(condition):
-    deadline = time.monotonic() + TIMEOUT_S
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
-
-
-def end(process):
-    process.kill()
-    process.communicate()
+from support.ctl import TIMEOUT_S, Ctl, end
+from support.paths import CTL
+from support.wait import wait_until
 
 
 @pytest.fixture
 def started(daemon):
     one = daemon()
     ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: ctl.run("status").returncode == 0)
     return one, ctl
 
 
@@ -112,9 +68,9 @@ def test_a_stream_ends_when_its_script_leaves_with_a_stray_newline(started):
         script.connect(str(one.folder / "admin.sock"))
         script.sendall(b"POST /v1/subscribe HTTP/1.1\r\nContent-Length: %d\r\n\r\n" % len(body) + body)
         assert b" 200 " in script.recv(4096)
-        wait_for(lambda: ctl.record("status")["subscriptions"] == 1)
+        wait_until(lambda: ctl.record("status")["subscriptions"] == 1)
         script.sendall(b"\r\n")
-    wait_for(lambda: ctl.record("status")["subscriptions"] == 0)
+    wait_until(lambda: ctl.record("status")["subscriptions"] == 0)
 
 
 def test_wrong_usage_and_no_broker_are_exit_code_2(started, tmp_path):
@@ -223,7 +179,7 @@ def test_subscribe_shows_messages_as_they_come(started, qos):
             assert (row["topic"], row["payload"], row["qos"]) == ("t", str(number), qos)
     finally:
         end(stream)
-    wait_for(lambda: ctl.record("status")["sessions"] == 0)
+    wait_until(lambda: ctl.record("status")["sessions"] == 0)
 
 
 def test_a_subscription_loses_nothing_of_qos_1(started):
@@ -231,7 +187,7 @@ def test_a_subscription_loses_nothing_of_qos_1(started):
     one, ctl = started
     stream = ctl.stream("subscribe", "t", "--qos=1")
     try:
-        wait_for(lambda: ctl.record("status")["subscriptions"] == 1)
+        wait_until(lambda: ctl.record("status")["subscriptions"] == 1)
         publisher = one.connected()
         for number in range(3000):
             publisher.publish("t", str(number), 1)
@@ -286,7 +242,7 @@ def test_a_stop_ends_the_streams_and_removes_the_socket(daemon):
     one = daemon()
     ctl = Ctl(one.folder / "admin.sock")
     stream = ctl.stream("subscribe", "#")
-    wait_for(lambda: ctl.record("status")["connections"] == 1)
+    wait_until(lambda: ctl.record("status")["connections"] == 1)
     one.stop()
     assert stream.wait(TIMEOUT_S) == 1
     stream.communicate()

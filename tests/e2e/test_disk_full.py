@@ -7,15 +7,14 @@ import time
 
 import pytest
 
-from bridged import until
-from conftest import Daemon
-from pair import Node, meeting, write_secret
-from ports import free_port
-from rule import NEW, rule
-from symptoms import PROBLEMS
-from test_bridge_failures import act, show
-from test_bridges import connected, write
-from test_operation import ctl_of
+from support.bridges import act, await_connected, show, write_bridge
+from support.ctl import ctl_of
+from support.daemon import Daemon
+from support.pair import Node, meeting, write_secret
+from support.ports import free_port
+from support.rule import NEW, rule
+from support.symptoms import PROBLEMS
+from support.wait import wait_until
 
 MEGABYTE = 1_000_000
 SETTINGS = ["--store.low_bytes=200M", "--store.floor_bytes=100M", "--store.log_bytes_max=1M",
@@ -79,8 +78,8 @@ def test_what_comes_over_a_bridge_waits_at_the_other_site(small_disk, daemon, tm
     """Row 12 of docs/BRIDGES.md. What waits for that site still goes out: this makes room."""
     there = daemon()
     one = small_disk(420 * MEGABYTE, "--bridge.file="
-                     f"{write(tmp_path / 'b.conf', there.port, 'in/# in 2', 'out/# out 2')}")
-    connected(one)
+                     f"{write_bridge(tmp_path / 'b.conf', there.port, 'in/# in 2', 'out/# out 2')}")
+    await_connected(one)
     with one.connected(**AWAY) as away, there.connected(**AWAY) as reader:
         away.subscribe(("in/#", 2))
         reader.subscribe(("out/#", 2))
@@ -98,7 +97,7 @@ def test_what_comes_over_a_bridge_waits_at_the_other_site(small_disk, daemon, tm
     with there.connected(**AWAY) as reader:
         for n in range(OUTGOING):
             reader.take(str(n))
-    until(lambda: "no room" in show(one).get("last_error", ""), "the refusal", one.text)
+    wait_until(lambda: "no room" in show(one).get("last_error", ""), "the refusal", one.text)
     filler.unlink()
     with one.connected(**AWAY) as away:
         for n in range(100):

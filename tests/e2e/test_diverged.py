@@ -4,14 +4,11 @@ log and kept in a file, which can be listed, looked into and published again."""
 import json
 import time
 
+from support.ctl import ctl_of
+from support.pair import rows
+
 KEEP = {"session_expiry": 1000}
 EXPIRY_S = 1
-
-
-def rows(node, *words):
-    done = node.ctl(*words)
-    assert done.returncode == 0, done.stderr
-    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 def refused(node, *words):
@@ -33,7 +30,7 @@ def publish_alone(node):
         sender.publish("t/short", b"too late", 1, 5, props={"message_expiry": EXPIRY_S})
         sender.publish("t/kept", b"kept", 1, 6, retain=True)
         sender.publish("gone", b"gone", 1, 7, retain=True)
-    assert node.ask("retained", "delete", "gone")["deleted"] == 1
+    assert ctl_of(node).record("retained", "delete", "gone")["deleted"] == 1
     return time.monotonic() + EXPIRY_S
 
 
@@ -123,7 +120,7 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
         reader.expect_silence()
     assert sorted(row["topic"] for row in rows(a, "retained", "list")) == ["own", "t/kept"]
 
-    assert a.ask("diverged", "delete", name) == {"deleted": name}
+    assert ctl_of(a).record("diverged", "delete", name) == {"deleted": name}
     assert tails(a) == []
     one.await_equal()
 

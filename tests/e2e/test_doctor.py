@@ -7,30 +7,12 @@ import time
 
 import pytest
 
-from conftest import DAEMON, stop_and_remove
-from fake_standby import FakeStandby, about
-from pair import PATIENCE_S, Node, meeting, write_secret
-from ports import free_port
-from test_ctl import CTL
-
-OK, WARNING, ERROR = "ok", "warning", "error"
-
-
-def examine(node, *words):
-    """The findings as {check: [(state, sentence)]}, and the exit code."""
-    done = node.ctl("doctor", *words)
-    assert done.returncode in (0, 1), done.stderr
-    findings = {}
-    for row in map(json.loads, done.stdout.splitlines()):
-        findings.setdefault(row["check"], []).append((row["state"], row["finding"]))
-    states = [state for rows in findings.values() for state, _ in rows]
-    assert (ERROR in states) == (done.returncode == 1), findings
-    return findings
-
-
-def has(node, check, state, words, *options):
-    return any(one == state and words in text
-               for one, text in examine(node, *options).get(check, []))
+from support.daemon import stop_and_remove
+from support.doctor import ERROR, OK, WARNING, examine, has
+from support.fake_standby import FakeStandby, about
+from support.pair import PATIENCE_S, Node, meeting, write_secret
+from support.paths import CTL, DAEMON
+from support.ports import free_port
 
 
 def until(condition, what, node):

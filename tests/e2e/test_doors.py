@@ -8,14 +8,14 @@ import subprocess
 
 import pytest
 
-from client import TIMEOUT_S, Client, unique
-from conftest import ROOT
-from ports import free_port
-from rule import BOTH, rule
-from test_auth import scram_line, written
-from test_http import http_port
-from wire import V5
-from ws_client import WsClient
+from support.client import TIMEOUT_S, Client
+from support.logins import scram_line, written
+from support.monitoring import http_port
+from support.paths import ROOT
+from support.ports import free_port
+from support.rule import BOTH, rule
+from support.wire import V5
+from support.ws_client import WsClient
 
 # Of each row: the tests for a stranger, for a client, and for a client of another user.
 HELD_BY = {

@@ -3,9 +3,10 @@
 import json
 import subprocess
 
-from flow import Flow, Queue
-from pair import PATIENCE_S
-from test_ctl import CTL, Ctl
+from support.ctl import Ctl
+from support.flow import Flow, Queue
+from support.pair import PATIENCE_S
+from support.paths import CTL
 
 LOAD = 100  # Messages before and behind a drill.
 GAP_MS = 5000  # On a machine that does other things too.

@@ -5,29 +5,13 @@ import time
 
 import pytest
 
-import wire
-from client import Client
-from conftest import ROOT
-from rule import ALL, BOTH, NEW, rule
-from test_ctl import Ctl
-from test_session import keep, resume
-from wire import V5
-
-BENCH = ROOT / "build/release/tandemq_bench"
-
-
-def queue(one, version, name, topic, qos=2):
-    """A session that is away, with a subscription."""
-    with resume(one, version, name, present=False) as client:
-        client.subscribe((topic, qos))
-        client.disconnect()
-
-
-def settle(one):
-    """What the broker took before is committed when this is acknowledged: it is later in the log,
-    and an acknowledgement by a subscriber does not wait for its own commit."""
-    with one.connected() as client:
-        client.publish("settled", b"x", 1, retain=True)
+from support import wire
+from support.client import Client
+from support.ctl import Ctl
+from support.paths import BENCH
+from support.rule import ALL, BOTH, NEW, rule
+from support.sessions import keep, leave_subscribed, resume, settle
+from support.wire import V5
 
 
 def crash_later(one, seconds):
@@ -55,7 +39,7 @@ def test_session(daemon, version):
 @pytest.mark.parametrize("end", ["kill", "stop"])
 def test_queue(daemon, version, end):
     one = daemon()
-    queue(one, version, "away", "t")
+    leave_subscribed(one, version, "away", "t")
     with one.connected(version) as sender:
         for n in range(1, 20):
             sender.publish("t", str(n) + "x" * 1000 * n, 1 + n % 2, n)
@@ -75,7 +59,7 @@ def test_queue(daemon, version, end):
 @rule("a queued message keeps its properties in a crash", NEW)
 def test_properties(daemon, version):
     one = daemon()
-    queue(one, version, "away", "t")
+    leave_subscribed(one, version, "away", "t")
     said = {"content_type": "text/plain", "response_topic": "answers", "payload_format": 1,
             "correlation_data": b"\x00\xff", "user_property": [("b", "1"), ("a", "2"), ("b", "")]}
     with one.connected() as sender:
@@ -136,7 +120,7 @@ def test_outbound_qos2(daemon, version):
       "once", ALL)
 def test_inbound_qos2(daemon, version):
     one = daemon()
-    queue(one, version, "receiver", "t")
+    leave_subscribed(one, version, "receiver", "t")
 
     def publish(sender, payload, dup):
         sender.send(wire.publish("t", payload, 2, 5, dup=dup, version=version))
@@ -196,7 +180,7 @@ def leave_a_will(one, version, delay_s, connected):
       "a crash", ALL)
 def test_will(daemon, version):
     one = daemon("--mqtt.will_grace_s=1")
-    queue(one, version, "watcher", "will")
+    leave_subscribed(one, version, "watcher", "will")
     with leave_a_will(one, version, 0, connected=True):
         one.restart()
     with resume(one, version, "watcher") as watcher:
@@ -213,7 +197,7 @@ def test_will(daemon, version):
 @pytest.mark.parametrize("connected", [True, False], ids=["connected", "away"])
 def test_delayed_will(daemon, version, connected):
     one = daemon("--mqtt.will_grace_s=1")
-    queue(one, version, "watcher", "will")
+    leave_subscribed(one, version, "watcher", "will")
     started = time.monotonic()
     with leave_a_will(one, version, 2, connected):
         one.restart()
@@ -226,7 +210,7 @@ def test_delayed_will(daemon, version, connected):
       NEW)
 def test_delayed_will_of_one_who_returns(daemon, version):
     one = daemon("--mqtt.will_grace_s=1")
-    queue(one, version, "watcher", "will")
+    leave_subscribed(one, version, "watcher", "will")
     with leave_a_will(one, version, 2, connected=False):
         one.restart()
     with resume(one, version, "mortal"), resume(one, version, "watcher") as watcher:
@@ -238,7 +222,7 @@ def test_delayed_will_of_one_who_returns(daemon, version):
 @rule("[MQTT-3.3.2-5] a message goes on expiring while the broker is down", NEW)
 def test_message_expiry(daemon, version):
     one = daemon()
-    queue(one, version, "away", "t")
+    leave_subscribed(one, version, "away", "t")
     with one.connected() as sender:
         sender.publish("t", b"short", 1, 1, props={"message_expiry": 1})
         sender.publish("t", b"long", 1, 2, props={"message_expiry": 100})
@@ -255,7 +239,7 @@ def test_session_expiry(daemon, version):
     one = daemon()
     with one.connected(client_id="short", clean=False, props={"session_expiry": 1}) as client:
         client.disconnect()
-    queue(one, version, "long", "t")
+    leave_subscribed(one, version, "long", "t")
     crash_later(one, 2)
     resume(one, version, "short", present=False).drop()
     resume(one, version, "long").drop()
@@ -308,7 +292,7 @@ def test_unsubscribed(daemon, version):
 @rule("a clean start that was acknowledged holds after a crash", BOTH)
 def test_clean_start(daemon, version):
     one = daemon()
-    queue(one, version, "client", "t")
+    leave_subscribed(one, version, "client", "t")
     with one.connected(version) as sender:
         sender.publish("t", b"old", 1)
     with one.connected(version, "client"):
@@ -321,7 +305,7 @@ def test_clean_start(daemon, version):
 @pytest.mark.parametrize("setting", ["true", "false"])
 def test_queued_qos0(daemon, version, setting):
     one = daemon(f"--mqtt.queue_qos0={setting}")
-    queue(one, version, "away", "t")
+    leave_subscribed(one, version, "away", "t")
     with one.connected(version) as sender:
         sender.publish("t", b"x", 0)
         sender.publish("t", b"y", 1)

@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 
-from witnessed_pair import witnessed  # pylint: disable=unused-import  # A fixture.
+from support.ctl import ctl_of
 
 POLICIES = ["manual", "heartbeat"]
 
@@ -91,7 +91,7 @@ def test_by_force_it_leads_and_the_data_of_the_other_one_are_kept_whole(pair):
             client.publish(f"hall/{number}", b"kept" * 10_000, 1, number, retain=True)
     one.await_equal()
     # What only the log held would be cut off it, and not replaced by a full sync.
-    one.until(lambda: a.ask("store", "info")["first_lsn"] > 1, "the tables to hold them")
+    one.until(lambda: a.ask("store info")["first_lsn"] > 1, "the tables to hold them")
     lose_both_and_the_data_of(one, b)
     done = b.ctl("promote", "--force")
     assert done.returncode == 0 and "0 retained messages" in done.stdout, done
@@ -110,7 +110,7 @@ def test_by_force_it_leads_and_the_data_of_the_other_one_are_kept_whole(pair):
     a.await_port()
     assert rows(a, "diverged", "replay", kept["name"])[-1]["published"] == 100
     assert len(rows(a, "retained", "list")) == 101
-    assert a.ask("diverged", "delete", kept["name"]) == {"deleted": kept["name"]}
+    assert ctl_of(a).record("diverged", "delete", kept["name"]) == {"deleted": kept["name"]}
 
 
 def test_after_a_power_cut_of_both_the_one_that_is_back_says_what_may_be_missing(pair):
@@ -139,7 +139,7 @@ def test_without_room_for_a_full_sync_beside_its_data_a_node_waits_and_says_so(w
     with pair.connect("writer") as client:
         for number in range(1, 1001):
             client.publish(f"large/{number}", os.urandom(20_000), 1, number, retain=True)
-    pair.until(lambda: a.ask("store", "info")["first_lsn"] > 1, "the log to be trimmed")
+    pair.until(lambda: a.ask("store info")["first_lsn"] > 1, "the log to be trimmed")
     pair.cut()
     b.launch()
     b.fill_disk(210 * megabyte)

@@ -1,13 +1,14 @@
 """tandemqctl explain against a real daemon, and what it still knows after a crash."""
 
-import wire
-from test_ctl import Ctl, wait_for
-from test_durable import settle
+from support import wire
+from support.ctl import Ctl
+from support.sessions import settle
+from support.wait import wait_until
 
 
 def ctl_of(one):
     ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: ctl.run("status").returncode == 0)
     return ctl
 
 

@@ -3,12 +3,12 @@
 import socket
 import time
 
-from client import TIMEOUT_S, Client, unique
-from rule import BOTH, rule
-from test_auth import BAD_PASSWORD, Scram, auth, begin, challenge_of, scram_line, written
-from test_ctl import Ctl
-from wire import CONNACK, V5
-import wire
+from support import wire
+from support.client import TIMEOUT_S, Client, unique
+from support.ctl import Ctl
+from support.logins import BAD_PASSWORD, Scram, auth, begin, challenge_of, scram_line, written
+from support.rule import BOTH, rule
+from support.wire import CONNACK, V5
 
 PAUSED = {V5: 0x9F}  # The older versions: return code 3.
 

@@ -2,32 +2,12 @@
 what was exactly once stays so. The clients are those of the crash test."""
 
 import asyncio
-import os
-import random
 
 import pytest
-from crash_load import Load
-from test_crash import busy_moment
 
-RATE = 1000  # Messages a second.
+from support.crash_load import RATE, busy_moment, run_load
+
 ROUNDS = 30
-
-
-def run(one, harm, rate=RATE):
-    seed = int(os.environ.get("TANDEMQ_SEED", random.randrange(1 << 32)))
-    print(f"\nTANDEMQ_SEED={seed}")
-    load = Load(one, seed, rate)
-
-    async def course():
-        await load.begin()
-        await harm(load)
-        await load.settle()
-
-    try:
-        asyncio.run(course())
-    finally:
-        print(load.summary())
-    return load
 
 
 async def fail_over(load, rounds):
@@ -45,7 +25,7 @@ async def fail_over(load, rounds):
 def test_nothing_acknowledged_is_lost_when_the_standby_takes_over(pair, mode):
     # So little memory and log that failovers also meet rounds of the tables, trims, reading back.
     one = pair("--store.log_bytes_max=1M", "--memory.bodies_max_bytes=1M", mode=mode)
-    load = run(one, lambda load: fail_over(load, ROUNDS))
+    load = run_load(one, lambda load: fail_over(load, ROUNDS))
     assert load.kills >= ROUNDS
     assert load.busy_kills >= load.kills // 3, "most kills came before anybody was served"
     one.await_sync()

@@ -8,12 +8,13 @@ import threading
 
 import pytest
 
-import wire
-from client import Client
-from ports import free_port
-from test_auth import written
-from test_ctl import Ctl, TIMEOUT_S, end, wait_for
-from test_http import ANY_PORT, metrics, value
+from support import wire
+from support.client import Client
+from support.ctl import TIMEOUT_S, Ctl, end
+from support.logins import written
+from support.monitoring import ANY_PORT, metrics, value
+from support.ports import free_port
+from support.wait import wait_until
 
 BURST = 200  # Messages; more than make a publisher busy.
 VERSIONS = pytest.mark.parametrize("version", [wire.V311, wire.V5], ids=["3.1.1", "5.0"])
@@ -44,7 +45,7 @@ def warm_up(one, publisher, topic, *receivers):
                 receiver.expect(wire.PUBLISH, topic=seen, payload="x")
         return fast_count(one) > before
 
-    wait_for(is_fast)
+    wait_until(is_fast)
 
 
 def subscriber(one, topic, version=wire.V5, qos=0, **options):
@@ -163,7 +164,7 @@ def test_a_trace_shows_the_messages_of_a_busy_publisher(start):
             publisher.publish("t", "x")
             return select.select([stream.stdout], [], [], 0)[0]
 
-        wait_for(is_traced)
+        wait_until(is_traced)
         before = fast_count(one)
         burst(publisher, "t")
         burst(publisher, "t")
@@ -224,7 +225,7 @@ def test_new_access_rules_hold_for_the_next_message_of_qos_1(start, tmp_path):
     rules = written(tmp_path / "rules", "topic readwrite #\n")
     one = start(f"--auth.acl_file={rules}")
     publisher = one.connected()
-    wait_for(lambda: acknowledged_burst(publisher, "t", 1) or fast_count(one) > 0)
+    wait_until(lambda: acknowledged_burst(publisher, "t", 1) or fast_count(one) > 0)
     written(tmp_path / "rules", "topic deny t\ntopic readwrite #\n")
     Ctl(one.folder / "admin.sock").text("config", "reload")
     publisher.send(wire.publish("t", "x", qos=1, packet_id=1, version=publisher.version))

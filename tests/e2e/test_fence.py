@@ -7,9 +7,9 @@ import subprocess
 
 import pytest
 
-from pair import PATIENCE_S
-from test_ctl import CTL, Ctl
-from test_operator import events
+from support.ctl import Ctl
+from support.pair import PATIENCE_S, events
+from support.paths import CTL
 
 
 class Fence:

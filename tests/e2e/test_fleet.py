@@ -1,8 +1,8 @@
 """Many devices with passwords: one that has an old one, a failover, a cold start."""
 
-from fleet import WRONG, Fleet, password_file
-from pair import Pair
-from test_ctl import Ctl
+from support.ctl import Ctl
+from support.fleet import WRONG, Fleet, password_file
+from support.pair import Pair
 
 LIMIT_S = 20
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-import wire
-from client import unique
-from rule import NEW, OLD, rule
+from support import wire
+from support.client import Client, unique
+from support.rule import NEW, OLD, rule
 
 
 # --- what the client can take
@@ -173,7 +173,6 @@ def test_message_above_the_maximum(daemon, version):
 
 @rule("a CONNECT above the server's maximum is not served")
 def test_large_connect(daemon, version):
-    from client import Client
     with Client(daemon("--limits.max_packet_size=1000").port, version) as client:
         client.send(wire.connect("x" * 2000, version))
         answer = client.receive()

@@ -8,9 +8,10 @@ import time
 
 import pytest
 
-from flow import Flow, Queue
-from followed import Sites, numbers_for
-from test_diverged import rows
+from support.ctl import ctl_of
+from support.flow import Flow, Queue
+from support.followed import Sites, numbers_for
+from support.pair import rows
 
 WINDOW = 16  # Messages of a flow that are under way: a record holds so many at the most.
 
@@ -104,7 +105,7 @@ def test_a_follower_that_was_away_too_long_gets_everything_anew(sites):
     one.far.kill()
     with Flow(one.pair, size=2000, window=WINDOW) as flow:
         one.until(lambda: flow.acknowledged > 5000, "messages")
-    one.until(lambda: one.pair.primary.ask("store", "info")["first_lsn"] > 100,
+    one.until(lambda: one.pair.primary.ask("store info")["first_lsn"] > 100,
               "the log to be trimmed")
     one.far.launch()
     one.await_equal()
@@ -122,7 +123,7 @@ def test_it_never_leads_beside_the_pair_unless_forced_and_both_say_so(sites, tmp
     one = sites(f"--bridge.file={bridges}")
     one.await_equal()
     assert "'promote --force'" in refusal(one.far, "promote")
-    assert "Bridges are paused here" in one.far.ask("promote", "--force")["next"]
+    assert "Bridges are paused here" in ctl_of(one.far).record("promote", "--force")["next"]
     assert one.pair.primary.leads(), "a drill ends the pair's service"
     one.until(lambda: rows(one.far, "bridge", "list")[0]["state"] == "paused", "a paused bridge")
     assert rows(one.pair.primary, "bridge", "list")[0]["state"] != "paused"

@@ -1,12 +1,11 @@
 """A standby that has been away too long gets a copy of everything while the clients go on; and
 either node may die in the middle of it."""
 
-import shutil
-
 import pytest
 
-from flow import Flow, Queue
-from test_failover import run
+from support.crash_load import run_load
+from support.flow import Flow, Queue
+from support.full_sync import fill, start_with_long_log
 
 MESSAGES = 20_000
 FIGURES = ("rows", "rows_about", "bytes", "bytes_about", "rows_per_s", "left_s")
@@ -26,33 +25,7 @@ def has_come(one, rows):
 
 
 def log_of(one):
-    return one.primary.ask("store", "info")
-
-
-def forgotten(node):
-    """The log of this primary does not begin with its first record any more, and a full sync will
-    lack nothing that has left the log too."""
-    info = node.ask("store", "info")
-    return info["first_lsn"] > 1 and info["tables_at"] == info["last_lsn"]
-
-
-def start_with_long_log(pair, bytes_per_s, *options, **how):
-    """A pair whose standby has lost its disk while it was away; and a queue with its flow."""
-    one = pair("--store.log_bytes_max=1M", "--replication.log_bytes_max=2M",
-               f"--replication.image_bytes_per_s={bytes_per_s}", *options, **how)
-    one.await_sync()
-    one.standby.kill()
-    shutil.rmtree(one.standby.folder / "data")
-    filled = fill(one, "bulk", 6000, 1000)
-    one.until(lambda: forgotten(one.primary), "the log to be trimmed")
-    return one, filled
-
-
-def fill(one, queue_topic, count, size):
-    queue = Queue(one, queue_topic)
-    with Flow(one, queue_topic, size, window=20) as flow:
-        one.until(lambda: flow.acknowledged >= count, f"{count} messages")
-    return queue, flow
+    return one.primary.ask("store info")
 
 
 def note(node, seen):
@@ -89,7 +62,7 @@ def test_after_a_long_absence_the_standby_gets_everything_under_load(pair):
             await load.until(lambda: note(node, seen), "figures of the full sync")
         await load.until(one.in_sync, "the standby to be in sync again")
 
-    run(one, harm, rate=200)
+    run_load(one, harm, rate=200)
     for name in "ab":
         assert all(figure in seen[name] for figure in FIGURES), seen[name]
         assert 0 < seen[name]["rows"] < seen[name]["rows_about"], seen[name]

@@ -10,11 +10,11 @@ import time
 
 import pytest
 
-import wire
-from fortress import RETAINED_MAX, SUBSCRIPTIONS_MAX, Fortress
 from hostile import ATTACKS
-from test_ctl import Ctl
-from test_limits import memory_mb
+from support import wire
+from support.ctl import Ctl
+from support.fortress import RETAINED_MAX, SUBSCRIPTIONS_MAX, Fortress
+from support.memory import memory_mb
 
 SECONDS = 5
 TIMEOUT_S = 60

@@ -4,41 +4,21 @@ import errno
 import http.client
 import json
 import os
-import re
 import socket
 import subprocess
 import time
 
 import pytest
 
-import exposition
-import wire
-from certificates import Authority
-from conftest import DAEMON
-from ports import free_port
-from test_alerts import TOOLS
-from test_ctl import Ctl, wait_for
+from support import wire
+from support.certificates import Authority
+from support.ctl import Ctl
+from support.monitoring import ANY_PORT, ask, http_port, metrics, value
+from support.paths import DAEMON, TOOLS
+from support.ports import free_port
+from support.wait import wait_until
 
 TIMEOUT_S = 10
-ANY_PORT = "--admin.http=127.0.0.1:0"
-PORT = re.compile(r"HTTP for monitoring on port (\d+) of ")
-
-
-def http_port(one):
-    """Of the daemon's present life: the last that its log names."""
-    found = []
-    wait_for(lambda: found.extend(PORT.findall(one.log.read_text(errors="replace"))) or found)
-    return int(found[-1])
-
-
-def ask(one, path, method="GET"):
-    connection = http.client.HTTPConnection("127.0.0.1", http_port(one), timeout=TIMEOUT_S)
-    try:
-        connection.request(method, path)
-        answer = connection.getresponse()
-        return answer.status, answer.read().decode()
-    finally:
-        connection.close()
 
 
 def health(one, kind):
@@ -52,16 +32,6 @@ def health(one, kind):
 
 def codes(one):
     return [health(one, kind)[0] for kind in ("live", "ready", "primary")]
-
-
-def metrics(one):
-    status, text = ask(one, "/metrics")
-    assert status == 200
-    return exposition.parse(text)
-
-
-def value(families, name, suffix="", **labels):
-    return families[name].samples[suffix, tuple(sorted(labels.items()))]
 
 
 def shape(thing):
@@ -105,7 +75,7 @@ def traffic(one, count):
 
 
 def test_metrics_count_what_happens(alone):
-    wait_for(lambda: value(metrics(alone), "tandemq_connections") == 0)
+    wait_until(lambda: value(metrics(alone), "tandemq_connections") == 0)
     before = metrics(alone)
     assert {family.kind for family in before.values()} == {"counter", "gauge", "histogram"}
     assert all(family.name.startswith("tandemq_") and family.help.endswith(".")
@@ -114,7 +84,7 @@ def test_metrics_count_what_happens(alone):
 
     traffic(alone, 30)
     with alone.connected(client_id="stays", clean=False, props={"session_expiry": 100}):
-        wait_for(lambda: value(metrics(alone), "tandemq_connections") == 1)
+        wait_until(lambda: value(metrics(alone), "tandemq_connections") == 1)
         after = metrics(alone)
         assert value(after, "tandemq_sessions") >= 1
     for qos in "012":
@@ -191,13 +161,13 @@ def test_a_process_that_hangs_is_not_alive(daemon, tmp_path):
     pipe.rename(server.cert)
     reload = Ctl(one.folder / "admin.sock").stream("tls", "reload")
     try:
-        wait_for(lambda: codes(one) == [503, 503, 503])
+        wait_until(lambda: codes(one) == [503, 503, 503])
         assert health(one, "live")[1]["role"] == "unknown"
         seen = metrics(one)
         assert value(seen, "tandemq_core_up") == 0
         assert "tandemq_term" not in seen and "tandemq_resident_memory_bytes" in seen
     finally:
-        wait_for(lambda: let_go(server.cert) or codes(one) == [200, 200, 200])
+        wait_until(lambda: let_go(server.cert) or codes(one) == [200, 200, 200])
         reload.communicate(timeout=TIMEOUT_S)
 
 

@@ -9,14 +9,14 @@ import time
 
 import pytest
 
-from certificates import Authority
-from client import unique
-from ports import free_port
-from rule import BOTH, rule
-from test_auth import BAD_PASSWORD, scram_line, written
-from test_ctl import Ctl
-import wire
-from wire import V5
+from support import wire
+from support.certificates import Authority
+from support.client import unique
+from support.ctl import Ctl
+from support.logins import BAD_PASSWORD, scram_line, written
+from support.ports import free_port
+from support.rule import BOTH, rule
+from support.wire import V5
 
 UNAVAILABLE = {V5: 0x88}  # The older versions: return code 3.
 

@@ -1,106 +1,22 @@
 """Who gets in with a JSON Web Token. openssl makes the keys and signs, not what is tested."""
 
-import base64
 import hashlib
 import hmac
 import json
 import queue
 import signal
-import subprocess
 import time
 
 import paho.mqtt.client as paho
 import pytest
 
-from client import TIMEOUT_S, unique
-from rule import ALL, BOTH, NEW, OLD, rule
-from test_auth import BAD_PASSWORD, NOT_AUTHORIZED, reload, scram_line, written
-from test_clients import PAHO_VERSIONS
-from test_ctl import Ctl, wait_for
-
-SECRET = "0123456789abcdef0123456789abcdef"
-ISSUER, AUDIENCE = "https://id.example", "tandemq"
-ALGORITHMS = {
-    "RS256": ["-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:2048"],
-    "ES256": ["-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256"],
-    "EdDSA": ["-algorithm", "ED25519"],
-}
-
-
-def openssl(*words, data=None):
-    done = subprocess.run(["openssl", *map(str, words)], input=data, check=True,
-                          capture_output=True, timeout=TIMEOUT_S)
-    return done.stdout
-
-
-def url64(data):
-    data = data if isinstance(data, bytes) else json.dumps(data).encode()
-    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
-
-
-def raw_signature(der):
-    """r and s of ES256 (RFC 7518 section 3.4) from SEQUENCE { INTEGER, INTEGER }."""
-    numbers, at = b"", 2
-    for _ in range(2):
-        size = der[at + 1]
-        numbers += int.from_bytes(der[at + 2:at + 2 + size], "big").to_bytes(32, "big")
-        at += 2 + size
-    return numbers
-
-
-class Key:
-    """A key pair of openssl, or the secret."""
-
-    def __init__(self, folder, alg, kid=None):
-        self.alg, self.kid = alg, kid or alg
-        self.path = folder / f"{unique('key')}.pem"
-        if alg != "HS256":
-            openssl("genpkey", *ALGORITHMS[alg], "-out", self.path)
-
-    def pem(self):
-        return openssl("pkey", "-in", self.path, "-pubout").decode()
-
-    def jwk(self):
-        common = {"kid": self.kid, "alg": self.alg, "use": "sig"}
-        if self.alg == "HS256":
-            return {"kty": "oct", "k": url64(SECRET.encode()), **common}
-        if self.alg == "RS256":
-            modulus = openssl("rsa", "-in", self.path, "-noout", "-modulus").decode().strip()
-            return {"kty": "RSA", "n": url64(bytes.fromhex(modulus.split("=")[1])), "e": "AQAB",
-                    **common}
-        der = openssl("pkey", "-in", self.path, "-pubout", "-outform", "DER")
-        if self.alg == "ES256":
-            return {"kty": "EC", "crv": "P-256", "x": url64(der[-64:-32]), "y": url64(der[-32:]),
-                    **common}
-        return {"kty": "OKP", "crv": "Ed25519", "x": url64(der[-32:]), **common}
-
-    def sign(self, message):
-        if self.alg == "HS256":
-            return hmac.new(SECRET.encode(), message, hashlib.sha256).digest()
-        if self.alg == "EdDSA":
-            path = self.path.with_suffix(".message")
-            path.write_bytes(message)
-            return openssl("pkeyutl", "-sign", "-rawin", "-inkey", self.path, "-in", path)
-        signature = openssl("dgst", "-sha256", "-sign", self.path, data=message)
-        return raw_signature(signature) if self.alg == "ES256" else signature
-
-    def token(self, header=None, **claims):
-        header = {"alg": self.alg, "kid": self.kid, **(header or {})}
-        claims = {"sub": "ann", "iss": ISSUER, "aud": AUDIENCE, "exp": int(time.time()) + 600,
-                  **claims}
-        claims = {name: value for name, value in claims.items() if value is not None}
-        message = f"{url64(header)}.{url64(claims)}".encode()
-        return f"{message.decode()}.{url64(self.sign(message))}"
-
-
-def key_set(path, *keys):
-    return written(path, json.dumps({"keys": [key.jwk() for key in keys]}))
-
-
-def options(path, *more):
-    return (f"--auth.jwt_keys={path}", f"--auth.jwt_issuer={ISSUER}",
-            f"--auth.jwt_audience={AUDIENCE}", "--auth.anonymous=false",
-            "--auth.failures_max=0", *more)
+from support.client import TIMEOUT_S, unique
+from support.ctl import Ctl
+from support.logins import BAD_PASSWORD, NOT_AUTHORIZED, reload, scram_line, written
+from support.real_clients import PAHO_VERSIONS
+from support.rule import ALL, BOTH, NEW, OLD, rule
+from support.tokens import ALGORITHMS, SECRET, Key, key_set, token_options, url64
+from support.wait import wait_until
 
 
 def refused(one, version, token, why, user=""):
@@ -109,7 +25,7 @@ def refused(one, version, token, why, user=""):
     with one.client(version) as client:
         client.connect(user=user, password=token, reason=BAD_PASSWORD.get(version, 4))
         client.expect_closed()
-    wait_for(lambda: one.text().count(why) > said)
+    wait_until(lambda: one.text().count(why) > said)
     assert not any(part and part in one.text() for part in token.split(".")), "a token in the log"
 
 
@@ -126,7 +42,7 @@ def keys(tmp_path_factory):
 
 @pytest.fixture
 def guarded(daemon, tmp_path, keys):
-    return daemon(*options(key_set(tmp_path / "keys.json", *keys.values())))
+    return daemon(*token_options(key_set(tmp_path / "keys.json", *keys.values())))
 
 
 @rule("a token that is signed with a key of the JWK Set lets its user in", ALL)
@@ -162,11 +78,11 @@ def test_paho(guarded, keys, version):
 @rule("public keys in PEM and a secret on a line are taken too", NEW)
 def test_other_files(daemon, tmp_path, keys, version):
     pems = keys["RS256"].pem() + keys["EdDSA"].pem()
-    one = daemon(*options(written(tmp_path / "keys.pem", pems)))
+    one = daemon(*token_options(written(tmp_path / "keys.pem", pems)))
     for alg in ("RS256", "EdDSA"):
         one.connected(version, password=keys[alg].token()).disconnect()
     refused(one, version, keys["ES256"].token(), "alg is not that of its key")
-    two = daemon(*options(written(tmp_path / "secret", SECRET + "\n")))
+    two = daemon(*token_options(written(tmp_path / "secret", SECRET + "\n")))
     two.connected(version, password=keys["HS256"].token()).disconnect()
 
 
@@ -225,7 +141,7 @@ def test_password_instead(guarded, version):
 @rule("passwords and tokens go side by side", NEW)
 def test_both(daemon, tmp_path, keys, version):
     passwords = written(tmp_path / "passwords", scram_line("bob", "secret"))
-    one = daemon(*options(key_set(tmp_path / "keys.json", keys["EdDSA"]),
+    one = daemon(*token_options(key_set(tmp_path / "keys.json", keys["EdDSA"]),
                           f"--auth.password_file={passwords}"))
     one.connected(version, user="bob", password="secret").disconnect()
     one.connected(version, password=keys["EdDSA"].token()).disconnect()
@@ -237,7 +153,7 @@ def test_both(daemon, tmp_path, keys, version):
 def test_rotation(daemon, tmp_path, version):
     old, new = (Key(tmp_path, "ES256", kid) for kid in ("2025", "2026"))
     path = key_set(tmp_path / "keys.json", old)
-    one = daemon(*options(path))
+    one = daemon(*token_options(path))
     refused(one, version, new.token(), "kid is that of no key")
     with one.connected(version, password=old.token()) as before:
         key_set(path, old, new)
@@ -257,7 +173,7 @@ def test_rotation(daemon, tmp_path, version):
 @rule("a connection is closed when its token expires", BOTH)
 def test_expiry(daemon, tmp_path, keys, version):
     path = key_set(tmp_path / "keys.json", keys["EdDSA"])
-    one = daemon(*options(path))
+    one = daemon(*token_options(path))
     end = int(time.time()) + 3
     token = keys["EdDSA"].token(exp=end - 60)  # Clocks may differ by 60 seconds.
     with one.connected(version, user="", password=token) as client:
@@ -271,4 +187,4 @@ def test_expiry(daemon, tmp_path, keys, version):
                                        ('{"keys":[]}', "no key"), ('{"keys":', "not JSON")])
 def test_a_wrong_file_of_keys_says_what_is_wrong(daemon, tmp_path, text, why):
     with pytest.raises(AssertionError, match=f"auth.jwt_keys = .*{why}"):
-        daemon(*options(written(tmp_path / "keys", text)))
+        daemon(*token_options(written(tmp_path / "keys", text)))

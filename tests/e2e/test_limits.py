@@ -4,37 +4,18 @@ import time
 
 import pytest
 
-import wire
-from client import unique
-from rule import NEW, OLD, rule
-from test_ctl import wait_for
-from test_operation import ctl_of
-from wire import V5
+from support import wire
+from support.client import unique
+from support.ctl import ctl_of, dropped
+from support.memory import expect_growth_below, memory_mb
+from support.rule import NEW, OLD, rule
+from support.wait import wait_until
+from support.wire import V5
 
 KEEP = {"session_expiry": 1000}
 
 
-def dropped(one):
-    """Messages dropped so far, by reason."""
-    counts = ctl_of(one).record("status")["dropped"]
-    return {reason: count for reason, count in counts.items() if count and reason != "total"}
-
-
 # --- a receiver that reads too slowly
-
-
-QUARANTINE_MB = 300  # What AddressSanitizer keeps of freed memory, where the daemon has it.
-
-
-def memory_mb(one):
-    with open(f"/proc/{one.process.pid}/statm", encoding="ascii") as statm:
-        return int(statm.read().split()[1]) * 4096 / 1e6
-
-
-def expect_growth_below(one, before_mb, bound_mb):
-    with open(f"/proc/{one.process.pid}/maps", encoding="utf-8") as maps:
-        bound_mb += QUARANTINE_MB if "libasan" in maps.read() else 0
-    assert memory_mb(one) - before_mb < bound_mb
 
 
 @rule("who does not read loses QoS 0 messages, counted; others lose none; memory is bounded")
@@ -73,8 +54,8 @@ def test_slow_receiver_qos1(daemon, version):
     slow.subscribe(("t", 1))
     for n in range(total):  # Large payloads are shared. Small ones are copied and fill the outbox.
         sender.publish("t", b"%08d" % n + b"x" * (size if n % 2 else 1000), 1, 1 + n)
-    wait_for(lambda: not ctl_of(one).record("sessions", "show", "slow")["connected"])
-    wait_for(lambda: "reads too slowly" in one.text())
+    wait_until(lambda: not ctl_of(one).record("sessions", "show", "slow")["connected"])
+    wait_until(lambda: "reads too slowly" in one.text())
     slow.drop()
     with one.connected(version, "slow", **options) as back:
         assert [int(back.take().payload[:8]) for _ in range(total)] == list(range(total))
@@ -95,9 +76,9 @@ def test_large_backlog_on_a_slow_link(daemon, version, window):
         return sum(map(ctl_of(one).record("sessions", "show", "slow").get, keys))
 
     with back() as slow:
-        wait_for(lambda: count("inflight") == min(window, len(sizes)))
+        wait_until(lambda: count("inflight") == min(window, len(sizes)))
         slow.take()
-        wait_for(lambda: count("inflight", "queued") == len(sizes) - 1)
+        wait_until(lambda: count("inflight", "queued") == len(sizes) - 1)
 
 
 # --- a queue that is full
@@ -150,7 +131,7 @@ def blocks(one, version, topic, back, sender, qos):
         sender.publish(topic, str(n), qos, n + 1)
     sender.send(wire.publish(topic, b"3", qos, 4, version=version) +
                 wire.publish(topic, b"4", qos, 5, version=version))
-    wait_for(lambda: ctl_of(one).record("clients", "show", sender.client_id)["blocked"])
+    wait_until(lambda: ctl_of(one).record("clients", "show", sender.client_id)["blocked"])
     with back() as receiver:
         for n in range(5):
             receiver.take(str(n))

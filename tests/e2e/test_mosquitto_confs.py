@@ -5,9 +5,11 @@ import subprocess
 
 import pytest
 
-from conftest import DAEMON, Daemon
-from mosquitto_conf import DATA, Case, Pki
-from test_ctl import Ctl, wait_for
+from support.ctl import Ctl
+from support.daemon import Daemon
+from support.mosquitto_conf import DATA, Case, Pki
+from support.paths import DAEMON
+from support.wait import wait_until
 
 
 class Moved(Daemon):
@@ -25,7 +27,7 @@ class Moved(Daemon):
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def await_port(self):
-        wait_for(lambda: self.process.poll() is not None or self.case.listens())
+        wait_until(lambda: self.process.poll() is not None or self.case.listens())
         assert self.process.poll() is None, self.text()
 
 

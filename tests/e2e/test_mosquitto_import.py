@@ -1,100 +1,25 @@
 """From a real Mosquitto to tandemqd: its clients come back and find everything once."""
 
-import getpass
 import os
 import pathlib
 import shutil
 import subprocess
 import sys
-import time
 
 import pytest
 
-import wire
-from client import Client
-from conftest import DAEMON
-from ports import free_port
-from rule import BOTH, rule
-from test_ctl import CTL, Ctl, wait_for
-from test_session import keep, resume
+from support import wire
+from support.client import Client
+from support.ctl import Ctl
+from support.mosquitto import move_sessions
+from support.paths import DAEMON
+from support.rule import BOTH, rule
+from support.sessions import keep, resume
+from support.wait import wait_until
 
-MOSQUITTO = shutil.which("mosquitto") or "/usr/sbin/mosquitto"
 PASSWORD_TOOL = shutil.which("mosquitto_passwd") or "/usr/bin/mosquitto_passwd"
 MOVE = str(pathlib.Path(__file__).with_name("move.py"))
 TIMEOUT_S = 20
-
-
-class Mosquitto:
-    def __init__(self, folder, *lines):
-        self.folder, self.port = folder, free_port()
-        self.conf = folder / "mosquitto.conf"
-        self.conf.write_text("\n".join([
-            f"listener {self.port} 127.0.0.1", "persistence true",
-            f"persistence_location {folder}/",
-            f"user {getpass.getuser()}", *lines]) + "\n")
-        self.process = subprocess.Popen([MOSQUITTO, "-c", str(self.conf)],
-                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        deadline = time.monotonic() + TIMEOUT_S
-        while True:
-            try:
-                Client(self.port).drop()
-                return
-            except OSError:
-                assert time.monotonic() < deadline, "mosquitto does not listen"
-                time.sleep(0.02)
-
-    def connected(self, version, name=None, **options):
-        client = Client(self.port, version)
-        client.connect(name, **options)
-        return client
-
-    def stop(self):
-        """It writes its mosquitto.db."""
-        self.process.terminate()
-        assert self.process.wait(TIMEOUT_S) == 0
-
-
-@pytest.fixture
-def mosquitto(tmp_path):
-    started = []
-
-    def start(*lines):
-        started.append(Mosquitto(tmp_path, *lines))
-        return started[-1]
-
-    yield start
-    for one in started:
-        if one.process.poll() is None:
-            one.process.kill()
-            one.process.wait()
-
-
-def move_sessions(daemon, mosquitto, sessions, messages=4):
-    """Every session, message and retained value of a real Mosquitto, as its clients find them."""
-    old = mosquitto("allow_anonymous true")
-    with old.connected(wire.V5) as sender:
-        for number in range(sessions):
-            with old.connected(wire.V5, f"s{number}", **keep(wire.V5, 100_000)) as client:
-                client.subscribe((f"to/{number}/#", 2))
-        for number in range(sessions):
-            sender.publish(f"state/{number}", str(number), 1, 1, retain=True)
-            for n in range(messages):
-                sender.publish(f"to/{number}/{n}", f"{number} {n}", 1 + n % 2, 2)
-    old.stop()
-    one = daemon()
-    one.stop()
-    conf = old.folder / "tandemq.conf"
-    conf.write_text(f"data.dir = {one.folder / 'data'}\n")
-    done = subprocess.run([CTL, "import", "mosquitto", f"--db={old.folder / 'mosquitto.db'}",
-                           f"--config={conf}"], capture_output=True)
-    assert done.returncode == 0, done.stderr
-    one.start()
-    for number in range(sessions):
-        with resume(one, wire.V5, f"s{number}") as client:
-            for n in range(messages):
-                client.take(f"{number} {n}", topic=f"to/{number}/{n}", qos=1 + n % 2, dup=False)
-            client.subscribe((f"state/{number}", 1))
-            client.take(str(number), retain=True)
 
 
 def test_a_store_without_a_broker_takes_every_session(daemon, mosquitto):
@@ -161,7 +86,7 @@ def test_clients_go_on(daemon, mosquitto, version):
     old.stop()
     one = daemon()
     ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: ctl.run("status").returncode == 0)
     done = ctl.run("import", "mosquitto", f"--db={old.folder / 'mosquitto.db'}")
     assert done.returncode == 0, done.stderr
     assert b"holds no wills" in done.stderr
@@ -210,7 +135,7 @@ def test_the_translated_configuration_serves_its_users_and_their_rights(daemon, 
 
     one = daemon(f"--config={conf}")
     ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: ctl.run("status").returncode == 0)
     done = ctl.run("import", "mosquitto", f"--conf={old.conf}")
     assert done.returncode == 0, done.stderr
     with Client(one.port, wire.V311) as stranger:

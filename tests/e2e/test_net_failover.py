@@ -1,80 +1,17 @@
 """Failover as an operator has it: two hosts, a virtual IP that keepalived moves, and clients that know
 that address only. Times are from the fault to the first CONNACK through it."""
 
-import contextlib
 import json
 import os
 import signal
-import statistics
-import time
 
-import pytest
-
-from client import Client
-from netns import MQTT_PORT, VIP, Network, NetPair, address, end_all, require
-from test_ctl import CTL
+from support.client import Client
+from support.net_failover import fail_over, tell
+from support.netns import MQTT_PORT, address
+from support.paths import CTL
 
 ROUNDS = 5
 PATIENCE_S = 30
-
-
-@pytest.fixture
-def net_pair():
-    """A function that starts a pair in namespaces; node a leads, b is in sync."""
-    started = []
-
-    def start(*options, **how):
-        require()
-        network = Network()
-        started.append(network)
-        pair = NetPair(network, *options, **how)
-        started[-1] = pair
-        pair.promote(pair.nodes[0])
-        pair.await_sync()
-        pair.until(lambda: network.holders() == ["a"], "the virtual IP on a")
-        return pair
-
-    yield start
-    end_all(started)
-
-
-def try_to_connect(pair, client_id):
-    with pair.network.inside("client"), contextlib.suppress(OSError, AssertionError):
-        client = Client(MQTT_PORT, host=VIP, timeout_s=0.2)
-        client.connect(client_id)
-        return client
-    return None
-
-
-def connect(pair, client_id):
-    """Again and again, as clients do that are in a hurry."""
-    deadline = time.monotonic() + PATIENCE_S
-    while True:
-        if client := try_to_connect(pair, client_id):
-            return client
-        assert time.monotonic() < deadline, pair.text()
-
-
-def fail_over(pair, harm, payload):
-    """The seconds until a client is served again; what it was acknowledged is there."""
-    with connect(pair, "writer") as client:
-        client.publish("hall/1", payload, qos=1, retain=True)
-    lost, heir = pair.primary, pair.standby
-    began = time.monotonic()
-    harm(lost)
-    pair.await_served()
-    gap = time.monotonic() - began
-    with connect(pair, "reader") as client:
-        client.subscribe(("hall/1", 1))
-        assert client.take().payload == payload
-    assert heir.leads()
-    pair.call_primary(heir)  # The other one may hang, and not answer.
-    pair.until(lambda: pair.network.holders() == [heir.name], "the virtual IP where it belongs")
-    return gap
-
-
-def tell(what, gaps):
-    print(f"\n{what}: median {statistics.median(gaps):.2f} s, at the most {max(gaps):.2f} s")
 
 
 def test_the_address_follows_when_a_process_dies(net_pair):

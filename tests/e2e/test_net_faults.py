@@ -3,8 +3,8 @@ keepalived and clients. See witnessed_pair for what each has to keep."""
 
 import time
 
-from test_wake import connect_all_anew, idle_clients
-from witnessed_pair import VIP, watched, witnessed
+from support.net_failover import connect_all_anew, idle_clients
+from support.witnessed_pair import VIP, watched, witnessed
 
 __all__ = ["witnessed"]
 MEGABYTE = 1_000_000
@@ -130,12 +130,12 @@ def test_row_28_a_standby_that_was_away_for_longer_than_the_log_is_held_gets_eve
     pair.write()
     b.kill()
     pair.until(lambda: pair.lists() == ["a"], "the witness to list a alone")
-    forgotten = a.ask("store", "info")["last_lsn"]
+    forgotten = a.ask("store info")["last_lsn"]
     with pair.connect("busy") as busy:
         def work():
             busy.publish("noise", b"x" * 20_000, qos=1, retain=True)
             return True
-        pair.until(lambda: work() and a.ask("store", "info")["first_lsn"] > forgotten + 1,
+        pair.until(lambda: work() and a.ask("store info")["first_lsn"] > forgotten + 1,
                    "the log to be trimmed")
         b.launch()
         pair.until(lambda: work() and pair.lists() == ["a", "b"], "b to be listed, under load")

@@ -8,12 +8,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "bench"))
 
 # pylint: disable=wrong-import-position
 from failovers import KINDS, Failovers, net_pair  # noqa: E402
-from netns import Network, end_all, require  # noqa: E402
-from pair import patient  # noqa: E402
+from support.netns import Network, end_all  # noqa: E402
+from support.pair import patient  # noqa: E402
 
 
 def test_nothing_is_lost_or_doubled_in_a_failover_of_every_kind():
-    require()
     started = [Network()]
     try:
         started[0] = pair = net_pair(started[0], patient)

@@ -5,9 +5,9 @@ import time
 
 import pytest
 
-from netns import GATEWAY
-from test_net_failover import connect, fail_over, net_pair, tell  # noqa: F401
-from test_takeover import role_of
+from support.net_failover import connect, fail_over, tell
+from support.netns import GATEWAY
+from support.pair import role_of
 
 ROUNDS = 5
 BY_GATEWAY = {"policy": "gateway", "second_path": True}

@@ -8,11 +8,9 @@ import time
 
 import pytest
 
-from certificates import Authority
-from netns import VIP
-from test_tls import TLS, handshakes
-from tls_client import TlsClient, context
-from witnessed_pair import witnessed  # noqa: F401  pylint: disable=unused-import
+from support.certificates import Authority
+from support.netns import VIP
+from support.tls_client import TLS, TlsClient, context, handshakes
 
 CLIENTS = 2_000
 AT_ONCE = 16  # Threads of clients.

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from witnessed_pair import tell, watched, witnessed
+from support.witnessed_pair import tell, watched, witnessed
 
 __all__ = ["witnessed"]
 ROUNDS = 3

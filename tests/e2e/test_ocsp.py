@@ -4,11 +4,10 @@ import signal
 
 import pytest
 
-from certificates import openssl
-from test_ctl import Ctl
-from test_tls import s_client
-from test_unix import refusal
-from tls_client import Door
+from support.certificates import openssl
+from support.ctl import Ctl
+from support.daemon import refusal
+from support.tls_client import Door, s_client
 
 VERSIONS = pytest.mark.parametrize("version", ["-tls1_2", "-tls1_3"])
 

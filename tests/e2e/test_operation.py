@@ -2,37 +2,19 @@
 
 import signal
 import socket
-import subprocess
 import threading
 import time
 
 import pytest
 
-import wire
-from client import Client, unique
-from conftest import DAEMON
-from ports import free_port
-from rule import ALL, NEW, rule
-from test_ctl import Ctl, wait_for
-from wire import V5
-
-RUN_TIMEOUT_S = 30
-
-
-def run(*words):
-    return subprocess.run([DAEMON, *map(str, words)], capture_output=True, text=True,
-                          timeout=RUN_TIMEOUT_S)
-
-
-def ctl_of(one):
-    return Ctl(one.folder / "admin.sock")
-
-
-def hang_up(one, words):
-    """SIGHUP, and wait for what the log has to say."""
-    said = one.text().count(words)
-    one.process.send_signal(signal.SIGHUP)
-    wait_for(lambda: one.text().count(words) > said)
+from support import wire
+from support.client import Client, unique
+from support.ctl import ctl_of
+from support.daemon import RUN_TIMEOUT_S, hang_up, run_daemon
+from support.ports import free_port
+from support.rule import ALL, NEW, rule
+from support.wait import wait_until
+from support.wire import V5
 
 
 # --- the configuration
@@ -96,11 +78,11 @@ def test_a_reload_can_stop_and_start_the_topics_of_sys(daemon, tmp_path):
 
 
 def test_check_config_accepts_the_sample_and_says_so(tmp_path):
-    sample = run("--print-config-sample")
+    sample = run_daemon("--print-config-sample")
     assert sample.returncode == 0
     path = tmp_path / "tandemq.conf"
     path.write_text(sample.stdout)
-    done = run(f"--config={path}", "--check-config")
+    done = run_daemon(f"--config={path}", "--check-config")
     assert (done.returncode, done.stdout) == (0, "The configuration is valid.\n"), done
 
 
@@ -108,14 +90,14 @@ def test_check_config_names_all_that_is_wrong(tmp_path):
     path = tmp_path / "tandemq.conf"
     path.write_text("limits.max_inflight = 0\nno.such.key = 1\nlimits.queue_full = explode\n"
                     f"auth.acl_file = {tmp_path / 'missing'}\nlistener = http://127.0.0.1:1\n")
-    done = run(f"--config={path}", "--check-config")
+    done = run_daemon(f"--config={path}", "--check-config")
     assert done.returncode == 1 and done.stdout == ""
     for words in ("limits.max_inflight", "no.such.key", "limits.queue_full", "missing", "http"):
         assert words in done.stderr, done.stderr
 
 
 def test_a_wrong_configuration_does_not_start(tmp_path):
-    done = run(f"--data.dir={tmp_path}", "--limits.max_inflight=0")
+    done = run_daemon(f"--data.dir={tmp_path}", "--limits.max_inflight=0")
     assert done.returncode == 1 and "limits.max_inflight" in done.stderr
 
 
@@ -152,7 +134,7 @@ def test_port_0_is_told_in_the_log(daemon):
         lines = [line for line in one.text().splitlines() if "listening on mqtt" in line]
         return {int(line.rsplit(":", 1)[1]) for line in lines}
 
-    wait_for(lambda: len(ports()) == 2)
+    wait_until(lambda: len(ports()) == 2)
     (other,) = ports() - {one.port}
     with Client(other) as client:
         client.connect()
@@ -165,7 +147,7 @@ def test_a_port_in_use_is_one_clear_line(tmp_path, host):
         holder.bind(("::1" if host == "[::1]" else "127.0.0.1", 0))
         holder.listen()
         port = holder.getsockname()[1]
-        done = run(f"--data.dir={tmp_path}", f"--admin.socket={tmp_path / 'admin.sock'}",
+        done = run_daemon(f"--data.dir={tmp_path}", f"--admin.socket={tmp_path / 'admin.sock'}",
                    "--admin.http=", f"--listener=mqtt://{host}:{port}")
     assert done.returncode == 1
     said = [line for line in done.stderr.splitlines()
@@ -174,7 +156,7 @@ def test_a_port_in_use_is_one_clear_line(tmp_path, host):
 
 
 def test_an_address_of_another_machine_is_one_clear_line(tmp_path):
-    done = run(f"--data.dir={tmp_path}", "--admin.http=", f"--admin.socket={tmp_path}/a",
+    done = run_daemon(f"--data.dir={tmp_path}", "--admin.http=", f"--admin.socket={tmp_path}/a",
                "--listener=mqtt://192.0.2.1:1883")
     assert done.returncode == 1
     assert "no interface of this machine has the address 192.0.2.1" in done.stderr
@@ -222,7 +204,7 @@ def test_stop_is_bounded(daemon, version, threads):
     one = daemon(f"--threads.net={threads}")
     clients = [one.connected(version) for _ in range(5)]
     silent = socket.create_connection(("127.0.0.1", one.port))
-    wait_for(lambda: ctl_of(one).record("status")["connections"] == 6)
+    wait_until(lambda: ctl_of(one).record("status")["connections"] == 6)
     thread, seconds = stopping(one)
     thread.join(RUN_TIMEOUT_S)
     assert seconds[0] < 2.5, "it waited for sockets that their clients keep open"
@@ -239,7 +221,7 @@ def test_disconnect_without_close(daemon, version):
         client.send(wire.disconnect())
         client.expect_closed()
         started = time.monotonic()
-        wait_for(lambda: ctl_of(one).record("status")["connections"] == 0)
+        wait_until(lambda: ctl_of(one).record("status")["connections"] == 0)
         # Whoever writes now to a socket that the broker has really closed is told so.
         with pytest.raises(OSError):
             while time.monotonic() < started + 2.5:

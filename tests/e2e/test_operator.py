@@ -7,15 +7,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from fake_standby import FakeStandby
-from pair import PATIENCE_S
-from test_ctl import CTL, Ctl, wait_for
-
-
-def events(node, *words):
-    done = node.ctl("events", *words)
-    assert done.returncode == 0, done.stderr
-    return [json.loads(line) for line in done.stdout.splitlines()]
+from support.ctl import Ctl
+from support.fake_standby import FakeStandby
+from support.pair import PATIENCE_S, events
+from support.paths import CTL
+from support.wait import wait_until
 
 
 def steps(node):
@@ -94,7 +90,7 @@ def test_a_damaged_tail_of_another_life_does_not_hide_what_comes_later(daemon):
     (one.folder / "data" / "role.events").write_bytes(b"\0" * 100)
     one.start()
     ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: ctl.run("status").returncode == 0)
     rows = ctl.rows("events")
     assert [(row["event"], row["to"]) for row in rows] == [("started", "solo")]
 
@@ -212,7 +208,7 @@ def test_verify_that_could_not_be_done_is_neither_yes_nor_no(pair):
 def test_events_of_a_broker_alone_and_its_settings_are_there_too(daemon):
     one = daemon()
     ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: ctl.run("status").returncode == 0)
     assert [row["event"] for row in ctl.rows("events")] == ["started"]
     assert ctl.run("health", "--serving").returncode == 0
     assert "Nothing was compared: no standby is connected" in ctl.refused("verify", code=2)
@@ -244,7 +240,7 @@ def test_keepalived_config_is_made_of_the_nodes_own_settings(daemon, tmp_path):
     words = [word.format(tmp_path) for word in VIP]
     one = daemon("--node.id=n1", *words)
     ctl = Ctl(one.folder / "admin.sock")
-    wait_for(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: ctl.run("status").returncode == 0)
     named = ("--interface=eth9", "--own-ip=203.0.113.1", "--peer-ip=203.0.113.2", "--router-id=7")
     text = ctl.text("keepalived-config", *named)
     for line in ("router_id n1", f'file "{tmp_path}/role"', "interface eth9", "virtual_router_id 7",

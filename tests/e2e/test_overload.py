@@ -6,15 +6,16 @@ import time
 
 import pytest
 
-import wire
-from client import Client, unique
-from fleet import password_file
-from ports import free_port
-from rule import BOTH, NEW, rule
-from test_ctl import wait_for
-from test_http import ANY_PORT, metrics
-from test_operation import ctl_of, hang_up, run
-from wire import V5
+from support import wire
+from support.client import Client, unique
+from support.ctl import ctl_of
+from support.daemon import hang_up, run_daemon
+from support.fleet import password_file
+from support.monitoring import ANY_PORT, metrics
+from support.ports import free_port
+from support.rule import BOTH, NEW, rule
+from support.wait import wait_until
+from support.wire import V5
 
 # Addresses of their own: the fixture looks at the port from 127.0.0.1.
 HERE, THERE = "127.0.0.2", "127.0.0.3"
@@ -59,7 +60,7 @@ def test_connections_per_address(daemon, version):
     for client in mine:
         client.ping()
     mine[0].disconnect()
-    wait_for(lambda: ctl_of(one).record("status")["connections"] == 2)
+    wait_until(lambda: ctl_of(one).record("status")["connections"] == 2)
     joined(one, version, HERE).disconnect()
     assert hits(one, "connections_per_address") == 1
     one.await_text("limits.connections_per_address was reached, connections were refused: 1 times")
@@ -95,7 +96,7 @@ def test_connect_rate_per_address(daemon, version):
             answer = client.receive()
             return answer is not None and answer.reason == 0
 
-    wait_for(again)
+    wait_until(again)
 
 
 ANN = {"user": "ann", "password": "right"}
@@ -123,7 +124,7 @@ def test_connections_per_user(daemon, tmp_path, version):
 @rule("limits.max_connections: more are refused and counted, but a client that is connected gets in")
 def test_max_connections(daemon, version):
     one = daemon(ANY_PORT, "--limits.max_connections=2")
-    wait_for(lambda: ctl_of(one).record("status")["connections"] == 0)
+    wait_until(lambda: ctl_of(one).record("status")["connections"] == 0)
     two = [joined(one, version, HERE, client_id=name) for name in ("frozen", "other")]
     refused(one, version, THERE, 0x97)
     assert hits(one, "max_connections") == 1
@@ -229,7 +230,7 @@ def test_listener_limits(daemon, version):
     there = [joined(one, version, source, port) for source in (HERE, THERE)]
     refused(one, version, "127.0.0.4", 0x97, port)
     there[1].drop()
-    wait_for(lambda: ctl_of(one).record("status")["connections"] == 1)
+    wait_until(lambda: ctl_of(one).record("status")["connections"] == 1)
     refused(one, version, HERE, 0x97, port)
     with opened(one, version, THERE, port) as client:
         props = client.connect().props
@@ -247,7 +248,7 @@ def test_listener_limits(daemon, version):
     ("message_rate=x", "limits.message_rate = 'x': expected"),
 ])
 def test_listener_limits_are_checked(query, complaint):
-    done = run("--check-config", f"--listener=mqtt://127.0.0.1:1883?{query}")
+    done = run_daemon("--check-config", f"--listener=mqtt://127.0.0.1:1883?{query}")
     assert done.returncode != 0 and complaint in done.stderr
 
 
@@ -277,7 +278,7 @@ class Publisher(threading.Thread):
         self.client, self.topic = client, topic
         self.acknowledged, self.ends, self.failure = 0, threading.Event(), None
 
-    def run(self):
+    def run_daemon(self):
         try:
             while not self.ends.is_set():
                 payload = b"%08d" % self.acknowledged + b"x" * 100
@@ -311,7 +312,7 @@ def test_memory(daemon, version, tmp_path):
         light.publish("ballast", b"x" * 500_000, 1, n + 1)
     heavy = Publisher(one.connected(version), topic)
     heavy.start()
-    wait_for(lambda: heavy.acknowledged > 50)
+    wait_until(lambda: heavy.acknowledged > 50)
 
     def limit_to(percent):
         used = ctl_of(one).record("status")["memory_bytes"]
@@ -329,7 +330,7 @@ def test_memory(daemon, version, tmp_path):
             limit_to(83)
         return False
 
-    wait_for(stays_held)
+    wait_until(stays_held)
     held_at = heavy.acknowledged
     light.publish("light", b"x", 1)
     light.ping()
@@ -338,7 +339,7 @@ def test_memory(daemon, version, tmp_path):
     one.await_text("the broker does not read from the clients that publish most")
 
     limit_to(110)
-    wait_for(lambda: pressure(one) == "connections")
+    wait_until(lambda: pressure(one) == "connections")
     with one.client(version) as client:
         client.connect(reason=code(version, 0x97))
         client.expect_closed()
@@ -349,8 +350,8 @@ def test_memory(daemon, version, tmp_path):
     one.await_text("new clients are refused")
 
     limit_to(20)
-    wait_for(lambda: pressure(one) == "none")
-    wait_for(lambda: heavy.acknowledged > held_at + 50)
+    wait_until(lambda: pressure(one) == "none")
+    wait_until(lambda: heavy.acknowledged > held_at + 50)
     heavy.end()
     one.await_text("the broker reads from all publishers again")
     with one.connected(version, name, **keep) as back:

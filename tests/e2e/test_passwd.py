@@ -5,13 +5,11 @@ import subprocess
 
 import pytest
 
-import wire
-from client import TIMEOUT_S
-from test_auth import mosquitto_lines, reload, scram_line
-from test_clients import Sub, pub
-from test_ctl import CTL
-
-WRONG = 0x86
+from support import wire
+from support.client import TIMEOUT_S
+from support.logins import lets_in, mosquitto_lines, reload, scram_line
+from support.paths import CTL
+from support.real_clients import Sub, pub
 
 
 @pytest.fixture
@@ -26,14 +24,6 @@ def users(tmp_path):
         return [json.loads(line) for line in done.stdout.splitlines()] if status == 0 else done.stderr
 
     return passwd, path
-
-
-def lets_in(one, user, password):
-    with one.client() as client:
-        client.send(wire.connect("passwd", user=user, password=password))
-        reason = client.receive().reason
-    assert reason in (0, WRONG)
-    return reason == 0
 
 
 def test_a_user_comes_changes_and_goes(daemon, users):

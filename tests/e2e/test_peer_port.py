@@ -6,11 +6,11 @@ import threading
 
 import pytest
 
-from certificates import Authority
-from flow import Flow
-from pair import Node, meeting, write_secret
-from peer_speaker import PLAIN, Speaker, greeting
-from ports import free_port
+from support.certificates import Authority
+from support.flow import Flow
+from support.pair import Node, meeting, write_secret
+from support.peer_speaker import PLAIN, Speaker, greeting
+from support.ports import free_port
 
 TIMEOUT = "--replication.timeout_ms=1000"
 RATE = 200

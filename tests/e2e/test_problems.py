@@ -12,15 +12,17 @@ import time
 
 import pytest
 
-import wire
-from certificates import PAST, Authority
-from client import Client, unique
-from ports import free_port
-from symptoms import PROBLEMS
-from test_auth import scram_line, written
-from test_ctl import CTL, Ctl, wait_for
-from test_http import ANY_PORT, metrics, value
-from tls_client import Door, TlsClient, context
+from support import wire
+from support.certificates import PAST, Authority
+from support.client import Client, unique
+from support.ctl import Ctl
+from support.logins import scram_line, written
+from support.monitoring import ANY_PORT, metrics, value
+from support.paths import CTL
+from support.ports import free_port
+from support.symptoms import PROBLEMS
+from support.tls_client import Door, TlsClient, context
+from support.wait import wait_until
 
 KEEP = {"session_expiry": 1000}
 RULES = "topic deny secret/#\ntopic readwrite #\nuser line4\ntopic read hall/#\n"
@@ -61,7 +63,7 @@ class Plant:
         """Waits for an answer of tandemqctl that has the texts."""
         def answer():
             return self.ctl.run(*command.split()).stdout.decode()
-        wait_for(lambda: all(text in answer() for text in texts))
+        wait_until(lambda: all(text in answer() for text in texts))
 
 
 @pytest.fixture
@@ -124,7 +126,7 @@ def test_connections_that_are_refused(plant, symptoms):
          "127.0.0.18 Does not accept"),
     ])
     plant.says("explain one-more", "limits.connections_per_address is reached")
-    wait_for(lambda: "problem: 127.0.0.11: Speaks TLS on port" in plant.one.text())
+    wait_until(lambda: "problem: 127.0.0.11: Speaks TLS on port" in plant.one.text())
     assert value(metrics(plant.one), "tandemq_problems", kind="wrong_login") == 2
 
 
@@ -137,7 +139,7 @@ def test_a_neighbour_behind_the_same_router(plant, symptoms):
             client = stack.enter_context(Client(plant.one.port, source="127.0.0.20"))
             client.send(wire.connect("bad-scale", user="line4", password=f"wrong {number}"))
             return any(row.get("kind") == "login_wait" for row in plant.ctl.rows("problems"))
-        wait_for(is_paused)
+        wait_until(is_paused)
     symptoms.expect(plant.one, [
         (6, "right password refused, because a neighbour has a wrong one", PROBLEMS,
          "127.0.0.20 Logins from this address are refused ... because 'bad-scale' sends wrong passwords")])
@@ -148,7 +150,7 @@ def test_clients_that_drop(plant, symptoms):
         fighting = [plant.device("press-7", 22 + n % 2) for n in range(4)]  # Two devices.
         for n in range(12):
             plant.device("flaps", 24).drop()
-            wait_for(lambda n=n: n < 9 or any(row.get("count") == n + 1
+            wait_until(lambda n=n: n < 9 or any(row.get("count") == n + 1
                                               for row in plant.ctl.rows("problems", "flaps")))
         with plant.device("rude") as rude:
             rude.send(wire.connect("rude"))
@@ -373,7 +375,7 @@ def fill_queue(plant, client_id):
     with plant.device("plc") as plc:
         for number in range(20):
             plc.publish("hall/1", b"", 1, number + 1)
-    wait_for(lambda: any(row.get("kind") == "queue_full" and not row["over"] and client_id.startswith(row["who"])
+    wait_until(lambda: any(row.get("kind") == "queue_full" and not row["over"] and client_id.startswith(row["who"])
                          for row in plant.ctl.rows("problems")))
 
 

@@ -7,13 +7,14 @@ import time
 
 import pytest
 
-import wire
-from client import TIMEOUT_S, Client, unique
-from haproxy import SOURCE, Haproxy
-from ports import free_port
-from test_ctl import Ctl, wait_for
-from test_http import ANY_PORT, metrics, value
-from tls_client import Door, TlsClient, context
+from support import wire
+from support.client import TIMEOUT_S, Client, unique
+from support.ctl import Ctl
+from support.haproxy import SOURCE, Haproxy
+from support.monitoring import ANY_PORT, metrics, value
+from support.ports import free_port
+from support.tls_client import Door, TlsClient, context
+from support.wait import wait_until
 
 NOT_AUTHORIZED = 0x87
 LINE = b"PROXY TCP4 192.0.2.7 198.51.100.1 50123 1883\r\n"
@@ -48,7 +49,7 @@ class Entry:
         return value(metrics(self.one), "tandemq_proxy_refused_total", reason=reason)
 
     def client(self, name):
-        wait_for(lambda: any(row["client"] == name for row in self.ctl.rows("clients", "list")))
+        wait_until(lambda: any(row["client"] == name for row in self.ctl.rows("clients", "list")))
         return next(row for row in self.ctl.rows("clients", "list") if row["client"] == name)
 
 
@@ -102,7 +103,7 @@ def test_the_certificate_that_haproxy_has_verified_names_the_user(daemon, tmp_pa
 def test_health_checks_of_haproxy_are_welcome(daemon, tmp_path, send):
     entry = Entry(daemon)
     with Haproxy(tmp_path, entry.port, f"{send} check inter 50ms"):
-        wait_for(lambda: value(metrics(entry.one), "tandemq_connections_opened_total") >= 3)
+        wait_until(lambda: value(metrics(entry.one), "tandemq_connections_opened_total") >= 3)
     assert entry.refused("header") == 0
     assert f"connection from {SOURCE}:" not in entry.one.text()  # Closed before CONNECT.
 
@@ -123,7 +124,7 @@ def test_who_comes_from_elsewhere_is_refused_whatever_it_says(daemon):
     for header in (LINE, LOCAL, b""):
         with Proxied(entry.port, header, "127.0.0.1") as stranger:
             stranger.expect_closed()
-    wait_for(lambda: entry.refused("stranger") == 3)
+    wait_until(lambda: entry.refused("stranger") == 3)
     entry.one.await_text("only the addresses of its parameter 'proxy' may connect")
 
 
@@ -136,7 +137,7 @@ def test_what_is_no_header_ends_the_connection(daemon, header):
     entry = Entry(daemon)
     with Proxied(entry.port, header) as client:
         client.expect_closed()
-    wait_for(lambda: entry.refused("header") == 1)
+    wait_until(lambda: entry.refused("header") == 1)
     entry.one.await_text(f"no PROXY header from {SOURCE}:")
 
 

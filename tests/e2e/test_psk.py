@@ -4,15 +4,16 @@ import signal
 
 import pytest
 
-import wire
-from certificates import Authority
-from client import Client, unique
-from ports import free_port
-from test_clients import Sub
-from test_ctl import Ctl, wait_for
-from test_tls import At, handshakes, pub, s_client
-from test_http import ANY_PORT
-from test_unix import refusal
+from support import wire
+from support.certificates import Authority
+from support.client import Client, unique
+from support.ctl import Ctl
+from support.daemon import refusal
+from support.monitoring import ANY_PORT
+from support.ports import free_port
+from support.real_clients import Sub
+from support.tls_client import At, handshakes, s_client, tls_pub
+from support.wait import wait_until
 
 KEY, OTHER = "10112233445566778899aabbccddeeff", "ff" * 16
 VERSIONS = pytest.mark.parametrize("version", ["-tls1_2", "-tls1_3"])
@@ -31,8 +32,8 @@ class KeyDoor:
         self.keys.write_text("\n".join(lines) + "\n")
         self.keys.chmod(0o600)
 
-    def pub(self, key=KEY, identity="sensor", *words):
-        return pub(self.port, "--psk", key, "--psk-identity", identity, "-t", "t", "-q", "1",
+    def tls_pub(self, key=KEY, identity="sensor", *words):
+        return tls_pub(self.port, "--psk", key, "--psk-identity", identity, "-t", "t", "-q", "1",
                    "-m", "x", *words)
 
     def users(self):
@@ -53,7 +54,7 @@ def test_mosquitto_by_a_shared_key_is_who_the_key_belongs_to(door, version):
     known = ("--psk", KEY, "--psk-identity", "sensor", "--tls-version", version)
     sub = Sub(At(door.port), wire.V5, *known, "-t", topic, "-q", 1, "-C", 1)
     assert door.users() == ["sensor"]
-    done = pub(door.port, *known, "-t", topic, "-q", 1, "-m", "hidden")
+    done = tls_pub(door.port, *known, "-t", topic, "-q", 1, "-m", "hidden")
     assert done.returncode == 0, done.stderr
     assert sub.lines() == ["hidden"]
     assert handshakes(door.one)["full"] >= 2 and handshakes(door.one)["resumed"] == 0
@@ -64,7 +65,7 @@ def test_a_wrong_key_and_an_unknown_identity_get_no_entry(door, version):
     for key, identity in ((OTHER, "sensor"), (KEY, "nobody"), (KEY, "sensors")):
         done = door.pub(key, identity, "--tls-version", version)
         assert done.returncode != 0, (key, identity)
-    wait_for(lambda: handshakes(door.one)["failed"] == 3)
+    wait_until(lambda: handshakes(door.one)["failed"] == 3)
     assert handshakes(door.one)["full"] == 0
     assert door.pub().returncode == 0
 
@@ -106,7 +107,7 @@ def test_a_hint_and_a_certificate_beside_the_keys(daemon, tmp_path, version):
     shown = s_client(door.port, version)
     assert "subject=CN = server" in shown
     # Who shows neither is nobody.
-    done = pub(door.port, "--cafile", authority.pem, "-t", "t", "-m", "x")
+    done = tls_pub(door.port, "--cafile", authority.pem, "-t", "t", "-m", "x")
     assert done.returncode != 0 and "not authori" in done.stderr.lower()
     # The identity was offered, but not with its key: nobody is taken for its owner.
     failed = handshakes(door.one)["failed"]
@@ -120,7 +121,7 @@ def test_keys_are_read_again(door):
     door.write(f"new:{OTHER}")
     door.one.process.send_signal(signal.SIGHUP)
     door.one.await_text("certificates were read again")
-    wait_for(lambda: door.pub(OTHER, "new").returncode == 0)
+    wait_until(lambda: door.pub(OTHER, "new").returncode == 0)
     assert door.pub().returncode != 0
     door.write("new:zz")
     ctl = Ctl(door.one.folder / "admin.sock")

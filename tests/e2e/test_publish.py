@@ -2,10 +2,10 @@
 
 import pytest
 
-import wire
-from client import unique
-from rule import ALL, NEW, rule
-from wire import V5
+from support import wire
+from support.client import unique
+from support.rule import ALL, NEW, rule
+from support.wire import V5
 
 QOS = pytest.mark.parametrize("qos", [0, 1, 2], ids=["QoS0", "QoS1", "QoS2"])
 

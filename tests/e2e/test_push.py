@@ -5,10 +5,10 @@ import subprocess
 
 import pytest
 
-from test_auth import scram_line
-from test_ctl import CTL, TIMEOUT_S
-from test_doctor import OK, WARNING, has
-from test_passwd import lets_in
+from support.ctl import TIMEOUT_S
+from support.doctor import OK, WARNING, has
+from support.logins import lets_in, scram_line
+from support.paths import CTL
 
 
 @pytest.fixture

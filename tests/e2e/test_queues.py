@@ -2,13 +2,12 @@
 
 import json
 
-import wire
-from client import unique
-from rule import rule
-from test_ctl import wait_for
-from test_limits import dropped
-from test_operation import ctl_of
-from wire import V5, V311
+from support import wire
+from support.client import unique
+from support.ctl import ctl_of, dropped
+from support.rule import rule
+from support.wait import wait_until
+from support.wire import V311, V5
 
 ROOM = 20
 
@@ -51,7 +50,7 @@ def test_forgotten_session(daemon, version):
 
     for name in names:
         ctl.record("sessions", "delete", name)
-    wait_for(lambda: ctl.record("status")["queues"]["at_50"] == 0)
+    wait_until(lambda: ctl.record("status")["queues"]["at_50"] == 0)
 
 
 @rule("a publisher that waits for a full queue is served in all else")
@@ -62,11 +61,11 @@ def test_blocked_publisher_is_served(daemon, version):
         assert sender.publish("telemetry", b"1", 1, 1).reason == 0
         assert sender.publish("telemetry", b"2", 1, 2).reason == 0
         sender.send(wire.publish("orders/1", b"3", 1, 3, version=version))
-        wait_for(lambda: ctl_of(one).record("status")["publishers_blocked"] == 1)
+        wait_until(lambda: ctl_of(one).record("status")["publishers_blocked"] == 1)
         sender.ping()
         sender.subscribe(("own", 1))
         with one.connected(version) as other:
             other.publish("own", b"x", 0)
         sender.take("x")
         sender.disconnect()
-    wait_for(lambda: ctl_of(one).record("status")["publishers_blocked"] == 0)
+    wait_until(lambda: ctl_of(one).record("status")["publishers_blocked"] == 0)

@@ -4,9 +4,9 @@ secret of the pair."""
 import contextlib
 import socket
 
-from test_auth import scram_line
-from test_doctor import ERROR, OK, WARNING, has
-from pair import as_shipped, write_secret
+from support.doctor import ERROR, OK, WARNING, has
+from support.logins import scram_line
+from support.pair import as_shipped, write_secret
 
 
 @contextlib.contextmanager

@@ -7,9 +7,9 @@ import time
 
 import pytest
 
-from flow import Flow
-from peer_speaker import PLAIN
-from test_failover import run
+from support.crash_load import run_load
+from support.flow import Flow
+from support.peer_speaker import PLAIN
 
 RATE = 600  # Messages a second.
 CUTS = 30
@@ -45,7 +45,7 @@ def test_after_a_short_absence_the_standby_catches_up_from_the_log(pair, end):
         standby.launch()
         await load.until(one.in_sync, "the standby to be in sync again")
 
-    run(one, harm, RATE)
+    run_load(one, harm, RATE)
     assert full_syncs(one) == 0, one.text()
     one.await_equal()
 
@@ -62,7 +62,7 @@ def test_a_link_that_is_cut_again_and_again_loses_nothing(pair, proxy):
             proxy.cut()
         await load.until(one.in_sync, "the standby to be in sync again")
 
-    run(one, harm, RATE)
+    run_load(one, harm, RATE)
     assert full_syncs(one) == 0, one.text()
     one.await_equal()
 
@@ -82,7 +82,7 @@ def test_a_flipped_bit_ends_the_link_and_nothing_of_it_is_applied(pair, proxy):
             await load.until(lambda: to.flipped.over, "the end of that link")
         await load.until(one.in_sync, "the standby to be in sync again")
 
-    run(one, harm, RATE)
+    run_load(one, harm, RATE)
     assert full_syncs(one) == 0, one.text()
     assert sum(node.says("with a wrong tag") for node in one.nodes) >= FLIPS // 3, one.text()
     assert not any(node.says("this node differs") for node in one.nodes), one.text()

@@ -4,14 +4,15 @@ import json
 
 import pytest
 
-import wire
-from client import Client, unique
-from ports import free_port
-from rule import NEW, OLD, rule
-from test_auth import reload, scram_line, written
-from test_ctl import Ctl, end, wait_for
-from test_session import keep
-from wire import V5
+from support import wire
+from support.client import Client, unique
+from support.ctl import Ctl, end
+from support.logins import as_user, reload, scram_line, written
+from support.ports import free_port
+from support.rule import NEW, OLD, rule
+from support.sessions import keep
+from support.wait import wait_until
+from support.wire import V5
 
 RULES = """
 topic read public/#
@@ -31,10 +32,6 @@ def ruled(daemon, tmp_path):
     rules = RULES + "user root\ntopic readwrite #\n"
     return daemon(f"--auth.password_file={written(tmp_path / 'passwords', users)}",
                   f"--auth.acl_file={written(tmp_path / 'rules', rules)}")
-
-
-def as_user(one, user, version=V5, **options):
-    return one.connected(version, user=user, password=f"{user}-password", **options)
 
 
 @rule("a PUBLISH without the right to it is refused and reaches nobody", NEW)
@@ -183,7 +180,7 @@ def test_an_operator_sees_every_topic(ruled):
     ctl = Ctl(ruled.folder / "admin.sock")
     watcher = ctl.stream("subscribe", "other")
     try:
-        wait_for(lambda: ctl.record("status")["subscriptions"] == 1)
+        wait_until(lambda: ctl.record("status")["subscriptions"] == 1)
         with as_user(ruled, "root") as sender:
             sender.publish("other", b"seen", 1)
         assert json.loads(watcher.stdout.readline())["payload"] == "seen"

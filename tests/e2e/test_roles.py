@@ -2,8 +2,8 @@
 
 import pytest
 
-from flow import Flow, Queue
-from pair import Pair
+from support.flow import Flow, Queue
+from support.pair import Pair
 
 
 class Unled(Pair):

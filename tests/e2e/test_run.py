@@ -8,9 +8,8 @@ import subprocess
 
 import pytest
 
-import netns
-from conftest import ROOT, START_TIMEOUT_S
-from netns import await_that
+from support.paths import ROOT
+from support.wait import TIMEOUT_S, wait_until
 
 
 class Run:
@@ -33,26 +32,25 @@ class Run:
 
     def paste(self):
         """Pastes the first block of commands that it prints; returns what they print."""
-        await_that(lambda: "Ctrl-C" in self.text(), "commands to paste", self.text)
+        wait_until(lambda: "Ctrl-C" in self.text(), "commands to paste", self.text)
         block = re.search("Paste this.*\n\n((?:  .*\n)+)", self.text())[1]
         done = subprocess.run([*self.inside(), "sh", "-e"], input=block, capture_output=True, text=True,
-                              timeout=START_TIMEOUT_S)
+                              timeout=TIMEOUT_S)
         assert done.returncode == 0, f"{done.stderr}\n{self.text()}"
         return done.stdout
 
     def stop(self):
         self.process.terminate()
-        assert self.process.wait(START_TIMEOUT_S) == 0, self.text()
+        assert self.process.wait(TIMEOUT_S) == 0, self.text()
 
     def error(self):
         """The last line of one that could not start."""
-        assert self.process.wait(START_TIMEOUT_S) == 1, self.text()
+        assert self.process.wait(TIMEOUT_S) == 1, self.text()
         return self.text().splitlines()[-1]
 
 
 @pytest.fixture
 def folder(tmp_path):
-    netns.require()
     (tmp_path / "packaging").mkdir()
     (tmp_path / "packaging/run").symlink_to(ROOT / "packaging/run")
     (tmp_path / "build").symlink_to(ROOT / "build")

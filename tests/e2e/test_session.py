@@ -2,20 +2,11 @@
 
 import pytest
 
-import wire
-from client import Client, unique
-from rule import ALL, NEW, rule
-from wire import V5, V31
-
-
-def keep(version, seconds=100):
-    return {"clean": False, **({"props": {"session_expiry": seconds}} if version == V5 else {})}
-
-
-def resume(broker, version, name, present=True):
-    client = Client(broker.port, version)
-    assert client.connect(name, **keep(version)).session_present == (present and version != V31)
-    return client
+from support import wire
+from support.client import Client, unique
+from support.rule import ALL, NEW, rule
+from support.sessions import resume
+from support.wire import V5
 
 
 @rule("[MQTT-4.5.0-1, MQTT311-4.5.0-1] QoS 1 and 2 messages wait for a session that is away", ALL)

@@ -7,10 +7,11 @@ import threading
 
 import pytest
 
-import wire
-from client import Client
-from postgres import SINK, Postgres, Sink, until
-from test_ctl import Ctl
+from support import wire
+from support.client import Client
+from support.ctl import Ctl
+from support.postgres import SINK, Postgres, Sink
+from support.wait import wait_until
 
 MESSAGES = 50_000
 TOPICS = 10
@@ -111,7 +112,7 @@ def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_pat
     one = pair()
     one.await_sync()
     sinks = {node: Sink(tmp_path / node.name, node.port, postgres) for node in one.nodes}
-    until(lambda: subscribed(one.primary), "the sink", sinks[one.primary].text)
+    wait_until(lambda: subscribed(one.primary), "the sink", sinks[one.primary].text)
     publishers = [Publisher(one, qos, MESSAGES // 2) for qos in (1, 2)]
     for publisher in publishers:
         publisher.start()
@@ -121,7 +122,7 @@ def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_pat
         return sum(len(each.acknowledged) for each in publishers)
 
     for number in range(KILLS):
-        until(lambda: done() >= MESSAGES * (number + 1) // (KILLS + 1), "messages", one.text)  # pylint: disable=cell-var-from-loop
+        wait_until(lambda: done() >= MESSAGES * (number + 1) // (KILLS + 1), "messages", one.text)  # pylint: disable=cell-var-from-loop
         if number % 3 == 0:
             serving = sinks[one.primary]
             serving.kill()
@@ -133,12 +134,12 @@ def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_pat
             one.await_sync()
             one.kill()
             one.launch()
-    until(lambda: done() == MESSAGES, "all acknowledgements", one.text)
+    wait_until(lambda: done() == MESSAGES, "all acknowledgements", one.text)
     for publisher in publishers:
         publisher.join()
-    until(lambda: postgres.count() >= MESSAGES, "all rows",
+    wait_until(lambda: postgres.count() >= MESSAGES, "all rows",
           lambda: f"{postgres.count()} rows\n{sinks[one.primary].text()}")
-    until(lambda: not any(row.get("messages") for row in
+    wait_until(lambda: not any(row.get("messages") for row in
                           Ctl(one.primary.folder / "admin.sock").rows("queue", "list")), "the end")
 
     for publisher in publishers:
@@ -162,7 +163,7 @@ def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_pat
 def test_any_payload_is_in_the_table_and_stops_none_behind_it(daemon, postgres, sink):
     one = daemon()
     sink(one)
-    until(lambda: subscribed(one), "the subscription")
+    wait_until(lambda: subscribed(one), "the subscription")
     payloads = {
         "empty": b"", "number": b"21.5", "json": b'{"t": 21.5}', "truth": b"true",
         "bytes": bytes(range(256)), "null": b'{"a": "\\u0000"}', "mark": b"\xef\xbb\xbf{}",
@@ -173,7 +174,7 @@ def test_any_payload_is_in_the_table_and_stops_none_behind_it(daemon, postgres, 
         for topic, payload in payloads.items():
             client.publish(topic, payload, 1)
         client.publish("fast", b"1", 0)
-    until(lambda: postgres.count() == len(payloads) + 1, "the rows")
+    wait_until(lambda: postgres.count() == len(payloads) + 1, "the rows")
     rows = {topic: rest for topic, *rest in postgres.sql(
         "SELECT topic, md5(payload), value, json->>'t', json IS NULL FROM mqtt")}
     for topic, payload in payloads.items():
@@ -190,20 +191,20 @@ def test_any_payload_is_in_the_table_and_stops_none_behind_it(daemon, postgres, 
 def test_a_topic_that_no_index_takes_is_left_out_and_named(daemon, postgres, sink):
     one = daemon()
     program = sink(one)
-    until(lambda: subscribed(one), "the subscription")
+    wait_until(lambda: subscribed(one), "the subscription")
     with one.connected() as client:
         client.publish("a", b"1", 1)
         # Random letters, for others are compressed.
         client.publish("".join(str(hash((n, "x")) % 10**9) for n in range(1_000)), b"1", 1)
         client.publish("b", b"1", 1)
-    until(lambda: postgres.count("topic IN ('a', 'b')") == 2, "the rows", program.text)
+    wait_until(lambda: postgres.count("topic IN ('a', 'b')") == 2, "the rows", program.text)
     program.await_text("is not written, because the database refuses it: index row")
 
 
 def test_messages_wait_while_the_database_is_away(daemon, postgres, sink):
     one = daemon("--limits.queue_full=reject", "--limits.max_queued_messages=10")
     program = sink(one)
-    until(lambda: subscribed(one), "the subscription")
+    wait_until(lambda: subscribed(one), "the subscription")
     postgres.kill()
     with one.connected() as client:
         for number in range(3_000):
@@ -211,7 +212,7 @@ def test_messages_wait_while_the_database_is_away(daemon, postgres, sink):
     program.await_text("The database takes no rows, so messages wait in the broker: ")
     assert program.says("Connection refused")
     postgres.start()
-    until(lambda: postgres.count() == 3_000, "the rows", program.text)
+    wait_until(lambda: postgres.count() == 3_000, "the rows", program.text)
 
 
 def test_what_is_wrong_with_the_database_is_said_and_can_be_mended(daemon, postgres, sink):
@@ -219,15 +220,15 @@ def test_what_is_wrong_with_the_database_is_said_and_can_be_mended(daemon, postg
     program = sink(one, password="wrong")
     program.await_text('password authentication failed for user "sink"')
     with one.connected() as client:
-        until(lambda: subscribed(one), "the subscription")
+        wait_until(lambda: subscribed(one), "the subscription")
         client.publish("a", b"1", 1)
         program.password_file.write_text("right\n")
-        until(lambda: postgres.count() == 1, "the row", program.text)
+        wait_until(lambda: postgres.count() == 1, "the row", program.text)
         postgres.sql("ALTER TABLE mqtt DROP COLUMN json")
         client.publish("a", b"2", 1)
         program.await_text('column "json" of relation "mqtt" does not exist; compare the table with')
         postgres.sql("ALTER TABLE mqtt ADD json jsonb")
-        until(lambda: postgres.count() == 2, "the row", program.text)
+        wait_until(lambda: postgres.count() == 2, "the row", program.text)
 
 
 def test_a_full_disk_of_the_database_is_said_and_loses_nothing(daemon, tmp_path):
@@ -238,14 +239,14 @@ def test_a_full_disk_of_the_database_is_said_and_loses_nothing(daemon, tmp_path)
                      "ALTER ROLE sink SET default_tablespace = small", "postgres")
         one = daemon()
         program = Sink(tmp_path / "sink", one.port, postgres)
-        until(lambda: subscribed(one), "the subscription")
+        wait_until(lambda: subscribed(one), "the subscription")
         with one.connected() as client:
             for _ in range(200):
                 client.publish("a", os.urandom(100_000), 1)
         program.await_text("No space left on device; free disk space on the database server")
         assert 0 < postgres.count() < 200
         postgres.sql("ALTER TABLE mqtt SET TABLESPACE pg_default")
-        until(lambda: postgres.count() == 200, "the rows", program.text)
+        wait_until(lambda: postgres.count() == 200, "the rows", program.text)
         program.stop()
     finally:
         postgres.remove()
@@ -258,18 +259,18 @@ def test_a_table_of_partitions_works_and_a_missing_one_loses_nothing(daemon, pos
         UNIQUE (time, cluster, id)) PARTITION BY RANGE (time); ALTER TABLE mqtt OWNER TO sink""")
     one = daemon()
     program = sink(one)
-    until(lambda: subscribed(one), "the subscription")
+    wait_until(lambda: subscribed(one), "the subscription")
     with one.connected() as client:
         client.publish("a", b"1", 1)
     program.await_text("create a partition for the time of these messages")
     postgres.sql("CREATE TABLE mqtt_rest PARTITION OF mqtt DEFAULT; GRANT ALL ON mqtt_rest TO sink")
-    until(lambda: postgres.count() == 1, "the row", program.text)
+    wait_until(lambda: postgres.count() == 1, "the row", program.text)
 
 
 def test_topics_that_are_no_longer_wanted_are_unsubscribed(daemon, postgres, sink):
     one = daemon()
     program = sink(one, "topic = a", "topic = b/#")
-    until(lambda: subscribed(one), "the subscription")
+    wait_until(lambda: subscribed(one), "the subscription")
     program.stop()
     program.conf.write_text(program.conf.read_text().replace("topic = a\n", "topic = c\n"))
     program.start()
@@ -278,11 +279,11 @@ def test_topics_that_are_no_longer_wanted_are_unsubscribed(daemon, postgres, sin
         rows = Ctl(one.folder / "admin.sock").rows("subscriptions", "list")
         return {row["filter"] for row in rows if row.get("client") == "$sink/postgresql"}
 
-    until(lambda: filters() == {"b/#", "c"}, "the new subscriptions", program.text)
+    wait_until(lambda: filters() == {"b/#", "c"}, "the new subscriptions", program.text)
     with one.connected() as client:
         for topic in ("a", "b/1", "c"):
             client.publish(topic, b"1", 1)
-    until(lambda: postgres.count() == 2, "the rows")
+    wait_until(lambda: postgres.count() == 2, "the rows")
     assert postgres.sql("SELECT topic FROM mqtt ORDER BY id") == [["b/1"], ["c"]]
 
 
@@ -297,7 +298,7 @@ def test_the_login_of_the_broker_is_said_to_be_wrong(daemon, postgres, sink, tmp
     program.stop()
     secret.write_text("right\n")
     program.start()
-    until(lambda: subscribed(one), "the subscription", program.text)
+    wait_until(lambda: subscribed(one), "the subscription", program.text)
 
 
 def test_a_wrong_file_is_named(tmp_path):

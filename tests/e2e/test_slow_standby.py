@@ -4,8 +4,8 @@ so, and does not lead unless it is forced."""
 
 import pytest
 
-from flow import Flow
-from symptoms import PROBLEMS
+from support.flow import Flow
+from support.symptoms import PROBLEMS
 
 TIMEOUT_S = 1.0
 TIMEOUT = "--replication.timeout_ms=1000"

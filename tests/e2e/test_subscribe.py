@@ -4,9 +4,9 @@ import select
 
 import pytest
 
-import wire
-from client import TIMEOUT_S, unique
-from rule import NEW, OLD, rule
+from support import wire
+from support.client import TIMEOUT_S, unique
+from support.rule import NEW, OLD, rule
 
 NO_LOCAL, AS_PUBLISHED, IF_NEW, NEVER = 0x04, 0x08, 0x10, 0x20
 

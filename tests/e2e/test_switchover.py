@@ -7,10 +7,11 @@ import time
 
 import pytest
 
-from flow import Flow, Queue
-from pair import MODES
-from test_ctl import CTL, Ctl
-from test_failover import RATE, run
+from support.crash_load import RATE, run_load
+from support.ctl import Ctl
+from support.flow import Flow, Queue
+from support.pair import MODES
+from support.paths import CTL
 
 MOVES = 6
 GAP_S = 5  # Of a client, on a machine that does other things too. docs/BENCHMARKS.md has figures.
@@ -52,7 +53,7 @@ def test_a_switchover_moves_the_clients_and_loses_nothing(pair, mode):
             assert one.primary.leads(), one.text()
         one.tries_both = False
 
-    run(one, harm)
+    run_load(one, harm)
     assert [(answer["from"], answer["to"]) for answer in answers] == [("a", "b"), ("b", "a")] * 3
     assert all(now["term"] == last["term"] + 1 for last, now in zip(answers, answers[1:]))
     one.await_equal()
@@ -161,7 +162,7 @@ def test_a_rolling_restart_is_two_commands_and_loses_nothing(pair):
         assert one.primary is first
         one.tries_both = False
 
-    run(one, harm)
+    run_load(one, harm)
     one.await_equal()
     tell(gaps)
 

@@ -1,7 +1,7 @@
 """Counts what the tests with the fixture `symptoms` have played. It is the last test of a run; to run it
 with those alone: make e2e ARGS='-m symptoms --symptoms=FILE', which also writes the table."""
 
-from symptoms import PROBLEMS
+from support.symptoms import PROBLEMS
 
 COUNT = 43
 ANSWERED_MIN = 43

@@ -6,17 +6,11 @@ import time
 
 import pytest
 
-from flow import Flow
-from pair import PATIENCE_S
-from test_failover import RATE, run
-from test_crash import busy_moment
+from support.crash_load import RATE, busy_moment, run_load
+from support.flow import Flow
+from support.pair import PATIENCE_S, role_of
 
 ROUNDS = 20
-
-
-def role_of(node):
-    status = node.ask("status")
-    return status["failover"]["role"] if status else "none"
 
 
 async def kill_and_wait(load, gaps):
@@ -38,7 +32,7 @@ def test_nothing_acknowledged_is_lost_when_the_standby_takes_over_by_itself(pair
     gaps = []
     one = pair("--store.log_bytes_max=1M", "--memory.bodies_max_bytes=1M", mode=mode,
                policy="heartbeat")
-    load = run(one, lambda load: kill_and_wait(load, gaps))
+    load = run_load(one, lambda load: kill_and_wait(load, gaps))
     gaps.sort()
     print(f"leads after {gaps[len(gaps) // 2]:.3f} s, at the most {gaps[-1]:.3f} s")
     assert load.kills >= ROUNDS

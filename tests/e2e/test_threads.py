@@ -5,16 +5,13 @@ import threading
 
 import pytest
 
-import wire
-from client import unique
-from conftest import Daemon
-from rule import ALL, rule
-from test_clients import (test_paho, test_paho_session, test_paho_shared, test_tools_many,
-                          test_two_hundred, test_versions_meet)  # noqa: F401 (they run here again)
-from test_connect import test_keep_alive, test_no_need_to_wait, test_take_over  # noqa: F401
-from test_ctl import Ctl, wait_for
-from test_flow import test_receive_maximum  # noqa: F401
-from wire import V5
+from support import wire
+from support.client import unique
+from support.ctl import ctl_of
+from support.daemon import Daemon
+from support.rule import ALL, rule
+from support.wait import wait_until
+from support.wire import V5
 
 CLIENTS = 200
 QOS = pytest.mark.parametrize("qos", [0, 1, 2], ids=["QoS0", "QoS1", "QoS2"])
@@ -35,10 +32,6 @@ def broker(threaded_daemon):
     """The tests above use it, too, since they are collected here."""
     yield threaded_daemon
     threaded_daemon.check()
-
-
-def ctl_of(one):
-    return Ctl(one.folder / "admin.sock")
 
 
 def in_parallel(jobs):
@@ -186,7 +179,7 @@ def test_2000_clients_come_and_go(broker):
             witness.send(wire.publish("witness", str(n), 1, n + 1))
             got = {witness.receive().type, witness.receive().type}
             assert got == {wire.PUBACK, wire.PUBLISH}
-    wait_for(lambda: ctl_of(broker).record("status")["connections"] == 0)
+    wait_until(lambda: ctl_of(broker).record("status")["connections"] == 0)
     status = ctl_of(broker).record("status")
     assert (status["publishers_blocked"], status["queued"]) == (0, 0)
     assert not [row for row in ctl_of(broker).rows("sessions", "list")

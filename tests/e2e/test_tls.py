@@ -11,52 +11,22 @@ import time
 import paho.mqtt.client as paho
 import pytest
 
-import wire
-from certificates import PAST, Authority
-from client import TIMEOUT_S, unique
-from conftest import DAEMON
-from test_clients import Sub
-from test_ctl import Ctl, wait_for
-from test_http import ANY_PORT, metrics, value
-from tls_client import Door, TlsClient, context
+from support import wire
+from support.certificates import PAST, Authority
+from support.client import TIMEOUT_S, unique
+from support.ctl import ctl_of
+from support.monitoring import ANY_PORT, metrics, value
+from support.paths import DAEMON
+from support.real_clients import Sub
+from support.tls_client import TLS, At, Door, TlsClient, context, handshakes, s_client, tls_pub
+from support.wait import wait_until
 
-TLS = pytest.mark.parametrize("tls", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3],
-                              ids=["TLS1.2", "TLS1.3"])
 NOT_AUTHORIZED = 0x87
 
 
 @pytest.fixture
 def door(tmp_path):
     return Door(tmp_path)
-
-
-class At:
-    """Where the tools of test_clients connect."""
-
-    def __init__(self, port):
-        self.port = port
-
-
-def ctl_of(one):
-    return Ctl(one.folder / "admin.sock")
-
-
-def pub(port, *words):
-    command = ["mosquitto_pub", "-h", "127.0.0.1", "-p", str(port), *map(str, words)]
-    return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S)
-
-
-def s_client(port, *words):
-    """What openssl says of a connection on which nothing is sent."""
-    command = ["openssl", "s_client", "-connect", f"127.0.0.1:{port}", *map(str, words)]
-    done = subprocess.run(command, input="", capture_output=True, text=True, timeout=TIMEOUT_S)
-    return done.stdout + done.stderr
-
-
-def handshakes(one):
-    families = metrics(one)
-    return {result: value(families, "tandemq_tls_handshakes_total", result=result)
-            for result in ("full", "resumed", "failed")}
 
 
 def shown(port):
@@ -82,7 +52,7 @@ def test_mosquitto_over_tls(daemon, door):
     daemon(door.option())
     topic, trust = unique("tools"), ("--cafile", door.authority.pem)
     sub = Sub(At(door.port), wire.V5, *trust, "-t", topic, "-q", 1, "-C", 1)
-    done = pub(door.port, *trust, "-t", topic, "-q", 1, "-m", "hidden")
+    done = tls_pub(door.port, *trust, "-t", topic, "-q", 1, "-m", "hidden")
     assert done.returncode == 0, done.stderr
     assert sub.lines() == ["hidden"]
 
@@ -98,7 +68,7 @@ def test_paho_over_tls_with_large_messages(daemon, door):
     client.connect("localhost", door.port)
     client.loop_start()
     try:
-        wait_for(lambda: got)
+        wait_until(lambda: got)
     finally:
         client.disconnect()
         client.loop_stop()
@@ -141,7 +111,7 @@ def test_wrong_servers_are_refused_by_clients(daemon, tmp_path, door):
     old = door.authority.issue("old", dates=PAST)
     far = door.authority.issue("far", san="DNS:broker.example.org")
     daemon(door.option())
-    done = pub(door.port, "--cafile", other.pem, "-t", "t", "-m", "m")
+    done = tls_pub(door.port, "--cafile", other.pem, "-t", "t", "-m", "m")
     assert done.returncode != 0 and "TLS" in done.stderr or "certificate" in done.stderr
     for certificate, words in ((old, "expired"), (far, "mismatch")):
         one = Door(tmp_path / words[:3], cert=certificate.cert, key=certificate.key)
@@ -216,7 +186,7 @@ def test_stalled_handshakes_hold_nobody_up_and_end(daemon, door, threads):
                 while stranger.recv(10_000):
                     pass
         assert time.monotonic() - begun < 12
-    wait_for(lambda: handshakes(one)["failed"] == 600)
+    wait_until(lambda: handshakes(one)["failed"] == 600)
     assert handshakes(one)["full"] == 20
 
 
@@ -235,7 +205,7 @@ def test_a_certificate_is_asked_for(daemon, tmp_path, door):
                              (old, "certificate has expired")):
         expect_no_entry(door, certificate)
         # It is told once a second at most.
-        wait_for(lambda: why in one.text() or expect_no_entry(door, certificate))
+        wait_until(lambda: why in one.text() or expect_no_entry(door, certificate))
 
 
 def test_the_user_is_the_one_of_the_certificate(daemon, door, tmp_path):
@@ -255,8 +225,8 @@ def test_mosquitto_with_a_certificate(daemon, door):
     alice = door.authority.issue("alice")
     daemon(door.asks_clients().option(), "--auth.anonymous=false")
     trust = ("--cafile", door.authority.pem, "-t", "t", "-m", "m", "-q", 1)
-    assert pub(door.port, *trust, "--cert", alice.cert, "--key", alice.key).returncode == 0
-    assert pub(door.port, *trust).returncode != 0
+    assert tls_pub(door.port, *trust, "--cert", alice.cert, "--key", alice.key).returncode == 0
+    assert tls_pub(door.port, *trust).returncode != 0
 
 
 @pytest.mark.parametrize("source", ["san", "fingerprint", "none"])

@@ -4,11 +4,11 @@ import json
 
 import pytest
 
-import wire
-from rule import ALL, rule
-from test_ctl import Ctl, wait_for
-from test_durable import queue, settle
-from test_session import keep, resume
+from support import wire
+from support.ctl import Ctl
+from support.rule import ALL, rule
+from support.sessions import keep, leave_subscribed, resume, settle
+from support.wait import wait_until
 
 
 @pytest.fixture
@@ -19,7 +19,7 @@ def pair(daemon):
         both = []
         for one in (daemon(*options), daemon()):
             ctl = Ctl(one.folder / "admin.sock")
-            wait_for(lambda ctl=ctl: ctl.run("status").returncode == 0)
+            wait_until(lambda ctl=ctl: ctl.run("status").returncode == 0)
             both += [one, ctl]
         return both
 
@@ -38,7 +38,7 @@ def move(source, target, folder):
 @rule("sessions, subscriptions, queues, handshakes and retained messages move", ALL)
 def test_move(pair, version, tmp_path):
     one, source, other, target = pair()
-    queue(one, version, "away", "t")
+    leave_subscribed(one, version, "away", "t")
     with resume(one, version, "flying", present=False) as flying, one.connected(version) as sender:
         flying.subscribe(("t", 2))
         for n, qos in ((1, 2), (2, 2), (3, 1)):
@@ -77,12 +77,12 @@ def test_move(pair, version, tmp_path):
 
 def test_a_will_moves_with_the_time_at_which_it_is_due(pair, tmp_path):
     one, source, other, target = pair()
-    queue(one, wire.V5, "watcher", "will")
+    leave_subscribed(one, wire.V5, "watcher", "will")
     client = one.client()
     will = wire.Will("will", b"gone", 1, props={"will_delay": 3})
     client.connect("mortal", will=will, **keep(wire.V5))
     client.drop()
-    wait_for(lambda: one_is_away(source, "mortal"))
+    wait_until(lambda: one_is_away(source, "mortal"))
     assert move(source, target, tmp_path)["taken"]["will"] == 1
     with resume(other, wire.V5, "watcher") as watcher:
         watcher.take("gone", qos=1)
@@ -94,13 +94,13 @@ def one_is_away(ctl, client):
 
 def test_messages_on_disk_only_are_exported_and_shown(pair, tmp_path):
     one, source, other, target = pair("--memory.bodies_max_bytes=1M")
-    queue(one, wire.V311, "away", "t")
+    leave_subscribed(one, wire.V311, "away", "t")
     body = "x" * 10_000
     with one.connected() as sender:
         for n in range(500):
             sender.publish("t", f"{n} {body}", 1)
     status = source.record("store", "info")
-    wait_for(lambda: source.record("store", "info")["tables_at"] > status["tables_at"])
+    wait_until(lambda: source.record("store", "info")["tables_at"] > status["tables_at"])
     rows = source.rows("queue", "peek", "away", "--limit=500")
     assert [row["payload"].split()[0] for row in rows] == [str(n) for n in range(500)]
     assert "oldest_at" in source.record("queue", "show", "away")
@@ -117,9 +117,9 @@ def filters_of(ctl, client):
 
 def test_what_cannot_be_taken_is_refused_line_by_line(pair, tmp_path):
     one, source, other, target = pair()
-    queue(one, wire.V5, "taken", "t")
-    queue(one, wire.V5, "free", "t")
-    queue(other, wire.V5, "taken", "own")
+    leave_subscribed(one, wire.V5, "taken", "t")
+    leave_subscribed(one, wire.V5, "free", "t")
+    leave_subscribed(other, wire.V5, "taken", "own")
     path = tmp_path / "export.jsonl"
     source.text("export", f"--file={path}")
     path.write_text(path.read_text() + "no JSON\n")
@@ -139,7 +139,7 @@ def test_what_cannot_be_taken_is_refused_line_by_line(pair, tmp_path):
 
 def test_a_dry_run_reads_and_checks_and_asks_no_broker(pair, tmp_path):
     one, source, _, target = pair()
-    queue(one, wire.V5, "away", "t")
+    leave_subscribed(one, wire.V5, "away", "t")
     path = tmp_path / "export.jsonl"
     source.text("export", f"--file={path}")
     nobody = Ctl(tmp_path / "no.sock")
@@ -154,8 +154,8 @@ def test_a_dry_run_reads_and_checks_and_asks_no_broker(pair, tmp_path):
 
 def test_an_export_goes_to_the_standard_output_and_can_be_narrowed(pair, tmp_path):
     one, source, _, target = pair()
-    queue(one, wire.V5, "a", "t")
-    queue(one, wire.V5, "b", "t")
+    leave_subscribed(one, wire.V5, "a", "t")
+    leave_subscribed(one, wire.V5, "b", "t")
     with one.connected() as sender:
         sender.publish("t", b"x", 1, retain=True)
 

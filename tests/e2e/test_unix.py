@@ -8,17 +8,18 @@ import subprocess
 
 import pytest
 
-import wire
-from client import TIMEOUT_S, Client, unique
-from conftest import DAEMON
-from test_clients import Sub
-from test_ctl import Ctl, wait_for
+from support import wire
+from support.client import TIMEOUT_S, Client, unique
+from support.ctl import Ctl
+from support.daemon import refusal
+from support.real_clients import Sub
+from support.wait import wait_until
 
 
 class UnixClient(Client):
     def __init__(self, path):  # pylint: disable=super-init-not-called
         self.version, self.client_id, self.buffer, self.early = wire.V5, None, b"", []
-        wait_for(lambda: self._comes_to(path))  # The daemon opens its listeners one by one.
+        wait_until(lambda: self._comes_to(path))  # The daemon opens its listeners one by one.
 
     def _comes_to(self, path):
         self.socket = socket.socket(socket.AF_UNIX)
@@ -83,14 +84,6 @@ def test_a_file_left_by_a_crash_is_replaced(daemon, path):
         client.disconnect()
 
 
-def refusal(tmp_path, *options):
-    command = [DAEMON, f"--data.dir={tmp_path / 'other'}", f"--admin.socket={tmp_path / 'a.sock'}",
-               "--admin.http=", *options]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S)
-    assert done.returncode != 0
-    return done.stderr
-
-
 def test_a_socket_in_use_and_another_file_stay_as_they_are(daemon, path, tmp_path):
     daemon(option(path))
     UnixClient(path).drop()
@@ -129,4 +122,4 @@ def test_only_the_primary_of_a_pair_has_the_file(pair, path):
         client.connect()
         two.await_sync()
         two.switch_over(two.primary)
-        wait_for(lambda: not path.exists())
+        wait_until(lambda: not path.exists())

@@ -9,10 +9,10 @@ import time
 
 import pytest
 
-import netns
-import wire
-from conftest import stop_and_remove
-from netns import VIP, Keepalived, NetPair, Network, address, await_that, mac, say
+from support import wire
+from support.daemon import stop_and_remove
+from support.netns import VIP, Keepalived, NetPair, Network, address, mac, say
+from support.wait import wait_until
 
 SWAPS = 10
 MOVED_WITHIN_S = 3  # A busy machine must not make a failure of it; what it takes is printed.
@@ -21,7 +21,6 @@ LONG_ENOUGH_S = 0.6  # For keepalived to take an address that it wrongly thinks 
 
 @pytest.fixture
 def network():
-    netns.require()
     one = Network()
     yield one
     one.close()
@@ -52,7 +51,7 @@ class Holders:
                          for host, one in self.keepalived.items())
 
     def await_on(self, *hosts):
-        return await_that(lambda: self.network.holders() == list(hosts),
+        return wait_until(lambda: self.network.holders() == list(hosts),
                           f"the virtual IP on {hosts or 'no node'}", self.text)
 
     def stay_on(self, *hosts):
@@ -95,7 +94,7 @@ def test_the_address_moves_when_the_roles_do(holders, network, capsys):
         holders.role(new, "1\n")
         come.append(holders.await_on(new))
         # What was sent while nobody had the address is lost, and TCP sends it again after a second.
-        reached.append(await_that(lambda: network.reaches("client", VIP, 0.02), "an answer"))
+        reached.append(wait_until(lambda: network.reaches("client", VIP, 0.02), "an answer"))
         assert network.neighbour("client", VIP) == mac("clients", new)
         old, new = new, old
     with capsys.disabled():
@@ -144,7 +143,7 @@ def test_a_claim_outbids_a_primary_that_does_not_let_go(holders):
     holders.role("b", "1\n")
     holders.await_on("b")
     holders.role("a", "1\n")
-    await_that(lambda: "Entering BACKUP STATE" in holders.keepalived["a"].text(),
+    wait_until(lambda: "Entering BACKUP STATE" in holders.keepalived["a"].text(),
                "the other node to hear the stale one", holders.text)
     holders.await_on("b")
     holders.claim("a", "50\n")
@@ -179,7 +178,7 @@ def test_keepalived_whose_one_process_is_killed_serves_again(holders, network):
     holders.await_on("a")
     first = holders.keepalived["a"].vrrp_pid()
     network.run("a", ["kill", "-9", str(first)])
-    await_that(lambda: holders.keepalived["a"].text().count("Entering MASTER STATE") > 1,
+    wait_until(lambda: holders.keepalived["a"].text().count("Entering MASTER STATE") > 1,
                "another child of keepalived", holders.text)
     holders.await_on("a")
     holders.stay_on("a")
@@ -281,7 +280,7 @@ def test_a_client_of_the_virtual_ip_goes_where_it_goes(net_pair):
     a, b = pair.nodes
     pair.promote(a)
     pair.await_sync()
-    await_that(lambda: pair.network.holders() == ["a"], "the virtual IP on a", pair.text)
+    wait_until(lambda: pair.network.holders() == ["a"], "the virtual IP on a", pair.text)
     with pair.connected("traveller") as client:
         client.publish("hall/1", b"one", qos=1, retain=True)
     pair.lose_host(a)

@@ -1,22 +1,15 @@
 """An idle client at a takeover: it hears of it at once when the new primary wakes it, and otherwise
 at its next keep-alive, which is an hour away here. TANDEMQ_IDLE_CLIENTS=10000 measures with so many."""
 
-import contextlib
-import os
 import pathlib
-import resource
 import select
-import time
 
 import pytest
 
-from client import Client
-from netns import MQTT_PORT, VIP, Network, NetPair, end_all, require
-from peer_speaker import PLAIN, Speaker
+from support.net_failover import IDLE_CLIENTS, RESET_WITHIN_S, connect_all_anew, idle_clients
+from support.netns import NetPair, Network, end_all
+from support.peer_speaker import PLAIN, Speaker
 
-CLIENTS = int(os.environ.get("TANDEMQ_IDLE_CLIENTS", "100"))
-KEEP_ALIVE_S = 3_600
-RESET_WITHIN_S = 1 + CLIENTS / 10_000
 QUIET_S = 1.5
 NET_RAW = 13
 WITH_AMBIENT_NET_RAW = ("setpriv", "--inh-caps=+net_raw", "--ambient-caps=+net_raw")
@@ -29,7 +22,6 @@ def net_pair():
     started = []
 
     def start(wrapper=()):
-        require()
         network = Network()
         started.append(network)
         pair = NetPair(network, policy="heartbeat", wrapper=wrapper)
@@ -43,21 +35,6 @@ def net_pair():
     end_all(started)
 
 
-def idle_clients(pair, count=CLIENTS):
-    """Connected by the virtual IP, and known to the standby."""
-    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    clients = {}
-    with pair.network.inside("client"):
-        for number in range(count):
-            client = Client(MQTT_PORT, host=VIP)
-            client.connect(f"idle-{number}", keep_alive=KEEP_ALIVE_S)
-            clients[client.socket.fileno()] = client
-    known = lambda: pair.standby.status()["failover"]["wake"]["clients_known"]  # noqa: E731
-    pair.until(lambda: known() == count, f"{count} clients at the standby")
-    return clients
-
-
 def take_over(pair):
     lost, heir = pair.primary, pair.standby
     pair.lose_host(lost)
@@ -66,46 +43,16 @@ def take_over(pair):
     return heir
 
 
-def connect_anew(pair, client):
-    with contextlib.suppress(ConnectionResetError):
-        assert client.socket.recv(1) == b"", "an idle client was sent something"
-        pytest.fail("the connection ended in order, and was not reset")
-    client.drop()
-    with pair.network.inside("client"):
-        again = Client(MQTT_PORT, host=VIP)
-        again.connect(client.client_id, keep_alive=KEEP_ALIVE_S)
-    return again
-
-
-def connect_all_anew(pair, asleep):
-    """They wait to be woken. Returns the new ones, and after how many seconds the last one was
-    reset and was back."""
-    began = time.monotonic()
-    count = len(asleep)
-    poller = select.epoll()
-    for descriptor in asleep:
-        poller.register(descriptor, select.EPOLLIN)
-    woken, reset_after = [], 0
-    while asleep:
-        events = poller.poll(timeout=RESET_WITHIN_S + 10)
-        assert events, f"{len(asleep)} of {count} clients sleep on:\n{pair.text()}"
-        reset_after = time.monotonic() - began
-        for descriptor, _ in events:
-            poller.unregister(descriptor)
-            woken.append(connect_anew(pair, asleep.pop(descriptor)))
-    return woken, reset_after, time.monotonic() - began
-
-
 def test_idle_clients_are_woken_by_the_node_that_takes_over(net_pair):
     pair = net_pair()
     asleep = idle_clients(pair)
     heir = take_over(pair)
     woken, reset_after, back_after = connect_all_anew(pair, asleep)
-    print(f"\n{CLIENTS} idle clients: the last one reset {reset_after:.2f} s, and back "
+    print(f"\n{IDLE_CLIENTS} idle clients: the last one reset {reset_after:.2f} s, and back "
           f"{back_after:.2f} s after the virtual IP served again")
-    if CLIENTS <= 1_000:  # More of them wait for this one thread.
+    if IDLE_CLIENTS <= 1_000:  # More of them wait for this one thread.
         assert reset_after < RESET_WITHIN_S
-    assert heir.status()["failover"]["wake"]["sent"] >= CLIENTS
+    assert heir.status()["failover"]["wake"]["sent"] >= IDLE_CLIENTS
     for client in woken:
         client.drop()
 

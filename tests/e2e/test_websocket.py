@@ -2,30 +2,30 @@
 
 import json
 import os
-import pathlib
 import subprocess
 import time
 
 import paho.mqtt.client as paho
 import pytest
 
-import wire
-from certificates import Authority
-from client import unique
-from conftest import DAEMON, Daemon
-from ports import free_port
-from rule import ALL, BOTH, rule
-from test_clients import PAHO_VERSIONS, QOS
-from test_ctl import Ctl, wait_for
-from test_http import ANY_PORT, metrics, value
-from test_limits import expect_growth_below, memory_mb
-from test_tls import s_client
-from tls_client import context
-from wire import V5, V31, V311
-from ws_client import (BINARY, CLOSE, CONTINUATION, FIN, PING, PONG, TEXT, WsClient, answer_to,
-                       frame, header, request)
+from support import wire
+from support.certificates import Authority
+from support.client import unique
+from support.ctl import Ctl
+from support.daemon import Daemon
+from support.memory import expect_growth_below, memory_mb
+from support.monitoring import ANY_PORT, metrics, value
+from support.paths import DAEMON, SUPPORT
+from support.ports import free_port
+from support.real_clients import PAHO_VERSIONS, QOS
+from support.rule import ALL, BOTH, rule
+from support.tls_client import context, s_client
+from support.wait import wait_until
+from support.wire import V31, V311, V5
+from support.ws_client import (BINARY, CLOSE, CONTINUATION, FIN, PING, PONG, TEXT, WsClient,
+                               answer_to, frame, header, request)
 
-MQTTJS = pathlib.Path(__file__).with_name("mqttjs.js")
+MQTTJS = SUPPORT / "mqttjs.js"
 PAGES = "https://app.example"
 
 
@@ -108,7 +108,7 @@ def test_paho(served, version, qos, scheme):
     client.connect("localhost", served.wss if scheme == "wss" else served.ws)
     client.loop_start()
     try:
-        wait_for(lambda: got)
+        wait_until(lambda: got)
     finally:
         client.disconnect()
         client.loop_stop()

@@ -2,10 +2,10 @@
 
 import pytest
 
-import wire
-from client import Client, unique
-from rule import ALL, NEW, rule
-from wire import V5, Will
+from support import wire
+from support.client import Client, unique
+from support.rule import ALL, NEW, rule
+from support.wire import V5, Will
 
 
 @pytest.fixture

@@ -2,15 +2,15 @@
 
 import subprocess
 
-import conftest
-from conftest import ROOT, Daemon
+from support.daemon import Daemon
+from support.paths import ROOT
 
 
 def test_a_package_for_another_processor_holds_a_broker_that_runs(monkeypatch, tmp_path):
     subprocess.run(["make", "deb", "ARCH=arm64"], cwd=ROOT, check=True)
     [package] = (ROOT / "build/deb").glob("tandemq_*_arm64.deb")
     subprocess.run(["dpkg", "--extract", package, tmp_path], check=True)
-    monkeypatch.setattr(conftest, "DAEMON", str(tmp_path / "usr/sbin/tandemqd"))
+    monkeypatch.setattr("support.daemon.DAEMON", str(tmp_path / "usr/sbin/tandemqd"))
     processor = ["qemu-aarch64-static", "-L", str(ROOT / "build/arm64/root")]
     daemon = Daemon([], wrapper=lambda folder: processor)
     try:

@@ -10,9 +10,10 @@ import urllib.request
 
 import pytest
 
-from bridged import VERSIONS, Sites, until
-from ports import free_port
-from test_bridge import expect_ten, strict_hub  # noqa: F401  # pylint: disable=unused-import
+from support.bridged import VERSIONS, Sites
+from support.bridges import expect_ten
+from support.ports import free_port
+from support.wait import wait_until
 
 ROUNDS = 20
 
@@ -39,7 +40,7 @@ def test_rounds(pair, tmp_path, version):
             tries = len(sites.address.links)
             harm()
             sites.burst()
-            until(lambda before=tries: len(sites.address.links) > before, "the next try")
+            wait_until(lambda before=tries: len(sites.address.links) > before, "the next try")
             began = time.monotonic()
             sites.check()
             print(f"{version} round {number:2}: {harm.__name__}, all there "
@@ -75,7 +76,7 @@ def test_node_red(strict, tmp_path):
         ["node", pathlib.Path(tmp_path, "node_modules/node-red/red.js"), "--userDir", tmp_path,
          "--port", str(port), "flows.json"], stdout=subprocess.DEVNULL)
     try:
-        until(lambda: strict[1].links, "Node-RED to connect")
+        wait_until(lambda: strict[1].links, "Node-RED to connect")
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/go", timeout=30) as answer:
             assert answer.status == 200
         expect_ten(strict)

@@ -4,9 +4,9 @@ promoted. Printed are the time until it serves clients, and what was lost."""
 import contextlib
 import time
 
-from client import Client
-from flow import Flow, Queue
-from followed import Sites, numbers_for
+from support.client import Client
+from support.flow import Flow, Queue
+from support.followed import Sites, numbers_for
 
 ROUNDS = 5
 DELAY_S = 0.025  # One way.

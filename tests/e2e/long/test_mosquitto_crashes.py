@@ -6,11 +6,11 @@ import time
 
 import paho.mqtt.client as paho
 
-import wire
-from bridged import Address, Edge, until
-from client import unique
-from test_bridge_failures import act, show
-from test_bridges import bridge_of, connected, write
+from support import wire
+from support.bridged import Address, Edge
+from support.bridges import act, await_connected, bridge_of, show, write_bridge
+from support.client import unique
+from support.wait import wait_until
 
 KILLS = 20
 WIPED = (7, 14)  # These kills cost the Mosquitto its database, and so the session of the bridge.
@@ -72,15 +72,15 @@ def acknowledged_by(link):
 def test_twenty_crashes(daemon, tmp_path):
     edge = Edge(tmp_path, None, "autosave_interval 1", "max_queued_messages 0")
     way, database = Address(edge), tmp_path / "mosquitto.db"
-    one = daemon(f"--bridge.file={write(tmp_path / 'b.conf', way.port, 'load/# out 2')}")
-    connected(one)
+    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', way.port, 'load/# out 2')}")
+    await_connected(one)
     seen, sent, began = Seen(edge.port), [], time.monotonic()
     try:
         with one.connected(wire.V5) as client:
             for kill in range(KILLS + 1):
                 # Without a saved database, each crash would lose the session.
                 ready = time.time()
-                until(lambda t=ready: database.exists() and database.stat().st_mtime > t, "a save")
+                wait_until(lambda t=ready: database.exists() and database.stat().st_mtime > t, "a save")
                 for n in range(ROUND):
                     sent.append(b"%d" % len(sent))
                     client.publish("load/x", sent[-1], 1 + n % 2, 1 + n)
@@ -91,9 +91,9 @@ def test_twenty_crashes(daemon, tmp_path):
                 if kill < KILLS:
                     edge.start()
                     act(one, "retry")  # After each short connection the bridge waits longer.
-                    connected(one)
-        until(lambda: bridge_of(one).get("queued") == 0, "the end of the queue", one.text)
-        until(lambda: seen.counts[sent[-1]], "the last message", edge.text)
+                    await_connected(one)
+        wait_until(lambda: bridge_of(one).get("queued") == 0, "the end of the queue", one.text)
+        wait_until(lambda: seen.counts[sent[-1]], "the last message", edge.text)
         shown = show(one)
         new_sessions = sum(not packet.session_present for link in way.links for packet in
                            packets_of(link.recorded["client"], version_of(link), wire.CONNACK))

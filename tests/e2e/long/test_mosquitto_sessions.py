@@ -1,6 +1,6 @@
 """10,000 sessions of a real Mosquitto come over, compared by their clients."""
 
-from test_mosquitto_import import mosquitto, move_sessions  # pylint: disable=unused-import
+from support.mosquitto import move_sessions
 
 
 def test_ten_thousand_sessions(daemon, mosquitto):  # pylint: disable=redefined-outer-name

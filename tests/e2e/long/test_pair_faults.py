@@ -5,8 +5,8 @@ import time
 
 import pytest
 
-from netns import await_that
-from pairing import creating, files_of, interrupt, pair_up
+from support.pairing import creating, files_of, interrupt, pair_up
+from support.wait import wait_until
 
 CLIENT = ("mosquitto_pub", "-t", "hall/1", "-m", "kept", "-q", "1", "-r")
 
@@ -33,7 +33,7 @@ def refusal(a, b, *options):
 def test_a_port_that_is_taken(bare):
     a, b = bare
     b.run("systemd-run", "--unit=other", "systemd-socket-activate", "--listen=8883", "cat")
-    await_that(lambda: b.call("ss", "-ltnH", "sport = :8883").stdout, "the other program")
+    wait_until(lambda: b.call("ss", "-ltnH", "sport = :8883").stdout, "the other program")
     assert "another program has port 8883" in refusal(a, b)
 
 

@@ -3,10 +3,11 @@ them. So the operating system is upgraded one machine at a time."""
 
 import subprocess
 
-import wire
-from client import Client
-from netns import VIP, await_that
-from pairing import USER, add_user, creating, pair_up, serves
+from support import wire
+from support.client import Client
+from support.netns import VIP
+from support.pairing import USER, add_user, creating, pair_up, serves
+from support.wait import wait_until
 
 DATA = "/var/lib/tandemq"
 
@@ -26,7 +27,7 @@ def visit(network, *topics):
 
 def await_service(network, node):
     with network.inside("client"):
-        await_that(lambda: serves(VIP), f"{node.host} to serve", node.text)
+        wait_until(lambda: serves(VIP), f"{node.host} to serve", node.text)
 
 
 def test_the_machines_of_a_pair_are_upgraded_one_after_the_other(machines):

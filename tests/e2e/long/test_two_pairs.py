@@ -3,12 +3,10 @@ chooses others."""
 
 import os
 
-from netns import require
-from sites import play
+from support.sites import play
 
 FAILOVERS = 60
 
 
 def test_failovers_of_two_pairs_with_a_bridge_each_way():
-    require()
     play(FAILOVERS, int(os.environ.get("TANDEMQ_SEED", 21)))

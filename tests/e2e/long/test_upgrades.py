@@ -6,9 +6,10 @@ import time
 
 import pytest
 
-from machine import built_package, with_epoch
-from netns import VIP, await_that
-from pairing import add_user, pair_up, serves
+from support.machine import built_package, with_epoch
+from support.netns import VIP
+from support.pairing import add_user, pair_up, serves
+from support.wait import wait_until
 
 GAP_MAX_S = 0.3
 SETTLED_S = 70  # TimeoutStopSec and a little.
@@ -95,8 +96,8 @@ def test_upgrades_in_any_order(pair, tmp_path):
     one.run("tandemqctl", "restart")
     print("\n".join(f"{name}: {gap} s" for name, gap in gaps.items()))
     began = time.monotonic()
-    await_that(lambda: time.monotonic() - began > SETTLED_S, "the time-outs of systemd",
-               patience_s=2 * SETTLED_S)
+    wait_until(lambda: time.monotonic() - began > SETTLED_S, "the time-outs of systemd",
+               timeout_s=2 * SETTLED_S)
     for node in pair:
         assert node.unit("NRestarts", "SubState") == ["0", "running"], node.text()
     assert max(gaps.values()) <= GAP_MAX_S, gaps

@@ -1,0 +1,161 @@
+"""The packages on bare machines without internet: installed, upgraded, removed, purged."""
+
+import os
+import re
+import subprocess
+
+import pytest
+
+from support.machine import built_package, make, with_epoch
+from support.paths import ROOT
+from support.wait import wait_until
+
+KEY = "tandemq test"
+# What Debian keeps of every package that was purged, and of its user.
+KEPT = ("/etc/.pwd.lock", "/etc/group", "/etc/gshadow", "/etc/passwd", "/etc/shadow", "/etc/subgid",
+        "/etc/subuid", "/tmp/", "/var/cache/", "/var/lib/apt/", "/var/lib/dpkg/", "/var/log/",
+        "/var/lib/systemd/")
+# Each system has these, and updates them.
+REQUIRED = {"/bin/sh", "config", "ld-linux-x86-64.so.2", "libc.so.6", "libcrypto.so.3", "libm.so.6",
+            "libssl.so.3", "libsystemd.so.0", "rpmlib", "rtld", "systemd"}
+
+
+@pytest.fixture(scope="module")
+def repo(tmp_path_factory):
+    """The folder that `make repo` makes."""
+    folder = tmp_path_factory.mktemp("make") / "repo"
+    environment = {"GNUPGHOME": str(tmp_path_factory.mktemp("gpg"))}
+    gpg = {"env": {**os.environ, **environment}, "check": True}
+    subprocess.run(["gpg", "--batch", "--quiet", "--passphrase=", "--quick-generate-key", KEY,
+                    "ed25519", "sign"], **gpg)
+    make("repo", f"KEY={KEY}", f"REPO={folder}", **environment)
+    yield folder
+    subprocess.run(["gpgconf", "--kill", "all"], **gpg)
+
+
+def files(machine):
+    return set(machine.run("find", "/", "-xdev", "-not", "-path", "/proc/*").splitlines())
+
+
+def keep_message(machine):
+    machine.run("mosquitto_pub", "-t", "hall/temperature", "-m", "21.5", "-q", "1", "-r")
+
+
+def kept_message(machine):
+    return machine.run("mosquitto_sub", "-t", "hall/temperature", "-C", "1", "-W", "20").strip()
+
+
+def test_a_package_is_installed_upgraded_removed_and_purged(machines, tmp_path):
+    [machine] = machines("a")
+    before = files(machine)
+    machine.install()
+    assert machine.run("systemctl", "is-system-running") == "running\n"
+    machine.run("systemd-analyze", "security", "--threshold=19", "tandemq")  # 1.9, of 10.
+    manual = machine.run("zcat", "/usr/share/man/man5/tandemq.conf.5.gz")
+    machine.run("ls", *re.findall(r"/usr/share/doc/tandemq/\w+\.\w+", manual))
+    keep_message(machine)
+
+    # Changed files are no reason for a question, which would leave the upgrade half done.
+    machine.run("sed", "-i", "1i # Ours.", "/etc/tandemq/tandemq.conf")
+    machine.write("/etc/tandemq/conf.d/90-local.conf", "log.level = debug\n")
+    process = machine.unit("MainPID")
+    machine.install(with_epoch(built_package(), 1, tmp_path))
+    assert machine.run("dpkg-query", "--show", "--showformat=${Version}", "tandemq")[:2] == "1:"
+    assert machine.run("head", "-n1", "/etc/tandemq/tandemq.conf") == "# Ours.\n"
+    assert machine.unit("MainPID") != process
+    assert "debug" in machine.run("tandemqctl", "config", "show", "--changed")
+    assert kept_message(machine) == "21.5"
+
+    process = machine.unit("MainPID")
+    machine.write("/etc/tandemq/conf.d/99-wrong.conf", "limits.max_queued_messages = lots\n")
+    refused = machine.call("tandemqctl", "restart")
+    assert refused.returncode == 1 and "99-wrong.conf:1" in refused.stderr + refused.stdout
+    assert machine.unit("MainPID") == process
+    machine.run("rm", "/etc/tandemq/conf.d/99-wrong.conf")
+
+    # As an update of OpenSSL does it.
+    library = machine.run("sh", "-c", "ls /usr/lib/*/libssl.so.3").strip()
+    machine.run("sh", "-euc", 'cp "$0" "$0.new" && mv "$0.new" "$0" && needrestart -r a', library)
+    assert machine.unit("MainPID") != process
+
+    machine.run("apt-get", "remove", "--yes", "tandemq")
+    machine.install()
+    assert kept_message(machine) == "21.5"
+
+    assert "the only copy" in machine.run("apt-get", "purge", "--yes", "tandemq")
+    assert [file for file in files(machine) - before if not file.startswith(KEPT)] == []
+
+
+def test_a_package_that_is_built_again_is_the_same_and_has_no_faults(repo):
+    package = built_package()
+    before = package.read_bytes()
+    [again] = (repo / "deb").glob("tandemq_*.deb")
+    assert again.read_bytes() == before
+    [sink] = (repo / "deb").glob("tandemq-sink-postgresql_*.deb")
+    found = subprocess.run(["lintian", package, sink], capture_output=True, text=True, check=False)
+    assert found.stdout == "", found.stdout
+
+
+def test_apt_and_rpm_install_what_is_signed(machines, repo):
+    [machine] = machines("a")
+    machine.copy(repo, "/srv/tandemq")
+    machine.write("/etc/apt/sources.list",
+                  "deb [signed-by=/srv/tandemq/tandemq.asc] file:/srv/tandemq/deb ./\n")
+    machine.run("apt-get", "update")
+    machine.run("apt-get", "install", "--yes", "tandemq")
+    machine.write("/etc/tandemq/conf.d/50-pair.conf", "replication.peer = 192.0.2.2:7400\n")
+    assert "192.0.2.2" in machine.run("apt-get", "purge", "--yes", "tandemq")
+
+    [package] = machine.run("find", "/srv/tandemq/rpm", "-name", "tandemq-[0-9]*.rpm").split()
+    machine.run("rpm", "--import", "/srv/tandemq/tandemq.asc")
+    assert machine.run("rpm", "--checksig", package).endswith("digests signatures OK\n")
+    required = machine.run("rpm", "--query", "--requires", package).splitlines()
+    assert {re.split(r"[ (]", line)[0] for line in required} == REQUIRED
+    machine.write("/usr/lib/systemd/system-preset/99-default.preset", "disable *\n")  # As on RHEL.
+    machine.run("rpm", "--install", "--nodeps", package)  # rpm does not know what dpkg has.
+    keep_message(machine)
+
+    make("rpm", "VERSION=99")
+    [newer] = (ROOT / "build/rpm").glob("*/tandemq-[0-9]*.rpm")
+    machine.copy(newer, "/srv/newer.rpm")
+    process = machine.unit("MainPID")
+    machine.run("rpm", "--upgrade", "--nodeps", "/srv/newer.rpm")
+    assert machine.unit("MainPID", "SubState") != process
+    assert kept_message(machine) == "21.5"
+    machine.run("rpm", "--erase", "tandemq")
+    assert machine.unit("LoadState") == ["not-found"]
+    machine.run("test", "-e", "/var/lib/tandemq/store")
+
+
+def fetched(machine, folder, *packages):
+    """What the machine lacks of Debian's packages, which this host downloads for it."""
+    (folder / "partial").mkdir(parents=True)
+    subprocess.run(["apt-get", "install", "--yes", "--no-install-recommends", "--download-only",
+                    f"--option=Dir::State::status={machine.debian}/var/lib/dpkg/status",
+                    f"--option=Dir::Cache::archives={folder}", *packages], check=True,
+                   stdout=subprocess.DEVNULL)
+    return folder
+
+
+def test_three_commands_lead_from_a_broker_to_rows_in_postgresql(machines, tmp_path):
+    """Those of docs/SINKS.md."""
+    [machine] = machines("a")
+    machine.install()
+    machine.copy(fetched(machine, tmp_path / "debs", "postgresql"), "/srv/debs")
+    [package] = (ROOT / "build/deb").glob("tandemq-sink-postgresql_*.deb")
+    machine.copy(package, "/srv/debs")
+    commands = re.search(r"```\n(apt install .*?)```", (ROOT / "docs/SINKS.md").read_text(), re.DOTALL)
+    install, create, enable = commands[1].splitlines()
+    assert install.endswith(" postgresql")
+    machine.run("sh", "-c", "cd /srv/debs && apt-get install --yes ./*.deb", timeout=300)
+    assert machine.unit("ActiveState", of="tandemq-sink-postgresql") == ["inactive"]
+    machine.run("sh", "-c", create)
+    machine.run("sh", "-c", enable)
+    keep_message(machine)
+    query = "psql -At tandemq -c 'SELECT topic, value FROM mqtt'"
+    wait_until(lambda: machine.run("su", "postgres", "-c", query) == "hall/temperature|21.5\n", "the row",
+               lambda: machine.run("journalctl", "--unit=tandemq-sink-postgresql"))
+    assert machine.unit("StatusText", of="tandemq-sink-postgresql")[:3] == ["Writes", "to", "mqtt:"]
+    machine.run("systemd-analyze", "security", "--threshold=19", "tandemq-sink-postgresql")
+    machine.run("apt-get", "purge", "--yes", "tandemq-sink-postgresql")
+    assert machine.unit("LoadState", of="tandemq-sink-postgresql") == ["not-found"]

@@ -1,0 +1,82 @@
+"""The units of the package under a real systemd: a pair that changes its roles, and its virtual IP."""
+
+import json
+import secrets
+import time
+
+from support.netns import REPLICATION_PORT, VIP, address
+from support.wait import wait_until
+
+
+def configure(one, peer, secret):
+    one.install()
+    one.write("/etc/tandemq/secret", secret, "-m600", "-otandemq")
+    one.write("/etc/tandemq/tandemq.conf", "\n".join((
+        f"node.id = {one.host}", "failover.policy = manual", "listener = mqtt://0.0.0.0:1883",
+        f"replication.listen = {address('replication', one.host)}:{REPLICATION_PORT}",
+        f"replication.peer = {address('replication', peer.host)}:{REPLICATION_PORT}",
+        "replication.secret_file = /etc/tandemq/secret", f"vip.address = {VIP}/24",
+        "vip.role_file = /run/tandemq/role", "vip.claim_file = /run/tandemq/claim")))
+    one.run("systemctl", "restart", "tandemq")
+    one.write("/etc/tandemq/keepalived.conf", one.run(
+        "tandemqctl", "keepalived-config", f"--peer-ip={address('clients', peer.host)}"))
+    one.run("systemctl", "start", "tandemq-vip")
+
+
+def keepalived_is_seen(node):
+    """A standby declines the lead until then."""
+    status = node.call("tandemqctl", "--json", "status")  # It fails in the moment of a role change.
+    return status.returncode == 0 and json.loads(status.stdout)["failover"]["clients_side"] not in (
+        "no address", "no carrier")
+
+
+def test_systemd_keeps_a_node_that_changes_its_role(machines):
+    a, b = machines("a", "b")
+    secret = secrets.token_hex(32)
+    configure(a, b, secret)
+    configure(b, a, secret)
+    wait_until(lambda: all(map(keepalived_is_seen, (a, b))), "keepalived on both nodes", b.text)
+    processes = [one.unit("MainPID") for one in (a, b)]
+    for primary in (a, b, a):
+        primary.run("tandemqctl", "wait", "--role=primary", "--in-sync", "--timeout=50s")
+        wait_until(lambda: a.network.holders() == [primary.host], "the virtual IP", primary.text)
+        primary.run("tandemqctl", "switchover")
+        primary.run("tandemqctl", "wait", "--role=standby", "--in-sync", "--timeout=50s")
+        assert [one.unit("SubState") for one in (a, b)] == [["running"]] * 2, primary.text()
+    assert [one.unit("MainPID") for one in (a, b)] == processes
+
+    b.run("tandemqctl", "switchover")  # As docs/OPERATIONS.md has it for upgrades.
+    begin = time.monotonic()
+    b.run("systemctl", "restart", "tandemq")
+    assert time.monotonic() - begin < 20
+    assert json.loads(a.run("tandemqctl", "--json", "status"))["role"] == "primary"
+    assert [one.unit("NRestarts") for one in (a, b)] == [["0"]] * 2
+
+
+VRRP = """vrrp_instance {0} {{
+    interface clients
+    virtual_router_id {0}
+    virtual_ipaddress {{
+        192.0.2.{0}/24
+    }}
+}}
+"""
+
+
+def test_the_virtual_ip_has_a_keepalived_of_its_own(machines):
+    """It runs beside the administrator's, and comes back when it is killed."""
+    [a] = machines("a")
+    a.install()
+    a.write("/etc/tandemq/keepalived.conf", VRRP.format(10))
+    a.write("/etc/keepalived/keepalived.conf", VRRP.format(20))
+    a.run("systemctl", "start", "tandemq-vip", "keepalived")
+
+    def has_both():
+        shown = a.run("ip", "address", "show", "dev", "clients")
+        return "192.0.2.10/" in shown and "192.0.2.20/" in shown
+
+    wait_until(has_both, "both addresses", a.text)
+    a.run("systemctl", "kill", "--signal=KILL", "tandemq-vip")
+    wait_until(lambda: a.unit("NRestarts", "SubState", of="tandemq-vip") == ["1", "running"],
+               "a new keepalived", a.text)
+    assert a.unit("NRestarts", "SubState", of="keepalived") == ["0", "running"]

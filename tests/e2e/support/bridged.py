@@ -1,0 +1,270 @@
+"""A Mosquitto at the edge that a bridge connects with a daemon or a pair, and clients at both ends that
+count what arrives."""
+
+import collections
+import getpass
+import socket
+import subprocess
+import threading
+
+import paho.mqtt.client as paho
+
+from support.client import Client, unique
+from support.paths import TOOLS
+from support.peer_proxy import Direction, Link
+from support.ports import free_port
+from support.wait import wait_until
+
+MOSQUITTO = str(TOOLS / "mosquitto")
+PATIENCE_S = 31  # A bridge waits for up to 30 s before it tries again.
+VERSIONS = {"mqttv311": (), "mqttv50": ("bridge_protocol_version mqttv50",)}
+STATE = "$SYS/broker/connection/+/state"
+
+
+class Address:
+    """What a virtual IP address is for clients: it leads to the node of `one` that serves."""
+
+    def __init__(self, one):
+        self.one, self.links = one, []
+        self._listener = socket.create_server(("127.0.0.1", 0))
+        self.port = self._listener.getsockname()[1]
+        threading.Thread(target=self._accept, daemon=True).start()
+
+    def _accept(self):
+        while True:
+            try:
+                caller = self._listener.accept()[0]
+            except OSError:
+                return  # It was closed.
+            try:
+                callee = socket.create_connection(("127.0.0.1", self.one.port), timeout=5)
+            except OSError:
+                caller.close()
+                continue
+            callee.settimeout(None)
+            self.links.append(Link(("client", caller), ("broker", callee), Direction(),
+                                   Direction()))
+
+    def connects(self):
+        """The first bytes of those that came by: their CONNECT."""
+        return [link.recorded["broker"] for link in self.links]
+
+    def close(self):
+        self._listener.shutdown(socket.SHUT_RDWR)
+        self._listener.close()
+        for link in self.links:
+            link.cut()
+
+
+class Edge:
+    """Debian's Mosquitto with one bridge; `lines` follow its address. Without `hub_port` it has none,
+    and `lines` are of the broker."""
+
+    def __init__(self, folder, hub_port, *lines):
+        self.port, self.log = free_port(), folder / "mosquitto.log"
+        self.conf = folder / "mosquitto.conf"
+        self.conf.write_text("\n".join([
+            f"listener {self.port} 127.0.0.1", "allow_anonymous true", "persistence true",
+            f"persistence_location {folder}/", f"user {getpass.getuser()}",
+            *(("connection site", f"address 127.0.0.1:{hub_port}") if hub_port else ()),
+            *lines]) + "\n")
+        self.start()
+
+    def start(self):
+        with self.log.open("ab") as log:
+            self.process = subprocess.Popen([MOSQUITTO, "-v", "-c", str(self.conf)], stdout=log,
+                                            stderr=log)
+        wait_until(self._listens, "mosquitto to listen", self.text)
+
+    def _listens(self):
+        try:
+            Client(self.port).drop()
+            return True
+        except OSError:
+            return False
+
+    def stop(self):
+        if self.process.poll() is None:
+            self.process.terminate()
+            self.process.wait(PATIENCE_S)
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def restart(self):
+        self.stop()
+        self.start()
+
+    def text(self):
+        return self.log.read_text(errors="replace")[-4000:]
+
+
+class End:
+    """One side of the bridge: a client that publishes, and one that counts what it sees. Both come
+    back by themselves and keep their sessions."""
+
+    def __init__(self, name, port, *filters):
+        self.name, self.retained = name, {}
+        self.sent, self.seen = set(), collections.Counter()  # Topic and payload.
+        self.first = collections.Counter()  # Of `seen` those that are no repetitions.
+        self.connections = 0
+        self._lock = threading.Lock()
+        self.watcher = self._client(port, [(one, 2) for one in filters])
+        self.publisher = self._client(port, [])
+        self._unacknowledged = 0
+        self.publisher.on_publish = self._acknowledged
+
+    def _client(self, port, filters):
+        ready = threading.Event()
+        client = paho.Client(unique(self.name), clean_session=False)
+        client.reconnect_delay_set(1, 1)
+        # Mosquitto 2.0.11 loses QoS 1 messages of a client with more than 20 others in flight.
+        client.max_inflight_messages_set(10)
+
+        def connected(*_):
+            with self._lock:
+                self.connections += 1
+            if filters and not ready.is_set():
+                client.subscribe(filters)
+            else:
+                ready.set()
+
+        client.on_connect = connected
+        client.on_subscribe = lambda *_: ready.set()
+        client.on_message = self._take
+        client.connect("127.0.0.1", port)
+        client.loop_start()
+        assert ready.wait(PATIENCE_S)
+        return client
+
+    def _take(self, _client, _user, message):
+        if message.topic.startswith("state/"):
+            self.retained[message.topic] = message.payload
+        else:
+            self.seen[message.topic, message.payload] += 1
+            self.first[message.topic, message.payload] += not message.dup
+
+    def publish(self, topic, payload, qos, retain=False):
+        if not retain:
+            self.sent.add((topic, payload))
+        with self._lock:
+            self._unacknowledged += 1
+        self.publisher.publish(topic, payload, qos, retain)  # Away: paho sends it later.
+
+    def _acknowledged(self, *_):
+        with self._lock:
+            self._unacknowledged -= 1
+
+    def settle(self):
+        """Its broker has acknowledged everything."""
+        wait_until(lambda: self._unacknowledged == 0, f"acknowledgements of the {self.name}",
+              lambda: f"{self._unacknowledged} are missing")
+
+    def close(self):
+        for client in (self.watcher, self.publisher):
+            client.disconnect()
+            client.loop_stop()
+
+
+def retained_of(port, topics="state/#"):
+    """What is retained, as a new subscriber gets it."""
+    fence, got = unique("fence"), {}
+    with Client(port) as client:
+        client.connect()
+        client.subscribe((topics, 1), fence)
+        client.publish(fence, b"")
+        while (message := client.take()).topic != fence:
+            got[message.topic] = message.payload
+    return got
+
+
+class Sites:
+    """A hub and an edge, with clients at both, on all kinds of rows."""
+
+    # With `both`, a Mosquitto that connects sends back the old values of what has changed meanwhile.
+    ROWS = ("topic sensors/# both 1", "topic up/# out 2", "topic down/# in 2",
+            "topic state/edge/# out 1", "topic state/hub/# in 1")
+
+    def __init__(self, folder, one, *lines):
+        self.one, self.address = one, Address(one)
+        self.edge = self.make_edge(folder, lines)
+        self.hub_end = End("hub", self.address.port, "sensors/#", "up/#", "state/#")
+        self.edge_end = End("edge", self.edge.port, "sensors/#", "down/#", "state/#")
+        self.states = []
+        self.watch = paho.Client(unique("watch"), clean_session=False)
+        self.watch.on_message = lambda _c, _u, message: self.states.append(message.payload)
+        self.watch.on_connect = lambda client, *_: client.subscribe(STATE, 1)
+        self.watch.reconnect_delay_set(1, 1)
+        self.watch.connect("127.0.0.1", self.address.port)
+        self.watch.loop_start()
+        self.number = 0
+        self.await_bridge()
+
+    def make_edge(self, folder, lines):
+        return Edge(folder, self.address.port, *self.ROWS, *lines)
+
+    def await_bridge(self):
+        wait_until(lambda: self.states and self.states[-1] == b"1", "the bridge", self.edge.text)
+
+    def burst(self, count=50):
+        """Messages on their way in both directions."""
+        for _ in range(count):
+            self.number += 1
+            payload = b"%d" % self.number
+            self.edge_end.publish("sensors/edge", payload, 1)
+            self.edge_end.publish("up/x", payload, 2)
+            self.hub_end.publish("sensors/hub", payload, 1)
+            self.hub_end.publish("down/x", payload, 2)
+        for name, end in (("edge", self.edge_end), ("hub", self.hub_end)):
+            end.publish(f"state/{name}/now", payload, 1, retain=True)
+            end.publish(f"state/{name}/{self.number}", payload, 1, retain=True)
+            end.publish(f"state/{name}/{self.number - count}", b"", 1, retain=True)
+
+    def restart_edge(self):
+        """Its clients publish nothing meanwhile: paho would send all of it at once, more than
+        Mosquitto 2.0.11 takes."""
+        self.edge_end.settle()
+        connections = self.edge_end.connections
+        self.edge.restart()
+        wait_until(lambda: self.edge_end.connections == connections + 2, "the clients of the edge")
+
+    def survive(self, *harms):
+        """Messages flow before and after each harm; none is lost."""
+        for harm in harms:
+            self.one.await_sync()
+            self.burst()
+            harm()
+            if harm == self.one.kill:  # pylint: disable=comparison-with-callable
+                self.one.launch()
+            self.burst()
+            self.check()
+
+    def check(self):
+        """Each message is at the other end, and none came back."""
+        for end in (self.edge_end, self.hub_end):
+            end.settle()
+        for end, other in ((self.edge_end, self.hub_end), (self.hub_end, self.edge_end)):
+            wait_until(lambda e=end, o=other: all(o.seen[one] for one in e.sent),
+                  f"what the {end.name} has published",
+                  lambda e=end, o=other: sorted(one for one in e.sent if not o.seen[one]))
+        wait_until(lambda: self.edge_end.retained == self.hub_end.retained, "equal retained messages",
+              lambda: f"edge only: {self.edge_end.retained.items() - self.hub_end.retained.items()}"
+                      f"\nhub only: {self.hub_end.retained.items() - self.edge_end.retained.items()}")
+        assert retained_of(self.edge.port) == retained_of(self.address.port)
+        for end, other in ((self.edge_end, self.hub_end), (self.hub_end, self.edge_end)):
+            # After each failure its publisher sends again what it had in flight, ten at most. An echo
+            # would double them all.
+            twice = [one for one in end.sent if end.first[one] > 1]
+            assert len(twice) <= 10 * (1 + self.number // 100), f"came back to the {end.name}: {twice}"
+            for one in end.sent:
+                if one[0] in ("up/x", "down/x"):
+                    assert other.seen[one] == 1, f"{one}: {other.seen[one]} times"
+
+    def close(self):
+        for end in (self.hub_end, self.edge_end):
+            end.close()
+        self.watch.disconnect()
+        self.watch.loop_stop()
+        self.edge.stop()
+        self.address.close()

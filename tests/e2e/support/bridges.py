@@ -1,0 +1,66 @@
+"""A bridge named "west": its settings, its state, and the brokers at its other end."""
+
+import pytest
+
+from support.bridged import Address, Edge
+from support.ctl import Ctl
+from support.ports import free_port
+from support.wait import wait_until
+from support.wire import V5
+
+READER = {"client_id": "reader", "clean": False, "props": {"session_expiry": 1000}}
+RIGHTS = "topic read #\ntopic write ok/#\n"
+
+
+def write_bridge(path, port, *rows, more=(), scheme="mqtt", query=""):
+    path.write_text("\n".join(["[west]", f"address = {scheme}://127.0.0.1:{port}{query}", *more,
+                               *(f"topic = {row}" for row in rows)]) + "\n")
+    return path
+
+
+def bridge_of(one):
+    rows = one.ask_rows("bridge list") or []
+    return next((row for row in rows if row.get("name") == "west"), {"state": "none"})
+
+
+def await_connected(one):
+    wait_until(lambda: bridge_of(one)["state"] == "connected", "the bridge", one.text)
+
+
+def show(one):
+    return Ctl(one.folder / "admin.sock").record("bridge", "show", "west")
+
+
+def act(one, *words):
+    return Ctl(one.folder / "admin.sock").record("bridge", *words, "west")
+
+
+@pytest.fixture(name="edge")
+def fixture_edge(tmp_path):
+    (tmp_path / "edge").mkdir()
+    edge = Edge(tmp_path / "edge", None)
+    yield edge
+    edge.stop()
+
+
+@pytest.fixture(name="strict")
+def strict_hub(daemon, tmp_path):
+    """A hub where clients publish below ok/ only, the address by which they come, a subscriber."""
+    rights = tmp_path / "rights"
+    rights.write_text(RIGHTS)
+    ws = free_port()
+    hub = daemon(f"--auth.acl_file={rights}", f"--listener=ws://127.0.0.1:{ws}")
+    hub.ws = ws
+    address = Address(hub)
+    with hub.connected(V5) as watcher:
+        watcher.subscribe(("ok/#", 1))
+        yield hub, address, watcher
+    address.close()
+
+
+def expect_ten(strict, client_count=1):
+    hub, address, watcher = strict
+    for n in range(10):
+        watcher.take(str(n))
+    assert len(address.links) == client_count, "it has connected again"
+    wait_until(lambda: "The message was acknowledged and dropped" in hub.text(), "a line in the log")

@@ -1,0 +1,158 @@
+"""Runs the real daemon, on a free port and with a directory of its own."""
+
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+
+from support import wire
+from support.admin_socket import call
+from support.client import TIMEOUT_S, Client
+from support.paths import DAEMON
+from support.ports import free_port, is_listening
+from support.profile import strict_options
+from support.wait import wait_until
+
+STOP_TIMEOUT_S = 30
+ALARMS = ("broken invariant", "ENSURE", "Sanitizer", "runtime error:", "terminate called")
+RUN_TIMEOUT_S = 30
+
+
+class Daemon:
+    def __init__(self, options, wrapper=lambda folder: []):
+        """`wrapper` gives the words of a command that runs the daemon."""
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-e2e-"))
+        self.wrapper = wrapper(self.folder)
+        self.port = free_port()
+        self.options = options
+        self.login = None  # What its clients log in with; None: they are anonymous.
+        self.process = None
+        self.log = self.folder / "stderr.log"
+        try:
+            self.begin()
+        except BaseException:
+            self.remove()
+            raise
+
+    def begin(self):
+        self.start()
+
+    def launch(self):
+        """Starts the process and waits for nothing."""
+        strict, self.login = strict_options(self.folder, self.options)
+        command = [
+            *self.wrapper, DAEMON, f"--data.dir={self.folder / 'data'}",
+            f"--listener=mqtt://127.0.0.1:{self.port}",
+            f"--admin.socket={self.folder / 'admin.sock'}", *strict, *self.options
+        ]
+        if not any(option.startswith("--admin.http") for option in self.options):
+            command.append("--admin.http=")  # Two of them would want one port.
+        if not any(option.startswith(("--node.id", "--config")) for option in self.options):
+            command.append("--node.id=a")
+        with self.log.open("ab") as log:
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
+                                            stderr=log)
+
+    def start(self):
+        self.launch()
+        self.await_port()
+
+    def await_port(self):
+        def listens():
+            self.check()
+            return is_listening(self.port)
+
+        wait_until(listens, "the daemon to listen", self.text)
+
+    def ask(self, command, **arguments):
+        """The response to a command, by the admin socket; None if there is none or an error."""
+        rows = self.ask_rows(command, **arguments)
+        return rows[0] if rows else None
+
+    def ask_rows(self, command, **arguments):
+        """The same for a command that lists rows."""
+        return call(self.folder / "admin.sock", command, arguments)
+
+    def stop(self):
+        """SIGTERM must end it in order: exit code 0 and nothing alarming said."""
+        self.check()
+        self.process.send_signal(signal.SIGTERM)
+        code = self.process.wait(STOP_TIMEOUT_S)
+        assert code == 0, f"exit code {code} after SIGTERM:\n{self.text()}"
+        self.check_log()
+
+    def kill(self):
+        """As a crash: the process has no say. What it has given to the kernel is written."""
+        self.check()
+        self.process.kill()
+        self.process.wait()
+
+    def restart(self):
+        self.kill()
+        self.start()
+
+    def is_alive(self):
+        return self.process.poll() is None
+
+    def may_be_killed(self):
+        return True
+
+    def check(self):
+        assert self.process.poll() is None, (
+            f"the daemon died with {self.process.returncode}:\n{self.text()}")
+
+    def check_log(self):
+        text = self.text()
+        assert not any(alarm in text for alarm in ALARMS), text
+
+    def text(self):
+        return self.log.read_text(errors="replace")[-20000:]
+
+    def await_text(self, text):
+        """Waits until the log says so: what it tells of is done before it is written."""
+        wait_until(lambda: text in self.text(), f"{text!r} in the log", self.text)
+
+    def remove(self):
+        if self.process and self.process.poll() is None:
+            self.process.kill()
+            self.process.wait()
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+    def client(self, version=wire.V5):
+        return Client(self.port, version, login=self.login)
+
+    def connected(self, version=wire.V5, client_id=None, **options):
+        client = self.client(version)
+        client.connect(client_id, **options)
+        return client
+
+
+def stop_and_remove(started):
+    """Ends what a fixture has started. All of it is removed even if a stop fails."""
+    try:
+        for one in started:
+            one.stop()
+    finally:
+        for one in started:
+            one.remove()
+
+
+def run_daemon(*words):
+    return subprocess.run([DAEMON, *map(str, words)], capture_output=True, text=True,
+                          timeout=RUN_TIMEOUT_S)
+
+
+def hang_up(one, words):
+    """SIGHUP, and wait for what the log has to say."""
+    said = one.text().count(words)
+    one.process.send_signal(signal.SIGHUP)
+    wait_until(lambda: one.text().count(words) > said)
+
+
+def refusal(tmp_path, *options):
+    command = [DAEMON, f"--data.dir={tmp_path / 'other'}", f"--admin.socket={tmp_path / 'a.sock'}",
+               "--admin.http=", *options]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S)
+    assert done.returncode != 0
+    return done.stderr

@@ -1,0 +1,22 @@
+"""The findings of `tandemqctl doctor`."""
+
+import json
+
+OK, WARNING, ERROR = "ok", "warning", "error"
+
+
+def examine(node, *words):
+    """The findings as {check: [(state, sentence)]}, and the exit code."""
+    done = node.ctl("doctor", *words)
+    assert done.returncode in (0, 1), done.stderr
+    findings = {}
+    for row in map(json.loads, done.stdout.splitlines()):
+        findings.setdefault(row["check"], []).append((row["state"], row["finding"]))
+    states = [state for rows in findings.values() for state, _ in rows]
+    assert (ERROR in states) == (done.returncode == 1), findings
+    return findings
+
+
+def has(node, check, state, words, *options):
+    return any(one == state and words in text
+               for one, text in examine(node, *options).get(check, []))

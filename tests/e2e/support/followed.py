@@ -1,0 +1,145 @@
+"""A pair, and a follower at another site: three daemons."""
+
+import contextlib
+import queue
+import socket
+import threading
+import time
+
+from support.client import Client
+from support.pair import Node, Pair
+from support.ports import free_port
+
+
+class LongLine:
+    """Passes connections on to `port`, each byte `delay_s` later, in both directions."""
+
+    def __init__(self, port, delay_s):
+        self.callee, self.delay_s = port, delay_s
+        self._listener = socket.create_server(("127.0.0.1", 0))
+        self.port = self._listener.getsockname()[1]
+        threading.Thread(target=self._accept, daemon=True).start()
+
+    def _accept(self):
+        while True:
+            try:
+                caller = self._listener.accept()[0]
+            except OSError:
+                return  # It was closed.
+            try:
+                callee = socket.create_connection(("127.0.0.1", self.callee))
+            except OSError:
+                caller.close()
+                continue
+            for one, other in ((caller, callee), (callee, caller)):
+                on_its_way = queue.Queue()
+                for work in (self._read, self._write):
+                    threading.Thread(target=work, args=(one, other, on_its_way),
+                                     daemon=True).start()
+
+    def _read(self, one, _, on_its_way):
+        data = b"?"
+        while data:
+            try:
+                data = one.recv(1 << 16)
+            except OSError:
+                data = b""
+            on_its_way.put((time.monotonic() + self.delay_s, data))
+
+    def _write(self, one, other, on_its_way):
+        with contextlib.suppress(OSError):
+            while True:
+                due, data = on_its_way.get()
+                time.sleep(max(due - time.monotonic(), 0))
+                if not data:
+                    break
+                other.sendall(data)
+        for end in (one, other):
+            with contextlib.suppress(OSError):
+                end.shutdown(socket.SHUT_RDWR)
+
+    def close(self):
+        with contextlib.suppress(OSError):
+            self._listener.shutdown(socket.SHUT_RDWR)
+        self._listener.close()
+
+
+class Sites:
+    def __init__(self, folder, *options, delay_s=0, far=(), **how):
+        """`delay_s` is how long a byte needs from one site to the other; `far` are options of the
+        follower alone."""
+        self.doors = {name: free_port() for name in ("a", "b", "far")}
+        self.lines = {}
+        self.pair = Pair(folder, *options, own=lambda name: (self.door(name),), **how)
+        self.options = (*options, *far)
+        if delay_s:
+            self.lines = {name: LongLine(self.doors[name], delay_s) for name in "ab"}
+        self.far = self.follower("far", "a", "b")
+
+    def door(self, name):
+        return f"--follower.listen=127.0.0.1:{self.doors[name]}"
+
+    def follower(self, name, *followed):
+        ports = [self.lines[one].port if one in self.lines else self.doors[one]
+                 for one in followed]
+        return Node(name, (*(f"--follower.of=127.0.0.1:{port}" for port in ports),
+                           f"--replication.secret_file={self.pair.secret}", self.door(name),
+                           *self.options))
+
+    def report(self):
+        """What the node that leads says of the follower; None: it has not come yet."""
+        status = self.pair.primary.ask("status")
+        return next(iter(status["followers"]), None) if status else None
+
+    def follows(self):
+        """It is there, and knows that it may be promoted."""
+        seen, status = self.report(), self.far.ask("status")  # No answer while it starts anew.
+        return bool(seen and status) and seen["connected"] and status["peer"]["in_sync"]
+
+    def until(self, condition, what):
+        try:
+            self.pair.until(condition, what)
+        except AssertionError as failure:
+            raise AssertionError(f"{failure}\n--- far\n{self.far.text()[-4000:]}") from None
+
+    def await_follower(self):
+        self.until(self.follows, "the follower")
+
+    def await_equal(self):
+        """It has all that is committed."""
+        self.until(lambda: self.follows() and not self.report()["lag_records"], "an equal follower")
+
+    def lose_site(self):
+        """Both nodes at once, without a word."""
+        for node in self.pair.nodes:
+            node.kill()
+
+    def close(self):
+        for node in (*self.pair.nodes, self.far):
+            if not node.is_away:
+                node.stop()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, *_):
+        try:
+            if kind is None:
+                self.close()
+        finally:
+            for line in self.lines.values():
+                line.close()
+            self.far.remove()
+            self.pair.remove()
+
+
+def numbers_for(queue, one, last):
+    """Of a flow's messages those that `one` has for the session that was away, up to `last`."""
+    numbers = set()
+    with Client(one.port) as client:
+        ack = client.connect(queue.name, clean=False,
+                             props={"session_expiry": 3600, "receive_max": 1000})
+        assert ack.session_present, "the session is lost"
+        while last not in numbers:
+            numbers.add(int(client.take(topic=queue.topic).payload.split(b":", 1)[0]))
+    return numbers

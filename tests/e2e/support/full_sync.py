@@ -1,0 +1,31 @@
+"""Prepares a pair whose standby needs a full sync."""
+
+import shutil
+
+from support.flow import Flow, Queue
+
+
+def forgotten(node):
+    """The log of this primary does not begin with its first record any more, and a full sync will
+    lack nothing that has left the log too."""
+    info = node.ask("store info")
+    return info["first_lsn"] > 1 and info["tables_at"] == info["last_lsn"]
+
+
+def fill(one, queue_topic, count, size):
+    queue = Queue(one, queue_topic)
+    with Flow(one, queue_topic, size, window=20) as flow:
+        one.until(lambda: flow.acknowledged >= count, f"{count} messages")
+    return queue, flow
+
+
+def start_with_long_log(pair, bytes_per_s, *options, **how):
+    """A pair whose standby has lost its disk while it was away; and a queue with its flow."""
+    one = pair("--store.log_bytes_max=1M", "--replication.log_bytes_max=2M",
+               f"--replication.image_bytes_per_s={bytes_per_s}", *options, **how)
+    one.await_sync()
+    one.standby.kill()
+    shutil.rmtree(one.standby.folder / "data")
+    filled = fill(one, "bulk", 6000, 1000)
+    one.until(lambda: forgotten(one.primary), "the log to be trimmed")
+    return one, filled

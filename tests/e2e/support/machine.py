@@ -1,0 +1,208 @@
+"""Bare machines: each is a Debian with its own systemd and disk, and stands at one host of a
+netns.Network. It has what a server in a plant has, and no internet. Needs root."""
+
+import fcntl
+import functools
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+
+from support.netns import GATEWAY, PATIENCE_S
+from support.paths import ROOT
+from support.wait import wait_until
+
+PACKAGES = ("ca-certificates", "curl", "dbus", "iproute2", "iputils-ping", "keepalived",
+            "mosquitto-clients", "needrestart", "nftables", "openssl", "procps", "rpm", "systemd-sysv")
+# Each machine gets an id of its own at its first boot. The timers of apt would hold its lock.
+CUSTOMIZE = """
+: > "$1/etc/machine-id" && rm -f "$1/etc/resolv.conf"
+chroot "$1" systemctl mask apt-daily.timer apt-daily-upgrade.timer
+"""
+# The mounts are in a namespace that ends with the machine. nspawn keeps notes in /run/systemd.
+BOOT = """
+cd "$0" && mount -t overlay -o "lowerdir=$1,upperdir=upper,workdir=work" overlay root
+mkdir -p /run/systemd && mount -t tmpfs tmpfs /run/systemd
+for group in $2; do mkdir "$group" && echo $$ > "$group/cgroup.procs"; done
+shift 2 && exec systemd-nspawn --quiet --boot --directory=root "$@"
+"""
+CGROUPS = [tree for tree in map(pathlib.Path, (
+    "/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd"))
+           if (tree / "cgroup.procs").exists()]
+ENVIRONMENT = ("PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LANG=C.UTF-8")
+
+
+def debian(suite):
+    """The folder of a Debian on which all machines lay their own changes. Made once, in minutes,
+    and again when PACKAGES change."""
+    folder = ROOT / "build/machines" / suite
+    folder.parent.mkdir(parents=True, exist_ok=True)
+    command = ["mmdebstrap", "--variant=minbase", f"--include={','.join(PACKAGES)}",
+               "--dpkgopt=force-unsafe-io", f"--customize-hook={CUSTOMIZE}", suite, str(folder), "-"]
+    made = folder.with_suffix(".made")
+    with open(folder.with_suffix(".lock"), "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not made.exists() or made.read_text() != repr(command):
+            made.unlink(missing_ok=True)
+            shutil.rmtree(folder, ignore_errors=True)
+            done = subprocess.run(command, input=_archives(suite), capture_output=True, text=True,
+                                  check=False)
+            assert done.returncode == 0, done.stderr
+            made.write_text(repr(command))
+    return folder
+
+
+def _archives(suite):
+    """Debian's archives as this host has them, for another release too."""
+    ours = re.search(r"VERSION_CODENAME=(\w+)", pathlib.Path("/etc/os-release").read_text())[1]
+    asked = subprocess.run(["apt-get", "update", "--print-uris"], capture_output=True, text=True,
+                           check=True).stdout
+    return "".join(f"deb {site} {suite}{part} main\n" for site, part in re.findall(
+        rf"'(\S+)/dists/{ours}(|-updates|-security)/InRelease'", asked))
+
+
+def make(*words, **variables):
+    """`make` as from a shell, also where the tests are run by another one. Packages are packed fast."""
+    environment = {name: value for name, value in os.environ.items() if "MAKE" not in name}
+    subprocess.run(["make", "-s", *words], cwd=ROOT, check=True, stdout=subprocess.DEVNULL,
+                   env={**environment, "DEB_BUILD_OPTIONS": "noautodbgsym",
+                        "DPKG_DEB_COMPRESSOR_LEVEL": "1", **variables})
+
+
+@functools.cache
+def built_package():
+    """The Debian package of this tree."""
+    make("deb")
+    [package] = (ROOT / "build/deb").glob("tandemq_*.deb")
+    return package
+
+
+def with_epoch(package, epoch, folder):
+    """The same package with a higher version."""
+    raw, made = folder / f"epoch{epoch}", folder / f"epoch{epoch}.deb"
+    subprocess.run(["dpkg-deb", "--raw-extract", package, raw], check=True)
+    control = raw / "DEBIAN/control"
+    control.write_text(control.read_text().replace("\nVersion: ", f"\nVersion: {epoch}:"))
+    subprocess.run(["dpkg-deb", "--build", "--root-owner-group", "-Znone", raw, made], check=True,
+                   stdout=subprocess.DEVNULL)
+    return made
+
+
+class Machine:
+    def __init__(self, network, host, suite="bookworm"):
+        """Boots a new machine at `host`, which is a, b or far."""
+        self.network = network
+        self.host = host
+        self.debian = debian(suite)
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-machine-"))
+        self.cgroups = [tree / self.folder.name for tree in CGROUPS]
+        self.process = None
+        try:
+            for name in ("upper/etc", "work", "root"):
+                (self.folder / name).mkdir(parents=True)
+            (self.folder / "upper/etc/hostname").write_text(f"{host}\n")
+            (self.folder / "upper/etc/hosts").write_text(f"127.0.0.1 localhost\n127.0.1.1 {host}\n")
+            self.boot()
+        except BaseException:
+            self.close()
+            raise
+
+    # --- power
+
+    def boot(self):
+        """With the disk as it is. Returns when systemd has started everything."""
+        self.network.forget_vip(self.host)
+        self.network.plug(self.host)
+        self.network.run(self.host, ["ip", "route", "replace", "default", "via", GATEWAY])
+        self.process = subprocess.Popen(
+            ["unshare", "--mount", "sh", "-euc", BOOT, str(self.folder), str(self.debian),
+             " ".join(map(str, self.cgroups)), "--register=no", "--keep-unit", "--console=pipe",
+             "--link-journal=no", "--resolv-conf=off", "--timezone=off",
+             "--capability=CAP_NET_ADMIN", f"--machine={self.host}",
+             f"--network-namespace-path=/run/netns/{self.network.name(self.host)}"],
+            stdin=subprocess.DEVNULL, env={**os.environ, "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"})
+        wait_until(self._has_booted, f"{self.host} to boot", self.text)
+
+    def _has_booted(self):
+        assert self.process.poll() is None, f"{self.host} went off again:\n{self.text()}"
+        return self._init() and (
+            self.call("systemctl", "is-system-running", "--wait").stdout == "running\n")
+
+    def power_off(self):
+        """Pulls all cables: the others get no answer, not even a reset."""
+        self.network.unplug(self.host)
+        self._end()
+
+    def _end(self):
+        for group in self.cgroups:
+            if (group / "cgroup.kill").exists():
+                (group / "cgroup.kill").write_text("1")
+        if self.process:
+            self.process.wait()
+        wait_until(self._has_ended, f"{self.host} to end")
+
+    def _has_ended(self):
+        """A cgroup can be removed when its last process is gone."""
+        subprocess.run(["find", *self.cgroups, "-depth", "-type", "d", "-delete"],
+                       stderr=subprocess.DEVNULL, check=False)
+        return not any(group.exists() for group in self.cgroups)
+
+    def close(self):
+        self._end()
+        shutil.rmtree(self.folder)
+
+    # --- commands
+
+    def _init(self):
+        """The pid of its systemd, or nothing."""
+        return subprocess.run(["pgrep", "--exact", "systemd", "--parent", str(self.process.pid)],
+                              capture_output=True, text=True, check=False).stdout.strip()
+
+    def words(self):
+        """What stands before a command that runs on the machine, as root and without a terminal. It
+        is told to end when the process here is."""
+        return ["nsenter", "--all", f"--target={self._init()}", "setpriv", "--pdeathsig=TERM",
+                "env", "-i", *ENVIRONMENT]
+
+    def call(self, *words, timeout=PATIENCE_S, **options):
+        if "input" not in options:
+            options.setdefault("stdin", subprocess.DEVNULL)
+        return subprocess.run([*self.words(), *words], capture_output=True, text=True, check=False,
+                              timeout=timeout, **options)
+
+    def run(self, *words, **options):
+        """The output of a command, which must not fail."""
+        done = self.call(*words, **options)
+        assert done.returncode == 0, (
+            f"{' '.join(words)} on {self.host}: {done.stdout}{done.stderr}\n{self.text()}")
+        return done.stdout
+
+    def write(self, path, text, *how):
+        """`how` are options of install(1), such as -m600."""
+        self.run("install", "-D", "-m644", *how, "/dev/stdin", path, input=text)
+
+    def root(self):
+        """Its disk, as this host sees it."""
+        return f"/proc/{self._init()}/root"
+
+    def copy(self, source, path):
+        """A file or folder of this host."""
+        subprocess.run(["cp", "-r", source, self.root() + path], check=True)
+
+    def install(self, package=None):
+        """The package of this tree, or another one. Without a terminal, as a timer does it."""
+        self.copy(package or built_package(), "/tmp/tandemq.deb")
+        return self.run("sh", "-c", "apt-get install --yes /tmp/tandemq.deb 2>&1", timeout=120)
+
+    def unit(self, *names, of="tandemq"):
+        """Properties of a unit."""
+        return self.run("systemctl", "show", "--value", f"--property={','.join(names)}",
+                        of).split()
+
+    def text(self):
+        """The end of its journal, also when the machine is off."""
+        journal = self.folder / "upper/var/log/journal"
+        return subprocess.run(["journalctl", f"--directory={journal}", "--no-pager", "--lines=100"],
+                              capture_output=True, text=True, check=False).stdout

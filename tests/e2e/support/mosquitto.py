@@ -1,0 +1,87 @@
+"""Debian's Mosquitto, and the move of its sessions to a daemon."""
+
+import getpass
+import subprocess
+import time
+
+import pytest
+
+from support import wire
+from support.bridged import MOSQUITTO
+from support.client import TIMEOUT_S, Client
+from support.paths import CTL
+from support.ports import free_port
+from support.sessions import keep, resume
+
+
+class Mosquitto:
+    def __init__(self, folder, *lines):
+        self.folder, self.port = folder, free_port()
+        self.conf = folder / "mosquitto.conf"
+        self.conf.write_text("\n".join([
+            f"listener {self.port} 127.0.0.1", "persistence true",
+            f"persistence_location {folder}/",
+            f"user {getpass.getuser()}", *lines]) + "\n")
+        self.process = subprocess.Popen([MOSQUITTO, "-c", str(self.conf)],
+                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        deadline = time.monotonic() + TIMEOUT_S
+        while True:
+            try:
+                Client(self.port).drop()
+                return
+            except OSError:
+                assert time.monotonic() < deadline, "mosquitto does not listen"
+                time.sleep(0.02)
+
+    def connected(self, version, name=None, **options):
+        client = Client(self.port, version)
+        client.connect(name, **options)
+        return client
+
+    def stop(self):
+        """It writes its mosquitto.db."""
+        self.process.terminate()
+        assert self.process.wait(TIMEOUT_S) == 0
+
+
+@pytest.fixture
+def mosquitto(tmp_path):
+    started = []
+
+    def start(*lines):
+        started.append(Mosquitto(tmp_path, *lines))
+        return started[-1]
+
+    yield start
+    for one in started:
+        if one.process.poll() is None:
+            one.process.kill()
+            one.process.wait()
+
+
+def move_sessions(daemon, mosquitto, sessions, messages=4):
+    """Every session, message and retained value of a real Mosquitto, as its clients find them."""
+    old = mosquitto("allow_anonymous true")
+    with old.connected(wire.V5) as sender:
+        for number in range(sessions):
+            with old.connected(wire.V5, f"s{number}", **keep(wire.V5, 100_000)) as client:
+                client.subscribe((f"to/{number}/#", 2))
+        for number in range(sessions):
+            sender.publish(f"state/{number}", str(number), 1, 1, retain=True)
+            for n in range(messages):
+                sender.publish(f"to/{number}/{n}", f"{number} {n}", 1 + n % 2, 2)
+    old.stop()
+    one = daemon()
+    one.stop()
+    conf = old.folder / "tandemq.conf"
+    conf.write_text(f"data.dir = {one.folder / 'data'}\n")
+    done = subprocess.run([CTL, "import", "mosquitto", f"--db={old.folder / 'mosquitto.db'}",
+                           f"--config={conf}"], capture_output=True)
+    assert done.returncode == 0, done.stderr
+    one.start()
+    for number in range(sessions):
+        with resume(one, wire.V5, f"s{number}") as client:
+            for n in range(messages):
+                client.take(f"{number} {n}", topic=f"to/{number}/{n}", qos=1 + n % 2, dup=False)
+            client.subscribe((f"state/{number}", 1))
+            client.take(str(number), retain=True)

@@ -1,0 +1,13 @@
+"""The repository and the programs under test. TANDEMQD and TANDEMQCTL name other builds."""
+
+import os
+import pathlib
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+SUPPORT = ROOT / "tests/e2e/support"
+DAEMON = os.environ.get("TANDEMQD", str(ROOT / "build/release/tandemqd"))
+CTL = os.environ.get("TANDEMQCTL", str(ROOT / "build/release/tandemqctl"))
+BENCH = ROOT / "build/release/tandemq_bench"
+TOOLS = ROOT / "build/tools/bin"  # The servers that `make dev-deps` has unpacked.
+
+os.environ["PATH"] = os.pathsep.join([str(TOOLS), os.environ["PATH"], "/usr/sbin", "/sbin"])

@@ -1,0 +1,51 @@
+"""The strict profile: daemons run as in a plant, with logins, access rules and network threads.
+
+Only the user `plant` may log in, and the clients of the tests do so by default. All other
+identities have no rights. A test that needs other logins or rules sets one of ACCESS_SETTINGS, in
+its options or its configuration file, and then gets none of the profile's. OPEN is the shortest way
+to do that.
+"""
+
+import pathlib
+
+from support.logins import scram_line
+from support.wire import LOGIN
+
+USER, PASSWORD = LOGIN
+TOOL_LOGIN = ("-u", USER, "-P", PASSWORD)  # For mosquitto_pub and mosquitto_sub.
+PASSWORDS = scram_line(USER, PASSWORD)
+RULES = f"""user {USER}
+topic readwrite #
+topic read $SYS/#
+topic deny restricted/#
+"""
+OPEN = "--auth.anonymous=true"  # No logins and no access rules.
+ACCESS_SETTINGS = ("auth.anonymous", "auth.password_file", "auth.acl_file", "auth.jwt_keys",
+                   "auth.http_url")
+
+net_threads = 2  # The marker `also_without_net_threads` sets this to 0 for a second run of a test.
+
+
+def strict_options(folder, options):
+    """Returns the options that the profile adds to the test's `options`, and the login that clients
+    then use, or None. Writes the password file and the ACL file into `folder`."""
+    own = _settings_in(options)
+    added = [] if "threads.net" in own else [f"--threads.net={net_threads}"]
+    if own.intersection(ACCESS_SETTINGS):
+        return added, None
+    added.append("--auth.anonymous=false")
+    for setting, name, text in (("password_file", "passwd", PASSWORDS), ("acl_file", "acl", RULES)):
+        path = folder / name
+        if not path.exists():  # A restart keeps the changes of the test.
+            path.touch(0o600)
+            path.write_text(text)
+        added.append(f"--auth.{setting}={path}")
+    return added, LOGIN
+
+
+def _settings_in(options):
+    lines = [option.removeprefix("--") for option in options]
+    for option in options:
+        if option.startswith("--config="):
+            lines += pathlib.Path(option.removeprefix("--config=")).read_text().splitlines()
+    return {line.partition("=")[0].strip() for line in lines}
