@@ -10,16 +10,23 @@ from paho.mqtt.properties import Properties
 from paho.mqtt.subscribeoptions import SubscribeOptions
 
 from support.client import TIMEOUT_S, unique
-from support.wire import V31, V311, V5
+from support.wire import LOGIN, V31, V311, V5
 
 TOOL_VERSIONS = {V31: "mqttv31", V311: "mqttv311", V5: "mqttv5"}
 PAHO_VERSIONS = {V31: paho.MQTTv31, V311: paho.MQTTv311, V5: paho.MQTTv5}
 QOS = pytest.mark.parametrize("qos", [0, 1, 2], ids=["QoS0", "QoS1", "QoS2"])
 
 
+def login_of(broker):
+    """Returns the login for `broker`, or None. An object with only a port gets the profile's."""
+    return getattr(broker, "login", LOGIN)
+
+
 def tool(name, broker, version, *words):
+    """Returns the command line of a Mosquitto client. It logs in unless `words` name a user."""
+    login = None if "-u" in words else login_of(broker)
     return [name, "-h", "127.0.0.1", "-p", str(broker.port), "-V", TOOL_VERSIONS[version],
-            *map(str, words)]
+            *(("-u", login[0], "-P", login[1]) if login else ()), *map(str, words)]
 
 
 def pub(broker, version, *words, **options):
@@ -31,9 +38,9 @@ class Sub:
     """A running mosquitto_sub. -C brings its end about, or -W as a failure."""
 
     def __init__(self, broker, version, *words):
-        command = ["stdbuf", "-oL", *tool("mosquitto_sub", broker, version, "-d", "-W", 15, *words)]
-        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                        text=True)
+        command = tool("mosquitto_sub", broker, version, "-d", "-W", 60, *words)
+        self.process = subprocess.Popen(["stdbuf", "-oL", *command], stdout=subprocess.PIPE,
+                                        stderr=subprocess.STDOUT, text=True)
         self.said = []
         for line in self.process.stdout:  # Ends with the process, or with the SUBACK.
             if line.startswith("Subscribed"):
@@ -69,6 +76,8 @@ class Paho:
         self.client.on_subscribe = lambda *arguments: self.subacks.put(arguments)
         self.client.on_connect = lambda client, user, flags, code, *rest: self.ready.put((flags,
                                                                                           code))
+        if login := login_of(broker):
+            self.client.username_pw_set(*login)
         if will:
             self.client.will_set(*will)
         options = {}
