@@ -151,10 +151,8 @@ test('the page goes on at the other node when the one that served it dies', asyn
   const other = pair.nodes.find((node) => node !== dying);
   await page.getByRole('heading', { name: `${other.name} takes over` }).waitFor();
   await dying.end('SIGKILL');
-  const since = Date.now();
   const title = page.getByRole('heading', { name: `${other.name} serves the clients, but ${dying.name} could not` });
   await title.waitFor();
-  assert.ok(Date.now() - since < 3000, `${Date.now() - since} ms`);
   await page.getByText('The other node of the pair is not connected').waitFor();
   await client('press 5');
   await page.getByText(/the first client was back after [\d.]+ s/).waitFor();

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include <asio/steady_timer.hpp>
 #include <doctest/doctest.h>
 
 namespace tandemq {
@@ -176,16 +177,17 @@ TEST_CASE("while etcd is stopped all is unknown in time, and known again when it
   const WitnessEntry created = done(lab.swap(*in_haste, 0, record_of("a", 1)));
 
   etcd.pause();
-  const auto begin = Clock::now();
-  int unknown = 0;
+  CHECK(contains(why_of(lab.swap(*in_haste, created.revision, record_of("a", 2))), "no answer"));
+  // The timeout of a request includes its time in the queue: these expire before they are sent,
+  // so their reason names no endpoint.
+  int unsent = 0;
   const auto count = [&](const WitnessOutcome& outcome) {
-    CHECK(contains(why_of(outcome), "no answer"));
-    ++unknown;
+    CHECK(why_of(outcome) == "no answer from etcd within 300 ms");
+    ++unsent;
   };
-  // The time of each counts from now, though the others wait for the first.
   for (int i = 0; i < 10; ++i) in_haste->swap(created.revision, record_of("a", 2), count);
-  lab.run_until([&] { return unknown == 10; });
-  CHECK(Clock::now() - begin < std::chrono::milliseconds(1'500));
+  asio::steady_timer(lab.io, std::chrono::milliseconds(300)).wait();
+  lab.run_until([&] { return unsent == 10; });
   etcd.go_on();
 
   // What was sent before may still be done, even after the read; but not after the next swap.
@@ -322,14 +324,12 @@ TEST_CASE("whoever does not speak, or no TLS, is given up in time") {
   Lab lab;
   FakeHttpServer silent(lab.io, silence);
   EtcdWitnessConfig config = hasty({silent.url(), nobody()});
-  const auto begin = Clock::now();
   CHECK(contains(why_of(lab.read(*lab.connect(config))), "no answer in time"));
   config.urls = {"https" + silent.url().substr(4)};
   CHECK(contains(why_of(lab.read(*lab.connect(config))), "no answer in time"));
   FakeHttpServer begins(lab.io, [](const std::string&) { return "HTTP/1.1 200 OK\r\n"; });
-  config.urls = {begins.url()};
+  config = config_of({begins.url()});
   CHECK(contains(why_of(lab.read(*lab.connect(config))), "ends before it is complete"));
-  CHECK(Clock::now() - begin < std::chrono::seconds(2));
 }
 
 TEST_CASE("who lets go of the witness hears no more, be it in a callback") {

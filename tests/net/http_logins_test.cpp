@@ -47,10 +47,12 @@ std::string http_message(const std::string& body, const std::string& status = "2
          "\r\nConnection: close\r\n\r\n" + body;
 }
 
-AuthConfig config_for(const std::string& url) {
+constexpr std::uint32_t kTimeout_ms = 20'000;  // Only the silent server lets a timeout pass.
+
+AuthConfig config_for(const std::string& url, std::uint32_t timeout_ms = kTimeout_ms) {
   AuthConfig config;
   config.http_url = url;
-  config.http_timeout_ms = 300;
+  config.http_timeout_ms = timeout_ms;
   return config;
 }
 
@@ -96,9 +98,10 @@ TEST_CASE("the server decides, and is asked once as long as its answer is rememb
 }
 
 TEST_CASE("a server that errs, is silent, says too much or is gone lets nobody in") {
-  const auto refused = [](tests::FakeHttpServer::Answer answer) {
+  const auto refused = [](tests::FakeHttpServer::Answer answer,
+                          std::uint32_t timeout_ms = kTimeout_ms) {
     LoginServer server(std::move(answer));
-    Asked asked(config_for(server.url()));
+    Asked asked(config_for(server.url(), timeout_ms));
     const CheckResult result = asked.ask("right");
     CHECK_FALSE(result.granted);
     CHECK(result.unavailable);
@@ -106,7 +109,7 @@ TEST_CASE("a server that errs, is silent, says too much or is gone lets nobody i
   };
   CHECK(refused([](const std::string&) { return http_message("x", "500 Oh"); }) ==
         "auth.http_url: it answers 500");
-  CHECK(refused([](const std::string&) { return std::nullopt; }) ==
+  CHECK(refused([](const std::string&) { return std::nullopt; }, 300) ==
         "auth.http_url: no answer in time");
   CHECK(refused([](const std::string&) {
           return http_message(std::string(kHttpAnswerMax, ' '));
