@@ -1,5 +1,6 @@
 #include "broker/audit.hpp"
 
+#include "broker/denied_subscriptions.hpp"
 #include "broker/step.hpp"
 
 #include <array>
@@ -69,12 +70,12 @@ AuditEvent denied_event(const Step& step, const Session& session, Action action,
   event.client_id = session.client_id;
   event.user_name = session.user_name;
   event.topic = topic;
-  PrincipalView identity{session.client_id, session.user_name};
-  if (const Connection* connection = step.context.clients.connections.of(session.id)) {
+  const Connection* connection = step.context.clients.connections.of(session.id);
+  if (connection != nullptr) {
     event.address = connection->origin->address;
     event.listener = connection->origin->listener.text();
-    identity = connection->identity();
   }
+  const PrincipalView identity = identity_of(session, connection);
   event.rule = step.context.policy.access->check(identity, action, topic).line;
   return event;
 }

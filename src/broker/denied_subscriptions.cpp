@@ -2,6 +2,7 @@
 
 #include "broker/audit.hpp"
 #include "broker/step.hpp"
+#include "topic/name.hpp"
 
 namespace tandemq {
 
@@ -30,12 +31,17 @@ const DeniedSubscriptions::Filters* DeniedSubscriptions::of(const Step& step,
   return found == filters_.end() ? nullptr : &found->second;
 }
 
+PrincipalView identity_of(const Session& session, const Connection* connection) {
+  if (connection != nullptr) return connection->identity();
+  return {session.client_id, session.user_name, {}, session.client_id.starts_with(kBridgePrefix)};
+}
+
 bool is_granted(const BrokerContext& context, const Session& session, const Connection* connection,
                 Action action, std::string_view topic) {
-  if (connection != nullptr)
-    return context.policy.access->check(connection->identity(), action, topic).allowed;
-  return context.policy.access->may_while_away({session.client_id, session.user_name}, action,
-                                               topic);
+  const Access& access = *context.policy.access;
+  const PrincipalView client = identity_of(session, connection);
+  return connection != nullptr ? access.check(client, action, topic).allowed
+                               : access.may_while_away(client, action, topic);
 }
 
 }  // namespace tandemq

@@ -34,6 +34,10 @@ class DeniedSubscriptions {
   std::unordered_map<SessionId, Filters> filters_;
 };
 
+// Returns the identity by which the rules judge a session. `connection` is null while the client is
+// away. The bridges of this broker are exempt from the rules, also while their link is down.
+PrincipalView identity_of(const Session& session, const Connection* connection);
+
 // Whether the rules in force grant the action to the session, by its current login. `connection` is
 // null while the client is away. Then only what its user is denied is not granted, because its
 // roles come with its next login. Rights are checked again at delivery.

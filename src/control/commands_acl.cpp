@@ -1,5 +1,6 @@
 // What the access rules in force say about a client.
 #include "access/access.hpp"
+#include "broker/denied_subscriptions.hpp"
 #include "control/ask.hpp"
 #include "control/commands.hpp"
 #include "topic/name.hpp"
@@ -55,6 +56,8 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
   if (question.takes_connection && connection != nullptr)
     question.roles = connection->login_details().roles;
   PrincipalView client{question.client_id, question.user, question.roles};
+  if (question.takes_connection && session != nullptr)
+    client.operates = identity_of(*session, connection).operates;
   if (connection != nullptr) client.listener = connection->origin->listener_number;
   const auto& listeners = context.policy.config.listeners;
   if (!question.listener.empty()) {
@@ -78,6 +81,8 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
   if (acl == nullptr) {
     json["why"] =
         "There is no auth.acl_file: every client may publish and subscribe to everything.";
+  } else if (client.operates) {
+    json["why"] = "Access rules do not apply to the bridges of this broker or to tandemqctl.";
   } else if (verdict.line == 0) {
     const std::string left_out = acl->rules_left_out(client);
     json["why"] = "No rule allows it." + (left_out.empty() ? "" : " " + left_out);

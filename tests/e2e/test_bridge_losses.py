@@ -3,7 +3,7 @@
 import time
 
 from support.bridged import Edge, retained_of
-from support.bridges import act, await_connected, bridge_of, show, write_bridge
+from support.bridges import READER, act, await_connected, bridge_of, pause, show, write_bridge
 from support.client import Client
 from support.ctl import ctl_of
 from support.ports import free_port
@@ -12,12 +12,29 @@ from support.wire import V5
 
 
 def apply(one, folder, port, *rows, words=(), **more):
-    return ctl_of(one).text("bridge", "apply", str(write_bridge(folder / "b.conf", port, *rows, **more)), *words)
+    file = write_bridge(folder / "b.conf", port, *rows, **more)
+    return ctl_of(one).text("bridge", "apply", str(file), *words)
 
 
-def pause(one):
-    act(one, "pause")
-    wait_until(lambda: bridge_of(one)["state"] == "paused", "the pause")
+def test_access_rules_do_not_apply_to_a_bridge_whose_link_is_down(daemon, tmp_path):
+    """A bridge without a connection was once judged as an anonymous client."""
+    hub, one = daemon(), daemon()
+    with hub.connected(**READER) as reader:
+        reader.subscribe(("hall/#", 1))
+    apply(one, tmp_path, hub.port, "hall/# out 1")
+    await_connected(one)
+    hub.stop()
+    wait_until(lambda: bridge_of(one)["state"] != "connected", "the loss", one.text)
+    with one.connected() as sensor:
+        for n in range(10):
+            sensor.publish("hall/t", str(n), 1)
+    assert bridge_of(one)["queued"] == 10
+    verdict = ctl_of(one).record("acl", "test", "subscribe", "hall/#", "--client=$bridge/west")
+    assert verdict["allowed"] and "do not apply to the bridges" in verdict["why"]
+    hub.start()
+    with hub.connected(**READER) as reader:
+        for n in range(10):
+            reader.take(str(n))
 
 
 def test_a_restored_copy_exchanges_messages_with_the_original(daemon, tmp_path):
