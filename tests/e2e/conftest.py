@@ -17,7 +17,7 @@ from support.ports import free_port
 from support.symptoms import Symptoms
 
 # Modules with further fixtures.
-pytest_plugins = ["support.bridges", "support.mosquitto", "support.net_failover",
+pytest_plugins = ["support.mosquitto", "support.bridges", "support.net_failover",
                   "support.witnessed_pair"]
 
 WORKERS_PER_CORE = 4  # The tests mostly wait.
@@ -70,24 +70,25 @@ def pytest_runtest_makereport():
         report.outcome, report.longrepr = "failed", f"CI allows no skip. {report.longrepr[-1]}"
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="session", autouse=True)
 def scratch():
-    """The temporary directories of this worker: one in memory if there is room, and one on disk."""
+    """Puts the temporary files of this worker on a tmpfs, if there is one with room. Yields a
+    directory on the disk for the tests that need one."""
     has_room = os.access(TMPFS, os.W_OK) and shutil.disk_usage(TMPFS).free >= TMPFS_MIN_BYTES
     can_execute = has_room and not os.statvfs(TMPFS).f_flag & os.ST_NOEXEC
-    with (tempfile.TemporaryDirectory(prefix="tandemq-", dir=TMPFS if can_execute else DISK) as fast,
+    memory = TMPFS if can_execute else DISK
+    with (tempfile.TemporaryDirectory(prefix="tandemq-", dir=memory) as fast,
           tempfile.TemporaryDirectory(prefix="tandemq-", dir=DISK) as disk):
         for directory in (fast, disk):
             os.chmod(directory, 0o711)  # PostgreSQL runs as another user.
-        yield fast, disk
+        tempfile.tempdir = fast
+        yield disk
 
 
 @pytest.fixture(autouse=True)
 def temporary_directory(request, scratch, monkeypatch):
-    """Where the module tempfile puts the files of this test."""
-    fast, disk = scratch
-    on_disk = request.node.get_closest_marker("on_disk") or "machines" in request.fixturenames
-    monkeypatch.setattr(tempfile, "tempdir", disk if on_disk else fast)
+    if request.node.get_closest_marker("on_disk") or "machines" in request.fixturenames:
+        monkeypatch.setattr(tempfile, "tempdir", scratch)
 
 
 @pytest.fixture
@@ -127,7 +128,7 @@ def daemon():
 
 
 @pytest.fixture(scope="session")
-def shared_daemons(scratch):
+def shared_daemons():
     """The daemons behind `broker`, by their number of network threads."""
     started = {}
     yield started

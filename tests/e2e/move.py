@@ -17,11 +17,12 @@ import time
 
 from support import wire
 from support.client import Client
-from support.paths import ROOT
+from support.paths import ROOT, TOOLS, UNPACKED
+from support.ports import is_listening
+from support.wait import TIMEOUT_S, wait_until
 
 PORT = 1883
 DEVICES, MESSAGES = 20, 10
-PATIENCE_S = 60
 SYSTEMCTL = """#!/bin/sh
 # Commands of the page: start, stop and disable --now UNIT, kill --signal=USR1 UNIT.
 for unit; do :; done
@@ -48,15 +49,19 @@ def commands(heading):
 
 def run(command, **options):
     print("#", command, flush=True)
-    subprocess.run(command, shell=True, check=True, timeout=PATIENCE_S, **options)
+    subprocess.run(command, shell=True, check=True, timeout=TIMEOUT_S, **options)
 
 
 def make_machine(tools):
     """A machine with Debian's Mosquitto, its configuration and the files of our package."""
     etc = tempfile.mkdtemp(dir=tools)
     run(f"cp -a /etc/. {etc} && mount --bind {etc} /etc")
-    for folder in ("/run", "/var/lib", "/var/log", "/root"):
+    run(f"mount -t tmpfs tmpfs /run && mkdir /run/repository && mount -R {ROOT} /run/repository")
+    for folder in ("/var/lib", "/var/log", "/root"):
         run(f"mount -t tmpfs tmpfs {folder}")
+    run(f"mkdir -p {ROOT} && mount -R /run/repository {ROOT}")  # It may lie below /root.
+    run(f"rm -rf /etc/mosquitto && cp -r {UNPACKED}/etc/mosquitto /etc")
+    run("id mosquitto || useradd --system --no-log-init mosquitto")
     run("ip link set lo up")
     run("install -d -o mosquitto /var/lib/mosquitto /var/log/mosquitto /run/mosquitto")
     run(f"install -D -m644 {ROOT}/packaging/tandemq.conf /etc/tandemq/tandemq.conf")
@@ -65,30 +70,18 @@ def make_machine(tools):
         f"listener {PORT}\nallow_anonymous true\n")
     pathlib.Path(tools, "systemctl").write_text(SYSTEMCTL)
     os.chmod(f"{tools}/systemctl", 0o755)
-    os.environ["PATH"] = f"{tools}:{ROOT}/build/release:/usr/sbin:/usr/bin:/sbin:/bin"
+    os.environ["PATH"] = f"{tools}:{ROOT}/build/release:{TOOLS}:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 def start_mosquitto():
     process = subprocess.Popen(["mosquitto", "-c", "/etc/mosquitto/mosquitto.conf"])
     pathlib.Path("/run/mosquitto.pid").write_text(str(process.pid))
     threading.Thread(target=process.wait, daemon=True).start()  # No zombie: the stop waits for it.
-    await_that(lambda: connect("first", clean=True).drop() is None)
-
-
-def await_that(condition):
-    end = time.monotonic() + PATIENCE_S
-    while True:
-        try:
-            if condition():
-                return
-        except (OSError, AssertionError):
-            pass
-        assert time.monotonic() < end, "it does not happen"
-        time.sleep(0.02)
+    wait_until(lambda: is_listening(PORT), "Mosquitto to listen")
 
 
 def connect(name, **options):
-    client = Client(PORT, wire.V311, timeout_s=2)
+    client = Client(PORT, wire.V311, login=None)
     client.connect(name, **options)
     return client
 
@@ -115,7 +108,7 @@ class Device(threading.Thread):
         self.number, self.taken = number, []
 
     def run(self):
-        end = time.monotonic() + PATIENCE_S
+        end = time.monotonic() + TIMEOUT_S
         while len(self.taken) < MESSAGES and time.monotonic() < end:
             try:
                 with connect(f"device-{self.number}", clean=False) as client:

@@ -16,7 +16,6 @@ from support.symptoms import PROBLEMS
 from support.wire import V311, V5
 
 BRIDGES = pytest.mark.parametrize("version", VERSIONS)
-SOON = "restart_timeout 1"  # Else it waits for 5 s and more.
 
 
 @BRIDGES
@@ -65,7 +64,7 @@ def test_a_bridge_that_is_refused_is_a_problem(daemon, tmp_path, symptoms):
 def test_a_bridge_survives_restarts_and_failovers(pair, tmp_path, version):
     one = pair()
     one.await_sync()
-    sites = Sites(tmp_path, one, SOON, *VERSIONS[version])
+    sites = Sites(tmp_path, one, *VERSIONS[version])
     try:
         sites.survive(one.kill, sites.restart_edge)
     finally:
@@ -89,7 +88,7 @@ def test_mqttjs(strict):
 
 
 def test_mosquitto_bridge(strict, tmp_path):
-    edge = Edge(tmp_path, strict[1].port, "topic # out 1", SOON)
+    edge = Edge(tmp_path, strict[1].port, "topic # out 1")
     try:
         with Client(edge.port, V311) as local:
             local.connect()
@@ -101,9 +100,9 @@ def test_mosquitto_bridge(strict, tmp_path):
         edge.stop()
 
 
-@pytest.fixture(scope="module", name="paho_c")
-def build_paho_c(tmp_path_factory):
-    program = tmp_path_factory.mktemp("paho") / "paho_c"
+@pytest.fixture(name="paho_c")
+def build_paho_c(tmp_path):
+    program = tmp_path / "paho_c"
     subprocess.run(["g++", "-o", program, SUPPORT / "paho_c.cpp", "-lpaho-mqtt3c"], check=True)
 
     def run(*words):

@@ -9,7 +9,8 @@ from support.wire import V5
 
 
 def await_subscriptions(one, count):
-    wait_until(lambda: bridge_of(one).get("subscriptions") == count, f"{count} subscriptions", one.text)
+    wait_until(lambda: bridge_of(one).get("subscriptions") == count, f"{count} subscriptions",
+               one.text)
 
 
 def test_only_what_is_wanted_comes_also_over_a_failover(pair, edge, tmp_path):

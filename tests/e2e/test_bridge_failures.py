@@ -2,7 +2,8 @@
 
 import subprocess
 
-from support.bridges import READER, act, await_connected, bridge_of, show, write_bridge
+from support.bridges import (READER, act, await_connected, bridge_of, login_lines, pause, show,
+                             write_bridge)
 from support.certificates import Authority
 from support.client import Client
 from support.ctl import Ctl
@@ -44,8 +45,7 @@ def test_a_removed_bridge_leaves_nothing_behind(daemon, edge, tmp_path):
     one = daemon(f"--bridge.file={file}")
     ctl = Ctl(one.folder / "admin.sock")
     await_connected(one)
-    act(one, "pause")
-    wait_until(lambda: bridge_of(one)["state"] == "paused", "the pause")
+    pause(one)
     with one.connected(V5) as client:
         client.publish("a", "1", 1)
     assert "1 messages wait for 'west'" in ctl.refused("bridge", "remove", "west")
@@ -121,7 +121,8 @@ def test_both_pairs_fail_over(pair, tmp_path):
         there.await_sync()
         file = tmp_path / "b.conf"
         file.write_text("\n".join(["[west]", *(f"address = mqtt://127.0.0.1:{node.port}"
-                                               for node in there.nodes), "topic = t out 2"]) + "\n")
+                                               for node in there.nodes), "topic = t out 2",
+                                   *login_lines(tmp_path)]) + "\n")
         here = pair(f"--bridge.file={file}")
         here.await_sync()
         await_connected(here.primary)
@@ -140,7 +141,8 @@ def test_both_pairs_fail_over(pair, tmp_path):
                 one.kill()
             for one in harm:
                 one.launch()
-        wait_until(lambda: bridge_of(here.primary).get("queued") == 0, "the end of the queue", here.text)
+        wait_until(lambda: bridge_of(here.primary).get("queued") == 0, "the end of the queue",
+                   here.text)
         with there.connected(V5, "reader", clean=False,
                              props={"session_expiry": 1000}) as reader:
             for n in range(1, sent + 1):
@@ -189,7 +191,7 @@ def test_a_standby_that_got_everything_anew_has_the_bridge_too(pair, daemon, tmp
     file = write_bridge(tmp_path / "b.conf", there.port, "t out 2")
     one, _ = start_with_long_log(pair, "1G", f"--bridge.file={file}")
     await_connected(one.primary)
-    act(one.primary, "pause")
+    pause(one.primary)
     with one.connected() as client:
         for n in range(1, 201):
             client.publish("t", str(n), 2, n)
@@ -235,7 +237,7 @@ def test_the_doctor_sees_what_a_bridge_will_lack(daemon, tmp_path):
     authority = Authority(tmp_path / "authority")
     own = authority.issue("plant7")
     file = write_bridge(tmp_path / "b.conf", free_port(), "a out 1", scheme="mqtts",
-                 query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
+                        query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
     one = daemon(f"--bridge.file={file}")
     ctl = Ctl(one.folder / "admin.sock")
 

@@ -5,7 +5,6 @@ import subprocess
 
 from support.bridged import Edge
 from support.client import Client
-from support.ctl import Ctl
 from support.paths import CTL
 from support.wait import wait_until
 from support.wire import V5
@@ -21,7 +20,7 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
         (tmp_path / name).mkdir()
     far = Edge(tmp_path / "far", None)
     old = Edge(tmp_path / "old", far.port, "topic up/# out 2 here/ there/", "topic down/# in 2",
-               "remote_username plant7", "remote_password secret", "restart_timeout 1",
+               "remote_username plant7", "remote_password secret",
                "bridge_attempt_unsubscribe false", "start_type automatic")
     client_id = f"{socket.gethostname()}.site"
     wait_until(lambda: f"as {client_id}" in far.text(), "the bridge of the Mosquitto", far.text)
@@ -60,9 +59,8 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
             assert sorted(int(there.take(topic="there/up/x").payload)
                           for _ in range(20)) == list(range(20))
             there.expect_silence()
-        ctl = Ctl(one.folder / "admin.sock")
-        wait_until(lambda: ctl.rows("bridge", "list")[0]["received"] == 20, "what has waited there",
-              one.text)
+        wait_until(lambda: one.ask("bridge list")["received"] == 20, "the messages from there",
+                   one.text)
     finally:
         far.stop()
         old.stop()

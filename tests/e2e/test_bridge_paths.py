@@ -3,6 +3,7 @@
 import collections
 
 from support.bridged import Edge
+from support.bridges import login_lines
 from support.client import Client
 from support.ctl import Ctl
 from support.monitoring import ANY_PORT, metrics, value
@@ -18,7 +19,7 @@ def start(daemon, folder, name, port, *others, rows=("t/# both 2", "state/# both
     lines = []
     for other in others:
         lines += [f"[to{other}]", f"address = mqtt://127.0.0.1:{other}",
-                  *(f"topic = {row}" for row in rows)]
+                  *(f"topic = {row}" for row in rows), *login_lines(folder)]
     file = folder / f"{name}.conf"
     file.write_text("\n".join(lines) + "\n")
     return daemon(f"--bridge.file={file}", f"--listener=mqtt://127.0.0.1:{port}",
@@ -26,17 +27,17 @@ def start(daemon, folder, name, port, *others, rows=("t/# both 2", "state/# both
 
 
 def bridges(one):
-    return [row for row in Ctl(one.folder / "admin.sock").rows("bridge", "list") if "name" in row]
+    return [row for row in one.ask_rows("bridge list") if "name" in row]
 
 
 def await_bridges(sites):
     wait_until(lambda: all(row["state"] == "connected" for one in sites for row in bridges(one)),
-          "the bridges", lambda: "\n".join(one.text() for one in sites))
+               "the bridges", lambda: "\n".join(one.text() for one in sites))
 
 
 def await_empty(sites):
     wait_until(lambda: all(row["queued"] == 0 for one in sites for row in bridges(one)),
-          "the end of what waits", lambda: str([bridges(one) for one in sites]))
+               "the end of what waits", lambda: str([bridges(one) for one in sites]))
 
 
 def check_once(sites):
@@ -110,15 +111,14 @@ def test_a_ring_through_mqtt_3_is_found_and_cut(daemon, tmp_path):
         first = start(daemon, tmp_path, "first", ports[0], ports[1], rows=("t/# out 1",))
         second = start(daemon, tmp_path, "second", ports[1], edge.port, rows=("t/# out 1",))
         await_bridges((first, second))
-        ctl = Ctl(first.folder / "admin.sock")
-        wait_until(lambda: any(row["client"].endswith("site") for row in ctl.rows("clients", "list")),
-              "the bridge of Mosquitto", edge.text)
+        wait_until(lambda: any(row["client"].endswith("site") for row in first.ask_rows("clients list")),
+                   "the bridge of Mosquitto", edge.text)
         with first.connected(V5) as device, Client(edge.port) as there:
             there.connect()
             there.subscribe(("t/#", 1))
             device.publish("t/a", "round", 1)
-            wait_until(lambda: any(row.get("kind") == "ring" for row in ctl.rows("problems")), "the problem",
-                  first.text)
+            wait_until(lambda: any(row.get("kind") == "ring" for row in first.ask_rows("problems")),
+                       "the problem", first.text)
             await_empty((first, second))
             device.publish("t/a", "once more", 1)
             while there.take().payload != b"once more":

@@ -1,6 +1,6 @@
 """The settings of bridges are in the log: `bridge apply`, bridge.file, and the queue of each bridge."""
 
-from support.bridges import READER, act, await_connected, bridge_of, write_bridge
+from support.bridges import READER, act, await_connected, bridge_of, pause, write_bridge
 from support.ctl import ctl_of
 from support.ports import free_port
 from support.wait import wait_until
@@ -74,7 +74,8 @@ def test_a_higher_qos_holds_at_once_while_the_other_site_is_away(daemon, tmp_pat
 
 def test_an_old_file_of_the_standby_brings_nothing_back(pair, daemon, tmp_path):
     there = daemon()
-    one = pair(own=lambda name: (f"--bridge.file={write_bridge(tmp_path / name, there.port, 'old out 1')}",))
+    one = pair(own=lambda name: (
+        f"--bridge.file={write_bridge(tmp_path / name, there.port, 'old out 1')}",))
     one.await_sync()
     write_bridge(tmp_path / "a", there.port, "new out 1")
     assert "+ topic = new out 1" in ctl_of(one.primary).text("config", "reload")
@@ -98,7 +99,8 @@ def test_an_old_file_of_the_standby_brings_nothing_back(pair, daemon, tmp_path):
 
 def test_a_takeover_applies_no_file(pair, tmp_path):
     port = free_port()
-    one = pair(own=lambda name: (f"--bridge.file={write_bridge(tmp_path / name, port, name + ' out 1')}",))
+    one = pair(own=lambda name: (
+        f"--bridge.file={write_bridge(tmp_path / name, port, name + ' out 1')}",))
     one.await_sync()
     one.kill()
     one.launch()
@@ -108,10 +110,9 @@ def test_a_takeover_applies_no_file(pair, tmp_path):
 def test_qos_0_waits_if_asked_within_the_limit_of_the_bridge(daemon, tmp_path):
     there = daemon()
     file = write_bridge(tmp_path / "b.conf", there.port, "a out 0",
-                 more=("queue.qos0 = true", "queue.messages = 10"))
+                        more=("queue.qos0 = true", "queue.messages = 10"))
     one = daemon(f"--bridge.file={file}")
-    act(one, "pause")
-    wait_until(lambda: bridge_of(one)["state"] == "paused", "the pause")
+    pause(one)
     with one.connected(V5) as device:
         for number in range(15):
             device.publish("a", str(number), 0)

@@ -170,7 +170,7 @@ def test_tls_asks_for_the_protocol_of_alpn(daemon, tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as server:
         server.settimeout(30)
         file = write_bridge(tmp_path / "b.conf", server.getsockname()[1], "a out 1", scheme="mqtts",
-                     query=f"?ca={authority.pem}&alpn=x-amzn-mqtt-ca")
+                            query=f"?ca={authority.pem}&alpn=x-amzn-mqtt-ca")
         daemon(f"--bridge.file={file}")
         with context.wrap_socket(server.accept()[0], server_side=True) as link:
             assert link.selected_alpn_protocol() == "x-amzn-mqtt-ca"

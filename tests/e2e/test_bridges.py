@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from support.bridged import Edge, Sites
-from support.bridges import await_connected, bridge_of, write_bridge
+from support.bridges import act, await_connected, bridge_of, pause, write_bridge
 from support.certificates import Authority
 from support.client import Client
 from support.ctl import Ctl
@@ -35,8 +35,8 @@ class OwnSites(Sites):
 
 def test_messages_go_both_ways_with_other_names(daemon, tmp_path):
     edge = Edge(tmp_path, None)
-    file = write_bridge(tmp_path / "b.conf", edge.port, 'line/# out 1 plant/ site7/', 'cmd/# in 1 "" site7/',
-                 "both/# both 1", "q0 out 0")
+    file = write_bridge(tmp_path / "b.conf", edge.port, 'line/# out 1 plant/ site7/',
+                        'cmd/# in 1 "" site7/', "both/# both 1", "q0 out 0")
     one = daemon(f"--bridge.file={file}", ANY_PORT)
     try:
         await_connected(one)
@@ -88,6 +88,7 @@ def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
     write_bridge(file, edge.port, "a out 1")
     assert Ctl(one.folder / "admin.sock").run("config", "reload").returncode == 0
     await_connected(one)
+    wait_until(lambda: bridge_of(one)["queued"] == 0, "the early message to leave", one.text)
     with Client(edge.port, V5) as there:
         there.connect()
         there.subscribe(("a", 1))
@@ -95,18 +96,20 @@ def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
         client.publish("a", "first", 1)
         there.take("first")
         client.drop()
-    assert bridge_of(one)["sent"] == 2
     wait_until(lambda: bridge_of(one)["queued"] == 0, "the acknowledgement", one.text)
+    assert bridge_of(one)["sent"] == 2
     edge.kill()
     wait_until(lambda: bridge_of(one)["state"] != "connected", "the loss", one.text)
     with one.connected(V5) as client:
         for n in range(150):
             client.publish("a", str(n), 1)
     assert bridge_of(one)["queued"] == 100
+    pause(one)  # Until there is a subscriber.
     edge.start()
     with Client(edge.port, V5) as there:
         there.connect()
         there.subscribe(("a", 1))
+        act(one, "resume")
         for n in range(50, 150):
             there.take(str(n))
     edge.stop()
@@ -144,16 +147,16 @@ def test_tls_and_passwords(daemon, tmp_path):
                 f"certfile {server.cert}", f"keyfile {server.key}", "require_certificate true",
                 f"password_file {passwords}")
     file = write_bridge(tmp_path / "b.conf", port, "a out 1", scheme="mqtts",
-                 more=("user = plant7", f"password_file = {secret}"),
-                 query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
+                        more=("user = plant7", f"password_file = {secret}"),
+                        query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
     one = daemon(f"--bridge.file={file}")
     try:
         wait_until(lambda: bridge_of(one)["state"] == "refused", "the refusal", one.text)
         assert "check user, password_file" in bridge_of(one)["why"]
         secret.write_text("right\n")
         write_bridge(file, port, "a out 1", "b out 1", scheme="mqtts",
-              more=("user = plant7", f"password_file = {secret}"),
-              query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
+                     more=("user = plant7", f"password_file = {secret}"),
+                     query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
         assert Ctl(one.folder / "admin.sock").run("config", "reload").returncode == 0
         await_connected(one)
         # Somebody else's certificate.

@@ -3,13 +3,12 @@
 import os
 import pathlib
 import shutil
-import time
 
 import pytest
 
-from support.bridges import act, await_connected, show, write_bridge
-from support.ctl import ctl_of
-from support.daemon import Daemon
+from support.bridges import act, await_connected, pause, show, write_bridge
+from support.capabilities import USER_MOUNTS, require
+from support.daemon import Daemon, stop_and_remove
 from support.pair import Node, meeting, write_secret
 from support.ports import free_port
 from support.rule import NEW, rule
@@ -21,7 +20,6 @@ SETTINGS = ["--store.low_bytes=200M", "--store.floor_bytes=100M", "--store.log_b
             "--limits.max_queued_messages=1000000", "--limits.max_queued_bytes=1G"]
 PAYLOAD = os.urandom(20_000)  # Which no compression makes smaller.
 QUOTA_EXCEEDED = 0x97
-PATIENCE_S = 60
 AWAY = {"client_id": "away", "clean": False, "props": {"session_expiry": 1000}}
 OUTGOING = 1_000
 
@@ -29,6 +27,7 @@ OUTGOING = 1_000
 @pytest.fixture
 def small_disk():
     """A function that starts a daemon whose data.dir is a disk of its own of so many bytes."""
+    require(USER_MOUNTS)
     started = []
 
     def start(size, *options):
@@ -38,15 +37,13 @@ def small_disk():
         return started[-1]
 
     yield start
-    for one in started:
-        one.stop()
-        one.remove()
+    stop_and_remove(started)
 
 
 @rule("a full disk refuses what is new, loses nothing, and serves again when there is room", NEW)
 def test_full_and_back(small_disk, version, symptoms):
-    one = small_disk(420 * MEGABYTE)
-    with one.connected(version, client_id="away", clean=False, props={"session_expiry": 1000}) as away:
+    one = small_disk(260 * MEGABYTE)
+    with one.connected(version, **AWAY) as away:
         away.subscribe(("t", 1))
         away.disconnect()
     with one.connected(version) as sender:
@@ -63,13 +60,11 @@ def test_full_and_back(small_disk, version, symptoms):
         # What needs no room goes on, and what would be new is refused.
         sender.publish("nobody/listens", b"", 1, 1)
         one.client(version).connect("new", QUOTA_EXCEEDED, clean=False, props={"session_expiry": 1000})
-    with one.connected(version, client_id="away", clean=False, props={"session_expiry": 1000}) as away:
+    with one.connected(version, **AWAY) as away:
         assert [int(away.take().payload[:8]) for _ in range(count)] == list(range(count))
-        deadline = time.monotonic() + PATIENCE_S
         with one.connected(version) as sender:
-            while sender.publish("t", b"again", 1, 1).reason == QUOTA_EXCEEDED:
-                assert time.monotonic() < deadline, ctl_of(one).record("store", "info")
-                time.sleep(0.1)
+            wait_until(lambda: sender.publish("t", b"again", 1, 1).reason != QUOTA_EXCEEDED,
+                       "room on the disk", lambda: one.ask("store info"))
         away.take("again")
     one.await_text("has enough space again")
 
@@ -83,7 +78,7 @@ def test_what_comes_over_a_bridge_waits_at_the_other_site(small_disk, daemon, tm
     with one.connected(**AWAY) as away, there.connected(**AWAY) as reader:
         away.subscribe(("in/#", 2))
         reader.subscribe(("out/#", 2))
-    act(one, "pause")
+    pause(one)
     with one.connected() as here, there.connected() as sender:
         for n in range(OUTGOING):
             here.publish("out/a", str(n), 1, 1 + n)

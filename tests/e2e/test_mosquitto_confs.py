@@ -1,15 +1,20 @@
 """Configurations of Mosquitto in the shapes that users have: whoever it refuses is refused here."""
 
 import os
+import pathlib
 import subprocess
+import tempfile
 
 import pytest
 
+from support import profile
 from support.ctl import Ctl
 from support.daemon import Daemon
 from support.mosquitto_conf import DATA, Case, Pki
 from support.paths import DAEMON
 from support.wait import wait_until
+
+pytestmark = pytest.mark.xdist_group("mosquitto-conf")  # They share the certificates.
 
 
 class Moved(Daemon):
@@ -23,17 +28,20 @@ class Moved(Daemon):
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
                 [DAEMON, f"--config={self.conf}", f"--data.dir={self.folder / 'data'}",
-                 f"--admin.socket={self.folder / 'admin.sock'}", "--admin.http=", "--node.id=a"],
+                 f"--admin.socket={self.folder / 'admin.sock'}", "--admin.http=", "--node.id=a",
+                 f"--threads.net={profile.net_threads}"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def await_port(self):
-        wait_until(lambda: self.process.poll() is not None or self.case.listens())
+        wait_until(lambda: self.process.poll() is not None or self.case.listens(),
+                   "the listeners", self.text)
         assert self.process.poll() is None, self.text()
 
 
 @pytest.fixture(scope="module")
-def pki(tmp_path_factory):
-    return Pki(tmp_path_factory.mktemp("pki"))
+def pki():
+    with tempfile.TemporaryDirectory() as folder:
+        yield Pki(pathlib.Path(folder))
 
 
 def expected(case):

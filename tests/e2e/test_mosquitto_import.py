@@ -1,25 +1,21 @@
 """From a real Mosquitto to tandemqd: its clients come back and find everything once."""
 
-import os
 import pathlib
-import shutil
 import subprocess
 import sys
 
 import pytest
 
 from support import wire
+from support.capabilities import NETWORK_NAMESPACES, require
 from support.client import Client
 from support.ctl import Ctl
 from support.mosquitto import move_sessions
 from support.paths import DAEMON
 from support.rule import BOTH, rule
 from support.sessions import keep, resume
-from support.wait import wait_until
 
-PASSWORD_TOOL = shutil.which("mosquitto_passwd") or "/usr/bin/mosquitto_passwd"
 MOVE = str(pathlib.Path(__file__).with_name("move.py"))
-TIMEOUT_S = 20
 
 
 def test_a_store_without_a_broker_takes_every_session(daemon, mosquitto):
@@ -30,8 +26,7 @@ def test_a_store_without_a_broker_takes_every_session(daemon, mosquitto):
     (None, "offline"), ("Without the wills of an orderly stop", "online")])
 def test_the_move_loses_nothing_while_devices_reconnect(heading, state):
     """Each command of docs/MIGRATION.md, with 20 devices that try every 0.2 s."""
-    if os.geteuid() != 0:
-        pytest.skip("namespaces need root: run it as root")
+    require(NETWORK_NAMESPACES)
     done = subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc",
                            sys.executable, MOVE, *([heading] if heading else [])],
                           capture_output=True, text=True, timeout=120)
@@ -86,7 +81,6 @@ def test_clients_go_on(daemon, mosquitto, version):
     old.stop()
     one = daemon()
     ctl = Ctl(one.folder / "admin.sock")
-    wait_until(lambda: ctl.run("status").returncode == 0)
     done = ctl.run("import", "mosquitto", f"--db={old.folder / 'mosquitto.db'}")
     assert done.returncode == 0, done.stderr
     assert b"holds no wills" in done.stderr
@@ -107,7 +101,7 @@ def test_clients_go_on(daemon, mosquitto, version):
 def test_the_translated_configuration_serves_its_users_and_their_rights(daemon, mosquitto,
                                                                         tmp_path):
     passwords, rights = tmp_path / "passwords", tmp_path / "rights"
-    subprocess.run([PASSWORD_TOOL, "-b", "-c", str(passwords), "ann", "secret"], check=True,
+    subprocess.run(["mosquitto_passwd", "-b", "-c", str(passwords), "ann", "secret"], check=True,
                    stderr=subprocess.DEVNULL)
     passwords.chmod(0o600)
     rights.write_text("user ann\ntopic readwrite own/#\n")
@@ -135,11 +129,10 @@ def test_the_translated_configuration_serves_its_users_and_their_rights(daemon, 
 
     one = daemon(f"--config={conf}")
     ctl = Ctl(one.folder / "admin.sock")
-    wait_until(lambda: ctl.run("status").returncode == 0)
     done = ctl.run("import", "mosquitto", f"--conf={old.conf}")
     assert done.returncode == 0, done.stderr
     with Client(one.port, wire.V311) as stranger:
-        stranger.connect("stranger", reason=5)
+        stranger.connect("stranger", reason=5, login=None)
     with Client(one.port, wire.V311) as ann:
         assert ann.connect("ann-1", clean=False, **login).session_present
         ann.take("x", topic="own/t", qos=1)

@@ -2,6 +2,7 @@
 
 import collections
 import os
+import random
 import subprocess
 import threading
 
@@ -9,14 +10,17 @@ import pytest
 
 from support import wire
 from support.client import Client
-from support.ctl import Ctl
+from support.ports import is_listening
 from support.postgres import SINK, Postgres, Sink
+from support.scale import scaled
 from support.wait import wait_until
 
-MESSAGES = 50_000
+pytestmark = pytest.mark.xdist_group("sink")  # They share one server.
+
+MESSAGES = scaled(10_000, 50_000)
 TOPICS = 10
 WINDOW = 100
-KILLS = 12
+KILLS = scaled(6, 12)
 
 
 @pytest.fixture(scope="module")
@@ -49,7 +53,7 @@ def sink(postgres, tmp_path):
 
 
 def subscribed(broker):
-    rows = Ctl(broker.folder / "admin.sock").rows("subscriptions", "list")
+    rows = broker.ask_rows("subscriptions list")
     return any(row.get("client") == "$sink/postgresql" for row in rows)
 
 
@@ -74,6 +78,7 @@ class Publisher(threading.Thread):
             self.failure = failure
 
     def talk(self):
+        wait_until(lambda: is_listening(self.pair.port), "a primary")
         with Client(self.pair.port) as client:
             client.connect(f"publisher-{self.qos}", clean=False, props={"session_expiry": 3600})
             for packet_id in self.released:
@@ -108,6 +113,7 @@ class Publisher(threading.Thread):
             client.send(wire.ack(wire.PUBREL, packet.packet_id))
 
 
+@pytest.mark.scaled
 def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_path):
     one = pair()
     one.await_sync()
@@ -122,7 +128,8 @@ def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_pat
         return sum(len(each.acknowledged) for each in publishers)
 
     for number in range(KILLS):
-        wait_until(lambda: done() >= MESSAGES * (number + 1) // (KILLS + 1), "messages", one.text)  # pylint: disable=cell-var-from-loop
+        wait_until(lambda n=number: done() >= MESSAGES * (n + 1) // (KILLS + 1), "messages",
+                   one.text)
         if number % 3 == 0:
             serving = sinks[one.primary]
             serving.kill()
@@ -138,9 +145,9 @@ def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_pat
     for publisher in publishers:
         publisher.join()
     wait_until(lambda: postgres.count() >= MESSAGES, "all rows",
-          lambda: f"{postgres.count()} rows\n{sinks[one.primary].text()}")
-    wait_until(lambda: not any(row.get("messages") for row in
-                          Ctl(one.primary.folder / "admin.sock").rows("queue", "list")), "the end")
+               lambda: f"{postgres.count()} rows\n{sinks[one.primary].text()}")
+    wait_until(lambda: not any(row.get("messages") for row in one.primary.ask_rows("queue list")),
+               "empty queues")
 
     for publisher in publishers:
         seen = collections.Counter()
@@ -195,7 +202,7 @@ def test_a_topic_that_no_index_takes_is_left_out_and_named(daemon, postgres, sin
     with one.connected() as client:
         client.publish("a", b"1", 1)
         # Random letters, for others are compressed.
-        client.publish("".join(str(hash((n, "x")) % 10**9) for n in range(1_000)), b"1", 1)
+        client.publish(random.Random(1).randbytes(4_500).hex(), b"1", 1)
         client.publish("b", b"1", 1)
     wait_until(lambda: postgres.count("topic IN ('a', 'b')") == 2, "the rows", program.text)
     program.await_text("is not written, because the database refuses it: index row")
@@ -276,7 +283,7 @@ def test_topics_that_are_no_longer_wanted_are_unsubscribed(daemon, postgres, sin
     program.start()
 
     def filters():
-        rows = Ctl(one.folder / "admin.sock").rows("subscriptions", "list")
+        rows = one.ask_rows("subscriptions list")
         return {row["filter"] for row in rows if row.get("client") == "$sink/postgresql"}
 
     wait_until(lambda: filters() == {"b/#", "c"}, "the new subscriptions", program.text)

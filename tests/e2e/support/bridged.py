@@ -2,21 +2,17 @@
 count what arrives."""
 
 import collections
-import getpass
 import socket
-import subprocess
 import threading
 
 import paho.mqtt.client as paho
 
-from support.client import Client, unique
-from support.paths import TOOLS
+from support.client import TIMEOUT_S, Client, unique
+from support.mosquitto import Mosquitto
 from support.peer_proxy import Direction, Link
-from support.ports import free_port
+from support.profile import PASSWORD, USER
 from support.wait import wait_until
 
-MOSQUITTO = str(TOOLS / "mosquitto")
-PATIENCE_S = 31  # A bridge waits for up to 30 s before it tries again.
 VERSIONS = {"mqttv311": (), "mqttv50": ("bridge_protocol_version mqttv50",)}
 STATE = "$SYS/broker/connection/+/state"
 
@@ -56,48 +52,16 @@ class Address:
             link.cut()
 
 
-class Edge:
-    """Debian's Mosquitto with one bridge; `lines` follow its address. Without `hub_port` it has none,
-    and `lines` are of the broker."""
+class Edge(Mosquitto):
+    """An open Mosquitto with one bridge, which logs in as the strict profile requires; `lines`
+    follow its address. Without `hub_port` it has no bridge, and `lines` are broker settings."""
 
     def __init__(self, folder, hub_port, *lines):
-        self.port, self.log = free_port(), folder / "mosquitto.log"
-        self.conf = folder / "mosquitto.conf"
-        self.conf.write_text("\n".join([
-            f"listener {self.port} 127.0.0.1", "allow_anonymous true", "persistence true",
-            f"persistence_location {folder}/", f"user {getpass.getuser()}",
-            *(("connection site", f"address 127.0.0.1:{hub_port}") if hub_port else ()),
-            *lines]) + "\n")
-        self.start()
-
-    def start(self):
-        with self.log.open("ab") as log:
-            self.process = subprocess.Popen([MOSQUITTO, "-v", "-c", str(self.conf)], stdout=log,
-                                            stderr=log)
-        wait_until(self._listens, "mosquitto to listen", self.text)
-
-    def _listens(self):
-        try:
-            Client(self.port).drop()
-            return True
-        except OSError:
-            return False
-
-    def stop(self):
-        if self.process.poll() is None:
-            self.process.terminate()
-            self.process.wait(PATIENCE_S)
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
-
-    def restart(self):
-        self.stop()
-        self.start()
-
-    def text(self):
-        return self.log.read_text(errors="replace")[-4000:]
+        bridge = ("connection site", f"address 127.0.0.1:{hub_port}",
+                  "restart_timeout 1") if hub_port else ()  # The default is 5 s and more.
+        if hub_port and not any(line.startswith("remote_username") for line in lines):
+            bridge += (f"remote_username {USER}", f"remote_password {PASSWORD}")
+        super().__init__(folder, "allow_anonymous true", *bridge, *lines)
 
 
 class End:
@@ -118,6 +82,7 @@ class End:
     def _client(self, port, filters):
         ready = threading.Event()
         client = paho.Client(unique(self.name), clean_session=False)
+        client.username_pw_set(USER, PASSWORD)
         client.reconnect_delay_set(1, 1)
         # Mosquitto 2.0.11 loses QoS 1 messages of a client with more than 20 others in flight.
         client.max_inflight_messages_set(10)
@@ -135,7 +100,7 @@ class End:
         client.on_message = self._take
         client.connect("127.0.0.1", port)
         client.loop_start()
-        assert ready.wait(PATIENCE_S)
+        assert ready.wait(TIMEOUT_S)
         return client
 
     def _take(self, _client, _user, message):
@@ -159,7 +124,7 @@ class End:
     def settle(self):
         """Its broker has acknowledged everything."""
         wait_until(lambda: self._unacknowledged == 0, f"acknowledgements of the {self.name}",
-              lambda: f"{self._unacknowledged} are missing")
+                   lambda: f"{self._unacknowledged} are missing")
 
     def close(self):
         for client in (self.watcher, self.publisher):
@@ -195,6 +160,7 @@ class Sites:
         self.watch = paho.Client(unique("watch"), clean_session=False)
         self.watch.on_message = lambda _c, _u, message: self.states.append(message.payload)
         self.watch.on_connect = lambda client, *_: client.subscribe(STATE, 1)
+        self.watch.username_pw_set(USER, PASSWORD)
         self.watch.reconnect_delay_set(1, 1)
         self.watch.connect("127.0.0.1", self.address.port)
         self.watch.loop_start()
@@ -246,11 +212,11 @@ class Sites:
             end.settle()
         for end, other in ((self.edge_end, self.hub_end), (self.hub_end, self.edge_end)):
             wait_until(lambda e=end, o=other: all(o.seen[one] for one in e.sent),
-                  f"what the {end.name} has published",
-                  lambda e=end, o=other: sorted(one for one in e.sent if not o.seen[one]))
+                       f"what the {end.name} has published",
+                       lambda e=end, o=other: sorted(one for one in e.sent if not o.seen[one]))
         wait_until(lambda: self.edge_end.retained == self.hub_end.retained, "equal retained messages",
-              lambda: f"edge only: {self.edge_end.retained.items() - self.hub_end.retained.items()}"
-                      f"\nhub only: {self.hub_end.retained.items() - self.edge_end.retained.items()}")
+                   lambda: f"edge only: {self.edge_end.retained.items() - self.hub_end.retained.items()}"
+                           f"\nhub only: {self.hub_end.retained.items() - self.edge_end.retained.items()}")
         assert retained_of(self.edge.port) == retained_of(self.address.port)
         for end, other in ((self.edge_end, self.hub_end), (self.hub_end, self.edge_end)):
             # After each failure its publisher sends again what it had in flight, ten at most. An echo

@@ -3,8 +3,9 @@
 import pytest
 
 from support.bridged import Address, Edge
-from support.ctl import Ctl
+from support.ctl import ctl_of
 from support.ports import free_port
+from support.profile import PASSWORD, USER
 from support.wait import wait_until
 from support.wire import V5
 
@@ -12,9 +13,19 @@ READER = {"client_id": "reader", "clean": False, "props": {"session_expiry": 100
 RIGHTS = "topic read #\ntopic write ok/#\n"
 
 
+def login_lines(folder):
+    """The settings with which a bridge logs in at a site that has the strict profile."""
+    password = folder / "plant.password"
+    if not password.exists():  # A running bridge may be reading it.
+        password.write_text(f"{PASSWORD}\n")
+    return [f"user = {USER}", f"password_file = {password}"]
+
+
 def write_bridge(path, port, *rows, more=(), scheme="mqtt", query=""):
+    """Writes a file with the bridge "west". `rows` are its topic lines, `more` further settings."""
+    login = [] if any(line.startswith("user") for line in more) else login_lines(path.parent)
     path.write_text("\n".join(["[west]", f"address = {scheme}://127.0.0.1:{port}{query}", *more,
-                               *(f"topic = {row}" for row in rows)]) + "\n")
+                               *(f"topic = {row}" for row in rows), *login]) + "\n")
     return path
 
 
@@ -28,11 +39,16 @@ def await_connected(one):
 
 
 def show(one):
-    return Ctl(one.folder / "admin.sock").record("bridge", "show", "west")
+    return one.ask("bridge show", name="west")
 
 
 def act(one, *words):
-    return Ctl(one.folder / "admin.sock").record("bridge", *words, "west")
+    return ctl_of(one).record("bridge", *words, "west")
+
+
+def pause(one):
+    act(one, "pause")
+    wait_until(lambda: bridge_of(one)["state"] == "paused", "the pause", one.text)
 
 
 @pytest.fixture(name="edge")
@@ -62,5 +78,6 @@ def expect_ten(strict, client_count=1):
     hub, address, watcher = strict
     for n in range(10):
         watcher.take(str(n))
+    wait_until(lambda: address.links, "the link to be listed")
     assert len(address.links) == client_count, "it has connected again"
     wait_until(lambda: "The message was acknowledged and dropped" in hub.text(), "a line in the log")

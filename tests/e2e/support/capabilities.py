@@ -10,6 +10,8 @@ import pytest
 NETWORK_NAMESPACES = ("network namespaces", "ip netns add tandemq-probe-$$ && "
                       "ip netns delete tandemq-probe-$$")
 MOUNTS = ("mount namespaces", "unshare --mount mount -t tmpfs tmpfs /tmp")
+USER_MOUNTS = ("user and mount namespaces",
+               "unshare --map-root-user --mount mount -t tmpfs tmpfs /tmp")
 
 
 @functools.cache

@@ -2,36 +2,33 @@
 
 import getpass
 import subprocess
-import time
 
 import pytest
 
 from support import wire
-from support.bridged import MOSQUITTO
 from support.client import TIMEOUT_S, Client
-from support.paths import CTL
-from support.ports import free_port
+from support.paths import CTL, TOOLS
+from support.ports import free_port, is_listening
 from support.sessions import keep, resume
+from support.wait import wait_until
 
 
 class Mosquitto:
+    """Listens on a free port and persists into `folder`. `lines` are further settings."""
+
     def __init__(self, folder, *lines):
         self.folder, self.port = folder, free_port()
-        self.conf = folder / "mosquitto.conf"
+        self.conf, self.log = folder / "mosquitto.conf", folder / "mosquitto.log"
         self.conf.write_text("\n".join([
             f"listener {self.port} 127.0.0.1", "persistence true",
-            f"persistence_location {folder}/",
-            f"user {getpass.getuser()}", *lines]) + "\n")
-        self.process = subprocess.Popen([MOSQUITTO, "-c", str(self.conf)],
-                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        deadline = time.monotonic() + TIMEOUT_S
-        while True:
-            try:
-                Client(self.port).drop()
-                return
-            except OSError:
-                assert time.monotonic() < deadline, "mosquitto does not listen"
-                time.sleep(0.02)
+            f"persistence_location {folder}/", f"user {getpass.getuser()}", *lines]) + "\n")
+        self.start()
+
+    def start(self):
+        with self.log.open("ab") as log:
+            self.process = subprocess.Popen([TOOLS / "mosquitto", "-v", "-c", self.conf],
+                                            stdout=log, stderr=log)
+        wait_until(lambda: is_listening(self.port), "Mosquitto to listen", self.text)
 
     def connected(self, version, name=None, **options):
         client = Client(self.port, version)
@@ -39,9 +36,21 @@ class Mosquitto:
         return client
 
     def stop(self):
-        """It writes its mosquitto.db."""
-        self.process.terminate()
-        assert self.process.wait(TIMEOUT_S) == 0
+        """Mosquitto then writes its mosquitto.db."""
+        if self.process.poll() is None:
+            self.process.terminate()
+            assert self.process.wait(TIMEOUT_S) == 0, self.text()
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def restart(self):
+        self.stop()
+        self.start()
+
+    def text(self):
+        return self.log.read_text(errors="replace")[-4000:]
 
 
 @pytest.fixture
@@ -54,9 +63,7 @@ def mosquitto(tmp_path):
 
     yield start
     for one in started:
-        if one.process.poll() is None:
-            one.process.kill()
-            one.process.wait()
+        one.kill()
 
 
 def move_sessions(daemon, mosquitto, sessions, messages=4):

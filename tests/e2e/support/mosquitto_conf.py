@@ -21,14 +21,14 @@ import subprocess
 from support import wire
 from support.certificates import Authority, openssl
 from support.client import TIMEOUT_S, Client
-from support.paths import ROOT
-from support.ports import free_port
+from support.paths import LIBRARIES, ROOT, TOOLS, UNPACKED
+from support.ports import free_port, is_listening
 from support.tls_client import context
 from support.wait import wait_until
 
 DATA = ROOT / "tests/data/mosquitto-conf"
-MOSQUITTO = shutil.which("mosquitto") or "/usr/sbin/mosquitto"
-PLUGINS = "/usr/lib/x86_64-linux-gnu"
+MOSQUITTO = TOOLS / "mosquitto"
+PLUGINS = UNPACKED / LIBRARIES
 VERSIONS = {"3.1.1": wire.V311, "5": wire.V5}
 ITERATIONS = 101
 
@@ -128,7 +128,8 @@ class Case:
         if client is None:
             return None, actions
         try:  # A certificate is refused after the handshake of TLS 1.3.
-            client.send(wire.connect(options.get("id", "probe"), version=client.version, **login))
+            client.send(wire.connect(options.get("id", "probe"), client.version, login=None,
+                                     **login))
             answer = client.receive()
         except (OSError, ssl.SSLError):
             answer = None
@@ -199,9 +200,10 @@ class Case:
         if kind == "publish":
             return client.publish(topic, b"probe", 1).reason < 0x80
         client.send(wire.subscribe([(topic, 0)], 7, None, client.version))
-        client.send(wire.pingreq())
         received = False
         while (packet := client.receive()).type != wire.PINGRESP:
+            if packet.type == wire.SUBACK:  # An earlier PINGRESP could overtake the message.
+                client.send(wire.pingreq())
             received = received or packet.type == wire.PUBLISH
         return received
 
@@ -214,7 +216,7 @@ class Case:
         with (self.folder / "mosquitto.err").open("wb") as log:
             process = subprocess.Popen([program, "-c", str(own)], stdout=log, stderr=log)
         try:
-            wait_until(lambda: process.poll() is not None or self.listens())
+            wait_until(lambda: process.poll() is not None or self.listens(), "Mosquitto to listen")
             assert process.poll() is None, (self.folder / "mosquitto.err").read_text()
             return self.answers()
         finally:
@@ -224,9 +226,4 @@ class Case:
     def listens(self):
         """All ports that the configuration names."""
         text = "".join(path.read_text() for path in self.folder.rglob("*.conf"))
-        with contextlib.suppress(OSError):
-            for port in self.ports.values():
-                if str(port) in text:
-                    socket.create_connection(("127.0.0.1", port), timeout=TIMEOUT_S).close()
-            return True
-        return False
+        return all(is_listening(port) for port in self.ports.values() if str(port) in text)

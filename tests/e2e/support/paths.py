@@ -2,12 +2,15 @@
 
 import os
 import pathlib
+import sysconfig
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 SUPPORT = ROOT / "tests/e2e/support"
 DAEMON = os.environ.get("TANDEMQD", str(ROOT / "build/release/tandemqd"))
 CTL = os.environ.get("TANDEMQCTL", str(ROOT / "build/release/tandemqctl"))
 BENCH = ROOT / "build/release/tandemq_bench"
+UNPACKED = ROOT / "build/tools/root"  # The files of the packages behind TOOLS.
+LIBRARIES = f"usr/lib/{sysconfig.get_config_var('MULTIARCH')}"  # Below UNPACKED.
 TOOLS = ROOT / "build/tools/bin"  # The servers that `make dev-deps` has unpacked.
 
 os.environ["PATH"] = os.pathsep.join([str(TOOLS), os.environ["PATH"], "/usr/sbin", "/sbin"])

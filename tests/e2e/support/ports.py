@@ -11,8 +11,8 @@ FIRST = 10000
 
 def _ours():
     """The ports of this pytest-xdist worker. They lie below the kernel's ephemeral ports: while a
-    daemon is down, a client that tries to reach it could otherwise get that very port and connect to
-    itself. The cycle begins at a random port, because another run may use the same range."""
+    daemon is down, a client that tries to reach it could otherwise get that very port and connect
+    to itself. The cycle begins at a random port, because another run may use the same range."""
     limits = pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()
     worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
     workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))

@@ -7,33 +7,39 @@ import signal
 import subprocess
 import tempfile
 
-from support.paths import DAEMON
+from support import profile
+from support.capabilities import MOUNTS, require
+from support.paths import DAEMON, LIBRARIES, UNPACKED
 from support.ports import free_port
-from support.wait import wait_until
+from support.wait import TIMEOUT_S, wait_until
 
-PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"),
-               key=lambda folder: int(folder.parent.name))
 SINK = str(pathlib.Path(DAEMON).with_name("tandemq-sink-postgresql"))
-PATIENCE_S = 60
 PASSWORD = "right"
 
 
-def children_of(pid):
-    found = []
-    for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
-        try:
-            fields = stat.read_text().rpartition(")")[2].split()
-        except (FileNotFoundError, ProcessLookupError):
-            continue  # It has ended.
-        if int(fields[1]) == pid:
-            found.append(int(stat.parent.name))
-    return found
+def _stat(pid):
+    """The fields of /proc/PID/stat from the state on, or None if there is no such process."""
+    try:
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    except (FileNotFoundError, ProcessLookupError):
+        return None
 
 
-# A disk in memory, which only the server sees; it goes with the server. Needs root.
-SMALL_DISK = """
-mount -t tmpfs -o size="$1",uid="$(id -u postgres)" tmpfs "$2" && shift 2
-exec setpriv --reuid=postgres --regid=postgres --clear-groups "$@"
+def _children_of(parent):
+    pids = [int(name) for name in os.listdir("/proc") if name.isdigit()]
+    return [pid for pid in pids if (fields := _stat(pid)) and int(fields[1]) == parent]
+
+
+def _has_ended(pid):
+    """A container may have no init process that reaps orphans."""
+    return (_stat(pid) or "Z")[0] == "Z"
+
+
+NOBODY = 65534
+# A disk in memory, which only the server sees; it goes with the server.
+SMALL_DISK = f"""
+mount -t tmpfs -o size="$1",uid={NOBODY} tmpfs "$2" && shift 2
+exec setpriv --reuid={NOBODY} --regid={NOBODY} --clear-groups "$@"
 """
 
 
@@ -43,19 +49,23 @@ class Postgres:
 
     def __init__(self, small=None):
         self.small = small
-        # The server refuses to run as root.
-        self.user = {"user": "postgres", "group": "postgres"} if os.getuid() == 0 else {}
+        if small:
+            require(MOUNTS)
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-pg-"))
         self.folder.chmod(0o755)
         self.data, self.log, self.port = self.folder / "data", self.folder / "log", free_port()
         self.data.mkdir(0o700)
         self.small_disk = self.folder / "small"
         self.small_disk.mkdir()
-        if self.user:
-            shutil.chown(self.data, **self.user)
-        subprocess.run([PROGRAMS / "initdb", "-D", self.data, "-U", "boss", "-A", "trust",
+        root, self.user = UNPACKED, {}
+        if os.getuid() == 0:  # The server refuses to run as root.
+            root, self.user = self._copy_programs(), {"user": NOBODY, "group": NOBODY}
+            os.chown(self.data, NOBODY, NOBODY)
+        [self.programs] = root.glob("usr/lib/postgresql/*/bin")
+        self.environment = {"PATH": os.environ["PATH"], "LD_LIBRARY_PATH": str(root / LIBRARIES)}
+        subprocess.run([self.programs / "initdb", "-D", self.data, "-U", "boss", "-A", "trust",
                         "--no-sync", "-E", "UTF8", "--locale=C"], check=True, cwd="/",
-                       stdout=subprocess.DEVNULL, **self.user)
+                       stdout=subprocess.DEVNULL, env=self.environment, **self.user)
         rules = self.data / "pg_hba.conf"
         rules.write_text("host all boss 127.0.0.1/32 trust\n"
                          "host all all 127.0.0.1/32 scram-sha-256\n")
@@ -63,33 +73,44 @@ class Postgres:
         self.sql(f"CREATE ROLE sink LOGIN PASSWORD '{PASSWORD}'", "postgres")
         self.sql("CREATE DATABASE plant OWNER sink", "postgres")
 
+    def _copy_programs(self):
+        """Another user may be unable to enter the repository, for example below /root."""
+        root = self.folder / "root"
+        for part in ("usr/lib/postgresql", "usr/share/postgresql", LIBRARIES):
+            shutil.copytree(UNPACKED / part, root / part, symlinks=True,
+                            ignore=shutil.ignore_patterns("bitcode", "libLLVM*", "man"))
+        return root
+
     def start(self):
-        command = [PROGRAMS / "postgres", "-D", self.data, "-p", str(self.port), "-h", "127.0.0.1",
-                   "-k", ""]
+        command = [self.programs / "postgres", "-D", self.data, "-p", str(self.port),
+                   "-h", "127.0.0.1", "-k", "", "--jit=off", "--dynamic_shared_memory_type=mmap"]
         user = self.user
         if self.small:
             command = ["unshare", "--mount", "sh", "-euc", SMALL_DISK, "sh", self.small,
                        self.small_disk, *command]
             user = {}
         with self.log.open("ab") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, cwd="/", **user)
-        wait_until(lambda: self.try_sql("SELECT 1", "postgres").returncode == 0, "PostgreSQL", self.text)
+            self.process = subprocess.Popen(command, stdout=log, stderr=log, cwd="/",
+                                            env=self.environment, **user)
+        wait_until(lambda: self.try_sql("SELECT 1", "postgres").returncode == 0, "PostgreSQL",
+                   self.text)
 
     def kill(self):
         """With all its processes: a new server does not start beside old ones."""
-        backends = children_of(self.process.pid)
+        self.process.send_signal(signal.SIGSTOP)  # It forks no more.
+        backends = _children_of(self.process.pid)
         for pid in (self.process.pid, *backends):
             try:
                 os.kill(pid, signal.SIGKILL)
             except ProcessLookupError:
                 pass  # It has ended by itself.
         self.process.wait()
-        wait_until(lambda: not any(os.path.exists(f"/proc/{pid}") for pid in backends), "its end")
+        wait_until(lambda: all(map(_has_ended, backends)), "the end of the backends")
 
     def try_sql(self, text, database="plant"):
         return subprocess.run(["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p",
                                str(self.port), "-U", "boss", database, "-c", text],
-                              capture_output=True, text=True, timeout=PATIENCE_S)
+                              capture_output=True, text=True, timeout=TIMEOUT_S)
 
     def sql(self, text, database="plant"):
         """The rows, as lists of texts."""
@@ -106,8 +127,8 @@ class Postgres:
         return self.log.read_text(errors="replace")[-4000:]
 
     def remove(self):
-        if self.process.poll() is None:
-            self.kill()
+        self.process.send_signal(signal.SIGQUIT)  # SIGKILL would leave its shared memory behind.
+        self.process.wait(TIMEOUT_S)
         shutil.rmtree(self.folder)
 
 
@@ -119,6 +140,10 @@ class Sink:
         folder.mkdir(exist_ok=True)
         self.log, self.password_file = folder / "sink.log", folder / "password"
         self.password_file.write_text(password + "\n")
+        if not any(line.startswith("broker.user") for line in lines):
+            (folder / "broker.password").write_text(f"{profile.PASSWORD}\n")
+            lines += (f"broker.user = {profile.USER}",
+                      f"broker.password_file = {folder / 'broker.password'}")
         self.conf = folder / "sink.conf"
         self.conf.write_text("\n".join([
             f"broker = mqtt://127.0.0.1:{broker_port}",
@@ -138,7 +163,7 @@ class Sink:
     def stop(self):
         assert self.process.poll() is None, self.text()
         self.process.terminate()
-        assert self.process.wait(PATIENCE_S) == 0, self.text()
+        assert self.process.wait(TIMEOUT_S) == 0, self.text()
 
     def says(self, text):
         return text in self.text()

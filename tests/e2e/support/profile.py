@@ -18,6 +18,7 @@ RULES = f"""user {USER}
 topic readwrite #
 topic read $SYS/#
 topic deny restricted/#
+pattern write $SYS/broker/connection/%c/state
 """
 OPEN = "--auth.anonymous=true"  # No logins and no access rules.
 ACCESS_SETTINGS = ("auth.anonymous", "auth.password_file", "auth.acl_file", "auth.jwt_keys",
