@@ -34,7 +34,7 @@ def span_of_frame(data, at):
 
 
 class Peer(asyncio.Protocol):
-    """A connection that comes back. `load` holds what all clients share (see test_crash.py)."""
+    """A connection that comes back. `load` holds what all clients share (see crash_load.py)."""
 
     clean = False
 
@@ -358,7 +358,8 @@ class Wanderer(Subscriber):
         dice = self.load.dice
         while True:
             await asyncio.sleep(dice.uniform(1, 4))
-            if not self.load.resting:
+            # An abandoned CONNECT could reach the broker after the next one and take it over.
+            if self.online and not self.load.resting:
                 self.leave(politely=dice.random() < 0.5)
 
     async def pause(self):

@@ -5,10 +5,9 @@ tells the seed and the number of the kill before it.
 """
 
 import asyncio
-import os
 import random
 
-from support import wire
+from support import scale, wire
 from support.client import Client
 from support.crash_clients import Churner, Publisher, RetainedWatcher, Subscriber, Wanderer
 from support.crash_ledger import Ledger, now
@@ -34,13 +33,12 @@ SUBSCRIBERS = (
     (Churner, 2, ("q2/0/+", "q1/1/+", "q2/2/+", "q2/4/+"), 0.03),
     (Churner, 1, ("q1/3/+", "q1/5/+", "q2/6/+", "q1/7/+"), 0.03),
 )
-BUSY = 10  # Messages in flight that make a moment worth waiting for,
-BUSY_S = 0.2  # and how long.
+BURST = 2  # Additional messages of each publisher in a busy moment.
 RATE = 1000  # Messages a second.
 
 
 class Load:
-    def __init__(self, daemon, seed, rate, connect_s=0.5):
+    def __init__(self, daemon, seed, rate, connect_s=10):
         """A client gives up a SYN that is not answered within `connect_s`."""
         self.daemon, self.seed = daemon, seed
         self.connect_s = connect_s
@@ -145,6 +143,16 @@ class Load:
             await asyncio.sleep(POLL_S)
         self.check()
 
+    async def traffic(self, count):
+        """Waits until `count` more messages are acknowledged."""
+        wanted = self.ledger.acknowledged + count
+        await self.until(lambda: self.ledger.acknowledged >= wanted, f"{count} more messages")
+
+    async def serving(self):
+        """Waits until clients are back and messages flow, so that a kill meets them."""
+        await self.traffic(RATE // 10)
+        await self.until(lambda: all(one.online for one in self.publishers), "all publishers")
+
     def start(self, peers):
         for peer in peers:
             task = asyncio.ensure_future(peer.live())
@@ -240,15 +248,17 @@ class Load:
 
 
 async def busy_moment(load):
-    until = now() + BUSY_S * 1e9
-    while load.in_flight() < BUSY and now() < until:
-        await asyncio.sleep(0)
+    """Returns after a few milliseconds, when each connected publisher has messages in flight."""
+    await asyncio.sleep(load.dice.random() * POLL_S)
+    for publisher in load.publishers:
+        if publisher.online:
+            publisher.owed += BURST
+            publisher.pump()
 
 
 def run_load(one, harm, rate=RATE):
-    seed = int(os.environ.get("TANDEMQ_SEED", random.randrange(1 << 32)))
-    print(f"\nTANDEMQ_SEED={seed}")
-    load = Load(one, seed, rate)
+    """Runs the coroutine function `harm` under load, then checks that nothing was lost."""
+    load = Load(one, scale.seed(), rate)
 
     async def course():
         await load.begin()

@@ -20,10 +20,10 @@ class Flow:
         self.rate, self.retain = rate, retain  # `rate` is messages a second.
         self.name = unique("flow")
         self.sent = self.acknowledged = 0
-        self.longest_s = 0.0  # From sending a message to its acknowledgement, if it was sent once.
         self.failure = None
-        self._flight = deque()  # (number, when it was sent first, whether again)
+        self._flight = deque()  # The numbers of the messages that are not acknowledged yet.
         self._over = threading.Event()
+        self._is_abandoned = False  # The test has failed, so the broker may never come back.
         self._thread = threading.Thread(target=self._run, daemon=True)
 
     def __enter__(self):
@@ -31,6 +31,7 @@ class Flow:
         return self
 
     def __exit__(self, kind, *_):
+        self._is_abandoned = kind is not None
         self._over.set()
         self._thread.join(timeout=60 if kind is None else 1)
         if kind is None:
@@ -43,7 +44,7 @@ class Flow:
 
     def _run(self):
         began = time.monotonic()
-        while not (self._over.is_set() and not self._flight):
+        while not self._is_abandoned and (self._flight or not self._over.is_set()):
             try:
                 with Client(self.one.port) as client:
                     client.connect(self.name, clean=False, props={"session_expiry": 3600})
@@ -60,8 +61,7 @@ class Flow:
                     return
 
     def _again(self, client):
-        self._flight = deque((number, at, True) for number, at, _ in self._flight)
-        for number, _, _ in self._flight:
+        for number in self._flight:
             self._send(client, number, dup=True)
 
     def _publish(self, client, began):
@@ -70,7 +70,7 @@ class Flow:
                 if self.rate and self.sent >= (time.monotonic() - began) * self.rate:
                     break
                 self.sent += 1
-                self._flight.append((self.sent, time.monotonic(), False))
+                self._flight.append(self.sent)
                 self._send(client, self.sent, dup=False)
             if self._flight:
                 self._take(client)
@@ -84,12 +84,10 @@ class Flow:
                                  self.retain, dup))
 
     def _take(self, client):
-        number, at, again = self._flight[0]
+        number = self._flight[0]
         client.expect(wire.PUBACK, packet_id=number % 65535 + 1)
         self._flight.popleft()
         self.acknowledged = number
-        if not again:
-            self.longest_s = max(self.longest_s, time.monotonic() - at)
 
 
 class Queue:
