@@ -16,14 +16,26 @@ from support.wait import wait_until
 
 PATIENCE_S = 30
 MODES = ("async", "received", "written", "flushed")
+# For tests that wait for a timeout. A stall of two seconds does not reach either of them.
+SHORT_TIMEOUTS = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=6000")
 
 
-def patient(options):
-    """Time-outs for a machine that may stand still for a second, unless `options` have their own."""
+def _unless_given(options, heartbeat_ms, replication_ms):
     names = ("--heartbeat.timeout_ms=", "--replication.timeout_ms=")
     if any(option.startswith(names) for option in options):
         return []
-    return [f"{name}{ms}" for name, ms in zip(names, (2000, 4000))]
+    return [f"{name}{ms}" for name, ms in zip(names, (heartbeat_ms, replication_ms))]
+
+
+def patient(options):
+    """Returns timeouts that outlast a stall of a second, unless `options` have their own."""
+    return _unless_given(options, 2000, 4000)
+
+
+def long_timeouts(options):
+    """Returns timeouts that no busy machine reaches, unless `options` have their own. A node
+    notices the end of its peer's process without them."""
+    return _unless_given(options, 30_000, 60_000)
 
 
 def as_shipped(_):
@@ -57,12 +69,7 @@ class Node(Daemon):
     def launch(self):
         super().launch()
         self.is_away = False
-
-        def responds():
-            self.check()
-            return self.ask("status")
-
-        wait_until(responds, f"{self.name} to start", self.text)
+        self.status()
 
     def kill(self):
         super().kill()
@@ -77,9 +84,13 @@ class Node(Daemon):
                               capture_output=True, text=True, timeout=PATIENCE_S)
 
     def status(self):
-        status = self.ask("status")
-        assert status, f"{self.name} does not answer:\n{self.text()}"
-        return status
+        """Returns the status. Waits while the node starts or changes its role."""
+
+        def response():
+            self.check()
+            return self.ask("status")
+
+        return wait_until(response, f"the status of {self.name}", self.text)
 
     def says(self, text):
         """How many lines of the log contain it."""
@@ -106,7 +117,9 @@ class Node(Daemon):
         self.launch()
 
     def pause(self):
+        """Returns when all threads of the process have stopped."""
         self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def go_on(self):
         self.process.send_signal(signal.SIGCONT)
@@ -118,10 +131,10 @@ class Node(Daemon):
 
 class Pair:
     def __init__(self, folder, *options, mode="written", policy="manual", peer_ports=None,
-                 timing=patient, own=lambda name: ()):
+                 timing=long_timeouts, own=lambda name: ()):
         """`peer_ports` makes of the ports of a and b those at which they reach each other, if there
         is something in between. Unless `policy` says otherwise the test is who decides. `timing`
-        is what gives them time-outs, `own` gives a node options that the other one does not have."""
+        gives them timeouts, `own` gives a node options that the other one does not have."""
         self.policy = policy
         self.tries_both = False
         self.secret = write_secret(folder / "secret")
@@ -171,10 +184,14 @@ class Pair:
 
     def find_primary(self):
         """The one that leads; waits until there is one."""
-        self.until(lambda: any(node.leads() for node in self.nodes), "a primary")
-        leaders = [node for node in self.nodes if node.leads()]
-        assert len(leaders) == 1, f"both lead:\n{self.text()}"
-        self.call_primary(leaders[0])
+
+        def leader():
+            leaders = [node for node in self.nodes if node.leads()]
+            # The first one is asked again, because it may have handed over in between.
+            assert len(leaders) < 2 or not leaders[0].leads(), f"both lead:\n{self.text()}"
+            return len(leaders) == 1 and leaders[0]
+
+        self.call_primary(self.until(leader, "a primary"))
         return self.primary
 
     def call_primary(self, node):
@@ -244,9 +261,7 @@ def rows(node, *words):
 
 
 def events(node, *words):
-    done = node.ctl("events", *words)
-    assert done.returncode == 0, done.stderr
-    return [json.loads(line) for line in done.stdout.splitlines()]
+    return rows(node, "events", *words)
 
 
 def role_of(node):
