@@ -15,6 +15,7 @@ void PeerKnowledge::take(const Welcome& welcome) {
   end.reset();
   term = welcome.term;
   may_lead = yields = false;
+  returns_at = {};  // The peer has returned. If it dies again, this node need not wait for it.
 }
 
 void PeerKnowledge::take(const Refused& refused) {

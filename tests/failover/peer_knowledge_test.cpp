@@ -55,3 +55,11 @@ TEST_CASE("the log of a peer counts only while that one does not lead") {
   CHECK_FALSE(peer.end);
   CHECK_FALSE(peer.may_lead);
 }
+
+TEST_CASE("a peer that has welcomed this node is no longer expected to return") {
+  PeerKnowledge peer;
+  peer.take(hello(100, true), kTerm, at(100), kNow);
+  REQUIRE(peer.returns_at == kNow);
+  peer.take(Welcome{});
+  CHECK(peer.returns_at.ms == 0);
+}
