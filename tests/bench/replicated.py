@@ -4,6 +4,7 @@ a million sessions. Used by `run`."""
 import json
 import os
 import secrets
+import signal
 import socket
 import statistics
 import subprocess
@@ -20,6 +21,8 @@ LATENCY_BUDGET_MS = 0.2  # Of a PUBACK, beyond that of a broker alone.
 SESSIONS = 1_000_000
 PROMOTION_BUDGET_MS = 100
 SYNC_LIMIT_S = 300
+PAUSED_LOAD = "pairs --qos 1 --persistent --connections 2 --size 50000 --window 16 --messages 2000"
+PAUSED_BUDGET_MB = 100
 CONNECT = bytes((0x10, 16, 0, 4)) + b"MQTT" + bytes((4, 2, 0, 60, 0, 4)) + b"test"
 
 
@@ -209,5 +212,21 @@ def promotion(run):
     return "\n## Promotion\n\n" + run.table(head, rows)
 
 
+def paused_standby(run):
+    print("a paused standby", file=sys.stderr, flush=True)
+    with Pair(run, ["--memory.bodies_max_bytes=1M"]) as pair:
+        before = pair.primary.ctl("status")["memory_bytes"]
+        pair.standby.process.send_signal(signal.SIGSTOP)
+        try:
+            run.run_load(pair.primary, PAUSED_LOAD, 30)
+            grown_mb = (pair.primary.ctl("status")["memory_bytes"] - before) / 1e6
+        finally:
+            pair.standby.process.send_signal(signal.SIGCONT)
+    return "\n## A paused standby\n\n" + run.table(
+        ["2,000 messages of 50 KB", ""],
+        [[f"growth of the primary's memory, MB (< {PAUSED_BUDGET_MB})", f"{grown_mb:,.0f}"]])
+
+
 def text(run, seconds, rounds):
-    return traffic(run, seconds, rounds) + latency(run, rounds) + promotion(run)
+    return (traffic(run, seconds, rounds) + latency(run, rounds) + promotion(run)
+            + paused_standby(run))
