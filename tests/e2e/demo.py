@@ -1,20 +1,21 @@
 """What the pair is for, shown in a minute: persistent subscribers, publishers with QoS 1 and 2, and
-kill -9 of the primary. As root it has network namespaces, keepalived and a virtual IP of its own,
+kill -9 of the primary. Where it may create network namespaces it uses keepalived and a virtual IP,
 otherwise two ports on loopback. `make demo` runs it; it ends with a report of one page."""
 
 import argparse
 import asyncio
 import contextlib
-import os
 import pathlib
 import random
 import shutil
 import tempfile
 
+from support import capabilities
 from support.crash_load import PUBLISHERS, SUBSCRIBERS, Load, busy_moment
-from support.netns import TOOLS, NetPair, Network
+from support.netns import NetPair, Network
 from support.pair import Pair, as_shipped
 
+TOOLS = ("ip", "nft", "keepalived")
 RATE = 1000
 BEFORE_S, AFTER_S = 5, 5
 
@@ -53,7 +54,7 @@ def loopback_pair():
 class Demo:
     def __init__(self, pair, seed):
         self.pair = pair
-        self.load = Load(pair, seed, RATE)
+        self.load = Load(pair, seed, RATE, connect_s=0.5)
         self.killed = self.heir = None
         self.gap_ms = 0
 
@@ -70,8 +71,7 @@ class Demo:
         print(f"kill -9 of node {self.killed.name}, {load.in_flight()} messages in flight",
               flush=True)
         load.kill()
-        wanted = load.ledger.acknowledged + RATE
-        await load.until(lambda: load.ledger.acknowledged >= wanted, "traffic")
+        await load.traffic(RATE)
         self.gap_ms = load.ledger.gap_ns / 1e6
         await asyncio.sleep(AFTER_S)
         await asyncio.to_thread(self.killed.launch)
@@ -101,12 +101,12 @@ A pair of tandemq, {where}
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
-    parser.add_argument("--loopback", action="store_true", help="even as root")
+    parser.add_argument("--loopback", action="store_true", help="use no network namespaces")
     arguments = parser.parse_args()
-    missing = [tool for tool in TOOLS if not shutil.which(tool)]
-    real = os.geteuid() == 0 and not missing and not arguments.loopback
+    real = (not arguments.loopback and all(map(shutil.which, TOOLS))
+            and not capabilities.missing(capabilities.NETWORK_NAMESPACES))
     where = ("in network namespaces, with keepalived and a virtual IP" if real else
-             "on loopback (as root, with keepalived, it has a virtual IP)")
+             "on loopback (with keepalived and the right to create namespaces it has a virtual IP)")
     print(f"Starting a pair {where}", flush=True)
     with network_pair() if real else loopback_pair() as pair:
         demo = Demo(pair, arguments.seed)

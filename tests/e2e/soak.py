@@ -22,6 +22,12 @@ MEMORY_MORE_MB = 64
 OPTIONS = ("--store.log_bytes_max=4M", "--memory.bodies_max_bytes=4M")
 
 
+def expect_no_growth(what, seen, more):
+    if len(seen) >= 3 * SETTLED:
+        early, late = max(seen[:SETTLED]), statistics.median(seen[-SETTLED:])
+        assert late <= early + more, f"{what} grew from {early} to {late}: {seen}"
+
+
 class Soak:
     def __init__(self, pair, seed, rate=RATE):
         self.pair = pair
@@ -46,29 +52,25 @@ class Soak:
         pair.tries_both = False
         pair.find_primary()
         await load.settle()
-        self._judge_growth()
+        expect_no_growth("open files", self.files, FILES_MORE)
 
     async def _fail_over(self, kind):
         load, pair = self.load, self.pair
         await load.until(pair.in_sync, "the standby to be in sync")
-        await self._work()
+        await load.traffic(WORK)
         await asyncio.sleep(load.dice.random() * 0.3)
         await busy_moment(load)
         pair.tries_both = True
         load.ledger.forget_gaps()
         lost, heir = pair.primary, pair.standby
         await kind(lost, heir)
-        await self._work()
+        await load.traffic(WORK)
         self.gaps[kind.__name__].append(load.ledger.gap_ns / 1e9)
         await asyncio.to_thread(lambda: lost.is_away and lost.launch())
         pair.find_primary()
         assert pair.primary is heir, load.story(f"{lost.name} leads again:\n{pair.text()}")
         self.files.append(max(node.open_files() for node in pair.nodes))
         self.memory.append(max(node.rss_mb() for node in pair.nodes))
-
-    async def _work(self):
-        wanted = self.load.ledger.acknowledged + WORK
-        await self.load.until(lambda: self.load.ledger.acknowledged >= wanted, "traffic")
 
     # --- how a primary is lost
 
@@ -84,19 +86,10 @@ class Soak:
         """As a host that is switched off: nothing answers, no connection ends. Where clients find
         out is their matter; here it is when the other one serves."""
         lost.pause()
-        while not await asyncio.to_thread(heir.leads):
-            self.load.check()
+        await self.load.until(heir.leads, f"{heir.name} to take over")
         self.load.kill()
 
     # --- the judgement
-
-    def _judge_growth(self):
-        for what, seen, more in (("open files", self.files, FILES_MORE),
-                                 ("MB of memory", self.memory, MEMORY_MORE_MB)):
-            if len(seen) < 3 * SETTLED:
-                continue
-            early, late = max(seen[:SETTLED]), statistics.median(seen[-SETTLED:])
-            assert late <= early + more, f"{what} grew from {early} to {late}: {seen}"
 
     def failovers(self):
         return sum(len(gaps) for gaps in self.gaps.values())
@@ -131,6 +124,7 @@ def main():
             soak = Soak(pair, arguments.seed)
             soak.run(lambda: time.monotonic() >= until and
                      soak.failovers() >= arguments.failovers)
+            expect_no_growth("MB of memory", soak.memory, MEMORY_MORE_MB)
             pair.stop()
             print(soak.report())
         finally:

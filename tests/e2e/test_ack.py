@@ -4,14 +4,12 @@ import select
 
 import pytest
 
-from support import wire
+from support import profile, wire
 from support.client import Client
 from support.ctl import Ctl
 from support.logins import scram_line
 from support.ports import free_port
 
-# A standby that stands still is not taken for lost within a test.
-PATIENT = "--replication.timeout_ms=60000"
 RULES = ("--ack=memory topic m/#", "--ack=local topic l/#", "--ack=standby_flushed topic f/#",
          "--ack=standby topic s/#")
 
@@ -31,7 +29,7 @@ def acknowledged(node):
 
 @pytest.mark.parametrize("mode", ["received", "written", "flushed"])
 def test_only_what_asks_for_the_standby_waits_for_it(pair, mode):
-    one = pair(PATIENT, *RULES, mode=mode)
+    one = pair(*RULES, mode=mode)
     one.await_sync()
     waiting = {topic: one.connected() for topic in ("f/1", "s/1", "t/1")}
     one.standby.pause()
@@ -57,7 +55,7 @@ def test_only_what_asks_for_the_standby_waits_for_it(pair, mode):
 
 
 def test_what_goes_to_one_client_stays_in_order(pair):
-    one = pair(PATIENT, *RULES)
+    one = pair(*RULES)
     one.await_sync()
     with one.connected() as client:
         one.standby.pause()
@@ -73,13 +71,15 @@ def test_what_goes_to_one_client_stays_in_order(pair):
 
 def test_one_listener_and_one_user_ask_for_something_else(daemon, tmp_path):
     port = free_port()
-    passwords = tmp_path / "passwords"
-    passwords.write_text(scram_line("meter", "meter-password"))
+    passwords, rights = tmp_path / "passwords", tmp_path / "acl"
+    passwords.write_text(profile.PASSWORDS + scram_line("meter", "meter-password"))
+    rights.write_text(profile.RULES + "user meter\ntopic write t\n")
     rule = "standby_flushed user meter"
     one = daemon(f"--listener=mqtt://127.0.0.1:{port}?ack=memory", f"--ack={rule}",
-                 f"--auth.password_file={passwords}")
+                 f"--auth.password_file={passwords}", f"--auth.acl_file={rights}")
     ctl = Ctl(one.folder / "admin.sock")
-    with Client(port) as fast, Client(port) as meter, one.connected() as usual:
+    with Client(port) as fast, Client(port) as meter, Client(one.port) as usual:
+        usual.connect("usual")
         fast.connect("fast")
         meter.connect("meter", user="meter", password="meter-password")
         shown = [ctl.record("clients", "show", client.client_id)["ack"]

@@ -4,16 +4,15 @@ TANDEMQ_SEED=n repeats the choices of a run; the moments depend on the machine a
 """
 
 import asyncio
-import os
-import random
 import subprocess
 
-from support.crash_clients import RETRY_S
-from support.crash_load import Load, busy_moment
-from support.paths import CTL
+import pytest
 
-RATE = 1000  # Messages a second, all publishers together.
-KILLS, SECONDS = 50, 120
+from support.crash_load import RATE, busy_moment, run_load
+from support.paths import CTL
+from support.scale import scaled
+from support.wait import TIMEOUT_S
+
 SERVED_EVERY = 10  # Each tenth start may go on until it serves again.
 
 
@@ -22,57 +21,50 @@ def moment(dice):
     return dice.uniform(*dice.choice(((0, 0.05), (0.05, 0.4), (0.4, 4), (0.4, 4), (0.4, 4))))
 
 
-def serving_again(load):
-    wanted = load.ledger.acknowledged + RATE // 10
-    return lambda: load.ledger.acknowledged >= wanted
-
-
 async def kill_at_random(load, kills, seconds):
+    """At least a third of the kills meet messages in flight, however slow the machine is."""
     while load.kills < kills or load.age_s() < seconds:
         if load.kills % SERVED_EVERY == 0:
-            await load.until(serving_again(load), "the daemon to serve after a restart")
+            await load.serving()
         await asyncio.sleep(moment(load.dice))
-        if load.accepted and load.dice.random() < 0.7:
+        must_be_busy = load.busy_kills < (load.kills + 2) // 3  # With this kill and the last one.
+        if must_be_busy:
+            await load.serving()
+        if load.dice.random() < 0.7 or must_be_busy:
             await busy_moment(load)
         load.kill()
         await asyncio.sleep(load.dice.choice((0, 0, 0.3)) * load.dice.random())
         load.launch()
 
 
-def run(daemon, harm, *options, rate=RATE):
-    """Load, harm, and judgement."""
-    seed = int(os.environ.get("TANDEMQ_SEED", random.randrange(1 << 32)))
-    print(f"\nTANDEMQ_SEED={seed}")
-    load = Load(daemon(*options), seed, rate)
-
-    async def course():
-        await load.begin()
-        await harm(load)
-        await load.settle()
-
-    try:
-        asyncio.run(course())
-    finally:
-        print(load.summary())
-    return load
-
-
-def test_nothing_acknowledged_is_lost_in_two_minutes_of_crashes(daemon):
+@pytest.mark.scaled
+@pytest.mark.also_without_net_threads
+def test_nothing_acknowledged_is_lost_in_a_series_of_crashes(daemon):
+    kills, seconds = scaled((10, 20), (50, 120))
     # So little memory and log that crashes also meet rounds of the tables, trims, and reading back.
-    load = run(daemon, lambda load: kill_at_random(load, KILLS, SECONDS),
-               "--store.log_bytes_max=1M", "--memory.bodies_max_bytes=1M")
-    assert load.kills >= KILLS
+    one = daemon("--store.log_bytes_max=1M", "--memory.bodies_max_bytes=1M")
+    load = run_load(one, lambda load: kill_at_random(load, kills, seconds))
+    assert load.kills >= kills
     assert load.busy_kills >= load.kills // 3, "most kills came before anybody was served"
 
 
+@pytest.mark.scaled
+@pytest.mark.on_disk
 def test_a_crash_of_the_process_loses_nothing_between_two_syncs(daemon):
-    load = run(daemon, lambda load: kill_at_random(load, 10, 0), "--store.sync=interval:50")
-    assert load.busy_kills >= 3
+    kills = scaled(4, 10)
+    load = run_load(daemon("--store.sync=interval:50"), lambda load: kill_at_random(load, kills, 0))
+    assert load.busy_kills >= kills // 3
 
 
+@pytest.mark.scaled
 def test_a_crash_during_recovery_loses_nothing(daemon):
     """The queues of those who are away make the store large, and recovery long."""
-    stored = 20000
+    stored, early_kills = scaled(4000, 20000), 5
+
+    async def crash(load, delay_ms):
+        load.kill()
+        load.launch()
+        await asyncio.sleep(delay_ms / 1000)
 
     async def harm(load):
         load.parked = True
@@ -80,22 +72,20 @@ def test_a_crash_during_recovery_loses_nothing(daemon):
             if one.name.startswith("wanderer"):
                 one.leave(politely=False)
         await load.until(lambda: load.ledger.acknowledged >= stored, "a large store")
-        for delay_ms in (0, 2, 5, 10, 15, 20, 25, 30, 35, 40, 45, 50, 100, 200):
-            for _ in range(2):
-                load.kill()
-                load.launch()
-                await asyncio.sleep(delay_ms / 1000)
-        await load.until(serving_again(load), "the daemon to serve after all these crashes")
+        delays_ms = (0, 2, 5, 10, 15, 20, 25, 30, 35, 40, 45, 50, 100, 200)
+        for delay_ms in sorted(delays_ms * scaled(1, 2)):
+            await crash(load, delay_ms)
+        for _ in range(10 * early_kills):
+            if load.early_kills < early_kills:
+                await crash(load, 0)
+        await load.serving()
 
-    assert run(daemon, harm, rate=4 * RATE).early_kills >= 5, "no kill hit the recovery"
-
-
-async def ended(process):
-    while process.poll() is None:
-        await asyncio.sleep(RETRY_S)
-    return process.returncode
+    load = run_load(daemon(), harm, rate=4 * RATE)
+    assert load.early_kills >= early_kills, "too few kills hit the recovery"
 
 
+@pytest.mark.scaled
+@pytest.mark.on_disk
 def test_a_crash_during_a_backup_loses_nothing(daemon, tmp_path):
     backups = []
 
@@ -106,16 +96,16 @@ def test_a_crash_during_a_backup_loses_nothing(daemon, tmp_path):
                                 stderr=subprocess.STDOUT)
 
     async def harm(load):
-        for _ in range(8):
-            await load.until(serving_again(load), "the daemon to serve before a backup")
+        for _ in range(scaled(3, 8)):
+            await load.serving()
             process = back_up(load)
             await asyncio.sleep(load.dice.uniform(0, 0.2))
             load.kill()
-            await ended(process)
+            await asyncio.to_thread(process.wait, TIMEOUT_S)
             load.launch()
-        await load.until(serving_again(load), "the daemon to serve before the last backup")
+        await load.serving()
         process = back_up(load)
-        assert await ended(process) == 0, process.stdout.read().decode()
+        assert await asyncio.to_thread(process.wait, TIMEOUT_S) == 0, process.stdout.read().decode()
         assert any(backups[-1].iterdir())
 
-    run(daemon, harm)
+    run_load(daemon(), harm)

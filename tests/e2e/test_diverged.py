@@ -18,7 +18,7 @@ def refused(node, *words):
 
 
 def tails(node):
-    return rows(node, "diverged", "list") if node.ask("status") else []
+    return node.ask_rows("diverged list")
 
 
 def publish_alone(node):
@@ -51,9 +51,10 @@ def diverge(one):
         sender.publish("own", b"own", 1, 2, retain=True)
     a.launch()
     one.await_sync()
-    one.until(lambda: len(tails(a)) == 1, "the tail to be cut off")
+    one.until(lambda: tails(a), "the tail to be cut off")
     one.until(lambda: time.monotonic() > expired_at, "a message to expire")
-    return tails(a)[0]
+    (tail,) = tails(a)
+    return tail
 
 
 def switch_to(one, node):
@@ -79,7 +80,7 @@ def test_a_former_primary_follows_a_forced_one_that_calls_it_first(pair, proxy):
     term = b.status()["term"]
     proxy.may_dial["a"].clear()
     a.launch()
-    one.until(lambda: (a.ask("status") or {}).get("failover", {}).get("waits"),
+    one.until(lambda: a.status()["failover"].get("waits"),
               "a to take the call of b, and to wait")
     proxy.may_dial["a"].set()
     one.await_equal()
@@ -88,7 +89,7 @@ def test_a_former_primary_follows_a_forced_one_that_calls_it_first(pair, proxy):
 
 
 def test_what_one_node_took_alone_is_shown_and_published_again(pair):
-    one = pair("--replication.timeout_ms=1500")
+    one = pair()
     a, b = one.nodes
     tail = diverge(one)
     name = tail["name"]
@@ -126,7 +127,7 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
 
 
 def test_a_tail_is_named_without_its_folder_and_a_damaged_one_is_said_to_be(pair):
-    one = pair("--replication.timeout_ms=1500")
+    one = pair()
     a, b = one.nodes
     tail = diverge(one)
     for command in ("show", "replay", "delete"):

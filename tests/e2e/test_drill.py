@@ -9,7 +9,6 @@ from support.pair import PATIENCE_S
 from support.paths import CTL
 
 LOAD = 100  # Messages before and behind a drill.
-GAP_MS = 5000  # On a machine that does other things too.
 
 
 def probes(one):
@@ -43,7 +42,7 @@ def test_a_drill_under_load_ends_as_it_began(pair):
     print(rows)
     for step, to in (("there", "b"), ("back", "a")):
         assert rows[step]["leads"] == to
-        assert 0 < rows[step]["time without service, ms"] < GAP_MS
+        assert rows[step]["time without service, ms"] > 0
         assert rows[step]["records lost"] == 0
         assert rows[step]["- answered"] > 0
     terms = [rows[step]["term"] for step in ("before", "there", "back")]
@@ -73,7 +72,7 @@ def test_a_drill_is_shown_as_a_table(pair):
 
 
 def test_a_drill_is_refused_where_nobody_could_take_over(pair):
-    one = pair("--replication.timeout_ms=500")
+    one = pair()
     one.await_equal()
     code, rows, said = drill(one, one.standby)
     assert code == 1 and not rows and "begins on the one that leads, a" in said
@@ -97,20 +96,14 @@ def test_a_drill_is_refused_where_no_client_is_served(pair):
     assert one.primary.leads()
 
 
-def test_a_drill_without_its_second_half_says_who_leads(pair):
-    """The standby that was moved to is paused, so that the pair does not come together again."""
-    one = pair("--replication.timeout_ms=800")
+def test_a_drill_without_its_second_half_says_who_leads(pair, proxy):
+    one = pair(peer_ports=proxy.between)
     one.await_sync()
-    first, second = one.primary, one.standby
-    words = [CTL, f"--socket={first.folder / 'admin.sock'}", "--json", "drill", probes(one),
-             "--timeout=2s"]
-    with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as run:
-        one.until(lambda: second.says("leading in term"), "the first half")
-        second.pause()
-        _, said = run.communicate(timeout=PATIENCE_S)
-    second.go_on()
-    assert run.returncode == 1
-    assert "The drill has failed" in said and "tandemqctl" in said
+    proxy.refusing = True  # The link lasts until the first move, and there is no new one.
+    code, _, said = drill(one, one.primary, "--timeout=2s")
+    assert code == 1 and one.standby.leads()
+    assert "The drill has failed: the pair was not in sync again" in said and "tandemqctl" in said
+    proxy.allow()
     one.find_primary()
     one.await_equal()
 

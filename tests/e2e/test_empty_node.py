@@ -1,12 +1,12 @@
 """A node has lost its data, and the operator promotes it while the one that has them is away."""
 
-import json
 import os
 import shutil
 
 import pytest
 
 from support.ctl import ctl_of
+from support.pair import long_timeouts, rows
 
 POLICIES = ["manual", "heartbeat"]
 
@@ -33,8 +33,9 @@ def expect_refusal(one, empty):
     assert "start that one first" in done.stderr, done.stderr
     # Nor does it lead by itself, however often it is started.
     empty.kill()
+    refused = empty.says("Connection refused")
     empty.launch()
-    one.until(lambda: empty.says("Connection refused") >= 2, "it to have looked for its peer")
+    one.until(lambda: empty.says("Connection refused") > refused, "it to have looked for its peer")
     assert empty.ctl("promote").returncode == 1 and not empty.leads()
 
 
@@ -64,8 +65,8 @@ def test_an_empty_node_does_not_lead_before_the_other_one_is_back(pair, policy, 
 
 
 @pytest.mark.parametrize("policy", POLICIES)
-def test_nor_does_it_with_a_witness_that_lists_it(witnessed, policy):  # pylint: disable=redefined-outer-name
-    pair = witnessed(policy=policy)
+def test_nor_does_it_with_a_witness_that_lists_it(witnessed, policy):
+    pair = witnessed(policy=policy, timing=long_timeouts)
     a, b = pair.nodes
     pair.write()
     assert pair.lists() == ["a", "b"]
@@ -75,12 +76,6 @@ def test_nor_does_it_with_a_witness_that_lists_it(witnessed, policy):  # pylint:
     a.launch()
     pair.await_leader(a)
     pair.await_rest()
-
-
-def rows(node, *words):
-    done = node.ctl(*words)
-    assert done.returncode == 0, done.stderr
-    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 def test_by_force_it_leads_and_the_data_of_the_other_one_are_kept_whole(pair):
@@ -120,7 +115,7 @@ def test_after_a_power_cut_of_both_the_one_that_is_back_says_what_may_be_missing
     lose_power(one)
     a.launch()
     one.until(lambda: a.says("The last acknowledged messages may be missing here"), "the log")
-    waits = a.status()["failover"]["waits"]
+    waits = one.until(lambda: a.status()["failover"].get("waits"), "the status to say so")
     assert "Start the other node" in waits and "'tandemqctl promote --force'" in waits
     assert waits in a.ctl("doctor").stdout
     b.launch()
@@ -128,12 +123,12 @@ def test_after_a_power_cut_of_both_the_one_that_is_back_says_what_may_be_missing
     one.await_equal()
 
 
-def test_without_room_for_a_full_sync_beside_its_data_a_node_waits_and_says_so(witnessed):  # pylint: disable=redefined-outer-name
+def test_without_room_for_a_full_sync_beside_its_data_a_node_waits_and_says_so(witnessed):
     """Its old data stay until the new ones are whole."""
     megabyte = 1_000_000
     pair = witnessed("--store.low_bytes=200M", "--store.floor_bytes=100M",
                      "--store.log_bytes_max=1M", "--replication.log_bytes_max=2M",
-                     small_disks={"b": 420 * megabyte})
+                     small_disks={"b": 420 * megabyte}, timing=long_timeouts)
     a, b = pair.nodes
     b.kill()  # Its disk is gone with it.
     with pair.connect("writer") as client:
@@ -145,6 +140,7 @@ def test_without_room_for_a_full_sync_beside_its_data_a_node_waits_and_says_so(w
     b.fill_disk(210 * megabyte)
     pair.heal()
     pair.until(lambda: "waits for room" in b.status()["peer"].get("problem", ""), "b to wait")
+    b.await_text("it waits for room for a full sync")
     assert b.says("it waits for room for a full sync") == 1
     assert "waits for room" in b.ctl("doctor").stdout
     b.empty_disk()

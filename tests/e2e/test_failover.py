@@ -5,28 +5,29 @@ import asyncio
 
 import pytest
 
-from support.crash_load import RATE, busy_moment, run_load
+from support.crash_load import busy_moment, run_load
+from support.scale import scaled
 
-ROUNDS = 30
+pytestmark = pytest.mark.also_without_net_threads
 
 
 async def fail_over(load, rounds):
     for _ in range(rounds):
         await load.until(load.daemon.in_sync, "the standby to be in sync")
-        wanted = load.ledger.acknowledged + RATE // 10
-        await load.until(lambda: load.ledger.acknowledged >= wanted, "traffic after a failover")
+        await load.serving()
         await asyncio.sleep(load.dice.random() * 0.5)
         await busy_moment(load)
         load.kill()
         load.launch()
 
 
+@pytest.mark.scaled
 @pytest.mark.parametrize("mode", ["written", "flushed"])
 def test_nothing_acknowledged_is_lost_when_the_standby_takes_over(pair, mode):
     # So little memory and log that failovers also meet rounds of the tables, trims, reading back.
     one = pair("--store.log_bytes_max=1M", "--memory.bodies_max_bytes=1M", mode=mode)
-    load = run_load(one, lambda load: fail_over(load, ROUNDS))
-    assert load.kills >= ROUNDS
+    rounds = scaled(6, 30)
+    load = run_load(one, lambda load: fail_over(load, rounds))
+    assert load.kills >= rounds
     assert load.busy_kills >= load.kills // 3, "most kills came before anybody was served"
-    one.await_sync()
-    one.until(lambda: len(set(one.positions())) == 1, "equal positions")
+    one.await_equal()

@@ -1,6 +1,8 @@
 """A standby that has been away too long gets a copy of everything while the clients go on; and
 either node may die in the middle of it."""
 
+import math
+
 import pytest
 
 from support.crash_load import run_load
@@ -18,10 +20,10 @@ def image(node):
     return replication.get("image") if replication and replication["phase"] == "image" else None
 
 
-def has_come(one, rows):
-    """Whether the standby has so many rows of the image."""
+def has_come(one, size):
+    """Whether the standby takes the image and has so many bytes of it."""
     now = image(one.standby)
-    return bool(now) and now["rows"] >= rows
+    return bool(now) and now["bytes"] >= size
 
 
 def log_of(one):
@@ -43,9 +45,10 @@ def expect_tidy(one):
         assert not node.data("store.image").exists()
 
 
-def test_after_a_long_absence_the_standby_gets_everything_under_load(pair):
+@pytest.mark.scaled
+def test_after_a_long_absence_the_standby_gets_everything_under_load(pair, proxy):
     one = pair("--store.log_bytes_max=1M", "--replication.log_bytes_max=8M",
-               "--replication.image_bytes_per_s=8M")
+               "--replication.image_bytes_per_s=8M", peer_ports=proxy.between)
     seen = {}
 
     async def harm(load):
@@ -57,9 +60,11 @@ def test_after_a_long_absence_the_standby_gets_everything_under_load(pair):
         filled_at = log_of(one)["last_lsn"]
         await load.until(lambda: log_of(one)["tables_at"] >= filled_at, "the queue in the tables")
         await load.until(lambda: log_of(one)["first_lsn"] > gone_at, "the log to be trimmed")
+        proxy.to["b"].stall(after_bytes=4_000_000)  # The full sync lasts until the test has looked.
         standby.launch()
         for node in one.nodes:
             await load.until(lambda: note(node, seen), "figures of the full sync")
+        proxy.to["b"].resume()
         await load.until(one.in_sync, "the standby to be in sync again")
 
     run_load(one, harm, rate=200)
@@ -74,26 +79,31 @@ def test_after_a_long_absence_the_standby_gets_everything_under_load(pair):
     expect_tidy(one)
 
 
-# Where the one dies, as said by the other or by the log of the standby. The image has 190 rows.
+# For each phase in which a node dies: the bytes after which the link stalls, so that a slow test
+# does not miss the phase, and how the phase shows. The image has 6 MB.
 PHASES = {
-    "early in the image": lambda one: has_come(one, 5),
-    "late in the image": lambda one: has_come(one, 90),
-    "at its installation": lambda one: one.standby.says("the full sync is complete"),
-    "right after it": lambda one: one.standby.says("this node is in sync"),
+    "early in the image": (1_500_000, lambda one: has_come(one, 200_000)),
+    "late in the image": (5_000_000, lambda one: has_come(one, 3_500_000)),
+    "at its installation": (math.inf, lambda one: one.standby.says("the full sync is complete")),
+    "right after it": (math.inf, lambda one: one.standby.says("this node is in sync") > 1),
 }
 
 
 @pytest.mark.parametrize("phase", PHASES)
 @pytest.mark.parametrize("victim", ["standby", "primary"])
-def test_a_death_during_a_full_sync_loses_nothing(pair, victim, phase):
-    one, filled = start_with_long_log(pair, "1500K")
+def test_a_death_during_a_full_sync_loses_nothing(pair, proxy, victim, phase):
+    stall_after_bytes, is_reached = PHASES[phase]
+    one, filled = start_with_long_log(pair, "4M", peer_ports=proxy.between)
     queue = Queue(one, "later")
     with Flow(one, "later", rate=100) as flow:
         queues = [filled, (queue, flow)]
+        proxy.to["b"].stall(stall_after_bytes)
         one.standby.launch()
-        one.until(lambda: PHASES[phase](one), phase)
+        one.until(lambda: is_reached(one), phase)
         killed = getattr(one, victim)
         killed.kill()
+        proxy.cut()
+        proxy.to["b"].resume()
         killed.launch()
         one.find_primary()
         one.await_sync()
@@ -106,14 +116,16 @@ def test_a_death_during_a_full_sync_loses_nothing(pair, victim, phase):
 
 
 def test_a_full_sync_goes_on_where_the_link_was_cut(pair, proxy):
-    one, (queue, flow) = start_with_long_log(pair, "500K", peer_ports=proxy.between)
+    one, (queue, flow) = start_with_long_log(pair, "4M", peer_ports=proxy.between)
+    proxy.to["b"].stall()
     one.standby.launch()
-    for rows in (10, 20, 30):
-        one.until(lambda: has_come(one, rows)
-                  and one.primary.status()["replication"]["phase"] == "image", f"{rows} rows")
-        links = proxy.alive()  # The next one may come before we look.
+    for cuts in (1, 2, 3):
+        proxy.to["b"].stall(after_bytes=1_500_000)  # The full sync cannot end before the cut.
+        one.until(lambda: one.standby.status()["peer"]["role"] == "primary"
+                  and has_come(one, cuts * 500_000), "a new link and more of the image")
         proxy.cut()
-        one.until(lambda: all(link.over for link in links), "the end of the link")
+        one.until(lambda: one.standby.says("the link to a has ended") >= cuts, "the link to end")
+    proxy.to["b"].resume()
     one.await_equal()
     # Never from the beginning again.
     assert one.standby.says("a full sync from") == 1, one.text()

@@ -9,7 +9,7 @@ import pytest
 
 from support.ctl import Ctl
 from support.fake_standby import FakeStandby
-from support.pair import PATIENCE_S, events
+from support.pair import PATIENCE_S, events, role_of
 from support.paths import CTL
 from support.wait import wait_until
 
@@ -21,7 +21,7 @@ def steps(node):
 def test_the_status_says_why_a_node_has_its_role_and_what_it_would_do(pair):
     one = pair(policy="heartbeat")
     one.await_sync()
-    one.until(lambda: one.primary.status()["failover"]["role"] == "paired", "a pair")
+    one.until(lambda: [role_of(node) for node in one.nodes] == ["paired", "insync"], "a pair")
     primary = one.primary.status()["failover"]
     assert primary["event"] == "standby near" and primary["why"]
     assert primary["since"] <= time.time() * 1000 + 1000
@@ -38,19 +38,19 @@ def test_the_status_says_why_a_node_has_its_role_and_what_it_would_do(pair):
 def test_a_pair_that_waits_for_its_operator_says_so(pair):
     one = pair()
     one.await_sync()
-    one.until(lambda: one.standby.status()["failover"]["role"] == "insync", "the standby's role")
+    one.until(lambda: role_of(one.standby) == "insync", "the standby's role")
     standby = one.standby.status()["failover"]
     assert not standby["serves_if_peer_dies"] and "tandemqctl promote" in standby["if_peer_dies"]
 
 
 def test_events_are_kept_across_lives_and_restarts(pair):
     one = pair(policy="heartbeat")
-    one.await_sync()
+    one.until(lambda: role_of(one.standby) == "insync", "the standby to be in sync")
     old, new = one.primary, one.standby
     one.kill()
     one.await_takeover()
     old.launch()
-    one.await_sync()
+    one.until(lambda: role_of(old) == "insync", "the old primary to follow")
     took = steps(new)
     at = took.index(("insync", "claiming", "primary gone"))
     assert took[at + 1:at + 3] == [("claiming", "promoting", "proven"),
@@ -76,7 +76,7 @@ def test_a_damaged_file_of_events_is_no_reason_not_to_start(pair):
     text[30] ^= 1
     path.write_bytes(bytes(text) + b"half a line")
     node.launch()
-    one.await_sync()
+    one.until(lambda: role_of(node) == "insync", "the standby to be in sync")
     assert node.says("role.events was damaged: 2 of its lines cannot be used") == 1
     assert steps(node)[-1][1] in ("syncing", "insync")
     node.stop()
@@ -90,14 +90,14 @@ def test_a_damaged_tail_of_another_life_does_not_hide_what_comes_later(daemon):
     (one.folder / "data" / "role.events").write_bytes(b"\0" * 100)
     one.start()
     ctl = Ctl(one.folder / "admin.sock")
-    wait_until(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: one.ask("status"), "the admin socket", one.text)
     rows = ctl.rows("events")
     assert [(row["event"], row["to"]) for row in rows] == [("started", "solo")]
 
 
 def waiting(node, *words):
-    return subprocess.Popen([CTL, f"--socket={node.folder / 'admin.sock'}", "--json", "wait", *words],
-                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    command = [CTL, f"--socket={node.folder / 'admin.sock'}", "--json", "wait", *words]
+    return subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
 
 def test_wait_ends_when_the_node_leads_and_the_pair_is_in_sync(pair):
@@ -118,9 +118,13 @@ def test_wait_ends_when_the_node_leads_and_the_pair_is_in_sync(pair):
 def test_wait_gives_up_in_time_and_says_what_it_has_seen(pair):
     one = pair()
     one.await_sync()
-    done = one.standby.ctl("wait", "--role=primary", "--timeout=100ms")
-    assert done.returncode == 1
-    assert "waited 100ms for primary in vain. It is standby (" in done.stderr
+
+    def names_the_role():
+        done = one.standby.ctl("wait", "--role=primary", "--timeout=100ms")
+        assert done.returncode == 1 and "waited 100ms for primary in vain. " in done.stderr
+        return "in vain. It is standby (" in done.stderr
+
+    one.until(names_the_role, "a response within the timeout")  # A busy node may be too late.
     assert one.standby.ctl("wait", "--timeout=soon").returncode == 2
     assert one.standby.ctl("wait", "--role=king").returncode == 2
 
@@ -172,7 +176,7 @@ def test_health_is_an_exit_code(pair):
 
 def queue_up(one, sessions):
     for i in range(sessions):
-        with one.connected(client_id=f"s{i}", clean=False, props={"session_expiry": 1000}) as client:
+        with one.connected(client_id=f"s{i}", clean=False, props={"session_expiry": 900}) as client:
             client.subscribe((f"t/{i}", 1))
             client.disconnect()
     with one.connected() as client:
@@ -199,8 +203,9 @@ def test_verify_that_could_not_be_done_is_neither_yes_nor_no(pair):
     done = one.standby.ctl("verify")
     assert done.returncode == 2 and "is a standby" in done.stderr
     one.standby.kill()
-    one.until(lambda: "no standby is connected" in one.primary.ctl("verify").stderr, "its refusal")
-    assert one.primary.ctl("verify").returncode == 2
+    one.until(lambda: not one.primary.status()["peer"]["connected"], "the link to end")
+    done = one.primary.ctl("verify")
+    assert done.returncode == 2 and "no standby is connected" in done.stderr
     one.standby.launch()
     one.await_sync()
 
@@ -208,7 +213,7 @@ def test_verify_that_could_not_be_done_is_neither_yes_nor_no(pair):
 def test_events_of_a_broker_alone_and_its_settings_are_there_too(daemon):
     one = daemon()
     ctl = Ctl(one.folder / "admin.sock")
-    wait_until(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: one.ask("status"), "the admin socket", one.text)
     assert [row["event"] for row in ctl.rows("events")] == ["started"]
     assert ctl.run("health", "--serving").returncode == 0
     assert "Nothing was compared: no standby is connected" in ctl.refused("verify", code=2)
@@ -216,9 +221,8 @@ def test_events_of_a_broker_alone_and_its_settings_are_there_too(daemon):
 
 def verified(node):
     """What `verify` says once the standby has caught up."""
-    deadline = time.monotonic() + PATIENCE_S
-    while (done := node.ctl("verify")).returncode == 2:
-        assert time.monotonic() < deadline, done.stderr
+    wait_until(lambda: node.ask("verify"), "a comparison", node.text)
+    done = node.ctl("verify")
     return done.returncode, json.loads(done.stdout)
 
 
@@ -240,7 +244,7 @@ def test_keepalived_config_is_made_of_the_nodes_own_settings(daemon, tmp_path):
     words = [word.format(tmp_path) for word in VIP]
     one = daemon("--node.id=n1", *words)
     ctl = Ctl(one.folder / "admin.sock")
-    wait_until(lambda: ctl.run("status").returncode == 0)
+    wait_until(lambda: one.ask("status"), "the admin socket", one.text)
     named = ("--interface=eth9", "--own-ip=203.0.113.1", "--peer-ip=203.0.113.2", "--router-id=7")
     text = ctl.text("keepalived-config", *named)
     for line in ("router_id n1", f'file "{tmp_path}/role"', "interface eth9", "virtual_router_id 7",

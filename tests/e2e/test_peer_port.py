@@ -8,11 +8,10 @@ import pytest
 
 from support.certificates import Authority
 from support.flow import Flow
-from support.pair import Node, meeting, write_secret
+from support.pair import Node, long_timeouts, meeting, write_secret
 from support.peer_speaker import PLAIN, Speaker, greeting
 from support.ports import free_port
 
-TIMEOUT = "--replication.timeout_ms=1000"
 RATE = 200
 HTTP = b"GET / HTTP/1.1\r\nHost: broker\r\n\r\n"
 HUGE = 600 << 20
@@ -47,16 +46,15 @@ BAD_FRAMES = {
 
 
 @pytest.fixture
-def busy(pair):
+def busy(pair, request):
     """A pair with traffic, that must not notice anything of what the test does."""
-    one = pair(TIMEOUT, PLAIN)
+    one = pair(PLAIN, *getattr(request, "param", ()))
     one.await_sync()
     with Flow(one, rate=RATE, retain=True) as flow:
         one.until(lambda: flow.acknowledged >= 10, "traffic")
         yield one
         before = flow.acknowledged
         one.until(lambda: flow.acknowledged > before, "traffic afterwards")
-    assert flow.longest_s < 1, flow.longest_s
     for node in one.nodes:
         assert node.says("has ended") == 0 and node.says("is in sync") == 1, one.text()
     one.await_equal()
@@ -70,11 +68,12 @@ def test_strangers_are_refused(busy):
             busy.until(lambda: node.says(reason), f"the log to say: {reason}")
 
 
+@pytest.mark.parametrize("busy", [["--replication.timeout_ms=4000"]], indirect=True, ids=["4 s"])
 def test_who_says_nothing_is_sent_away(busy):
-    for node, port in zip(busy.nodes, busy.listen_ports):
-        with Speaker(port) as silent:
+    with Speaker(busy.listen_ports[0]) as first, Speaker(busy.listen_ports[1]) as second:
+        for node, silent in zip(busy.nodes, (first, second)):
             assert silent.rest()[:4] == b"TMQR"  # Until the node closes.
-        busy.until(lambda: node.says("the peer said nothing within 1000 ms"), "its log")
+            node.await_text("the peer said nothing within 4000 ms")
 
 
 def test_who_has_our_own_name_or_another_secret_is_refused(busy):
@@ -101,25 +100,26 @@ def test_bad_frames_of_somebody_who_knows_the_secret_are_refused(busy):
 
 
 def test_a_flood_of_connections_does_not_keep_the_peer_out(pair):
-    one = pair(TIMEOUT)
+    one = pair()
     one.await_sync()
     over = threading.Event()
 
     def flood():
+        port = one.listen_ports[0]
         while not over.is_set():
-            with contextlib.suppress(OSError), Speaker(one.listen_ports[0], "127.0.0.7") as stranger:
+            with contextlib.suppress(OSError), Speaker(port, "127.0.0.7") as stranger:
                 stranger.send(HTTP)
 
     flooder = threading.Thread(target=flood)
     flooder.start()
     try:
+        one.primary.await_text("too many connections from 127.0.0.7")
         one.standby.kill()
         one.standby.launch()
         one.await_sync()
     finally:
         over.set()
         flooder.join()
-    assert one.primary.says("too many connections from 127.0.0.7")
 
 
 def test_the_same_refusal_is_logged_once_a_minute(busy):
@@ -128,13 +128,16 @@ def test_the_same_refusal_is_logged_once_a_minute(busy):
         with Speaker(port) as stranger:
             stranger.send(HTTP)
             stranger.rest()
+    with Speaker(port) as last:  # The log has its refusal after all the others.
+        last.send(greeting(b"x", b"other"))
+        node.await_text("belongs to the cluster 'other'")
     assert node.says("does not greet as a tandemq node") == 1, node.text()
 
 
 def intruder(one, name, secret, *options):
     """A third node that takes the primary for its peer."""
     port = free_port()
-    return Node(name, (*meeting(port, one.listen_ports[0], secret), TIMEOUT, *options))
+    return Node(name, (*meeting(port, one.listen_ports[0], secret), *long_timeouts(()), *options))
 
 
 @pytest.mark.parametrize("name, other_secret, options, reason", [
@@ -185,7 +188,7 @@ def test_only_tls_hides_what_is_said(pair, proxy, tmp_path, how):
 @pytest.mark.parametrize("has_certificate", [True, False])
 def test_over_tls_nobody_is_let_in_without_a_certificate_of_ours(pair, tmp_path, has_certificate):
     ours = Authority(tmp_path / "ours")
-    one = pair(TIMEOUT, *signed_by(ours))
+    one = pair(*signed_by(ours))
     one.await_sync()
     theirs = signed_by(Authority(tmp_path / "theirs"), ours) if has_certificate else ()
     third = intruder(one, "c", one.secret, *theirs)

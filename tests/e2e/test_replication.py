@@ -2,18 +2,16 @@
 the same, and nothing is applied that the primary has not written. The checker is that of the crash
 test: in the end the standby leads, and must have all."""
 
-import socket
 import time
 
 import pytest
 
 from support.crash_load import run_load
 from support.flow import Flow
-from support.peer_speaker import PLAIN
+from support.peer_speaker import PLAIN, Speaker
+from support.scale import scaled
 
 RATE = 600  # Messages a second.
-CUTS = 30
-FLIPS = 12
 
 
 def full_syncs(pair):
@@ -50,15 +48,15 @@ def test_after_a_short_absence_the_standby_catches_up_from_the_log(pair, end):
     one.await_equal()
 
 
+@pytest.mark.scaled
 def test_a_link_that_is_cut_again_and_again_loses_nothing(pair, proxy):
-    one = pair("--replication.timeout_ms=1000", peer_ports=proxy.between)
+    one = pair(peer_ports=proxy.between)
 
     async def harm(load):
         await load.until(one.in_sync, "the standby to be in sync")
-        for _ in range(CUTS):
-            before = proxy.to["b"].passed
-            await load.until(lambda: proxy.to["b"].passed > before + load.dice.random() * 30_000,
-                             "traffic over the link")
+        for _ in range(scaled(6, 30)):
+            wanted = proxy.to["b"].passed + load.dice.random() * 30_000
+            await load.until(lambda: proxy.to["b"].passed > wanted, "traffic over the link")
             proxy.cut()
         await load.until(one.in_sync, "the standby to be in sync again")
 
@@ -67,15 +65,23 @@ def test_a_link_that_is_cut_again_and_again_loses_nothing(pair, proxy):
     one.await_equal()
 
 
+@pytest.mark.scaled
 def test_a_flipped_bit_ends_the_link_and_nothing_of_it_is_applied(pair, proxy):
-    one = pair("--replication.timeout_ms=1000", PLAIN, peer_ports=proxy.between)
+    # A flipped length makes a node wait for bytes that never come, until this timeout.
+    one = pair("--replication.timeout_ms=3000", PLAIN, peer_ports=proxy.between)
+    flips = scaled(6, 12)
+
+    def wrong_tags():
+        return sum(node.says("with a wrong tag") for node in one.nodes)
 
     async def harm(load):
         await load.until(one.in_sync, "the standby to be in sync")
-        for number in range(FLIPS):
+        for number in range(5 * flips):
+            if number >= flips and wrong_tags() >= flips // 3:
+                break
             node = one.nodes[number % 2]
-            # Anywhere in the handshake, or in the frames behind it; each node dials the other one, so
-            # on whichever of their links has the byte.
+            # Anywhere in the handshake, or in the frames behind it; each node dials the other
+            # one, so on whichever of their links has the byte.
             to = proxy.to[node.name]
             to.flip(load.dice.randrange(2_000))
             await load.until(lambda: to.flipped, "traffic over a link")
@@ -84,7 +90,7 @@ def test_a_flipped_bit_ends_the_link_and_nothing_of_it_is_applied(pair, proxy):
 
     run_load(one, harm, RATE)
     assert full_syncs(one) == 0, one.text()
-    assert sum(node.says("with a wrong tag") for node in one.nodes) >= FLIPS // 3, one.text()
+    assert wrong_tags() >= flips // 3, one.text()
     assert not any(node.says("this node differs") for node in one.nodes), one.text()
     one.await_equal()
 
@@ -101,12 +107,9 @@ def first_frame(recorded):
 
 def say_again(port, recorded):
     """The answer to all that somebody has said once."""
-    with socket.create_connection(("127.0.0.1", port), timeout=5) as stranger:
-        stranger.sendall(recorded)
-        answer = b""
-        while data := stranger.recv(4096):
-            answer += data
-        return answer
+    with Speaker(port) as stranger:
+        stranger.send(recorded)
+        return stranger.rest()
 
 
 def test_what_was_recorded_on_the_link_is_worth_nothing_later(pair, proxy):
@@ -117,10 +120,12 @@ def test_what_was_recorded_on_the_link_is_worth_nothing_later(pair, proxy):
         client.publish("t", b"once", 1, retain=True)
     one.await_equal()
     before = one.positions()
-    link = proxy.alive()[-1]
+    one.until(lambda: len(proxy.alive()) == 1, "the other calls to end")
+    link = proxy.alive()[0]
     acceptor = next(node for node in one.nodes if node.name != link.dialler)
     port = one.listen_ports[one.nodes.index(acceptor)]
     assert frames_of(say_again(port, link.recorded[acceptor.name])) == b""
+    acceptor.await_text("does not know our secret")
     assert acceptor.says("does not know our secret") == 1, one.text()
 
     link.ends["b"].sendall(first_frame(link.recorded["b"]))

@@ -1,5 +1,5 @@
-"""A backup is restored on one node of a pair. The other node has more, so the restored one waits, and
-the operator says whose data stay."""
+"""A backup is restored on one node of a pair. The other node has more, so the restored one waits,
+and the operator says whose data stay."""
 
 import pytest
 
@@ -42,9 +42,9 @@ def restored(pair, tmp_path):
 def test_it_waits_and_says_which_commands_decide(restored):
     a, b = restored.nodes
     for _ in range(2):
-        assert "has a restored backup" in waits(a)
+        assert "has a restored backup" in restored.until(lambda: waits(a), "it to wait")
         assert "'tandemqctl promote --force'" in waits(a) and "'tandemqctl demote'" in waits(a)
-        assert a.says("has a restored backup")
+        a.await_text("has a restored backup")
         assert waits(a) in a.ctl("doctor").stdout
         done = a.ctl("promote")
         assert done.returncode == 1 and "has a restored backup" in done.stderr

@@ -77,8 +77,8 @@ def test_a_primary_that_is_demoted_alone_does_not_lead_again_by_itself(pair):
         assert not old.leads()
     one.until(lambda: old.says("this node follows") >= 2, "another life of the old primary")
     new.launch()
-    one.until(lambda: all(one.ask("status")["replication"]["phase"] == "nobody leads"
-                          for one in one.nodes), "the two to have met")
+    one.until(lambda: all(node.status()["replication"]["phase"] == "nobody leads"
+                          for node in one.nodes), "the two to have met")
     assert not leaders(one)
     one.promote(old)
     one.await_equal()
@@ -155,8 +155,9 @@ def test_a_primary_that_had_a_standby_waits_for_it(pair):
     with one.connected() as client:
         client.publish("t", b"later", 1, retain=True)
     new.kill()
+    refused = old.says("Connection refused")
     old.launch()
-    one.until(lambda: old.says("Connection refused"), "it to have looked for its peer")
+    one.until(lambda: old.says("Connection refused") > refused, "it to have looked for its peer")
     assert not leaders(one)
     new.launch()
     assert one.find_primary() is new

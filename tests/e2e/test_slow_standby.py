@@ -2,19 +2,26 @@
 may, then the primary goes on alone, and the standby comes back. One that has missed something says
 so, and does not lead unless it is forced."""
 
+import time
+
 import pytest
 
 from support.flow import Flow
+from support.scale import scaled
 from support.symptoms import PROBLEMS
 
-TIMEOUT_S = 1.0
-TIMEOUT = "--replication.timeout_ms=1000"
-SLACK_S = 1.0  # For a machine that has other things to do.
+TIMEOUT_MS = 3000  # A stall of two seconds does not reach it.
+TIMEOUT = f"--replication.timeout_ms={TIMEOUT_MS}"
 MEGABYTE = 1_000_000
 
 
 def is_alone(one):
     return one.primary.status()["replication"]["acknowledges"] == "alone"
+
+
+def timeouts(one):
+    """Counts how often the primary has given its standby up after replication.timeout_ms."""
+    return one.primary.says(f"the standby is lost: it has not answered for {TIMEOUT_MS} ms")
 
 
 def lag_bytes(one):
@@ -27,29 +34,32 @@ def test_a_standby_that_stands_still_delays_acknowledgements_once(pair, mode):
     one.await_sync()
     with Flow(one, rate=200, retain=True) as flow:
         one.until(lambda: flow.acknowledged >= 20, "traffic")
+        began = time.monotonic()
         one.standby.pause()
         before = flow.acknowledged + flow.window
         one.until(lambda: flow.acknowledged > before, "acknowledgements without the standby")
+        assert time.monotonic() - began > TIMEOUT_MS / 1000 / 2, "they did not wait for it"
         assert is_alone(one)
         one.standby.go_on()
         one.await_sync()
-    assert TIMEOUT_S / 2 < flow.longest_s < TIMEOUT_S + SLACK_S, flow.longest_s
+    assert timeouts(one) == 1, one.text()
     one.await_equal()
 
 
+@pytest.mark.scaled
 def test_the_memory_of_the_primary_is_bounded_while_the_standby_stands_still(pair):
+    """It holds neither a link nor payloads for it. tests/bench/replicated.py measures the rest."""
     one = pair(TIMEOUT, "--memory.bodies_max_bytes=1M")
     one.await_sync()
-    size, count = 50_000, 2000
+    size, count = 50_000, scaled(800, 2000)
     with Flow(one, size=size, retain=True) as flow:
         one.until(lambda: flow.acknowledged >= count // 10, "the first tenth")
-        before_mb = one.primary.rss_mb()
         one.standby.pause()
-        one.until(lambda: flow.acknowledged >= count, f"{size * count} bytes")
-        grown_mb = one.primary.rss_mb() - before_mb
-        print(f"{before_mb} MB, and {grown_mb} more")
-        one.standby.go_on()
-    assert grown_mb < 100, grown_mb
+        wanted = flow.acknowledged + count
+        one.until(lambda: flow.acknowledged >= wanted, f"{size * count} bytes")
+        assert is_alone(one) and not one.primary.status()["peer"]["connected"]
+        assert one.primary.ask("store info")["memory"]["bodies_bytes"] <= 1 << 20
+    one.standby.go_on()
     one.await_equal()
 
 
@@ -58,13 +68,14 @@ def test_a_link_slower_than_the_load_delays_acknowledgements_at_most_so_long(pai
     one.await_sync()
     with Flow(one, size=5000, rate=100, retain=True) as flow:
         one.until(lambda: flow.acknowledged >= 20, "traffic")
-        proxy.to["b"].bytes_per_s = 50_000
+        proxy.to["b"].bytes_per_s = 15_000  # The flow's window takes 5 s.
         one.until(lambda: is_alone(one), "the primary to go on alone")
         before = flow.acknowledged
         one.until(lambda: flow.acknowledged >= before + 300, "traffic without the standby")
         proxy.to["b"].bytes_per_s = 0
         one.await_sync()
-    assert flow.longest_s < TIMEOUT_S + SLACK_S, flow.longest_s
+    # Both nodes have this timeout, and either may be the first to end the link.
+    assert timeouts(one) or one.standby.says(f"has said nothing for {TIMEOUT_MS} ms"), one.text()
     one.await_equal()
 
 
@@ -82,8 +93,7 @@ def test_a_standby_that_slows_publishers_down_is_a_problem(pair, proxy, symptoms
 @pytest.mark.parametrize("lag_max", [MEGABYTE, 12 * MEGABYTE])
 def test_async_slows_publishers_down_to_what_the_standby_takes(pair, proxy, lag_max):
     """What would be lost with the primary is measured on the link itself."""
-    one = pair(f"--replication.max_lag_bytes={lag_max}", "--replication.timeout_ms=30000",
-               mode="async", peer_ports=proxy.between)
+    one = pair(f"--replication.max_lag_bytes={lag_max}", mode="async", peer_ports=proxy.between)
     one.await_sync()
     speed, size = 500_000, 20_000
     link, before = proxy.to["b"], proxy.to["b"].passed

@@ -1,18 +1,20 @@
-"""A minute of failovers of all kinds; `make soak MINUTES=n` does the same for longer."""
+"""Failovers of all kinds; `make soak MINUTES=n` does the same for longer."""
 
-import random
 import time
 
+import pytest
+
 import soak
+from support.pair import SHORT_TIMEOUTS
+from support.scale import scaled, seed
 
-SECONDS = 60
 
-
-def test_nothing_acknowledged_is_lost_in_a_minute_of_failovers_of_all_kinds(pair):
-    one = soak.Soak(pair(*soak.OPTIONS, policy="heartbeat"), random.randrange(1 << 32))
-    until = time.monotonic() + SECONDS
+@pytest.mark.scaled
+def test_nothing_acknowledged_is_lost_in_failovers_of_all_kinds(pair):
+    one = soak.Soak(pair(*soak.OPTIONS, *SHORT_TIMEOUTS, policy="heartbeat"), seed())
+    until = time.monotonic() + scaled(12, 60)
     try:
-        one.run(lambda: time.monotonic() >= until)
+        one.run(lambda: one.failovers() and time.monotonic() >= until)
     finally:
         print(f"\n{one.load.summary()}")
     print(one.report())

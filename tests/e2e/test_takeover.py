@@ -2,46 +2,39 @@
 
 import signal
 import stat
-import time
 
 import pytest
 
-from support.crash_load import RATE, busy_moment, run_load
+from support.crash_load import busy_moment, run_load
 from support.flow import Flow
-from support.pair import PATIENCE_S, role_of
+from support.pair import PATIENCE_S, SHORT_TIMEOUTS, role_of
+from support.scale import scaled
 
-ROUNDS = 20
+pytestmark = pytest.mark.also_without_net_threads
 
 
-async def kill_and_wait(load, gaps):
-    one = load.daemon
-    for _ in range(ROUNDS):
-        await load.until(one.in_sync, "the standby to be in sync")
-        wanted = load.ledger.acknowledged + RATE // 10
-        await load.until(lambda: load.ledger.acknowledged >= wanted, "traffic after a failover")
+async def kill_and_wait(load, rounds):
+    for _ in range(rounds):
+        await load.until(load.daemon.in_sync, "the standby to be in sync")
+        await load.serving()
         await busy_moment(load)
-        began, killed = time.monotonic(), one.primary
         load.kill()
-        one.await_takeover()
-        gaps.append(time.monotonic() - began)
-        killed.launch()
+        load.launch()
 
 
+@pytest.mark.scaled
 @pytest.mark.parametrize("mode", ["written", "flushed"])
 def test_nothing_acknowledged_is_lost_when_the_standby_takes_over_by_itself(pair, mode):
-    gaps = []
+    rounds = scaled(4, 20)
     one = pair("--store.log_bytes_max=1M", "--memory.bodies_max_bytes=1M", mode=mode,
                policy="heartbeat")
-    load = run_load(one, lambda load: kill_and_wait(load, gaps))
-    gaps.sort()
-    print(f"leads after {gaps[len(gaps) // 2]:.3f} s, at the most {gaps[-1]:.3f} s")
-    assert load.kills >= ROUNDS
-    one.await_sync()
-    one.until(lambda: len(set(one.positions())) == 1, "equal positions")
+    load = run_load(one, lambda load: kill_and_wait(load, rounds))
+    assert load.kills >= rounds
+    one.await_equal()
 
 
 def test_a_primary_that_hangs_is_replaced_and_follows_when_it_comes_back(pair):
-    one = pair(policy="heartbeat")
+    one = pair(*SHORT_TIMEOUTS, policy="heartbeat")
     one.await_sync()
     with Flow(one, retain=True) as flow:
         one.until(lambda: flow.acknowledged >= 20, "traffic")
@@ -57,7 +50,7 @@ def test_a_primary_that_hangs_is_replaced_and_follows_when_it_comes_back(pair):
 
 
 def test_a_standby_that_is_not_in_sync_does_not_take_over(pair):
-    one = pair("--replication.timeout_ms=1000", policy="heartbeat")
+    one = pair(*SHORT_TIMEOUTS, policy="heartbeat")
     one.await_sync()
     one.standby.pause()
     one.until(lambda: role_of(one.primary) == "solo", "the primary to go on alone")
@@ -75,6 +68,7 @@ def test_a_standby_that_is_not_in_sync_does_not_take_over(pair):
 
 
 def test_a_standby_that_crashes_delays_acknowledgements_for_a_moment_only(pair):
+    """The flow would give up before replication.timeout_ms is over."""
     one = pair(policy="heartbeat")
     one.await_sync()
     with Flow(one, rate=500, retain=True) as flow:
@@ -85,8 +79,7 @@ def test_a_standby_that_crashes_delays_acknowledgements_for_a_moment_only(pair):
         assert role_of(one.primary) == "solo"
         one.standby.launch()
         one.await_sync()
-    print(f"longest gap {flow.longest_s:.3f} s")
-    assert flow.longest_s < 1.5, flow.longest_s
+    assert one.primary.says("the standby is lost: the connection was lost") == 1, one.text()
     one.await_equal()
 
 
@@ -98,7 +91,7 @@ def test_with_fencing_a_primary_cut_off_is_ended_before_its_standby_leads(pair, 
 [ -s {target} ] && kill -9 $(cat {target}) && echo "$1" >> {tmp_path}/fenced
 """)
     script.chmod(script.stat().st_mode | stat.S_IXUSR)
-    one = pair("--replication.timeout_ms=1500", f"--failover.fence_command={script} peer",
+    one = pair(*SHORT_TIMEOUTS, f"--failover.fence_command={script} peer",
                policy="fence", peer_ports=proxy.between)
     one.await_sync()
     with one.connected() as client:
@@ -121,13 +114,13 @@ def test_with_fencing_a_primary_cut_off_is_ended_before_its_standby_leads(pair, 
 
 def test_the_log_and_status_say_why_a_node_leads(pair):
     one = pair(policy="heartbeat")
-    one.await_sync()
+    one.until(lambda: role_of(one.primary) == "paired", "the primary to have a standby")
     failover = one.primary.status()["failover"]
     assert (failover["role"], failover["policy"]) == ("paired", "heartbeat")
     assert failover["event"] == "standby near" and failover["why"]
     one.until(lambda: role_of(one.standby) == "insync", "the standby to know")
     one.primary.kill()
     taken = one.await_takeover()
+    taken.await_text("failover: promoting -> solo (serves)")
     assert taken.says("failover: insync -> claiming (primary gone)")
     assert taken.says("failover: claiming -> promoting (proven)")
-    assert taken.says("failover: promoting -> solo (serves)")

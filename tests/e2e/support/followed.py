@@ -7,8 +7,9 @@ import threading
 import time
 
 from support.client import Client
-from support.pair import Node, Pair
+from support.pair import Node, Pair, long_timeouts
 from support.ports import free_port
+from support.wait import wait_until
 
 
 class LongLine:
@@ -84,12 +85,22 @@ class Sites:
                  for one in followed]
         return Node(name, (*(f"--follower.of=127.0.0.1:{port}" for port in ports),
                            f"--replication.secret_file={self.pair.secret}", self.door(name),
-                           *self.options))
+                           *long_timeouts(self.options), *self.options))
 
     def report(self):
         """What the node that leads says of the follower; None: it has not come yet."""
         status = self.pair.primary.ask("status")
         return next(iter(status["followers"]), None) if status else None
+
+    def fresh_report(self):
+        """Returns a report that covers all that is committed now. Reports are made periodically."""
+        committed = self.pair.primary.status()["replication"]["committed"]
+
+        def fresh():
+            report = self.report()
+            return report and report["lsn"] + report["lag_records"] >= committed and report
+
+        return self.until(fresh, "a new report on the follower")
 
     def follows(self):
         """It is there, and knows that it may be promoted."""
@@ -97,17 +108,16 @@ class Sites:
         return bool(seen and status) and seen["connected"] and status["peer"]["in_sync"]
 
     def until(self, condition, what):
-        try:
-            self.pair.until(condition, what)
-        except AssertionError as failure:
-            raise AssertionError(f"{failure}\n--- far\n{self.far.text()[-4000:]}") from None
+        return wait_until(condition, what,
+                          lambda: f"{self.pair.text()}\n--- far\n{self.far.text()[-4000:]}")
 
     def await_follower(self):
         self.until(self.follows, "the follower")
 
     def await_equal(self):
         """It has all that is committed."""
-        self.until(lambda: self.follows() and not self.report()["lag_records"], "an equal follower")
+        self.until(lambda: self.follows() and not self.fresh_report()["lag_records"],
+                   "an equal follower")
 
     def lose_site(self):
         """Both nodes at once, without a word."""

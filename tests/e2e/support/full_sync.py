@@ -24,6 +24,7 @@ def start_with_long_log(pair, bytes_per_s, *options, **how):
     one = pair("--store.log_bytes_max=1M", "--replication.log_bytes_max=2M",
                f"--replication.image_bytes_per_s={bytes_per_s}", *options, **how)
     one.await_sync()
+    one.standby.await_text("this node is in sync")
     one.standby.kill()
     shutil.rmtree(one.standby.folder / "data")
     filled = fill(one, "bulk", 6000, 1000)

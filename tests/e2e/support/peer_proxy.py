@@ -4,6 +4,7 @@ A connection goes both ways, whoever dialled it, so what is done to bytes is sai
 they go to: `proxy.to["b"].stall()`. All of it works at once, on the connections that are there.
 """
 
+import math
 import socket
 import threading
 import time
@@ -12,7 +13,7 @@ CHUNK = 65536
 BUFFER = 65536  # Of the sockets here, so that little is on its way while a link stands still.
 RECORDED_MAX = 1 << 20
 HANG_S = 60
-CONNECT_S = 5
+CONNECT_S = 30
 
 
 class Direction:
@@ -22,19 +23,18 @@ class Direction:
         self.bytes_per_s = 0  # 0: no limit.
         self.delay_s = 0.0  # Of each piece.
         self.passed = 0
-        self._stalled = False
+        self._stall_at = math.inf  # The value of `passed` at which nothing more passes.
         self._flip_in = 0  # The byte of which a bit is to be flipped, from 1.
         self.flipped = None  # The link on which that was done.
         self._changed = threading.Condition()
 
-    def stall(self):
+    def stall(self, after_bytes=0):
         with self._changed:
-            self._stalled = True
+            self._stall_at = self.passed + after_bytes
+            self._changed.notify_all()
 
     def resume(self):
-        with self._changed:
-            self._stalled = False
-            self._changed.notify_all()
+        self.stall(after_bytes=math.inf)
 
     def flip(self, byte):
         """One bit of the byte that comes after `byte` others."""
@@ -56,7 +56,7 @@ class Direction:
         if self.delay_s:
             time.sleep(self.delay_s)
         with self._changed:
-            self._changed.wait_for(lambda: not self._stalled or link.over)
+            self._changed.wait_for(lambda: self.passed < self._stall_at or link.over)
             data = self._harmed(data, link)
             self.passed += len(data)
         return data

@@ -7,7 +7,7 @@ import os
 import socket
 import struct
 
-TIMEOUT_S = 10
+TIMEOUT_S = 30
 PLAIN = "--replication.encrypt=false"  # For nodes that hear a Speaker: it knows no TLS.
 TAG_BYTES = 16
 
