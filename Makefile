@@ -22,8 +22,9 @@ SHELL := /bin/bash
 .SECONDARY:
 ifeq ($(MAKELEVEL),0)
 # Output is gathered by target, but for those whose reader waits at the screen.
+WATCHED := deps dev-deps ci-deps run demo test e2e packages-test soak long bench
 MAKEFLAGS += --no-print-directory -j$(shell nproc) \
-             $(if $(filter run demo bench e2e soak long,$(MAKECMDGOALS)),,--output-sync=target)
+             $(if $(filter $(WATCHED),$(MAKECMDGOALS)),,--output-sync=target)
 endif
 Q := $(if $(filter 1,$(V)),,@)
 say = $(if $(filter 1,$(V)),,@printf '%-5s %s\n' '$(1)' "$(2)")
@@ -169,9 +170,9 @@ SINK := $(if $(SINK_SOURCES),$(P)/tandemq-sink-postgresql)
 UNIT_TESTS := $(P)/unit_tests
 BENCH := $(if $(BENCH_SOURCES),$(P)/tandemq_bench)
 
-.PHONY: all help deps dev-deps run demo test check unit-tests monitoring-test model asan tsan sim \
-        fuzz fuzzers e2e soak long bench format lint clang-tidy install install-sink-postgresql deb rpm \
-        repo docs console clean sanitizer-builds FORCE
+.PHONY: all help deps dev-deps ci-deps run demo test test-programs check unit-tests monitoring-test \
+        model asan tsan sim fuzz fuzzers e2e packages-test soak long bench format lint clang-tidy \
+        install install-sink-postgresql deb rpm repo docs console clean FORCE
 
 all: $(DAEMON) $(CTL) $(SINK)
 
@@ -288,8 +289,27 @@ endif
 deps:
 	@packaging/install_deps packaging/deps.txt
 dev-deps:
-	@packaging/install_deps packaging/deps.txt packaging/dev_deps.txt
-	@$(MAKE) $(NODE_MODULES)
+	@packaging/install_deps packaging/deps.txt packaging/dev_deps.txt <($(NPM_IF_MISSING))
+	@$(MAKE) --silent $(TOOLS) $(NODE_MODULES)
+ci-deps: dev-deps
+	@packaging/install_deps packaging/ci_deps.txt
+	@$(MAKE) --silent $(TOOLS)-ci
+
+# The servers that tests start are unpacked, not installed.
+TOOLS := build/tools/unpacked
+WITH_TOOLS := PATH="$(CURDIR)/build/tools/bin:$$PATH"
+$(TOOLS): packaging/dev_tools.txt packaging/unpack
+	$(Q)rm -rf $(@D) && packaging/unpack $< $(@D) && touch $@
+$(TOOLS)-ci: packaging/ci_tools.txt $(TOOLS)
+	$(Q)packaging/unpack $< $(@D) && touch $@
+
+# For work on the web console, and for its tests. A Node.js that is not Debian's has its own npm.
+NPM_IF_MISSING := command -v npm > /dev/null || echo npm
+NODE_MODULES := src/console/node_modules/.package-lock.json
+$(NODE_MODULES): src/console/package-lock.json
+	@packaging/install_deps <($(NPM_IF_MISSING))
+	$(call say,NPM,$(@D))
+	$(Q)npm ci --prefix src/console --silent --no-audit --no-fund && touch $@
 
 # A primary on RUN_PORT and a standby on the next port, or with NODES=1 a single broker.
 NODES ?= 2
@@ -301,21 +321,21 @@ run:
 
 # The primary is killed under load; a report of one page. As root with keepalived, in namespaces.
 demo: all
-	$(Q)/usr/bin/python3 tests/e2e/demo.py $(ARGS)
+	$(Q)$(WITH_TOOLS) /usr/bin/python3 tests/e2e/demo.py $(ARGS)
 
 # ---------------------------------------------------------------- test
 
-# Everything that CI runs in the release flavour. The steps do not run at the same time, because
-# they measure time and share two cores. The end-to-end tests mostly wait, so CI compiles during
-# them, with MEANWHILE=sanitizer-builds.
+# There are three tiers: `make test`, .ci/run and `make long`. Their steps run one after the other,
+# each on all processors.
+STEP := @.ci/step
+PYTEST := /usr/bin/python3 -m pytest
 test:
-	@$(MAKE) dev-deps
-	@$(MAKE) all
-	@$(MAKE) check
-	@$(MAKE) monitoring-test
-	@$(MAKE) build/model/checked
-	@$(MAKE) fuzz
-	@$(MAKE) e2e $(MEANWHILE)
+	$(STEP) $(MAKE) dev-deps
+	$(STEP) $(MAKE) test-programs
+	$(STEP) $(MAKE) check ARGS=
+	$(STEP) $(MAKE) monitoring-test
+	$(STEP) $(MAKE) e2e
+test-programs: all $(UNIT_TESTS) $(BENCH)
 
 # The rules for this code base (tests/tidy_test.cpp) are unit tests like the others.
 check: unit-tests
@@ -323,29 +343,23 @@ check: unit-tests
 # ThreadSanitizer needs a fixed memory layout where the kernel randomises too many bits.
 RUN_BY := $(if $(filter tsan,$(FLAVOUR)),$(shell setarch -R true 2>/dev/null && echo setarch -R)) \
           $(if $(SYSROOT),qemu-aarch64-static -L $(SYSROOT))
-unit-tests: $(UNIT_TESTS)
+# With ARGS the chosen cases run in one process, which prints as it goes.
+unit-tests: $(UNIT_TESTS) $(TOOLS)
 	$(call say,RUN,$<)
-	$(Q)ASAN_OPTIONS=detect_stack_use_after_return=1 UBSAN_OPTIONS=print_stacktrace=1 \
-	  TSAN_OPTIONS=halt_on_error=1:suppressions=tests/tsan.txt $(RUN_BY) $< $(ARGS)
+	$(Q)$(WITH_TOOLS) ASAN_OPTIONS=detect_stack_use_after_return=1 UBSAN_OPTIONS=print_stacktrace=1 \
+	  TSAN_OPTIONS=halt_on_error=1:suppressions=tests/tsan.txt \
+	  $(if $(ARGS),,tests/run_shards $(P)/shards) $(RUN_BY) $< $(ARGS)
 
 asan tsan:
 	@$(MAKE) FLAVOUR=$@ unit-tests
-# Only with processor time that no other process wants.
-sanitizer-builds:
-	@chrt --idle 0 $(MAKE) FLAVOUR=asan build/asan/unit_tests
-	@chrt --idle 0 $(MAKE) FLAVOUR=tsan build/tsan/unit_tests
 
 # The alerts: their syntax, the story of each, and the job that fetches the metrics.
-PROMTOOL := build/prometheus/usr/bin/promtool
-$(PROMTOOL):
-	@mkdir -p build
-	$(call say,GET,promtool)
-	$(Q)packaging/unpack prometheus build/prometheus > build/prometheus.log
-monitoring-test: $(PROMTOOL)
+PROMTOOL := build/tools/bin/promtool
+monitoring-test: $(TOOLS)
 	$(call say,RUN,promtool)
-	$(Q){ $< check config --syntax-only etc/prometheus/tandemq.scrape.yml && \
-	  $< check rules --lint=all --lint-fatal etc/prometheus/tandemq.rules.yml && \
-	  $< test rules tests/monitoring/alerts.yml; } > build/monitoring.log 2>&1 || \
+	$(Q){ $(PROMTOOL) check config --syntax-only etc/prometheus/tandemq.scrape.yml && \
+	  $(PROMTOOL) check rules --lint=all --lint-fatal etc/prometheus/tandemq.rules.yml && \
+	  $(PROMTOOL) test rules tests/monitoring/alerts.yml; } > build/monitoring.log 2>&1 || \
 	  { cat build/monitoring.log; exit 1; }
 
 # The pairs of tests/sim: SEED=n prints the trace of that run, RUNS=n tries n seeds.
@@ -354,18 +368,14 @@ SEED ?= 0
 sim: $(UNIT_TESTS)
 	$(Q)TANDEMQ_SIM_SEED=$(SEED) TANDEMQ_SIM_SEEDS=$(RUNS) $< -tc='a pair keeps*,bridged sites keep*'
 
-# What spin proves of failover/model, and how each bad order ends; `make test` asks again only when
-# the model has changed.
+# What spin proves of failover/model, and how each bad order ends.
 model:
 	$(Q)failover/model/check build/model
-build/model/checked: $(wildcard failover/model/*)
-	$(Q)failover/model/check build/model
-	@touch $@
 
 # Each fuzzer runs T seconds, one a processor, from the seeds in tests/fuzz/corpus/NAME_fuzz (and
 # the words in tests/fuzz/NAME_fuzz.dict). What it finds on the way is kept in build/fuzz/corpus; an
 # input that fails is kept in build/fuzz/artifacts. Without -entropic=0, bookkeeping takes most of
-# the time of hub_fuzz.
+# the time of hub_fuzz. SEED=n fixes the random seed.
 fuzz:
 	@$(MAKE) FLAVOUR=asan fuzzers
 	@$(MAKE) FLAVOUR=asan $(FUZZERS:%=run-%)
@@ -377,7 +387,7 @@ $(FUZZERS:%=run-%): run-%: build/asan/%
 	  { echo 'tests/fuzz/corpus/$* holds no seed'; exit 1; }
 	$(call say,FUZZ,$* for $(T) s)
 	$(Q)UBSAN_OPTIONS=print_stacktrace=1 \
-	  $< -max_total_time=$(T) -timeout=10 -rss_limit_mb=2048 -entropic=0 \
+	  $< -max_total_time=$(T) -seed=$(SEED) -timeout=10 -rss_limit_mb=2048 -entropic=0 \
 	  -print_final_stats=1 -verbosity=0 -artifact_prefix=build/fuzz/artifacts/$*- \
 	  $(addprefix -dict=,$(wildcard tests/fuzz/$*.dict)) \
 	  build/fuzz/corpus/$* tests/fuzz/corpus/$* > build/fuzz/$*.log 2>&1 || \
@@ -385,33 +395,37 @@ $(FUZZERS:%=run-%): run-%: build/asan/%
 	@printf '%-5s %s: %s inputs, none failed\n' FUZZ $* \
 	  "$$(sed -n 's/^stat::number_of_executed_units: *//p' build/fuzz/$*.log)"
 
-# For work on the web console, and for its tests. A Node.js that is not Debian's has its own npm.
-NODE_MODULES := src/console/node_modules/.package-lock.json
-$(NODE_MODULES): src/console/package-lock.json
-	@command -v npm > /dev/null || packaging/install_deps <(echo npm)
-	$(call say,NPM,$(@D))
-	$(Q)npm ci --prefix src/console --silent --no-audit --no-fund && touch $@
-
 # The end-to-end tests start the daemons of build/release themselves, on free ports.
-e2e: all $(BENCH) $(PROMTOOL) $(NODE_MODULES)
+e2e: all $(BENCH) $(TOOLS) $(NODE_MODULES)
 	$(call say,RUN,tests/e2e)
-	$(Q)if [ -n '$(wildcard tests/e2e/*_test.py tests/e2e/test_*.py)' ]; then \
-	  /usr/bin/python3 -m pytest -q -p no:cacheprovider tests/e2e --ignore=tests/e2e/long $(ARGS); fi
+	$(Q)$(PYTEST) tests/e2e $(ARGS)
+
+# The packages on booted machines. The tests pack them; what takes time is compiled here.
+packages-test: all $(TOOLS)-ci
+	@$(MAKE) LINK=static all
+	$(call say,RUN,tests/e2e/packages)
+	$(Q)$(PYTEST) tests/e2e/packages $(ARGS)
 
 # Failovers of all kinds in a row, under load: nothing is lost, and nothing grows.
 MINUTES ?= 10
 soak: all
 	$(Q)/usr/bin/python3 tests/e2e/soak.py --minutes=$(MINUTES) $(ARGS)
 
-# Hundreds of failovers of every kind under load, with keepalived, as root. Then upgrades and faults
-# of a pair on bare machines.
-long: all
-	$(Q)/usr/bin/python3 tests/bench/failovers.py $(ARGS)
-	$(Q)/usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/e2e/long
+# Before a release, as root: full durations with random seeds, more seeds of the simulator, longer
+# fuzzing, the soak, hundreds of failovers (ARGS goes to these), and upgrades on booted machines.
+long:
+	$(STEP) $(MAKE) ci-deps
+	$(STEP) $(MAKE) test-programs
+	$(STEP) $(MAKE) e2e ARGS='--full -m scaled'
+	$(STEP) $(MAKE) sim
+	$(STEP) $(MAKE) fuzz T=120
+	$(STEP) $(MAKE) soak ARGS=
+	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
+	$(STEP) $(PYTEST) -n0 -s --full tests/e2e/long
 
 # Compares with Debian's mosquitto, and writes docs/BENCHMARKS.md when asked to (ARGS=--help).
-bench: all $(BENCH)
-	$(Q)tests/bench/run $(ARGS)
+bench: all $(BENCH) $(TOOLS)
+	$(Q)$(WITH_TOOLS) tests/bench/run $(ARGS)
 
 # ---------------------------------------------------------------- form
 
@@ -527,10 +541,13 @@ define HELP
   make            tandemqd, tandemqctl and tandemq-sink-postgresql in build/release
   make LINK=static  the same for all systems, in build/static; with ARCH=arm64 in build/arm64
   make deps       install the packages that building and running need
-  make dev-deps   install those that tests and packages need, too
+  make dev-deps   install those of `make test`, too, and unpack its servers into build/tools
+  make ci-deps    the same for lint, sanitizers, fuzzers and packages
   make run        a pair on ports 1883 and 1884 with its data in ./run; NODES=1 runs a single
                   broker, RUN_PORT=n chooses other ports
-  make test       everything: build, check, fuzz, e2e
+  make test       the first tier: dev-deps, build, check, monitoring-test, e2e
+  .ci/run         the second: make test, lint, model, asan, tsan, fuzz, packages-test
+  make long       the third, as root: full durations, fuzzing, soak, hundreds of failovers
   make check      the rules for this code base and the unit tests; ARGS=-tc='pattern*' chooses
   make asan       the unit tests under AddressSanitizer and UndefinedBehaviorSanitizer
   make tsan       the unit tests under ThreadSanitizer
@@ -539,9 +556,9 @@ define HELP
   make model      spin proves the model of the takeover, and what bad orders end in
   make fuzz T=60  each fuzzer for T seconds
   make e2e        real daemons and real clients; ARGS=... goes to pytest
+  make packages-test  the deb and the rpm, on booted machines
   make demo       the primary of a pair is killed under load, and what came of it
   make soak       failovers in a row under load for MINUTES=n
-  make long       hundreds of failovers of every kind under load, with keepalived, as root
   make bench      load on this broker and on mosquitto; ARGS=... goes to the comparison
   make format     let clang-format lay out the sources
   make lint       is the layout right, and what does cppcheck say

@@ -29,11 +29,12 @@ async function listen(server) {
   return server.address().port;
 }
 
-async function freePort() {
-  const server = net.createServer();
-  const port = await listen(server);
-  await new Promise((resolve) => { server.close(resolve); });
-  return port;
+// Returns different free ports: all are held until the last one is found.
+async function freePorts(count) {
+  const servers = Array.from({ length: count }, () => net.createServer());
+  const ports = await Promise.all(servers.map(listen));
+  await Promise.all(servers.map((server) => new Promise((resolve) => { server.close(resolve); })));
+  return ports;
 }
 
 class Node {
@@ -82,11 +83,11 @@ export class Pair {
     pair.folder = mkdtempSync(path.join(os.tmpdir(), 'tandemq-console-'));
     const secret = path.join(pair.folder, 'secret');
     writeFileSync(secret, randomBytes(32).toString('hex'), { mode: 0o600 });
-    const [a, b] = [await freePort(), await freePort()];
-    const make = async (name, own, other) => new Node(pair.folder, name,
-      { mqtt: await freePort(), http: await freePort() }, [`--replication.listen=127.0.0.1:${own}`,
+    const [a, b, ...ports] = await freePorts(6);
+    const make = (name, own, other) => new Node(pair.folder, name,
+      { mqtt: ports.pop(), http: ports.pop() }, [`--replication.listen=127.0.0.1:${own}`,
         `--replication.peer=127.0.0.1:${other}`, `--replication.secret_file=${secret}`, ...options]);
-    pair.nodes = [await make('a', a, b), await make('b', b, a)];
+    pair.nodes = [make('a', a, b), make('b', b, a)];
     await Promise.all(pair.nodes.map((node) => node.start()));
     pair.nodes[0].ctl('promote');
     pair.nodes[0].ctl('wait', '--in-sync');
@@ -138,9 +139,9 @@ export class Pair {
 export class Browser {
   static async start() {
     const browser = new Browser();
-    const executablePath = execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim();
+    // The sandbox needs user namespaces, which a container may lack. Only our own page is opened.
     browser.chromium = await tool('playwright-core').chromium.launch({
-      executablePath, chromiumSandbox: process.getuid() !== 0, args: ['--disable-gpu'] });
+      executablePath: `${ROOT}build/tools/bin/chromium`, chromiumSandbox: false, args: ['--disable-gpu'] });
     return browser;
   }
 

@@ -113,7 +113,7 @@ void EtcdServer::check_alive() {
   if (waitpid(pid_, &status, WNOHANG) != pid_) return;
   pid_ = -1;
   REQUIRE_MESSAGE(!(WIFEXITED(status) && WEXITSTATUS(status) == kNotInstalled),
-                  "etcd is not installed: `make dev-deps` installs it");
+                  "etcd is not in PATH: `make check` takes it from build/tools/bin");
   FAIL("etcd has ended: ", text_of(folder_.path() + "/log"));
 }
 
