@@ -1,6 +1,6 @@
 # tandemq. `make help` lists the targets. One flavour a build folder: build/release, build/asan,
 # build/tsan. Say V=1 to see whole commands, FLAVOUR=... to choose a flavour by hand, UNITY=0 to
-# compile each source by itself.
+# compile each source by itself and without a precompiled header.
 
 FLAVOUR ?= $(or $(ARCH),release)
 DEBUG ?= -g1
@@ -41,15 +41,19 @@ ifeq ($(FLAVOUR),release)
   # needs -g, which takes a fifth longer to compile.
   FLAVOUR_FLAGS := -O2 $(DEBUG) $(HARDENED)
 else ifeq ($(FLAVOUR),tsan)
-  COMPILER := g++
+  # Without optimisation clang compiles this in half the time of g++.
+  COMPILER := clang++
   # Asio's fences are nothing that ThreadSanitizer understands; its locks are, and they suffice.
-  FLAVOUR_FLAGS := -O1 -g1 -fno-omit-frame-pointer -fsanitize=thread -Wno-tsan \
-                   -DASIO_DISABLE_FENCED_BLOCK
+  FLAVOUR_FLAGS := -O1 -g1 -fno-omit-frame-pointer -fsanitize=thread -DASIO_DISABLE_FENCED_BLOCK
+  UNOPTIMISED := $(addsuffix %,src replication failover)
 else ifeq ($(FLAVOUR),asan)
   # The unit tests and the fuzzers share it.
   COMPILER := clang++
-  FLAVOUR_FLAGS := -O1 -g1 -fno-omit-frame-pointer -fsanitize=fuzzer-no-link,address,undefined \
+  FLAVOUR_FLAGS := -O1 -g1 -fno-omit-frame-pointer -fsanitize=address,undefined \
                    -fno-sanitize-recover=all
+  COVERAGE := -fsanitize=fuzzer-no-link
+  # Neither the fuzzers nor the simulator spend their time here.
+  UNOPTIMISED := $(addsuffix %,$(addprefix src/,admin control ctl daemon node pair sink transport))
 else ifeq ($(FLAVOUR),arm64)
   # For gateways. The packages g++-aarch64-linux-gnu and mmdebstrap have what compiles it here.
   COMPILER := aarch64-linux-gnu-g++
@@ -60,7 +64,13 @@ else
   $(error FLAVOUR is release, asan, tsan or arm64, not '$(FLAVOUR)')
 endif
 
+SANITIZED := $(filter asan tsan,$(FLAVOUR))
+
 CXX := $(if $(shell command -v ccache),ccache )$(COMPILER)
+# All clones share the cache. For a precompiled header NAME.gch, ccache hashes NAME.gch.sum.
+export CCACHE_BASEDIR := $(CURDIR)
+export CCACHE_SLOPPINESS := pch_defines,time_macros
+export CCACHE_PCH_EXTSUM := true
 # The macros of spdlog and cpp-httplib are those with which Debian compiled them.
 CPPFLAGS := -Isrc -I. -DASIO_STANDALONE -DASIO_SEPARATE_COMPILATION \
             -DSPDLOG_SHARED_LIB -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
@@ -76,7 +86,7 @@ CXXFLAGS += $(if $(filter g++ %-g++,$(COMPILER)),-Wno-restrict -Wno-dangling-ref
 MESSAGE_PATH := $(addsuffix %,$(addprefix src/,broker journal mqtt net session))
 INLINING := $(if $(filter release,$(FLAVOUR)),$(addprefix --param=,inline-unit-growth=200 \
               early-inlining-insns=14 max-inline-insns-auto=40 max-inline-insns-single=150))
-LDFLAGS := $(FLAVOUR_FLAGS) -pthread -Wl,--as-needed,-z,now
+LDFLAGS := $(FLAVOUR_FLAGS) -pthread -Wl,--as-needed,-z,now $(if $(SANITIZED),-fuse-ld=mold)
 
 # Programs are linked into P. LINK=static links the same objects for packages. Such a program needs
 # only what each system has and updates: libc from 2.34 on, OpenSSL 3 and libsystemd.
@@ -186,14 +196,14 @@ build/arm64/root:
 	  --include=$$(grep -o '^[^ ]*-dev' packaging/deps.txt | paste -sd,) \
 	  $$(. /etc/os-release && echo $$VERSION_CODENAME) $@.new && mv $@.new $@
 
-# Rewritten only when its text changes: what is listed here rebuilds what depends on it.
+# Writes what a command prints to the target, but only if the text has changed: so a change of flags
+# or of a list of sources rebuilds what depends on it, and nothing else does.
+update = @mkdir -p $(@D); text=$$($(1)); cmp -s $@ <<< "$$text" || cat > $@ <<< "$$text"
+# Without ccache, which does not change an object.
 $(B)/compile.flags: FORCE | $(SYSROOT)
-	@mkdir -p $(@D)
-	@echo '$(CXX) $(CPPFLAGS) $(CXXFLAGS)' | cmp -s - $@ || \
-	  echo '$(CXX) $(CPPFLAGS) $(CXXFLAGS)' > $@
+	$(call update,echo '$(COMPILER) $(CPPFLAGS) $(CXXFLAGS)')
 build/%.sources: FORCE
-	@mkdir -p $(@D)
-	@echo '$(SOURCES)' | cmp -s - $@ || echo '$(SOURCES)' > $@
+	$(call update,echo '$(SOURCES)')
 $(B)/lib.sources: SOURCES = $(LIB_SOURCES)
 $(B)/shared.sources: SOURCES = $(SHARED_SOURCES)
 $(P)/daemon.sources: SOURCES = $(DAEMON_SOURCES) $(LDFLAGS) $(LDLIBS)
@@ -215,9 +225,28 @@ $(CONSOLE_FILES): src/admin/console_files.S $(wildcard src/console/built/*) $(B)
 	$(Q)$(COMPILER) $(if $(SYSROOT),--sysroot=$(CURDIR)/$(SYSROOT)) -c $< -o $@
 
 # Test cases are compiled without optimisation: they run once, what they test does the work.
-COMPILE = $(Q)$(CXX) $(CPPFLAGS) $(CXXFLAGS) $(if $(findstring _test,$*),-O0 -U_FORTIFY_SOURCE) \
-            $(if $(filter $(MESSAGE_PATH),$*),$(INLINING)) \
-            -MMD -MP -c $< -o $@
+kind_of = $(if $(findstring _test,$(1))$(filter $(UNOPTIMISED),$(1)),plain,optimised)
+FLAGS.plain := -O0 -U_FORTIFY_SOURCE $(if $(SANITIZED),-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS)
+FLAGS.optimised := $(COVERAGE)
+
+# The sanitizer builds have a precompiled header for each kind of object. g++ gains too little from
+# one, so the release build proves that each source has its own includes.
+ifneq ($(and $(SANITIZED),$(UNITS)),)
+PCH_USERS := $(LIB_OBJECTS) $(TEST_OBJECTS) $(call objects_of,$(FUZZ_SOURCES))
+PCH_FLAGS := -fpch-instantiate-templates -Xclang -fno-pch-timestamp
+$(PCH_USERS): PCH = $(PCH_FLAGS) -include $(B)/pch/$(call kind_of,$*).h
+$(PCH_USERS): tests/precompiled.h | $(B)/pch/plain.h.gch $(B)/pch/optimised.h.gch
+endif
+$(B)/pch/%.h: tests/precompiled.h
+	@mkdir -p $(@D) && cp $< $@
+# An upgrade of a package may change the headers in it.
+$(B)/pch/%.h.gch: $(B)/pch/%.h $(B)/compile.flags $(wildcard /var/lib/dpkg/status)
+	$(call say,PCH,$@)
+	$(Q)$(COMPILER) $(CPPFLAGS) $(CXXFLAGS) $(FLAGS.$*) $(PCH_FLAGS) -x c++-header $< -o $@
+	$(Q)$(COMPILER) $(CPPFLAGS) $(CXXFLAGS) $(FLAGS.$*) -E -P -x c++ $< | sha256sum > $@.sum
+
+COMPILE = $(Q)$(CXX) $(CPPFLAGS) $(CXXFLAGS) $(FLAGS.$(call kind_of,$*)) $(PCH) \
+            $(if $(filter $(MESSAGE_PATH),$*),$(INLINING)) -MMD -MP -c $< -o $@
 $(B)/obj/%.o: %.cpp $(B)/compile.flags
 	@mkdir -p $(@D)
 	$(call say,CXX,$< $(LEFT))
@@ -236,10 +265,8 @@ number=0; for source in $(1); do \
   printf 'namespace test_%s {\n#include "%s"\n}\n' $$number $$source; done
 endef
 $(B)/unity/%.cpp: FORCE
-	@mkdir -p $(@D)
-	@{ $(if $(findstring _test,$*),$(call test_unit,$(call unit_sources,$*)),\
-	        printf '#include "%s"\n' $(call unit_sources,$*)); } > $@.new
-	@cmp -s $@.new $@ && rm $@.new || mv $@.new $@
+	$(call update,$(if $(findstring _test,$*),$(call test_unit,$(call unit_sources,$*)),\
+	                printf '#include "%s"\n' $(call unit_sources,$*)))
 $(B)/unity/%.o: $(B)/unity/%.cpp $(B)/compile.flags
 	$(call say,CXX,$(basename $*) $(suffix $*) $(LEFT))
 	$(COMPILE)
@@ -502,10 +529,10 @@ install-sink-postgresql: $(SINK)
 	  > $(DESTDIR)$(PREFIX)/share/man/man8/tandemq-sink-postgresql.8
 
 # Packages run on all systems, so their programs are linked for that. The same commit gives the same
-# packages.
+# packages. The `make install` that the packaging tools call starts afresh, on all processors.
 VERSION ?= $(shell sed -n 's/.*kVersion = "\(.*\)".*/\1/p' src/base/version.hpp)
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2> /dev/null || stat -c %Y CHANGELOG.md)
-packaged = $(Q)export SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH); unset MAKEFLAGS; \
+packaged = $(Q)export SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH); unset MAKEFLAGS MAKELEVEL; \
            { $(1); } > build/$@.log 2>&1 || { cat build/$@.log; exit 1; }
 
 # `debian` has to be at the top of a folder, so it gets one of its own.

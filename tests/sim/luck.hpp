@@ -7,7 +7,7 @@
 
 namespace tandemq::sim {
 
-// Each seed takes ten times as long then. Only that flavour is compiled by clang.
+// Each seed takes ten times as long then. Only those flavours are compiled by clang.
 #ifdef __clang__
 inline constexpr bool kIsSanitized = true;
 #else
