@@ -311,6 +311,13 @@ endif
 -include $(patsubst %.o,%.d,$(LIB_OBJECTS) $(TEST_OBJECTS) $(call objects_of,$(DAEMON_SOURCES) $(CTL_SOURCES) $(SINK_SOURCES) \
            $(UNIT_SOURCES) $(BENCH_SOURCES) $(FUZZ_SOURCES)) $(filter %.o,$(STATIC)))
 
+# For editors and clangd: one entry for each source.
+COMMAND_ENTRY := {"directory": "$(CURDIR)", "file": "&", \
+                  "command": "$(COMPILER) $(CPPFLAGS) $(CXXFLAGS) -c &"}
+compile_commands.json: FORCE
+	$(Q)find src replication failover tests packaging -name '*.cpp' | LC_ALL=C sort | \
+	  sed 's|.*|$(COMMAND_ENTRY)|; 1s/^/[/; $$!s/$$/,/; $$s/$$/]/' > $@
+
 # ---------------------------------------------------------------- set up, run
 
 deps:
@@ -590,6 +597,7 @@ define HELP
   make format     let clang-format lay out the sources
   make lint       is the layout right, and what does cppcheck say
   make clang-tidy what clang-tidy says, in minutes; FILES=... chooses
+  make compile_commands.json  for editors and clangd
   make docs       regenerate docs/MQTT.md, etc/tandemq.conf and its manual page
   make console    the web page and the board for Grafana, after a change in src/console
   make install    PREFIX=/usr/local DESTDIR=
