@@ -52,7 +52,8 @@ Result<Client> Client::connect(const Settings& settings, std::string client_id, 
   Client client(std::move(client_id));
   Result<void> done = client.open(settings, source);
   if (done) {
-    append_connect(client.outbox_, client.client_id_, settings.version, persistent);
+    append_connect(client.outbox_, client.client_id_, settings.version, persistent, settings.user,
+                   settings.password);
     done = client.exchange(PacketType::kConnack, 0);
   }
   if (!done) {

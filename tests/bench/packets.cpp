@@ -26,13 +26,14 @@ void store(std::string& frame, std::size_t at, std::uint64_t value, std::size_t 
 }  // namespace
 
 void append_connect(std::string& out, std::string_view client_id, std::uint32_t version,
-                    bool persistent) {
+                    bool persistent, std::string_view user, std::string_view password) {
   std::string body;
   Writer writer(body);
   writer.u16_bytes("MQTT");
   writer.u8(static_cast<std::uint8_t>(version));
-  const bool clean = !persistent;
-  writer.u8(clean ? 0x02 : 0x00);
+  const int clean_flag = persistent ? 0 : 0x02;
+  const int login_flags = user.empty() ? 0 : 0xC0;
+  writer.u8(static_cast<std::uint8_t>(clean_flag | login_flags));
   writer.u16(0);  // No keep-alive: an idle connection is to stay idle.
   if (version == 5) {
     writer.u8(5);
@@ -40,6 +41,10 @@ void append_connect(std::string& out, std::string_view client_id, std::uint32_t 
     writer.u32(persistent ? kSessionExpiry_s : 0);
   }
   writer.u16_bytes(client_id);
+  if (!user.empty()) {
+    writer.u16_bytes(user);
+    writer.u16_bytes(password);
+  }
   append_frame(out, kConnectByte, body);
 }
 

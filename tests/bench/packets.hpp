@@ -48,7 +48,7 @@ struct Acknowledgement {
 };
 
 void append_connect(std::string& out, std::string_view client_id, std::uint32_t version,
-                    bool persistent);
+                    bool persistent, std::string_view user, std::string_view password);
 void append_subscribe(std::string& out, std::string_view filter, std::uint32_t version,
                       std::uint32_t qos);
 void append_acknowledgement(std::string& out, PacketType type, std::uint16_t packet_id);

@@ -44,6 +44,8 @@ struct Option {
 const std::array kOptions = {
     Option{"--host", &Settings::host, 0, 0, "IPv4 address of the broker"},
     Option{"--port", &Settings::port, 1, 65535, "TCP port of the broker"},
+    Option{"--user", &Settings::user, 0, 0, "user name of all clients, except in 'crowd'"},
+    Option{"--password", &Settings::password, 0, 0, "password of that user"},
     Option{"--pid", &Settings::pid, 0, 4194304, "broker process to measure (all its threads)"},
     Option{"--connections", &Settings::connections, 1, 1000000, "N of the scenario"},
     Option{"--messages", &Settings::messages, 1, 1000000000, "publish so many, not for a time"},

@@ -15,6 +15,8 @@ struct Settings {
   std::string scenario;  // A name of the table in settings.cpp.
   std::string host = "127.0.0.1";
   std::uint32_t port = 1883;
+  std::string user;  // Empty: the clients are anonymous.
+  std::string password;
   std::uint32_t pid = 0;  // The broker's process; 0: its CPU and memory are not measured.
   std::uint32_t connections = 100;
   std::uint32_t messages = 0;  // To publish after the warm-up, all publishers together; 0: seconds.
