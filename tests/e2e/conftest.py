@@ -10,7 +10,7 @@ import pytest
 from support import netns, profile, scale
 from support.daemon import Daemon, stop_and_remove
 from support.machine import Machine
-from support.pair import Node, Pair, meeting, write_secret
+from support.pair import Node, Pair, long_timeouts, meeting, write_secret
 from support.peer_proxy import PeerProxy
 from support.peer_speaker import PLAIN
 from support.ports import free_port
@@ -128,24 +128,35 @@ def daemon():
 
 
 @pytest.fixture(scope="session")
-def shared_daemons():
-    """The daemons behind `broker`, by their number of network threads."""
+def shared_daemons(scratch):  # Naming scratch makes pytest stop them before it removes their files.
+    """The daemons behind `broker` and `open_broker`, by their options."""
     started = {}
     yield started
     stop_and_remove(started.values())
 
 
-@pytest.fixture
-def broker(shared_daemons, net_threads):
-    """A daemon with the strict profile that the tests of a worker share. A test that kills it
-    fails, and the next one starts it again."""
-    if net_threads not in shared_daemons:
-        shared_daemons[net_threads] = Daemon([])
-    one = shared_daemons[net_threads]
+def lend(daemons, *options):
+    """Yields the shared daemon with these options. A test that kills the daemon fails, and the next
+    test starts it again."""
+    if options not in daemons:
+        daemons[options] = Daemon(options)
+    one = daemons[options]
     if not one.is_alive():
         one.start()
     yield one
     one.check()
+
+
+@pytest.fixture
+def broker(shared_daemons, net_threads):
+    """A daemon with the strict profile that the tests of a worker share."""
+    yield from lend(shared_daemons, f"--threads.net={net_threads}")
+
+
+@pytest.fixture
+def open_broker(shared_daemons, net_threads):
+    """As `broker`, without logins and access rules, which could hide why a packet is refused."""
+    yield from lend(shared_daemons, f"--threads.net={net_threads}", profile.OPEN)
 
 
 @pytest.fixture
@@ -184,7 +195,8 @@ def lone_primary(tmp_path):
     """A node that leads, whose standby the test is: the node, its port for that, the secret."""
     secret = write_secret(tmp_path / "secret")
     port = free_port()
-    node = Node("a", (*meeting(port, free_port(), secret), PLAIN, "--failover.policy=manual"))
+    node = Node("a", (*meeting(port, free_port(), secret), PLAIN, "--failover.policy=manual",
+                      *long_timeouts(())))
     try:
         assert node.ctl("promote", "--force").returncode == 0
         yield node, port, secret.read_bytes().strip()

@@ -1,6 +1,7 @@
 """A client that does nothing by itself: each packet sent or received stands in the test."""
 
 import itertools
+import select
 import socket
 
 from support import wire
@@ -88,6 +89,10 @@ class Client:
             data = b""
         self.buffer += data
         return bool(data)
+
+    def has_input(self):
+        """Whether the socket has data or its end to be read. Does not wait."""
+        return bool(select.select([self.socket], [], [], 0)[0])
 
     def _frame_end(self):
         """Where the body of the first packet starts and ends, or None when it is incomplete."""

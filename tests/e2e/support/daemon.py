@@ -1,5 +1,6 @@
 """Runs the real daemon, on a free port and with a directory of its own."""
 
+import contextlib
 import pathlib
 import shutil
 import signal
@@ -7,7 +8,7 @@ import subprocess
 import tempfile
 
 from support import wire
-from support.admin_socket import call
+from support.admin_socket import call, is_open
 from support.client import TIMEOUT_S, Client
 from support.paths import DAEMON
 from support.ports import free_port, is_listening
@@ -61,9 +62,14 @@ class Daemon:
     def await_port(self):
         def listens():
             self.check()
-            return is_listening(self.port)
+            # The admin socket opens a moment after the listeners.
+            return is_open(self.folder / "admin.sock") and is_listening(self.port)
 
         wait_until(listens, "the daemon to listen", self.text)
+        names = {option.partition("=")[0] for option in self.options}
+        if "--listener" in names and "--admin.socket" not in names:
+            # The listeners open one by one, and the core thread responds only after the last.
+            wait_until(lambda: self.ask("status"), "all listeners to be open", self.text)
 
     def ask(self, command, **arguments):
         """The response to a command, by the admin socket; None if there is none or an error."""
@@ -136,6 +142,21 @@ def stop_and_remove(started):
     finally:
         for one in started:
             one.remove()
+
+
+@contextlib.contextmanager
+def frozen(one):
+    """Stops the daemon inside the `with` block, so that all input reaches it at once afterwards."""
+    def is_stopped(thread):
+        return (thread / "stat").read_text().rpartition(") ")[2].startswith("T")
+
+    threads = pathlib.Path(f"/proc/{one.process.pid}/task")
+    one.process.send_signal(signal.SIGSTOP)
+    try:
+        wait_until(lambda: all(map(is_stopped, threads.iterdir())), "all threads to stop")
+        yield
+    finally:
+        one.process.send_signal(signal.SIGCONT)
 
 
 def run_daemon(*words):

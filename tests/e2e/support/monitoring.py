@@ -12,9 +12,9 @@ PORT = re.compile(r"HTTP for monitoring on port (\d+) of ")
 
 
 def http_port(one):
-    """Of the daemon's present life: the last that its log names."""
-    found = []
-    wait_until(lambda: found.extend(PORT.findall(one.log.read_text(errors="replace"))) or found)
+    """Returns the port of admin.http that the daemon's log names last."""
+    found = wait_until(lambda: PORT.findall(one.log.read_text(errors="replace")),
+                       "the HTTP port in the log", one.text)
     return int(found[-1])
 
 
@@ -36,3 +36,13 @@ def metrics(one):
 
 def value(families, name, suffix="", **labels):
     return families[name].samples[suffix, tuple(sorted(labels.items()))]
+
+
+def await_no_connections(one):
+    """Waits until the connection that has probed the port of a new daemon has come and gone."""
+    def is_gone():
+        families = metrics(one)
+        return (value(families, "tandemq_connections_opened_total")
+                and not value(families, "tandemq_connections"))
+
+    wait_until(is_gone, "the end of all connections", one.text)

@@ -8,10 +8,10 @@ to do that.
 
 import pathlib
 
-from support.logins import scram_line
-from support.wire import LOGIN
+from support import wire
+from support.logins import reload, scram_line
 
-USER, PASSWORD = LOGIN
+USER, PASSWORD = wire.LOGIN
 TOOL_LOGIN = ("-u", USER, "-P", PASSWORD)  # For mosquitto_pub and mosquitto_sub.
 PASSWORDS = scram_line(USER, PASSWORD)
 RULES = f"""user {USER}
@@ -27,10 +27,18 @@ ACCESS_SETTINGS = ("auth.anonymous", "auth.password_file", "auth.acl_file", "aut
 net_threads = 2  # The marker `also_without_net_threads` sets this to 0 for a second run of a test.
 
 
+def switch_off():
+    """From now on clients are anonymous, and daemons have no access rules and the default of
+    threads.net. Benchmarks measure that."""
+    wire.logs_in = False
+
+
 def strict_options(folder, options):
     """Returns the options that the profile adds to the test's `options`, and the login that clients
     then use, or None. Writes the password file and the ACL file into `folder`."""
     own = _settings_in(options)
+    if not wire.logs_in:
+        return [] if own.intersection(ACCESS_SETTINGS) else [OPEN], None
     added = [] if "threads.net" in own else [f"--threads.net={net_threads}"]
     if own.intersection(ACCESS_SETTINGS):
         return added, None
@@ -41,7 +49,14 @@ def strict_options(folder, options):
             path.touch(0o600)
             path.write_text(text)
         added.append(f"--auth.{setting}={path}")
-    return added, LOGIN
+    return added, wire.LOGIN
+
+
+def add_rules(one, rules):
+    """Appends lines to the profile's ACL of a running daemon, and waits until they are in force."""
+    with (one.folder / "acl").open("a") as acl:
+        acl.write(rules + "\n")
+    reload(one)
 
 
 def _settings_in(options):

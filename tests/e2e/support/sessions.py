@@ -1,6 +1,9 @@
 """Persistent sessions, for every version of MQTT."""
 
+import time
+
 from support.client import Client
+from support.wait import wait_until
 from support.wire import V31, V5
 
 
@@ -19,6 +22,19 @@ def leave_subscribed(one, version, name, topic, qos=2):
     with resume(one, version, name, present=False) as client:
         client.subscribe((topic, qos))
         client.disconnect()
+
+
+def await_away(one, name):
+    """Waits until the broker has seen the end of the session's connection. With network threads, a
+    later packet of another client can overtake that end."""
+    wait_until(lambda: not one.ask("sessions show", client=name)["connected"], f"{name} to be away")
+
+
+def expect_time_left(message, expiry_s, since, waited_s=0):
+    """Checks the Message Expiry Interval of a message that was published with `expiry_s` after the
+    monotonic time `since`, and has been in the broker for at least `waited_s`."""
+    passed_s = time.monotonic() - since
+    assert expiry_s - passed_s - 1 <= message.props["message_expiry"] <= expiry_s - waited_s
 
 
 def settle(one):
