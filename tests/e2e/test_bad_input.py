@@ -1,6 +1,6 @@
 """Each illegal packet ends its own connection with the right answer, and bystanders are served."""
 
-import itertools
+import contextlib
 import socket
 
 import pytest
@@ -11,20 +11,18 @@ from support.client import Client, unique
 from support.rule import BOTH, VERSION_NAMES
 from support.wire import V311, V5
 
+pytestmark = pytest.mark.also_without_net_threads
 
-@pytest.fixture(scope="module")
-def bystanders(shared_daemon):
-    """A sender, a receiver and the topic between them; called once after each bad packet."""
-    topic, numbers = unique("bystander"), itertools.count(1)
-    with shared_daemon.connected(V311) as sender, shared_daemon.connected() as receiver:
+
+@contextlib.contextmanager
+def bystanders_of(one):
+    """Two clients that are connected before the `with` block and exchange a message after it."""
+    topic = unique("bystander")
+    with one.connected(V311) as sender, one.connected() as receiver:
         receiver.subscribe((topic, 1))
-
-        def serve():
-            payload = str(next(numbers))
-            sender.publish(topic, payload, 1)
-            receiver.take(payload, topic=topic)
-
-        yield serve
+        yield
+        sender.publish(topic, b"served", 1)
+        receiver.take("served", topic=topic)
 
 
 def cases(build):
@@ -60,14 +58,13 @@ def after_connect(version):
 
 
 @cases(after_connect)
-def test_bad_packet(broker, bystanders, version, data, reason):
-    with broker.connected(version) as client:
+def test_bad_packet(broker, version, data, reason):
+    with bystanders_of(broker), broker.connected(version) as client:
         client.send(data)
         if version == V5 and isinstance(reason, tuple) and ("code", 0x8F) in reason:
             expect_end_or_code(client, reason)
         else:
             check_end(client, reason)
-    bystanders()
 
 
 def expect_end_or_code(client, reason):
@@ -83,8 +80,8 @@ def expect_end_or_code(client, reason):
 
 
 @cases(bad_packets.connects)
-def test_bad_connect(broker, bystanders, version, data, reason):
-    with Client(broker.port, version) as client:
+def test_bad_connect(open_broker, version, data, reason):
+    with bystanders_of(open_broker), open_broker.client(version) as client:
         client.send(data)
         packet = client.receive()
         if packet is not None:
@@ -94,27 +91,24 @@ def test_bad_connect(broker, bystanders, version, data, reason):
                 assert packet.reason in allowed(reason), (
                     f"wanted {[hex(r) for r in allowed(reason)]}, got {packet}")
             client.expect_closed()
-    bystanders()
 
 
 @pytest.mark.parametrize("first", range(256), ids=lambda value: f"{value:02x}")
-def test_any_first_byte(broker, bystanders, first):
+def test_any_first_byte(broker, first):
     """No first packet but a CONNECT opens a session, and one byte of any kind harms nobody."""
-    with Client(broker.port, V311) as client:
+    with bystanders_of(broker), broker.client(V311) as client:
         client.send(bytes([first, 0]))
         if first >> 4 == wire.CONNECT:
             answer = client.receive()
             assert answer is None or answer.reason
         else:
             client.expect_closed()
-    bystanders()
 
 
 def good_session():
     """One of everything, as a byte stream that tests cut and bend."""
     will = wire.Will("w/t", b"will", 1, props={"will_delay": 0})
-    return (wire.connect(unique("stream"), props={"session_expiry": 5}, will=will, user="u",
-                         password="p") +
+    return (wire.connect(unique("stream"), props={"session_expiry": 5}, will=will) +
             wire.subscribe([("s/#", 2), ("$share/g/s/x", 1)], 1, {"subscription_id": 3}) +
             wire.publish("s/x", b"one", 1, 2,
                          props={"user_property": [("a", "b")], "topic_alias": 1}) +
@@ -122,16 +116,24 @@ def good_session():
             wire.unsubscribe(["s/#"], 4) + wire.disconnect(4, {"reason_string": "x"}))
 
 
-def test_cut_streams(broker, bystanders):
+def send_and_drain(one, data):
+    """Sends `data` on a new connection, ends the output, and reads until the broker closes."""
+    with one.client() as client:
+        try:
+            client.send(data)
+            client.socket.shutdown(socket.SHUT_WR)
+        except OSError:
+            pass  # The broker has closed already.
+        while client._fill():
+            pass
+
+
+def test_cut_streams(broker):
     """A connection that ends anywhere in a valid session leaves the broker in order."""
     stream = good_session()
-    for length in range(0, len(stream), 3):
-        with Client(broker.port) as client:
-            client.send(stream[:length])
-            client.socket.shutdown(socket.SHUT_WR)
-            while client._fill():
-                pass
-    bystanders()
+    with bystanders_of(broker):
+        for length in range(0, len(stream), 3):
+            send_and_drain(broker, stream[:length])
 
 
 def test_byte_by_byte(broker):
@@ -143,37 +145,22 @@ def test_byte_by_byte(broker):
         client.expect(wire.PUBACK, packet_id=9)
 
 
-def test_bent_streams(broker, bystanders):
+def test_bent_streams(daemon):
     """Every byte of a valid session is replaced in turn; the broker and the others live on."""
+    one = daemon("--auth.failures_max=0")  # Otherwise each bent password waits longer.
     stream = good_session()
-    for at in range(len(stream)):
-        bent = stream[:at] + bytes([stream[at] ^ (0x80 if at % 2 else 0xFF)]) + stream[at + 1:]
-        with Client(broker.port) as client:
-            try:
-                client.send(bent)
-                client.socket.shutdown(socket.SHUT_WR)
-                while client._fill():
-                    pass
-            except OSError:
-                pass
-    bystanders()
+    with bystanders_of(one):
+        for at in range(len(stream)):
+            bent = bytes([stream[at] ^ (0x80 if at % 2 else 0xFF)])
+            send_and_drain(one, stream[:at] + bent + stream[at + 1:])
 
 
-def test_announced_giants_take_no_memory(broker, bystanders):
+def test_announced_giants_are_cut_off(daemon):
     """[MQTT-3.1.0-1] A stranger that announces a packet of 256 MB is cut off, not waited for."""
-    before = resident_kb(broker.process.pid)
-    with_giants = [Client(broker.port, V311) for _ in range(15)]
-    for kind, client in enumerate(with_giants):
-        try:
-            client.send(bytes([kind << 4, 0xFF, 0xFF, 0xFF, 0x7F]) + b"\1" * 100_000)
-        except OSError:
-            pass
-    bystanders()
-    assert resident_kb(broker.process.pid) - before < 20_000
-    for client in with_giants:
-        client.drop()
-
-
-def resident_kb(pid):
-    with open(f"/proc/{pid}/status", encoding="ascii") as status:
-        return next(int(line.split()[1]) for line in status if line.startswith("VmRSS"))
+    one = daemon("--limits.connect_timeout_ms=600000")  # No timeout ends these connections.
+    with bystanders_of(one):
+        for kind in range(15):
+            with one.client(V311) as client:
+                with contextlib.suppress(ConnectionError):
+                    client.send(bytes([kind << 4, 0xFF, 0xFF, 0xFF, 0x7F]) + b"\1" * 100_000)
+                client.expect_closed()

@@ -4,9 +4,11 @@ first and its last packet, how a handshake begins and ends, and what it leaves o
 import pytest
 
 from support import wire
-from support.client import Client, unique
+from support.client import TIMEOUT_S, Client, unique
 from support.rule import ALL, NEW, rule
 from support.wire import V5
+
+pytestmark = pytest.mark.also_without_net_threads
 
 KEEP = {"clean": False, "props": {"session_expiry": 100}}
 IDS = (1, 255, 256, 65535)
@@ -22,7 +24,7 @@ def expect_nothing_for(client, seconds):
     client.socket.settimeout(seconds)
     with pytest.raises(TimeoutError):
         client.receive()
-    client.socket.settimeout(10)
+    client.socket.settimeout(TIMEOUT_S)
 
 
 # --- which packet comes first, and which last
@@ -46,7 +48,7 @@ def test_connack_first(broker, version):
 @rule("[MQTT-3.1.4-1, MQTT311-3.1.4-1] a CONNECT that is not valid gets no success, and its "
       "connection ends")
 @pytest.mark.parametrize("spoil", [
-    lambda packet: packet[:-1] + b"\xff",  # The client id is no UTF-8.
+    lambda packet: packet.replace(b"name", b"nam\xff"),  # The client id is no UTF-8.
     lambda packet: packet[:1] + bytes([packet[1] + 1]) + packet[2:] + b"x",  # A byte too many.
     lambda packet: bytes([packet[0] | 1]) + packet[1:],
 ], ids=["text", "length", "flags"])
@@ -86,9 +88,11 @@ def test_disconnect_is_last(broker, version):
     topic = unique("last")
     with broker.connected() as client, broker.connected() as sender:
         client.subscribe(topic)
-        client.send(wire.publish(topic, b"", 0, props={"subscription_id": 1}))
+        client.send(wire.publish(topic, b"", 0, props={"subscription_id": 1}) +
+                    wire.publish(topic, b"own") + wire.pingreq())
+        client.expect(wire.DISCONNECT, reason=0x82)
         sender.publish(topic, b"late", 1)
-        client.expect_refusal(0x82)
+        client.expect_closed()
 
 
 @rule("[MQTT-3.14.2-2] a server's DISCONNECT has no Session Expiry Interval", NEW)
@@ -466,7 +470,7 @@ def test_reason_of_connack(broker, version, limit, said):
       "Maximum Packet Size", NEW)
 def test_small_answers(broker, version):
     with broker.connected(props={"max_packet_size": SMALL}) as client:
-        filters = ["$share/group/" + "x" * 100, "#", "a/b"]
+        filters = ["$share/group/" + "x" * 100, unique("small") + "/#", "a/b"]
         client.send(wire.subscribe([(name, 2) for name in filters], 1))
         answers = [client.expect(wire.SUBACK, packet_id=1)]
         client.send(wire.unsubscribe(["none", *filters], 2))

@@ -11,6 +11,8 @@ from support.real_clients import QOS, Paho, Sub, properties, pub, tool
 from support.rule import ALL, BOTH, NEW, VERSION_NAMES, rule
 from support.wire import V5
 
+pytestmark = pytest.mark.also_without_net_threads
+
 
 # --- mosquitto_pub and mosquitto_sub
 
@@ -22,7 +24,8 @@ def test_tools(broker, version, qos):
     sub = Sub(broker, version, "-t", f"{topic}/#", "-q", qos, "-C", 3, "-F", "%t %q %r %p")
     for n in range(3):
         pub(broker, version, "-t", f"{topic}/{n}", "-q", qos, "-m", f"message {n}")
-    assert sub.lines() == [f"{topic}/{n} {qos} 0 message {n}" for n in range(3)]
+    # MQTT promises no order among the messages of different connections.
+    assert sorted(sub.lines()) == [f"{topic}/{n} {qos} 0 message {n}" for n in range(3)]
 
 
 @QOS
@@ -94,8 +97,8 @@ def test_tools_properties(broker, version):
 @pytest.mark.parametrize("name", ["version", "uptime", "clients/connected", "messages/received",
                                   "messages/sent"])
 def test_sys(broker, version, name):
-    command = tool("mosquitto_sub", broker, version, "-t", f"$SYS/broker/{name}", "-C", 1, "-W", 20)
-    got = subprocess.run(command, capture_output=True, text=True, timeout=30)
+    command = tool("mosquitto_sub", broker, version, "-t", f"$SYS/broker/{name}", "-C", 1)
+    got = subprocess.run(command, capture_output=True, text=True, timeout=60)
     assert got.returncode == 0 and got.stdout.strip(), got
     if name != "version":
         assert int(got.stdout.split()[0]) >= 0

@@ -1,14 +1,17 @@
 """CONNECT, CONNACK, DISCONNECT, PINGREQ: who gets in, what the answer says, how it ends."""
 
 import socket
-import time
 
 import pytest
 
 from support import wire
 from support.client import TIMEOUT_S, Client, unique
+from support.monitoring import ANY_PORT, await_no_connections
 from support.rule import ALL, NEW, OLD, rule
+from support.wait import wait_until
 from support.wire import V31, V311, V5
+
+pytestmark = pytest.mark.also_without_net_threads
 
 
 @rule("[MQTT-3.1.4-5, MQTT311-3.1.4-4] a valid CONNECT is answered by a CONNACK with code 0", ALL)
@@ -140,20 +143,19 @@ def test_keep_alive(broker, version):
 
 @rule("any packet keeps the connection alive")
 def test_kept_alive(broker, version):
-    watcher, topic = broker.connected(version), unique("tick")
-    with (watcher, broker.connected(version, keep_alive=1) as client,
-          broker.connected(version, keep_alive=2) as clock):
+    """`clock` connects later with the same keep alive, so `client` would have ended before it."""
+    topic = unique("tick")
+    with (broker.connected(version) as watcher, broker.connected(version, keep_alive=4) as client,
+          broker.connected(version, keep_alive=4) as clock):
         watcher.subscribe(topic)
-        for _ in range(3):
-            client.socket.settimeout(0.7)
-            with pytest.raises(TimeoutError):
-                client.receive()
+
+        def tick():
             client.publish(topic, b"tick")
             watcher.take("tick")
+
+        wait_until(lambda: tick() or clock.has_input(), "the end of the silent client")
         clock.expect_refusal(0x8D)
-        client.socket.settimeout(10)
-        client.publish(topic, b"still here")
-        watcher.take("still here")
+        tick()
 
 
 @rule("[MQTT-3.2.2-21] a keep alive longer than the server allows is replaced by the server's", NEW)
@@ -197,15 +199,15 @@ def test_disconnect_cannot_revive_expiry(broker, version):
 
 @rule("user name and password are accepted where anonymous access is", ALL)
 @pytest.mark.parametrize("user, password", [("u", None), ("u", "p"), ("", ""), ("u", b"\0\xff")])
-def test_credentials(broker, version, user, password):
-    with Client(broker.port, version) as client:
+def test_credentials(open_broker, version, user, password):
+    with open_broker.client(version) as client:
         client.connect(user=user, password=password)
 
 
 @rule("a server that allows no anonymous access refuses", ALL)
-def test_anonymous_refused(daemon, version):
-    with daemon("--auth.anonymous=false").client(version) as client:
-        client.send(wire.connect("x", version))
+def test_anonymous_refused(broker, version):
+    with broker.client(version) as client:
+        client.send(wire.connect("x", version, login=None))
         connack = client.expect(wire.CONNACK)
         assert connack.reason in ((0x86, 0x87) if version == V5 else (4, 5))
         client.expect_closed()
@@ -261,7 +263,8 @@ def test_no_problem_information(broker, version):
 
 @rule("connections above the limit are refused and later ones accepted again")
 def test_max_connections(daemon, version):
-    one = daemon("--limits.max_connections=2")
+    one = daemon(ANY_PORT, "--limits.max_connections=2")
+    await_no_connections(one)
     first, second = one.connected(version), one.connected(version)
     with Client(one.port, version) as third:
         try:
@@ -273,11 +276,5 @@ def test_max_connections(daemon, version):
     first.disconnect()
     first.drop()
     second.ping()
-    deadline = time.monotonic() + 5  # The place is free a moment after the client has gone.
-    while True:
-        with Client(one.port, version) as fourth:
-            fourth.send(wire.connect(unique("fourth"), version))
-            answer = fourth.receive()
-        if answer and answer.reason == 0:
-            break
-        assert time.monotonic() < deadline, "the place of a client that left is not given away"
+    wait_until(lambda: one.ask("status")["connections"] == 1, "a free place")
+    one.connected(version).disconnect()

@@ -1,6 +1,6 @@
 """QoS 0 of busy publishers is forwarded without the core thread, and QoS 1 and 2 skip the matching.
-Clients must not notice it: each test makes sure that the fast path is in use, on one thread and between
-three."""
+Clients must not notice it: each test makes sure that the fast path is in use, on one thread and
+between three."""
 
 import random
 import select
@@ -10,10 +10,11 @@ import pytest
 
 from support import wire
 from support.client import Client
-from support.ctl import TIMEOUT_S, Ctl, end
-from support.logins import written
+from support.ctl import ctl_of, end
 from support.monitoring import ANY_PORT, metrics, value
 from support.ports import free_port
+from support.profile import add_rules
+from support.scale import scaled, seed
 from support.wait import wait_until
 
 BURST = 200  # Messages; more than make a publisher busy.
@@ -35,7 +36,7 @@ def burst(publisher, topic, count=BURST):
 
 
 def warm_up(one, publisher, topic, *receivers):
-    """Publishes until the fast path is in use. Each receiver is a client and the topic that it sees."""
+    """Publishes until the fast path is in use. A receiver is a client and the topic it sees."""
     before = fast_count(one)
 
     def is_fast():
@@ -45,7 +46,7 @@ def warm_up(one, publisher, topic, *receivers):
                 receiver.expect(wire.PUBLISH, topic=seen, payload="x")
         return fast_count(one) > before
 
-    wait_until(is_fast)
+    wait_until(is_fast, "the fast path to be in use")
 
 
 def subscriber(one, topic, version=wire.V5, qos=0, **options):
@@ -54,15 +55,16 @@ def subscriber(one, topic, version=wire.V5, qos=0, **options):
     return client
 
 
+@pytest.mark.scaled
 @VERSIONS
 def test_messages_of_a_publisher_stay_in_order_whichever_path_they_take(start, version):
     one = start("--limits.outbox_bytes=16M")
-    total = 30_000
+    total = scaled(10_000, 30_000)
     receivers = [subscriber(one, "hall/#", version, 1) for _ in range(3)]
     publisher = one.connected(version)
     warm_up(one, publisher, "hall/0", *((receiver, "hall/0") for receiver in receivers))
     before = fast_count(one)
-    choice = random.Random(19)
+    choice = random.Random(seed())
 
     def publish():
         for first in range(0, total, 50):
@@ -83,7 +85,7 @@ def test_messages_of_a_publisher_stay_in_order_whichever_path_they_take(start, v
     for receiver in receivers:
         assert [int(receiver.take().payload) for _ in range(total)] == list(range(total))
     thread.join()
-    assert fast_count(one) > before
+    wait_until(lambda: fast_count(one) > before, "the count of forwarded messages")
 
 
 @VERSIONS
@@ -112,13 +114,11 @@ def test_a_subscriber_that_is_back_gets_the_next_message(start):
     back.take("next")
 
 
-def test_new_access_rules_hold_for_the_next_message(start, tmp_path):
-    rules = written(tmp_path / "rules", "topic readwrite #\n")
-    one = start(f"--auth.acl_file={rules}")
+def test_new_access_rules_hold_for_the_next_message(start):
+    one = start()
     publisher, receiver = one.connected(), subscriber(one, "#")
     warm_up(one, publisher, "t", (receiver, "t"))
-    written(tmp_path / "rules", "topic deny t\ntopic readwrite #\n")
-    Ctl(one.folder / "admin.sock").text("config", "reload")
+    add_rules(one, "topic deny t")
     burst(publisher, "t")
     publisher.publish("other", "allowed")
     receiver.take("allowed")
@@ -142,29 +142,28 @@ def test_mount_points_versions_and_identifiers_are_those_of_each_client(start):
 
 def test_counters_and_explain_have_each_message(start):
     one = start()
-    ctl = Ctl(one.folder / "admin.sock")
     publisher = one.connected(client_id="plc")
     receiver = subscriber(one, "t", client_id="display")
     warm_up(one, publisher, "t", (receiver, "t"))
     burst(publisher, "t", 1000)
-    clients = {row["client"]: row for row in ctl.rows("clients", "list")}
+    clients = {row["client"]: row for row in one.ask_rows("clients list")}
     received = value(metrics(one), "tandemq_messages_received_total", qos="0")
     assert received % BURST == 0 and received > 1000
     assert clients["plc"]["received"] == clients["display"]["sent"] == received
-    assert " more" in ctl.text("explain", "display")
+    assert " more" in ctl_of(one).text("explain", "display")
 
 
 def test_a_trace_shows_the_messages_of_a_busy_publisher(start):
     one = start()
     publisher = one.connected(client_id="plc")
     warm_up(one, publisher, "t")
-    stream = Ctl(one.folder / "admin.sock").stream("trace", "start", "client", "plc")
+    stream = ctl_of(one).stream("trace", "start", "client", "plc")
     try:
         def is_traced():
             publisher.publish("t", "x")
             return select.select([stream.stdout], [], [], 0)[0]
 
-        wait_until(is_traced)
+        wait_until(is_traced, "the trace to begin")
         before = fast_count(one)
         burst(publisher, "t")
         burst(publisher, "t")
@@ -176,12 +175,11 @@ def test_a_trace_shows_the_messages_of_a_busy_publisher(start):
 
 def test_forwarded_messages_count_for_the_keep_alive(start):
     one = start()
-    publisher, silent = one.connected(keep_alive=1), one.connected(keep_alive=2)
+    publisher = one.connected(keep_alive=4)
     warm_up(one, publisher, "t")
-    for _ in range(TIMEOUT_S * 100):  # Until three seconds have ended the other one.
-        publisher.send(wire.publish("t", b"x") * 10)
-        if select.select([silent.socket], [], [], 0.01)[0]:
-            break
+    silent = one.connected(keep_alive=4)  # Its time is up after that of the publisher's last ping.
+    wait_until(lambda: publisher.send(wire.publish("t", b"x") * 50) or silent.has_input(),
+               "the end of the silent client")
     silent.expect_refusal(0x8D)
     publisher.ping()
 
@@ -206,13 +204,19 @@ def test_acknowledged_messages_on_a_route_survive_a_crash_in_order(start, versio
     session = {"client_id": "historian", "clean": False, "props": {"session_expiry": 100}}
     subscriber(one, "hall/#", qos=qos, **session).disconnect()
     publisher = one.connected(version)
-    for number in range(4):
-        acknowledged_burst(publisher, "hall/t", qos, number * BURST)
-    assert fast_count(one) >= BURST
+    sent = 0
+
+    def is_on_a_route():
+        nonlocal sent
+        acknowledged_burst(publisher, "hall/t", qos, sent)
+        sent += BURST
+        return sent >= 4 * BURST and fast_count(one) >= BURST
+
+    wait_until(is_on_a_route, "messages on a route")
     one.kill()
     one.start()
     back = one.connected(**session)
-    for number in range(4 * BURST):
+    for number in range(sent):
         message = back.receive()
         while message.type == wire.PUBREL:
             back.send(wire.ack(wire.PUBCOMP, message.packet_id))
@@ -221,12 +225,11 @@ def test_acknowledged_messages_on_a_route_survive_a_crash_in_order(start, versio
         back.send(wire.ack(wire.PUBACK if qos == 1 else wire.PUBREC, message.packet_id))
 
 
-def test_new_access_rules_hold_for_the_next_message_of_qos_1(start, tmp_path):
-    rules = written(tmp_path / "rules", "topic readwrite #\n")
-    one = start(f"--auth.acl_file={rules}")
+def test_new_access_rules_hold_for_the_next_message_of_qos_1(start):
+    one = start()
     publisher = one.connected()
-    wait_until(lambda: acknowledged_burst(publisher, "t", 1) or fast_count(one) > 0)
-    written(tmp_path / "rules", "topic deny t\ntopic readwrite #\n")
-    Ctl(one.folder / "admin.sock").text("config", "reload")
+    wait_until(lambda: acknowledged_burst(publisher, "t", 1) or fast_count(one) > 0,
+               "messages on a route")
+    add_rules(one, "topic deny t")
     publisher.send(wire.publish("t", "x", qos=1, packet_id=1, version=publisher.version))
     publisher.expect(wire.PUBACK, reason=0x87)

@@ -6,6 +6,8 @@ from support import wire
 from support.client import Client, unique
 from support.rule import NEW, OLD, rule
 
+pytestmark = pytest.mark.also_without_net_threads
+
 
 # --- what the client can take
 

@@ -1,11 +1,17 @@
 """PUBLISH and its acknowledgements, retained messages, and the properties of a message."""
 
+import time
+
 import pytest
 
 from support import wire
 from support.client import unique
+from support.profile import add_rules
 from support.rule import ALL, NEW, rule
+from support.sessions import expect_time_left
 from support.wire import V5
+
+pytestmark = pytest.mark.also_without_net_threads
 
 QOS = pytest.mark.parametrize("qos", [0, 1, 2], ids=["QoS0", "QoS1", "QoS2"])
 
@@ -233,16 +239,17 @@ def test_forwarded(broker, version, name, value, way):
             first.subscribe((topic, 1))
         if way == "queued":
             first.disconnect()
+        began = time.monotonic()
         sender.publish(topic, b"x", 1, retain=way == "retained", props={name: value})
         receiver = broker.connected(client_id=reader, clean=False,
                                     props=keep) if way == "queued" else first
         if way == "retained":
             receiver.subscribe((topic, 1))
-        props = receiver.take("x").props
+        message = receiver.take("x")
         if name == "message_expiry":
-            assert value - 10 <= props[name] <= value
+            expect_time_left(message, value, began)
         else:
-            assert props == {name: value}
+            assert message.props == {name: value}
 
 
 @rule("properties are left out for a subscriber of 3.1.1", NEW)
@@ -260,13 +267,16 @@ def test_message_expiry(broker, version):
     reader, topic, keep = unique("expiry"), unique("expiry"), {"session_expiry": 100}
     with broker.connected(client_id=reader, clean=False, props=keep) as receiver:
         receiver.subscribe((topic, 1))
-    with broker.connected() as sender, broker.connected(keep_alive=1) as clock:
+        receiver.disconnect()
+    began = time.monotonic()
+    with broker.connected() as sender:
         sender.publish(topic, b"short", 1, 1, props={"message_expiry": 1})
-        sender.publish(topic, b"long", 1, 2, props={"message_expiry": 60})
+        sender.publish(topic, b"long", 1, 2, props={"message_expiry": 600})
         sender.publish(topic, b"forever", 1, 3)
+    with broker.connected(keep_alive=1) as clock:
         clock.expect_refusal(0x8D)  # One and a half seconds, by the broker's own clock.
     with broker.connected(client_id=reader, clean=False, props=keep) as receiver:
-        assert receiver.take("long").props["message_expiry"] in range(50, 60)
+        expect_time_left(receiver.take("long"), 600, began, waited_s=1)
         assert "message_expiry" not in receiver.take("forever").props
         receiver.expect_silence()
 
@@ -274,11 +284,12 @@ def test_message_expiry(broker, version):
 @rule("a retained message that expired is not sent any more", NEW)
 def test_retained_expiry(broker, version):
     topic = unique("fading")
-    with broker.connected() as sender, broker.connected(keep_alive=1) as clock:
-        sender.publish(topic, b"x", 1, retain=True, props={"message_expiry": 1})
+    with broker.connected() as sender:
+        sender.publish(topic, b"x", 1, retain=True, props={"message_expiry": 7})
         sender.subscribe(topic)
         sender.take("x", retain=True)
-        clock.expect_refusal(0x8D)
+        with broker.connected(keep_alive=5) as clock:
+            clock.expect_refusal(0x8D)  # After 7.5 s.
         sender.subscribe(topic)
         sender.expect_silence()
 
@@ -290,6 +301,7 @@ def test_retained_expiry(broker, version):
       "$")
 def test_dollar(daemon, version):
     one, topic = daemon(), "$dollar"
+    add_rules(one, f"topic readwrite {topic}/#")
     with one.connected(version) as client, one.connected(version) as other:
         client.subscribe("#", "+/" + topic, "+/+")
         client.send(wire.publish(topic + "/x", b"hidden", 1, 5, version=version))
@@ -301,9 +313,9 @@ def test_dollar(daemon, version):
 
 
 @rule("[MQTT311-3.3.5-2] the server's own topics cannot be written by clients")
-def test_sys_is_reserved(broker, version):
+def test_sys_is_reserved(open_broker, version):
     """5.0 says so in the PUBACK; 3.1.1 has no code for it and either acknowledges or closes."""
-    with broker.connected(version) as client, broker.connected(version) as watcher:
+    with open_broker.connected(version) as client, open_broker.connected(version) as watcher:
         watcher.subscribe("$SYS/forged")
         client.send(wire.publish("$SYS/forged", b"x", 1, version=version))
         answer = client.receive()

@@ -5,8 +5,11 @@ import pytest
 from support import wire
 from support.client import Client, unique
 from support.rule import ALL, NEW, rule
-from support.sessions import resume
+from support.sessions import await_away, resume
+from support.wait import wait_until
 from support.wire import V5
+
+pytestmark = pytest.mark.also_without_net_threads
 
 
 @rule("[MQTT-4.5.0-1, MQTT311-4.5.0-1] QoS 1 and 2 messages wait for a session that is away", ALL)
@@ -17,6 +20,7 @@ def test_queue(broker, version, way):
           broker.connected(version) as sender):
         client.subscribe((topic, 2))
         getattr(client, way)()
+        await_away(broker, name)
         for n in range(1, 8):
             sender.publish(topic, str(n), 1 + n % 2, n)
         with resume(broker, version, name) as again:
@@ -125,6 +129,7 @@ def test_order_after_return(broker, version):
         client.expect(wire.PUBLISH, payload="1")
         client.expect(wire.PUBLISH, payload="2")
         client.drop()
+        await_away(broker, name)
         sender.publish(topic, b"3", 1, 3)
         with resume(broker, version, name) as again:
             for n, dup in (("1", True), ("2", True), ("3", False)):
@@ -208,18 +213,17 @@ def test_full_queue(daemon, version):
     with resume(one, version, name, present=False) as client:
         client.subscribe((topic, 1))
         client.disconnect()
-    accepted = []
     with one.connected(version) as sender:
-        sender.socket.settimeout(2)
-        try:
-            for n in range(1, 9):
-                if sender.publish(topic, str(n), 1, n).reason == 0:
-                    accepted.append(n)
-        except (TimeoutError, AssertionError, OSError):
-            assert version != V5, "5.0 has a reason code for it"
-    assert len(accepted) >= 5
+        for n in range(1, 6):
+            assert sender.publish(topic, str(n), 1, n).reason == 0
+        sender.send(wire.publish(topic, b"6", 1, 6, version=version))
+        if version == V5:
+            sender.expect(wire.PUBACK, reason=0x97)
+        else:  # 3.1.1 has no reason code, so the broker holds the acknowledgement back.
+            wait_until(lambda: one.ask("status")["publishers_blocked"], "the publisher to wait")
+            sender.ping()
     with resume(one, version, name) as client:
-        for n in accepted:
+        for n in range(1, 6):
             client.take(str(n))
 
 

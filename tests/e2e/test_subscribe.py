@@ -8,6 +8,8 @@ from support import wire
 from support.client import TIMEOUT_S, unique
 from support.rule import NEW, OLD, rule
 
+pytestmark = pytest.mark.also_without_net_threads
+
 NO_LOCAL, AS_PUBLISHED, IF_NEW, NEVER = 0x04, 0x08, 0x10, 0x20
 
 # Section 4.7: filter, topics it matches, topics it does not.

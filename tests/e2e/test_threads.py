@@ -1,62 +1,36 @@
-"""The same promises with net threads of their own: --threads.net=2."""
+"""Many clients at once, spread over the network threads."""
 
+import contextlib
+import functools
 import random
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from support import wire
 from support.client import unique
-from support.ctl import ctl_of
-from support.daemon import Daemon
 from support.rule import ALL, rule
+from support.scale import scaled, seed
+from support.sessions import keep
 from support.wait import wait_until
-from support.wire import V5
 
 CLIENTS = 200
 QOS = pytest.mark.parametrize("qos", [0, 1, 2], ids=["QoS0", "QoS1", "QoS2"])
 
 
-@pytest.fixture(scope="module")
-def threaded_daemon():
-    one = Daemon(["--threads.net=2", "--limits.queue_full=block"])
-    try:
-        yield one
-        one.stop()
-    finally:
-        one.remove()
-
-
-@pytest.fixture
-def broker(threaded_daemon):
-    """The tests above use it, too, since they are collected here."""
-    yield threaded_daemon
-    threaded_daemon.check()
-
-
 def in_parallel(jobs):
-    """Runs each job on a thread; the first failure is the test's."""
-    failures = []
-
-    def guarded(job):
-        try:
-            job()
-        except BaseException as failure:  # pylint: disable=broad-except
-            failures.append(failure)
-
-    threads = [threading.Thread(target=guarded, args=(job,)) for job in jobs]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    if failures:
-        raise failures[0]
+    """Runs each job on a thread, and raises the first failure."""
+    with ThreadPoolExecutor(len(jobs)) as pool:
+        for running in [pool.submit(job) for job in jobs]:
+            running.result()
 
 
+@pytest.mark.scaled
 @QOS
 @rule("what 200 clients publish reaches one, each client's in order")
 def test_fan_in(broker, version, qos):
-    topic, each = unique("in"), 20
+    topic, each = unique("in"), scaled(4, 20)
     with broker.connected(version) as receiver:
         receiver.subscribe((f"{topic}/+", qos))
         senders = [broker.connected(version) for _ in range(CLIENTS)]
@@ -78,11 +52,12 @@ def test_fan_in(broker, version, qos):
         sender.drop()
 
 
+@pytest.mark.scaled
 @QOS
 @rule("what one publishes reaches 200 clients, in order")
 @pytest.mark.parametrize("size", [10, 20000])  # Copied into each outbox, and shared.
 def test_fan_out(broker, version, qos, size):
-    topic, total = unique("out"), 20
+    topic, total = unique("out"), scaled(4, 20)
     receivers = [broker.connected(version) for _ in range(CLIENTS)]
     for receiver in receivers:
         receiver.subscribe((topic, qos))
@@ -100,8 +75,7 @@ def test_fan_out(broker, version, qos, size):
 def test_wandering_session(broker, version):
     """Each take-over lands on the other thread; what was not acknowledged comes again."""
     topic, name, total = unique("wander"), unique("wander"), 400
-    options = {"clean": False, **({"props": {"session_expiry": 100}} if version == V5 else {})}
-    receiver = broker.connected(version, name, **options)
+    receiver = broker.connected(version, name, **keep(version))
     receiver.subscribe((topic, 1))
 
     def publish():
@@ -118,7 +92,7 @@ def test_wandering_session(broker, version):
             if seen[-1] == total - 1:
                 break
         else:
-            old, receiver = receiver, broker.connected(version, name, **options)
+            old, receiver = receiver, broker.connected(version, name, **keep(version))
             old.drop()
     publisher.join()
     receiver.drop()
@@ -140,15 +114,15 @@ def test_take_over_storm(broker, version):
     in_parallel([connect_again] * workers)
     with broker.connected(version, name) as last:
         last.ping()
-        listed = [row["client"] for row in ctl_of(broker).rows("clients", "list")]
+        listed = [row["client"] for row in broker.ask_rows("clients list")]
         assert listed.count(name) == 1
 
 
-def churn(broker, seed, count):
+def churn(broker, number, count):
     """Clients that come and go in each way there is."""
-    dice = random.Random(seed)
+    dice = random.Random(number)
     for _ in range(count):
-        version, name = dice.choice(ALL), unique(f"churn{seed}")
+        version, name = dice.choice(ALL), unique(f"churn{number}")
         client = broker.client(version)
         way = dice.randrange(6)
         if way == 0:  # Says nothing.
@@ -161,8 +135,8 @@ def churn(broker, seed, count):
             client.drop()
         else:
             client.connect(name, will=wire.Will("churn/will") if way == 3 else None)
-            client.subscribe((f"churn/{seed}", 1), "churn/will")
-            client.send(wire.publish(f"churn/{seed}", b"x", 1, version=version))
+            client.subscribe((f"churn/{number}", 1), "churn/will")
+            client.send(wire.publish(f"churn/{number}", b"x", 1, version=version))
             if way == 5:
                 client.send(wire.disconnect())
                 while client.receive() is not None:
@@ -170,45 +144,42 @@ def churn(broker, seed, count):
             client.drop()
 
 
-def test_2000_clients_come_and_go(broker):
+@pytest.mark.scaled
+def test_many_clients_come_and_go(daemon):
     """They leave nothing behind, and nobody else notices."""
-    with broker.connected() as witness:
+    one, first, each = daemon(), seed(), scaled(50, 250)
+    with one.connected() as witness:
         witness.subscribe(("witness", 1))
-        in_parallel([lambda seed=seed: churn(broker, seed, 250) for seed in range(8)])
+        in_parallel([functools.partial(churn, one, first + n, each) for n in range(8)])
         for n in range(10):
             witness.send(wire.publish("witness", str(n), 1, n + 1))
             got = {witness.receive().type, witness.receive().type}
             assert got == {wire.PUBACK, wire.PUBLISH}
-    wait_until(lambda: ctl_of(broker).record("status")["connections"] == 0)
-    status = ctl_of(broker).record("status")
-    assert (status["publishers_blocked"], status["queued"]) == (0, 0)
-    assert not [row for row in ctl_of(broker).rows("sessions", "list")
-                if row["client"].startswith("churn")]
+
+    def is_empty():
+        status = one.ask("status")
+        return not any(map(status.get, ("connections", "sessions", "publishers_blocked", "queued")))
+
+    wait_until(is_empty, "the end of all connections and sessions", lambda: one.ask("status"))
 
 
-def test_a_stop_in_full_traffic_is_clean():
+def test_a_stop_in_full_traffic_is_clean(daemon):
     """SIGTERM while all threads are busy: exit code 0, and everybody's connection ends."""
-    one = Daemon(["--threads.net=2"])
-    try:
-        clients = [one.connected() for _ in range(40)]
-        for client in clients:
-            client.subscribe(("busy", 1))
+    one = daemon()
+    clients = [one.connected() for _ in range(40)]
+    for client in clients:
+        client.subscribe(("busy", 1))
 
-        def publish(client):
-            try:
-                for n in range(100000):
-                    client.send(wire.publish("busy", b"x" * 100, n % 2, n % 60000 + 1))
-            except OSError:
-                pass  # The node has stopped.
+    def publish(client):
+        with contextlib.suppress(OSError):  # The node has stopped.
+            for n in range(100000):
+                client.send(wire.publish("busy", b"x" * 100, n % 2, n % 60000 + 1))
 
-        threads = [threading.Thread(target=publish, args=(client,)) for client in clients[:4]]
-        for thread in threads:
-            thread.start()
+    def stop():
         assert clients[5].take().topic == "busy"
         one.stop()
-        for client in clients:
-            client.drop()
-        for thread in threads:
-            thread.join()
-    finally:
-        one.remove()
+
+    in_parallel([*(functools.partial(publish, client) for client in clients[:4]), stop])
+    for client in clients:
+        client.drop()
+    one.start()  # The fixture stops a running daemon.

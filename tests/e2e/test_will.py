@@ -1,11 +1,16 @@
 """Wills: when they are published, when not, and what they carry."""
 
+import time
+
 import pytest
 
 from support import wire
 from support.client import Client, unique
 from support.rule import ALL, NEW, rule
+from support.sessions import expect_time_left
 from support.wire import V5, Will
+
+pytestmark = pytest.mark.also_without_net_threads
 
 
 @pytest.fixture
@@ -51,10 +56,11 @@ def test_disconnect_with_will(broker, version, watched, reason):
 @pytest.mark.parametrize("cause", ["keep alive", "bad packet"])
 def test_ended_by_server(broker, version, watched, cause):
     topic, watcher = watched
-    client = start(broker, version, Will(topic, b"ended"), keep_alive=1)
-    if cause == "bad packet":
-        client.send(b"\xc1\x00")
-    watcher.take("ended")
+    keep_alive = 1 if cause == "keep alive" else 0
+    with start(broker, version, Will(topic, b"ended"), keep_alive=keep_alive) as client:
+        if cause == "bad packet":
+            client.send(b"\xc1\x00")
+        watcher.take("ended")
 
 
 @rule("[MQTT-3.1.2-15, MQTT311-3.1.2-17] a will with RETAIN is published as a retained message",
@@ -79,8 +85,8 @@ def test_empty(broker, version, watched):
 def test_take_over(broker, version, watched):
     topic, watcher = watched
     name = unique("over")
-    start(broker, version, Will(topic, b"taken"), client_id=name)
-    with broker.connected(version, name):
+    with (start(broker, version, Will(topic, b"taken"), client_id=name),
+          broker.connected(version, name)):
         watcher.take("taken")
 
 
@@ -103,30 +109,31 @@ def test_properties(broker, version, watched):
 @rule("a will's message expiry counts from its publication", NEW)
 def test_expiry(broker, version, watched):
     topic, watcher = watched
-    start(broker, version, Will(topic, b"x", props={"message_expiry": 90})).drop()
-    assert watcher.take("x").props["message_expiry"] in (89, 90)
+    with start(broker, version, Will(topic, b"x", props={"message_expiry": 90})):
+        dropped_at = time.monotonic()
+    expect_time_left(watcher.take("x"), 90, dropped_at)
 
 
 @rule("[MQTT-3.1.3-9] a delayed will is not published when the session is taken up in time", NEW)
 def test_delay_cancelled(broker, version, watched):
     topic, watcher = watched
     name, keep = unique("back"), {"session_expiry": 60}
-    start(broker, version, Will(topic, b"no", props={"will_delay": 1}), client_id=name, clean=False,
+    start(broker, version, Will(topic, b"no", props={"will_delay": 7}), client_id=name, clean=False,
           props=keep).drop()
     with (broker.connected(client_id=name, clean=False, props=keep),
-          broker.connected(keep_alive=1) as clock):
-        clock.expect_refusal(0x8D)  # One and a half seconds, later than the delay.
+          broker.connected(keep_alive=5) as clock):
+        clock.expect_refusal(0x8D)  # After 7.5 s, which is later than the delay.
         watcher.expect_silence()
 
 
 @rule("[MQTT-3.1.2-8] a delayed will is published after its delay", NEW)
 def test_delay(broker, version, watched):
     topic, watcher = watched
-    keep = {"session_expiry": 60}
+    keep, began = {"session_expiry": 60}, time.monotonic()
     start(broker, version, Will(topic, b"late", props={"will_delay": 1}), clean=False,
           props=keep).drop()
-    watcher.expect_silence()
     watcher.take("late")
+    assert time.monotonic() - began >= 0.9
 
 
 @rule("[MQTT-3.1.2-8] a delayed will is published when its session ends earlier", NEW)
@@ -157,8 +164,8 @@ def test_queued(broker, version):
 
 
 @rule("a will on a topic of the server's own is refused or not published")
-def test_sys(broker, version):
-    with broker.connected(version) as watcher, Client(broker.port, version) as client:
+def test_sys(open_broker, version):
+    with open_broker.connected(version) as watcher, open_broker.client(version) as client:
         watcher.subscribe("$SYS/will/forged")
         client.send(wire.connect(unique("sys"), version, will=Will("$SYS/will/forged", b"x")))
         client.receive()
