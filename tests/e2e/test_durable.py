@@ -1,4 +1,5 @@
-"""What is there again after a kill -9 and a restart; test_crash.py does it in full traffic."""
+"""What is there again after a kill -9 and a restart or a failover; test_crash.py does it in full
+traffic."""
 
 import subprocess
 import time
@@ -7,11 +8,47 @@ import pytest
 
 from support import wire
 from support.client import Client
-from support.ctl import Ctl
+from support.daemon import stop_and_remove
+from support.pair import Pair
 from support.paths import BENCH
+from support.profile import PASSWORD, USER
 from support.rule import ALL, BOTH, NEW, rule
-from support.sessions import keep, leave_subscribed, resume, settle
+from support.sessions import await_away, expect_time_left, keep, leave_subscribed, resume, settle
 from support.wire import V5
+
+pytestmark = pytest.mark.also_without_net_threads
+
+
+class FailingOver(Pair):
+    """A pair in place of one daemon: each crash hits the primary, and the standby takes over."""
+
+    def ask(self, command, **arguments):
+        return self.primary.ask(command, **arguments)
+
+    def kill(self):
+        self.await_sync()
+        super().kill()
+
+    def start(self):
+        self.launch()
+        self.primary.await_port()
+
+    def restart(self):
+        self.kill()
+        self.start()
+
+
+@pytest.fixture(params=["restart", "failover"])
+def crashing(request, daemon, tmp_path):
+    """As `daemon`; in a second run of the test it starts a pair that fails over."""
+    pairs = []
+
+    def start_pair(*options):
+        pairs.append(FailingOver(tmp_path, *options))
+        return pairs[-1]
+
+    yield start_pair if request.param == "failover" else daemon
+    stop_and_remove(pairs)
 
 
 def crash_later(one, seconds):
@@ -22,8 +59,8 @@ def crash_later(one, seconds):
 
 
 @rule("a session that lasts is there after a crash, one that ends with its connection is not", ALL)
-def test_session(daemon, version):
-    one = daemon()
+def test_session(crashing, version):
+    one = crashing()
     with (resume(one, version, "away", present=False) as away,
           resume(one, version, "there", present=False),
           one.connected(version, "short") as short):
@@ -57,8 +94,8 @@ def test_queue(daemon, version, end):
 
 
 @rule("a queued message keeps its properties in a crash", NEW)
-def test_properties(daemon, version):
-    one = daemon()
+def test_properties(crashing, version):
+    one = crashing()
     leave_subscribed(one, version, "away", "t")
     said = {"content_type": "text/plain", "response_topic": "answers", "payload_format": 1,
             "correlation_data": b"\x00\xff", "user_property": [("b", "1"), ("a", "2"), ("b", "")]}
@@ -71,8 +108,8 @@ def test_properties(daemon, version):
 
 @rule("[MQTT-4.4.0-1, MQTT311-4.4.0-1] what was in flight comes again after a crash, with DUP and "
       "its packet id", ALL)
-def test_in_flight(daemon, version):
-    one = daemon()
+def test_in_flight(crashing, version):
+    one = crashing()
     with (resume(one, version, "client", present=False) as client,
           one.connected(version) as sender):
         client.subscribe(("t", 2))
@@ -93,8 +130,8 @@ def test_in_flight(daemon, version):
 
 @rule("[MQTT-4.3.3-2, MQTT311-4.3.3-1] a QoS 2 delivery goes on after a crash where it stopped",
       ALL)
-def test_outbound_qos2(daemon, version):
-    one = daemon()
+def test_outbound_qos2(crashing, version):
+    one = crashing()
     with (resume(one, version, "client", present=False) as client,
           one.connected(version) as sender):
         client.subscribe(("t", 2))
@@ -118,8 +155,8 @@ def test_outbound_qos2(daemon, version):
 
 @rule("[MQTT-4.3.3-10, MQTT311-4.3.3-2] a QoS 2 publication that a crash interrupts is delivered "
       "once", ALL)
-def test_inbound_qos2(daemon, version):
-    one = daemon()
+def test_inbound_qos2(crashing, version):
+    one = crashing()
     leave_subscribed(one, version, "receiver", "t")
 
     def publish(sender, payload, dup):
@@ -145,8 +182,8 @@ def test_inbound_qos2(daemon, version):
 
 
 @rule("retained messages are there after a crash, and deleted ones are not", ALL)
-def test_retained(daemon, version):
-    one = daemon()
+def test_retained(crashing, version):
+    one = crashing()
     with one.connected(version) as sender:
         for n, payload in enumerate((b"first", b"second"), 1):
             sender.publish("r/replaced", payload, 1, n, retain=True)
@@ -171,20 +208,21 @@ def leave_a_will(one, version, delay_s, connected):
     if connected:
         return client
     client.drop()
-    with one.connected() as witness:  # The broker has seen the end when nobody is there any more.
-        witness.ping()
+    await_away(one, "mortal")
+    settle(one)
     return client
 
 
 @rule("[MQTT-3.1.2-8, MQTT311-3.1.2-8] the will of a client that was connected is published after "
       "a crash", ALL)
-def test_will(daemon, version):
-    one = daemon("--mqtt.will_grace_s=1")
+def test_will(crashing, version):
+    one = crashing("--mqtt.will_grace_s=1")
     leave_subscribed(one, version, "watcher", "will")
     with leave_a_will(one, version, 0, connected=True):
         one.restart()
     with resume(one, version, "watcher") as watcher:
         watcher.take("gone", qos=1)
+        watcher.ping()
         settle(one)
         one.restart()
         watcher.drop()
@@ -195,8 +233,8 @@ def test_will(daemon, version):
 @rule("[MQTT-3.1.3-9] a will with a delay is published after a crash when it is due, not before",
       NEW)
 @pytest.mark.parametrize("connected", [True, False], ids=["connected", "away"])
-def test_delayed_will(daemon, version, connected):
-    one = daemon("--mqtt.will_grace_s=1")
+def test_delayed_will(crashing, version, connected):
+    one = crashing("--mqtt.will_grace_s=1")
     leave_subscribed(one, version, "watcher", "will")
     started = time.monotonic()
     with leave_a_will(one, version, 2, connected):
@@ -208,35 +246,36 @@ def test_delayed_will(daemon, version, connected):
 
 @rule("[MQTT-3.1.3-9] a client that returns after a crash within the delay has no will published",
       NEW)
-def test_delayed_will_of_one_who_returns(daemon, version):
-    one = daemon("--mqtt.will_grace_s=1")
+def test_delayed_will_of_one_who_returns(crashing, version):
+    one = crashing("--mqtt.will_grace_s=1")
     leave_subscribed(one, version, "watcher", "will")
-    with leave_a_will(one, version, 2, connected=False):
+    with leave_a_will(one, version, 10, connected=False):
+        due_at = time.monotonic() + 10
         one.restart()
     with resume(one, version, "mortal"), resume(one, version, "watcher") as watcher:
-        with one.connected(keep_alive=2) as clock:
-            clock.expect_refusal(0x8D)  # Three seconds.
+        time.sleep(max(due_at - time.monotonic(), 1) + 1)  # Until the delay and the grace are over.
         watcher.expect_silence()
 
 
 @rule("[MQTT-3.3.2-5] a message goes on expiring while the broker is down", NEW)
-def test_message_expiry(daemon, version):
-    one = daemon()
+def test_message_expiry(crashing, version):
+    one = crashing()
     leave_subscribed(one, version, "away", "t")
+    began = time.monotonic()
     with one.connected() as sender:
         sender.publish("t", b"short", 1, 1, props={"message_expiry": 1})
-        sender.publish("t", b"long", 1, 2, props={"message_expiry": 100})
+        sender.publish("t", b"long", 1, 2, props={"message_expiry": 1000})
         sender.publish("kept", b"short", 1, 3, retain=True, props={"message_expiry": 1})
     crash_later(one, 2.1)
     with resume(one, version, "away") as client:
-        assert client.take("long").props["message_expiry"] in range(80, 99)
+        expect_time_left(client.take("long"), 1000, began, waited_s=2)
         client.subscribe("kept")
         client.expect_silence()
 
 
 @rule("[MQTT-3.1.2-23] a session goes on expiring while the broker is down", NEW)
-def test_session_expiry(daemon, version):
-    one = daemon()
+def test_session_expiry(crashing, version):
+    one = crashing()
     with one.connected(client_id="short", clean=False, props={"session_expiry": 1}) as client:
         client.disconnect()
     leave_subscribed(one, version, "long", "t")
@@ -248,18 +287,18 @@ def test_session_expiry(daemon, version):
 @rule("a session whose client was connected at a crash expires after it, and not at once", NEW)
 def test_session_expiry_of_the_connected(daemon, version):
     one = daemon()
-    with (one.connected(client_id="short", clean=False, props={"session_expiry": 2}),
-          one.connected(client_id="other", clean=False, props={"session_expiry": 2})):
+    with (one.connected(client_id="short", clean=False, props={"session_expiry": 8}),
+          one.connected(client_id="other", clean=False, props={"session_expiry": 8})):
         one.restart()
     resume(one, version, "other").drop()
-    with one.connected(keep_alive=3) as clock:
-        clock.expect_refusal(0x8D)  # Four and a half seconds.
+    with one.connected(keep_alive=7) as clock:
+        clock.expect_refusal(0x8D)  # After 10.5 s.
     resume(one, version, "short", present=False).drop()
 
 
 @rule("a subscription keeps its QoS, its options and its identifier in a crash", NEW)
-def test_subscription_options(daemon, version):
-    one = daemon()
+def test_subscription_options(crashing, version):
+    one = crashing()
     no_local, retain_as_published = 4, 8
     with resume(one, version, "client", present=False) as client:
         client.subscribe(("t/+", 1 | no_local | retain_as_published), props={"subscription_id": 7})
@@ -319,11 +358,13 @@ def test_queued_qos0(daemon, version, setting):
 
 @pytest.mark.parametrize("window", [1, 20, 200])
 def test_messages_that_pass_through_leave_no_rows(daemon, window):
-    """They are in the log. Rows of the tables are for what stays: each costs more CPU than a message."""
-    one = daemon()
+    """They are in the log. Rows are for messages that stay: a row costs more CPU than a message.
+    Besides, once a second each session that has changed may cost two rows."""
+    one, sessions, began = daemon(), 100, time.monotonic()
     load = f"pairs --port {one.port} --qos 1 --persistent --window {window} --messages 20000"
-    subprocess.run([BENCH, *load.split(), "--warmup-ms", "0"], check=True,
-                   stdout=subprocess.DEVNULL)
-    seen = Ctl(one.folder / "admin.sock").record("status")
+    subprocess.run([BENCH, *load.split(), "--connections", str(sessions), "--warmup-ms", "0",
+                    "--user", USER, "--password", PASSWORD], check=True, stdout=subprocess.DEVNULL)
+    seen = one.ask("status")
     assert seen["received"]["qos1"] >= 20_000
-    assert seen["table_rows"] / seen["received"]["qos1"] < 0.05
+    session_rows = 2 * sessions * int(time.monotonic() - began)
+    assert (seen["table_rows"] - session_rows) / seen["received"]["qos1"] < 0.05
