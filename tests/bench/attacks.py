@@ -21,6 +21,7 @@ SECONDS = 8
 HEAD_START_S = 1  # Of the attack.
 LOAD = "latency --connections 10 --qos 1 --rate 1000"
 P99_BUDGET_MS = 50
+MEMORY_BUDGET_MB = 150
 METHOD = """\
 ## Under attack
 
@@ -94,6 +95,6 @@ def text(run):
             came_to = ", ".join(f"{what} {count:,}" for what, count in found.items())
             rows.append([attack.replace("_", " "), *(f"{wait:.2f}" for wait in waits), f"{more:.0f}",
                          f"{cpu:.0f}", came_to])
-    head = ["attack", "p50, ms", f"p99 (≤ {P99_BUDGET_MS})", "p99.9", "memory, MB more",
-            "CPU, % of a core", "what it came to"]
+    head = ["attack", "p50, ms", f"p99 (≤ {P99_BUDGET_MS})", "p99.9",
+            f"memory, MB more (≤ {MEMORY_BUDGET_MB})", "CPU, % of a core", "what it came to"]
     return METHOD + run.table(head, rows)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Clients that mean harm, one kind a process: `hostile.py NAME PORT SECONDS` goes on for that long and
-prints, as JSON, what it came to. `entered` counts the connections that were let in without a right
-to; whoever attacks from inside has the user mallory, and rights below `mallory/` alone."""
+"""Clients that mean harm, one kind a process: `hostile.py NAME PORT SECONDS` attacks for that long
+and prints its counts as JSON. `entered` counts the connections that were let in without a right to.
+An attacker from inside has the user mallory, and rights below `mallory/` alone."""
 
 import collections
 import contextlib
@@ -20,7 +20,8 @@ USER, PASSWORD = "mallory", "let-me-in"
 SOURCES = 100  # Addresses of loopback that attackers come from.
 HALF_OPEN = 10_000
 LEVELS = 65_535
-TIMEOUT_S = 5
+TIMEOUT_S = 60
+UNREAD_S = 2  # After this time, a blocked send counts as not being read.
 COMPRESSED = 0x40  # A bit that belongs to an extension.
 
 _connections = 0
@@ -51,15 +52,24 @@ class Inside:
     def __init__(self, port, version=wire.V5, **options):
         self.version = version
         self.socket = connected(port)
-        self.socket.sendall(wire.connect(f"mallory-{_connections}", version=version, user=USER,
-                                         password=PASSWORD, **options))
-        self.open = got_in(self.socket.recv(4096))
+        self.send(wire.connect(f"mallory-{_connections}", version=version, user=USER,
+                               password=PASSWORD, **options), reads=False)
+        self.open = got_in(self.receive())
 
-    def send(self, data):
-        """False: the broker has ended it."""
+    def receive(self):
+        """Waits for the next bytes. Returns none if the broker has closed."""
+        self.socket.settimeout(TIMEOUT_S)
         try:
+            return self.socket.recv(4096)
+        except ConnectionError:
+            return b""
+
+    def send(self, data, reads=True):
+        """Sends, and discards the input so far if it `reads`. False: the broker has closed."""
+        try:
+            self.socket.settimeout(UNREAD_S)
             self.socket.sendall(data)
-            ready, _, _ = select.select([self.socket], [], [], 0)
+            ready = reads and select.select([self.socket], [], [], 0)[0]
             self.open = not ready or bool(self.socket.recv(65_536))
         except TimeoutError:
             return True  # It is not read from any more, which is an answer too.
@@ -72,7 +82,7 @@ class Inside:
 
 
 class Herd:
-    """Many sockets that are kept open, each with its next step; who is closed makes room for another."""
+    """Many open sockets, each with its next step. A closed one makes room for another."""
 
     def __init__(self, port, size):
         self.port, self.size = port, size
@@ -220,7 +230,8 @@ def subscription_bomb(port, seconds):
     deep = "mallory" + "/+" * 30_000
     while time.monotonic() < ends:
         one = Inside(port)
-        for filters in (["#"] * 200, ["+/#"] * 200, [deep], ["/" * LEVELS], ["+/" * 100 + "#"] * 50):
+        for filters in (["#"] * 200, ["+/#"] * 200, [deep], ["/" * LEVELS],
+                        ["+/" * 100 + "#"] * 50):
             if one.open:
                 one.send(wire.subscribe([(name, 0) for name in filters], 1))
         number = 0
@@ -241,9 +252,8 @@ def retained_flood(port, seconds):
     while time.monotonic() < ends:
         one = Inside(port)
         while one.open and time.monotonic() < ends:
-            batch = b"".join(wire.publish(f"mallory/{found['sent']}/{at}", bytes(1_000), retain=True)
-                             for at in range(100))
-            one.send(batch)
+            topics = (f"mallory/{found['sent']}/{at}" for at in range(100))
+            one.send(b"".join(wire.publish(topic, bytes(1_000), retain=True) for topic in topics))
             found["sent"] += 100
         one.close()
     return found
@@ -256,12 +266,12 @@ def alias_abuse(port, seconds):
     while time.monotonic() < ends:
         for alias in (0, 11, 65_535):
             one = Inside(port)
-            one.send(wire.publish("mallory/a", b"", props={"topic_alias": alias}))
-            found["closed"] += one.socket.recv(4096)[:1] in (b"\xe0", b"")
+            one.send(wire.publish("mallory/a", b"", props={"topic_alias": alias}), reads=False)
+            found["closed"] += one.receive()[:1] in (b"\xe0", b"")
             one.close()
         one = Inside(port)
-        one.send(wire.publish("", b"", props={"topic_alias": 3}))
-        found["closed"] += one.socket.recv(4096)[:1] in (b"\xe0", b"")
+        one.send(wire.publish("", b"", props={"topic_alias": 3}), reads=False)
+        found["closed"] += one.receive()[:1] in (b"\xe0", b"")
         one.close()
         one = Inside(port)
         for number in range(2_000):
@@ -296,7 +306,7 @@ def never_reading(port, seconds):
     for _ in range(50):
         one = Inside(port)
         one.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-        one.socket.sendall(wire.subscribe([("mallory/#", 1)], 1))
+        one.send(wire.subscribe([("mallory/#", 1)], 1), reads=False)
         deaf.append(one)
     ends = time.monotonic() + seconds
     found = collections.Counter()
@@ -337,8 +347,8 @@ def web_slow(port, seconds):
 
 
 def web_frames(port, seconds):
-    """Frames of one byte and of none, pings that nobody reads the answers of, compressed ones, and ones
-    that claim all the memory there is."""
+    """Frames of one byte and of none, pings whose responses nobody reads, compressed frames, and
+    frames that claim all the memory there is."""
     begun = frame(wire.connect("web", user=USER, password="wrong")[:1], BINARY)
     abuses = (
         begun + frame(b"", CONTINUATION) * 20_000,
@@ -361,8 +371,8 @@ def web_frames(port, seconds):
 
 
 ATTACKS = {attack.__name__: attack for attack in (
-    half_open, slow_connect, large_connect, slow_tls, oversized, connect_storm, subscription_bomb, retained_flood,
-    alias_abuse, packet_ids, never_reading, web_headers, web_slow, web_frames)}
+    half_open, slow_connect, large_connect, slow_tls, oversized, connect_storm, subscription_bomb,
+    retained_flood, alias_abuse, packet_ids, never_reading, web_headers, web_slow, web_frames)}
 
 
 def none(_, seconds):

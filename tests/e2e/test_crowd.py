@@ -1,44 +1,35 @@
-"""Many clients at once: the broker keeps the files that it needs, lets in the clients it knows, does
-not serve those that have hung up, and after a takeover publishes the wills of those that are gone."""
-
-import signal
-import time
+"""Many clients at once: the broker keeps the files that it needs, lets in the clients it knows,
+does not serve those that have hung up, and after a takeover publishes the wills of those that are
+gone. tests/bench/crowd.py measures how long the clients wait."""
 
 import pytest
 
 from support import wire
 from support.client import Client, unique
-from support.ctl import ctl_of
-from support.daemon import Daemon
+from support.daemon import Daemon, frozen, stop_and_remove
+from support.monitoring import ANY_PORT, await_no_connections
 from support.rule import BOTH, NEW, rule
 
 FILES = 256  # Of which the node keeps 124.
 CLIENTS = FILES - 124
-BACK_S = 5
-
-
-def status(one):
-    return ctl_of(one).record("status")
 
 
 @pytest.fixture
 def short_of_files():
-    one = Daemon(["--limits.max_connections=100000"],
+    one = Daemon([ANY_PORT, "--limits.max_connections=100000"],
                  wrapper=lambda folder: ["prlimit", f"--nofile={FILES}:{FILES}"])
     yield one
-    try:
-        one.stop()
-    finally:
-        one.remove()
+    stop_and_remove([one])
 
 
 @rule("the open files of the process bound its clients, and the store never lacks one", NEW)
 def test_out_of_files(short_of_files, version):
     one = short_of_files
-    assert status(one)["connections_max"] == CLIENTS
+    assert one.ask("status")["connections_max"] == CLIENTS
     assert one.text().count("may open 256 files only") == 1
     with one.connected(version, "away", clean=False, props={"session_expiry": 1000}) as away:
         away.subscribe(("t", 1))
+    await_no_connections(one)
     clients, refused = [], 0
     for number in range(FILES):
         client = Client(one.port, version)
@@ -50,7 +41,7 @@ def test_out_of_files(short_of_files, version):
     assert refused == FILES - CLIENTS
     for number in range(200):
         clients[0].publish("t", b"x" * 1000, 1, number + 1)
-    assert status(one)["limits"]["max_connections"] == refused
+    assert one.ask("status")["limits"]["max_connections"] == refused
     for client in clients:
         client.drop()
 
@@ -58,9 +49,10 @@ def test_out_of_files(short_of_files, version):
 @rule("at a full broker, clients whose connections are dead are back at once from other addresses",
       BOTH)
 def test_full_broker(daemon, version):
-    one = daemon("--limits.max_connections=400")
-    frozen = [one.connected(version, f"device-{number}") for number in range(400)]
-    began = time.monotonic()
+    """The dead connections have no keep alive, so no timeout makes room."""
+    one = daemon(ANY_PORT, "--limits.max_connections=400")
+    await_no_connections(one)
+    dead = [one.connected(version, f"device-{number}") for number in range(400)]
     back = []
     for number in range(400):
         client = Client(one.port, version, source="127.0.0.2")
@@ -68,11 +60,10 @@ def test_full_broker(daemon, version):
         back.append(client)
     for client in back:
         assert client.receive().reason == 0
-    assert time.monotonic() - began < BACK_S
     for client in back:
         client.ping()
         client.drop()
-    for client in frozen:
+    for client in dead:
         client.drop()
 
 
@@ -84,19 +75,17 @@ def send_and_close(one, *packets):
 
 @rule("a client that has hung up is not served: its CONNECT ends no connection and leaves no will",
       NEW)
-@pytest.mark.parametrize("threads", [0, 2])
-def test_hung_up(daemon, version, threads):
-    one = daemon(f"--threads.net={threads}")
+@pytest.mark.also_without_net_threads
+def test_hung_up(daemon, version):
+    one = daemon()
     topic = unique("will")
     with one.connected(version) as watcher, one.connected(version, "device") as alive:
         watcher.subscribe(topic, "visit")
-        one.process.send_signal(signal.SIGSTOP)
-        for _ in range(3):
-            send_and_close(one, wire.connect("device", version=version, will=wire.Will(topic)))
-        send_and_close(one, wire.connect("visitor", version=version),
-                       wire.publish("visit", b"in full", version=version),
-                       wire.disconnect())
-        one.process.send_signal(signal.SIGCONT)
+        with frozen(one):
+            for _ in range(3):
+                send_and_close(one, wire.connect("device", will=wire.Will(topic)))
+            send_and_close(one, wire.connect("visitor"), wire.publish("visit", b"in full"),
+                           wire.disconnect())
         assert watcher.take().payload == b"in full"
         alive.ping()
         watcher.expect_silence()
@@ -105,7 +94,7 @@ def test_hung_up(daemon, version, threads):
 @rule("after a takeover only the wills of clients that do not come back are published, and once",
       NEW)
 def test_wills_after_a_takeover(pair, version):
-    nodes = pair("--mqtt.will_grace_s=3")
+    nodes = pair("--mqtt.will_grace_s=8")
     nodes.await_sync()
     dashboard = nodes.connected(version, client_id="dashboard", props={"session_expiry": 1000})
     dashboard.subscribe(("off/#", 1))

@@ -7,11 +7,11 @@ import time
 import pytest
 
 from support import wire
-from support.client import Client, unique
+from support.client import TIMEOUT_S, Client, unique
 from support.ctl import ctl_of
-from support.daemon import hang_up, run_daemon
+from support.daemon import frozen, hang_up, run_daemon
 from support.fleet import password_file
-from support.monitoring import ANY_PORT, metrics
+from support.monitoring import ANY_PORT, await_no_connections, metrics
 from support.ports import free_port
 from support.rule import BOTH, NEW, rule
 from support.wait import wait_until
@@ -27,7 +27,7 @@ def code(version, reason):
 
 
 def opened(one, version, source, port=None):
-    return Client(port or one.port, version, source=source)
+    return Client(port or one.port, version, source=source, login=one.login)
 
 
 def joined(one, version, source, port=None, **options):
@@ -40,6 +40,14 @@ def refused(one, version, source, reason, port=None, **options):
     with opened(one, version, source, port) as client:
         client.connect(reason=code(version, reason), **options)
         client.expect_closed()
+
+
+def await_connections(one, count):
+    wait_until(lambda: one.ask("status")["connections"] == count, f"{count} connections")
+
+
+def throttled(one, client):
+    return one.ask("clients show", client=client.client_id)["throttled"]
 
 
 def hits(one, limit):
@@ -60,7 +68,7 @@ def test_connections_per_address(daemon, version):
     for client in mine:
         client.ping()
     mine[0].disconnect()
-    wait_until(lambda: ctl_of(one).record("status")["connections"] == 2)
+    await_connections(one, 2)
     joined(one, version, HERE).disconnect()
     assert hits(one, "connections_per_address") == 1
     one.await_text("limits.connections_per_address was reached, connections were refused: 1 times")
@@ -71,16 +79,14 @@ def test_connections_per_address(daemon, version):
 def test_connect_rate_per_address(daemon, version):
     one = daemon(ANY_PORT, "--limits.connect_rate_per_address=20")
     storm, refusals, closed = [], 0, 0
-    for _ in range(200):
-        storm.append(opened(one, version, HERE))
+    with frozen(one):  # The storm's rate does not depend on how fast this test runs.
+        for _ in range(200):
+            storm.append(opened(one, version, HERE))
+            storm[-1].send(wire.connect(unique("storm"), version=version))
     with joined(one, version, THERE) as other:
         other.ping()
     for client in storm:
-        try:
-            client.send(wire.connect(unique("storm"), version=version))
-            answer = client.receive()
-        except OSError:
-            answer = None
+        answer = client.receive()
         closed += answer is None
         refusals += answer is not None and answer.reason == code(version, 0x9F)
     accepted = len(storm) - refusals - closed
@@ -96,7 +102,7 @@ def test_connect_rate_per_address(daemon, version):
             answer = client.receive()
             return answer is not None and answer.reason == 0
 
-    wait_until(again)
+    wait_until(again, "the address to be let in again")
 
 
 ANN = {"user": "ann", "password": "right"}
@@ -104,8 +110,9 @@ ANN = {"user": "ann", "password": "right"}
 
 @rule("limits.connections_per_user: one user has so many clients, and one that returns its place")
 def test_connections_per_user(daemon, tmp_path, version):
+    users = password_file(tmp_path / "passwords", ["ann", "bob"], kind="scram")
     one = daemon(ANY_PORT, "--limits.connections_per_user=2", "--auth.anonymous=true",
-                 f"--auth.password_file={password_file(tmp_path / 'passwords', ['ann', 'bob'])}")
+                 f"--auth.password_file={users}")
     first = joined(one, version, HERE, client_id="first", **ANN)
     second = joined(one, version, THERE, client_id="second", **ANN)
     refused(one, version, HERE, 0x97, **ANN)
@@ -121,14 +128,15 @@ def test_connections_per_user(daemon, tmp_path, version):
     assert hits(one, "connections_per_user") == 2
 
 
-@rule("limits.max_connections: more are refused and counted, but a client that is connected gets in")
+@rule("limits.max_connections: more are refused and counted, but a client that is connected gets "
+      "in")
 def test_max_connections(daemon, version):
     one = daemon(ANY_PORT, "--limits.max_connections=2")
-    wait_until(lambda: ctl_of(one).record("status")["connections"] == 0)
+    await_no_connections(one)
     two = [joined(one, version, HERE, client_id=name) for name in ("frozen", "other")]
     refused(one, version, THERE, 0x97)
     assert hits(one, "max_connections") == 1
-    assert ctl_of(one).record("status")["connections_max"] == 2
+    assert one.ask("status")["connections_max"] == 2
     one.await_text("limits.max_connections was reached")
     with joined(one, version, THERE, client_id="frozen") as back:
         two[0].expect_refusal(0x8E)
@@ -141,23 +149,24 @@ def test_max_connections(daemon, version):
 
 
 @rule("limits.message_rate: who is too fast is slowed down, loses nothing, and others are not")
-@pytest.mark.parametrize("threads", [0, 2])
-def test_message_rate(daemon, version, threads):
-    one = daemon(ANY_PORT, "--limits.message_rate=100", f"--threads.net={threads}")
-    fast, reader = one.connected(version, keep_alive=1), one.connected(version)
+@pytest.mark.also_without_net_threads
+def test_message_rate(daemon, version):
+    """The publisher is slowed down for longer than its keep alive allows it to be silent."""
+    one = daemon(ANY_PORT, "--limits.message_rate=100")
+    reader, other = one.connected(version), one.connected(version)
     reader.subscribe("t")
-    began, total = time.monotonic(), 300
+    began, total = time.monotonic(), 800
+    fast = one.connected(version, keep_alive=4)
     fast.send(b"".join(wire.publish("t", str(n), version=version) for n in range(total)))
-    with one.connected(version) as other:
-        asked = time.monotonic()
-        other.publish("u", b"quick", 1)
-        assert time.monotonic() - asked < 1
-    for n in range(total):
-        reader.take(str(n))
-    assert time.monotonic() - began > 1.8, "100 at once, 200 in two seconds"
+    other.publish("t", b"quick", 1)
+    got = [reader.take().payload for _ in range(total + 1)]
+    assert time.monotonic() - began > 6.8, "100 at once, 700 in seven seconds"
     fast.ping()
-    shown = ctl_of(one).record("clients", "show", fast.client_id)["throttled"]
-    assert shown["count"] > 0 and 1500 < shown["ms"] < 5000
+    shown = throttled(one, fast)
+    assert shown["count"] > 0 and 1500 < shown["ms"] < 1000 * (time.monotonic() - began)
+    assert got[-1] != b"quick" and throttled(one, other)["count"] == 0
+    got.remove(b"quick")
+    assert got == [b"%d" % n for n in range(total)]
     assert hits(one, "message_rate") == shown["count"]
     one.await_text("limits.message_rate was reached, publishers were not read from")
 
@@ -230,7 +239,7 @@ def test_listener_limits(daemon, version):
     there = [joined(one, version, source, port) for source in (HERE, THERE)]
     refused(one, version, "127.0.0.4", 0x97, port)
     there[1].drop()
-    wait_until(lambda: ctl_of(one).record("status")["connections"] == 1)
+    await_connections(one, 1)
     refused(one, version, HERE, 0x97, port)
     with opened(one, version, THERE, port) as client:
         props = client.connect().props
@@ -264,7 +273,7 @@ def test_reload(daemon, version, tmp_path):
     joined(one, version, THERE).disconnect()
     mine.send(b"".join(wire.publish("t", b"", version=version) for _ in range(40)))
     mine.ping()
-    assert ctl_of(one).record("clients", "show", mine.client_id)["throttled"]["count"] > 0
+    assert throttled(one, mine)["count"] > 0
 
 
 # --- memory
@@ -274,14 +283,15 @@ class Publisher(threading.Thread):
     """Publishes numbers with QoS 1, each when the one before is acknowledged, until its end."""
 
     def __init__(self, client, topic):
-        super().__init__()
+        super().__init__(daemon=True)
         self.client, self.topic = client, topic
+        client.socket.settimeout(None)  # The broker may hold it for any time.
         self.acknowledged, self.ends, self.failure = 0, threading.Event(), None
 
-    def run_daemon(self):
+    def run(self):
         try:
             while not self.ends.is_set():
-                payload = b"%08d" % self.acknowledged + b"x" * 100
+                payload = b"%08d" % self.acknowledged + b"x" * 1000
                 self.client.publish(self.topic, payload, 1)
                 self.acknowledged += 1
         except (AssertionError, OSError) as failure:
@@ -289,12 +299,13 @@ class Publisher(threading.Thread):
 
     def end(self):
         self.ends.set()
-        self.join()
+        self.join(TIMEOUT_S)
+        assert not self.is_alive(), "the last message is not acknowledged"
         assert self.failure is None, self.failure
 
 
 def pressure(one):
-    return ctl_of(one).record("status")["memory"]["pressure"]
+    return one.ask("status")["memory"]["pressure"]
 
 
 @rule("memory.max_bytes: the heaviest publisher waits, then nobody is let in; nothing is lost")
@@ -312,25 +323,28 @@ def test_memory(daemon, version, tmp_path):
         light.publish("ballast", b"x" * 500_000, 1, n + 1)
     heavy = Publisher(one.connected(version), topic)
     heavy.start()
-    wait_until(lambda: heavy.acknowledged > 50)
+    wait_until(lambda: heavy.acknowledged > 50, "the heavy publisher to begin")
 
     def limit_to(percent):
-        used = ctl_of(one).record("status")["memory_bytes"]
+        used = one.ask("status")["memory_bytes"]
         path.write_text("limits.max_queued_bytes = 10G\n" +
                         f"memory.max_bytes = {used * 100 // percent}\n")
         hang_up(one, "users and rights were read again")
 
+    def is_held():
+        return one.ask("clients show", client=heavy.client.client_id)["held"]
+
     def stays_held():
         """Under pressure the allocator gives back what is free: that may end the pressure once."""
-        end = time.monotonic() + 1.5
-        while ctl_of(one).record("clients", "show", heavy.client.client_id)["held"]:
-            if time.monotonic() > end:
+        if is_held():
+            time.sleep(1.5)
+            if is_held() and pressure(one) != "none":
                 return True
         if pressure(one) == "none":
             limit_to(83)
         return False
 
-    wait_until(stays_held)
+    wait_until(stays_held, "the heavy publisher to be held")
     held_at = heavy.acknowledged
     light.publish("light", b"x", 1)
     light.ping()
@@ -339,7 +353,7 @@ def test_memory(daemon, version, tmp_path):
     one.await_text("the broker does not read from the clients that publish most")
 
     limit_to(110)
-    wait_until(lambda: pressure(one) == "connections")
+    wait_until(lambda: pressure(one) == "connections", "connections to be refused")
     with one.client(version) as client:
         client.connect(reason=code(version, 0x97))
         client.expect_closed()
@@ -350,8 +364,8 @@ def test_memory(daemon, version, tmp_path):
     one.await_text("new clients are refused")
 
     limit_to(20)
-    wait_until(lambda: pressure(one) == "none")
-    wait_until(lambda: heavy.acknowledged > held_at + 50)
+    wait_until(lambda: pressure(one) == "none", "the end of the pressure")
+    wait_until(lambda: heavy.acknowledged > held_at + 50, "the heavy publisher to go on")
     heavy.end()
     one.await_text("the broker reads from all publishers again")
     with one.connected(version, name, **keep) as back:

@@ -13,7 +13,7 @@ ROOM = 20
 
 
 def forget(one, version, name):
-    """A lasting session that wants everything and stays away."""
+    """A persistent session that wants everything and stays away."""
     options = {"props": {"session_expiry": 100000}} if version == V5 else {}
     with one.connected(version, name, clean=False, **options) as client:
         client.subscribe(("#", 1))
@@ -50,22 +50,22 @@ def test_forgotten_session(daemon, version):
 
     for name in names:
         ctl.record("sessions", "delete", name)
-    wait_until(lambda: ctl.record("status")["queues"]["at_50"] == 0)
+    wait_until(lambda: one.ask("status")["queues"]["at_50"] == 0, "no queue to be reported")
 
 
 @rule("a publisher that waits for a full queue is served in all else")
 def test_blocked_publisher_is_served(daemon, version):
     one = daemon("--limits.max_queued_messages=1", "--queue_full=block topic orders/#")
     forget(one, version, unique("forgotten"))
-    with one.connected(version, keep_alive=2) as sender:
+    with one.connected(version, keep_alive=60) as sender:
         assert sender.publish("telemetry", b"1", 1, 1).reason == 0
         assert sender.publish("telemetry", b"2", 1, 2).reason == 0
         sender.send(wire.publish("orders/1", b"3", 1, 3, version=version))
-        wait_until(lambda: ctl_of(one).record("status")["publishers_blocked"] == 1)
+        wait_until(lambda: one.ask("status")["publishers_blocked"] == 1, "the publisher to wait")
         sender.ping()
         sender.subscribe(("own", 1))
         with one.connected(version) as other:
             other.publish("own", b"x", 0)
         sender.take("x")
         sender.disconnect()
-    wait_until(lambda: ctl_of(one).record("status")["publishers_blocked"] == 0)
+    wait_until(lambda: one.ask("status")["publishers_blocked"] == 0, "the end of the wait")

@@ -15,10 +15,10 @@ WRONG = 4  # The return code of MQTT 3 for a wrong password.
 SUBSCRIBE = wire.subscribe([("commands", 1)], version=wire.V311)
 
 
-def password_file(path, users, password="right"):
-    """Argon2id as tandemqctl makes it. Its line is copied: each login costs its own hash anyway."""
-    subprocess.run([CTL, "passwd", "set", "user", f"--password-file={path}"], check=True,
-                   input=password + "\n", capture_output=True, text=True)
+def password_file(path, users, password="right", kind="argon2id"):
+    """Hashes as tandemqctl makes them. One line is copied: each login costs its own hash anyway."""
+    subprocess.run([CTL, "passwd", "set", "user", f"--password-file={path}", f"--kind={kind}"],
+                   check=True, input=password + "\n", capture_output=True, text=True)
     digest = path.read_text().strip().split(":", 1)[1]
     path.write_text("".join(f"{user}:{digest}\n" for user in users))
     return path

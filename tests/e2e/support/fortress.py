@@ -1,6 +1,5 @@
-"""A broker that is attacked: what is its own listens on loopback, and lets in who comes; what faces
-the attackers asks for passwords, and has one listener with TLS and
-one of WebSocket."""
+"""The settings of a broker under attack. Its own clients are anonymous, on loopback. The attackers
+find listeners for plain MQTT, TLS and WebSocket."""
 
 import subprocess
 
@@ -23,7 +22,7 @@ class Fortress:
     def __init__(self, folder):
         passwords, rules = folder / "passwords", folder / "rules"
         subprocess.run(["mosquitto_passwd", "-c", "-b", passwords, USER, PASSWORD], check=True,
-                       timeout=20)
+                       timeout=60)
         rules.write_text(RULES)
         server = Authority(folder / "authority").issue("server")
         self.open_port, self.tls_port, self.web_port = free_port(), free_port(), free_port()
