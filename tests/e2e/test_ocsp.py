@@ -5,7 +5,7 @@ import signal
 import pytest
 
 from support.certificates import openssl
-from support.ctl import Ctl
+from support.ctl import ctl_of
 from support.daemon import refusal
 from support.tls_client import Door, s_client
 
@@ -44,15 +44,15 @@ def test_a_new_answer_is_read_again(daemon, door):
                    for said in (before, after)]
     assert next_update[0] and next_update[1] and next_update[0] != next_update[1]
     door.parameters["ocsp"].write_text("no answer")
-    assert "holds no OCSP response in DER" in \
-        Ctl(one.folder / "admin.sock").refused("tls", "reload")
+    assert "holds no OCSP response in DER" in ctl_of(one).refused("tls", "reload")
     assert "Cert Status: good" in s_client(door.port, "-status")
 
 
 def test_an_answer_about_another_certificate_stops_the_start(door, tmp_path):
     other = door.authority.issue("other")
     door.parameters["ocsp"] = door.authority.ocsp(other, "other.der")
-    assert "is not a response for the certificate of the listener" in refusal(tmp_path, door.option())
+    said = refusal(tmp_path, door.option())
+    assert "is not a response for the certificate of the listener" in said
 
 
 def test_an_answer_that_is_not_good_stops_the_start(door, tmp_path):

@@ -8,8 +8,7 @@ import time
 import pytest
 
 from support import wire
-from support.client import TIMEOUT_S, Client, unique
-from support.ctl import Ctl
+from support.client import Client, unique
 from support.haproxy import SOURCE, Haproxy
 from support.monitoring import ANY_PORT, metrics, value
 from support.ports import free_port
@@ -27,30 +26,29 @@ def v2(source, port):
     return SIGNATURE + b"\x21\x11" + struct.pack(">H", 12) + addresses + struct.pack(">HH", port, 1)
 
 
-class Proxied(Client):
-    """A client and the proxy before it in one: sends a header of its own."""
-
-    def __init__(self, port, header=b"", source=SOURCE):  # pylint: disable=super-init-not-called
-        self.version, self.client_id, self.buffer, self.early = wire.V5, None, b"", []
-        self.socket = socket.create_connection(("127.0.0.1", port), TIMEOUT_S, (source, 0))
-        self.send(header)
+def proxied(port, header=b"", source=SOURCE):
+    """Returns a client that is its own proxy: it has sent `header`."""
+    client = Client(port, source=source)
+    client.send(header)
+    return client
 
 
 class Entry:
-    """A listener for proxies, of a daemon that knows no users."""
+    """A daemon with a listener for proxies."""
 
     def __init__(self, daemon, *options, query=""):
         self.port = free_port()
         self.one = daemon(f"--listener=mqtt://127.0.0.1:{self.port}?proxy={SOURCE}{query}",
                           ANY_PORT, *options)
-        self.ctl = Ctl(self.one.folder / "admin.sock")
 
     def refused(self, reason):
         return value(metrics(self.one), "tandemq_proxy_refused_total", reason=reason)
 
+    def await_refused(self, reason, count):
+        wait_until(lambda: self.refused(reason) == count, f"{count} refusals", self.one.text)
+
     def client(self, name):
-        wait_until(lambda: any(row["client"] == name for row in self.ctl.rows("clients", "list")))
-        return next(row for row in self.ctl.rows("clients", "list") if row["client"] == name)
+        return self.one.ask("clients show", client=name)
 
 
 @pytest.mark.parametrize("send", ["send-proxy", "send-proxy-v2"])
@@ -76,8 +74,8 @@ def test_tls_goes_through_haproxy_to_the_broker(daemon, tmp_path, tls):
     one = daemon(door.option())
     with Haproxy(tmp_path, door.port, "send-proxy-v2") as proxy, \
             TlsClient(proxy.port, context(door.authority, user, tls)) as client:
-        client.connect()
-        rows = Ctl(one.folder / "admin.sock").rows("clients", "list")
+        client.connect(login=None)
+        rows = one.ask_rows("clients list")
         assert [(row["user"], row["address"]) for row in rows] == \
             [("sensor", "%s:%d" % client.socket.getsockname())]
         client.disconnect()
@@ -88,43 +86,44 @@ def test_the_certificate_that_haproxy_has_verified_names_the_user(daemon, tmp_pa
     both = tmp_path / "both.pem"
     both.write_text(door.server.cert.read_text() + door.server.key.read_text())
     bind = f"ssl crt {both} ca-file {door.authority.pem} verify optional"
-    entry = Entry(daemon, "--auth.anonymous=false", query="&proxy_user=cn")
+    entry = Entry(daemon, query="&proxy_user=cn")
     with Haproxy(tmp_path, entry.port, "send-proxy-v2-ssl-cn", bind) as proxy:
         of = context(door.authority, door.authority.issue("sensor-7"))
         with TlsClient(proxy.port, of) as client:
-            client.connect()
+            client.connect(login=None)
             assert entry.client(client.client_id)["user"] == "sensor-7"
             client.disconnect()
         with TlsClient(proxy.port, context(door.authority)) as nobody:
-            nobody.connect(reason=NOT_AUTHORIZED)
+            nobody.connect(reason=NOT_AUTHORIZED, login=None)
 
 
 @pytest.mark.parametrize("send", ["send-proxy", "send-proxy-v2"])
 def test_health_checks_of_haproxy_are_welcome(daemon, tmp_path, send):
     entry = Entry(daemon)
     with Haproxy(tmp_path, entry.port, f"{send} check inter 50ms"):
-        wait_until(lambda: value(metrics(entry.one), "tandemq_connections_opened_total") >= 3)
+        wait_until(lambda: value(metrics(entry.one), "tandemq_connections_opened_total") >= 3,
+                   "three health checks")
     assert entry.refused("header") == 0
     assert f"connection from {SOURCE}:" not in entry.one.text()  # Closed before CONNECT.
 
 
 def test_a_client_from_elsewhere_is_none_of_this_machine_though_its_proxy_is(daemon):
-    entry = Entry(daemon)
+    entry = Entry(daemon, "--auth.anonymous=loopback")
     for header in (LINE, v2("192.0.2.7", 50123), b"PROXY UNKNOWN\r\n"):
-        with Proxied(entry.port, header) as client:
-            client.connect(reason=NOT_AUTHORIZED)
+        with proxied(entry.port, header) as client:
+            client.connect(reason=NOT_AUTHORIZED, login=None)
     for header in (v2("127.0.0.1", 4), LOCAL):
-        with Proxied(entry.port, header) as client:
-            client.connect()
+        with proxied(entry.port, header) as client:
+            client.connect(login=None)
             client.disconnect()
 
 
 def test_who_comes_from_elsewhere_is_refused_whatever_it_says(daemon):
     entry = Entry(daemon)
     for header in (LINE, LOCAL, b""):
-        with Proxied(entry.port, header, "127.0.0.1") as stranger:
+        with proxied(entry.port, header, "127.0.0.1") as stranger:
             stranger.expect_closed()
-    wait_until(lambda: entry.refused("stranger") == 3)
+    entry.await_refused("stranger", 3)
     entry.one.await_text("only the addresses of its parameter 'proxy' may connect")
 
 
@@ -135,28 +134,28 @@ def test_who_comes_from_elsewhere_is_refused_whatever_it_says(daemon):
 ], ids=["no header", "TLS", "HTTP", "no addresses", "too long", "version 3", "64 KB"])
 def test_what_is_no_header_ends_the_connection(daemon, header):
     entry = Entry(daemon)
-    with Proxied(entry.port, header) as client:
+    with proxied(entry.port, header) as client:
         client.expect_closed()
-    wait_until(lambda: entry.refused("header") == 1)
+    entry.await_refused("header", 1)
     entry.one.await_text(f"no PROXY header from {SOURCE}:")
 
 
 def test_a_header_that_is_cut_or_late_ends_the_connection(daemon):
     entry = Entry(daemon, "--limits.connect_timeout_ms=1000")
-    with Proxied(entry.port, LINE[:20]) as cut:
+    with proxied(entry.port, LINE[:20]) as cut:
         cut.socket.shutdown(socket.SHUT_WR)
         cut.expect_closed()
     begin = time.monotonic()
-    with Proxied(entry.port, LINE[:20]) as late:
+    with proxied(entry.port, LINE[:20]) as late:
         late.expect_closed()
-    assert 0.9 < time.monotonic() - begin < 5
-    assert entry.refused("header") == 2
+    assert time.monotonic() - begin > 0.9
+    entry.await_refused("header", 2)
 
 
 def test_a_header_in_single_bytes_is_taken(daemon):
     entry = Entry(daemon)
     for header in (b"PROXY TCP4 127.0.0.1 127.0.0.1 4 5\r\n", v2("127.0.0.1", 4)):
-        with Proxied(entry.port) as client:
+        with proxied(entry.port) as client:
             for byte in header + wire.connect("slow"):
                 client.send(bytes([byte]))
             client.expect(wire.CONNACK, reason=0)

@@ -7,10 +7,11 @@ import pytest
 from support import wire
 from support.certificates import Authority
 from support.client import Client, unique
-from support.ctl import Ctl
+from support.ctl import ctl_of
 from support.daemon import refusal
 from support.monitoring import ANY_PORT
 from support.ports import free_port
+from support.profile import add_rules
 from support.real_clients import Sub
 from support.tls_client import At, handshakes, s_client, tls_pub
 from support.wait import wait_until
@@ -26,18 +27,18 @@ class KeyDoor:
         self.port, self.keys = free_port(), folder / "keys"
         self.write(f"sensor:{KEY}")
         self.one = daemon(f"--listener=mqtts://127.0.0.1:{self.port}?psk={self.keys}{query}",
-                          "--auth.anonymous=false", ANY_PORT, *options)
+                          ANY_PORT, *options)
 
     def write(self, *lines):
         self.keys.write_text("\n".join(lines) + "\n")
         self.keys.chmod(0o600)
 
-    def tls_pub(self, key=KEY, identity="sensor", *words):
+    def pub(self, key=KEY, identity="sensor", *words):
         return tls_pub(self.port, "--psk", key, "--psk-identity", identity, "-t", "t", "-q", "1",
-                   "-m", "x", *words)
+                       "-m", "x", *words)
 
     def users(self):
-        return [row["user"] for row in Ctl(self.one.folder / "admin.sock").rows("clients", "list")]
+        return [row["user"] for row in self.one.ask_rows("clients list")]
 
 
 @pytest.fixture
@@ -51,6 +52,7 @@ VERSION_WORDS = pytest.mark.parametrize("version", ["tlsv1.2", "tlsv1.3"])
 @VERSION_WORDS
 def test_mosquitto_by_a_shared_key_is_who_the_key_belongs_to(door, version):
     topic = unique("tools")
+    add_rules(door.one, f"user sensor\ntopic readwrite {topic}")
     known = ("--psk", KEY, "--psk-identity", "sensor", "--tls-version", version)
     sub = Sub(At(door.port), wire.V5, *known, "-t", topic, "-q", 1, "-C", 1)
     assert door.users() == ["sensor"]
@@ -65,7 +67,7 @@ def test_a_wrong_key_and_an_unknown_identity_get_no_entry(door, version):
     for key, identity in ((OTHER, "sensor"), (KEY, "nobody"), (KEY, "sensors")):
         done = door.pub(key, identity, "--tls-version", version)
         assert done.returncode != 0, (key, identity)
-    wait_until(lambda: handshakes(door.one)["failed"] == 3)
+    wait_until(lambda: handshakes(door.one)["failed"] == 3, "three failed handshakes")
     assert handshakes(door.one)["full"] == 0
     assert door.pub().returncode == 0
 
@@ -113,7 +115,7 @@ def test_a_hint_and_a_certificate_beside_the_keys(daemon, tmp_path, version):
     failed = handshakes(door.one)["failed"]
     assert "alert" in s_client(door.port, "-psk", OTHER, "-psk_identity", "sensor", version,
                                *(("-cipher", "PSK") if version == "-tls1_2" else ()))
-    assert handshakes(door.one)["failed"] == failed + 1
+    wait_until(lambda: handshakes(door.one)["failed"] == failed + 1, "one more failed handshake")
 
 
 def test_keys_are_read_again(door):
@@ -121,10 +123,10 @@ def test_keys_are_read_again(door):
     door.write(f"new:{OTHER}")
     door.one.process.send_signal(signal.SIGHUP)
     door.one.await_text("certificates were read again")
-    wait_until(lambda: door.pub(OTHER, "new").returncode == 0)
+    wait_until(lambda: door.pub(OTHER, "new").returncode == 0, "the new key to be accepted")
     assert door.pub().returncode != 0
     door.write("new:zz")
-    ctl = Ctl(door.one.folder / "admin.sock")
+    ctl = ctl_of(door.one)
     assert "line 1: the key of 'new': expected 2 to 128 hexadecimal digits" in \
         ctl.refused("tls", "reload")
     assert door.pub(OTHER, "new").returncode == 0

@@ -1,6 +1,7 @@
-"""TLS on a listener, with clients of several makers: who gets in, who does not, and what it says."""
+"""TLS on a listener, with clients of several makers: who gets in, and what the broker logs."""
 
 import contextlib
+import copy
 import hashlib
 import signal
 import socket
@@ -12,16 +13,19 @@ import paho.mqtt.client as paho
 import pytest
 
 from support import wire
-from support.certificates import PAST, Authority
+from support.certificates import PAST, Authority, openssl
 from support.client import TIMEOUT_S, unique
 from support.ctl import ctl_of
 from support.monitoring import ANY_PORT, metrics, value
 from support.paths import DAEMON
+from support.ports import free_port
+from support.profile import PASSWORD, TOOL_LOGIN, USER, add_rules
 from support.real_clients import Sub
 from support.tls_client import TLS, At, Door, TlsClient, context, handshakes, s_client, tls_pub
 from support.wait import wait_until
 
 NOT_AUTHORIZED = 0x87
+STALLED = 600
 
 
 @pytest.fixture
@@ -39,6 +43,11 @@ def shown(port):
     return hashlib.sha256(der).hexdigest()
 
 
+def await_handshakes(one, full=0, resumed=0, failed=0):
+    wanted = {"full": full, "resumed": resumed, "failed": failed}
+    wait_until(lambda: handshakes(one) == wanted, wanted, lambda: handshakes(one))
+
+
 def expect_no_entry(door, certificate=None):
     """Over TLS 1.3 a client hears that it was refused when it has sent its CONNECT."""
     with pytest.raises((ssl.SSLError, ConnectionError, AssertionError)):
@@ -52,7 +61,7 @@ def test_mosquitto_over_tls(daemon, door):
     daemon(door.option())
     topic, trust = unique("tools"), ("--cafile", door.authority.pem)
     sub = Sub(At(door.port), wire.V5, *trust, "-t", topic, "-q", 1, "-C", 1)
-    done = tls_pub(door.port, *trust, "-t", topic, "-q", 1, "-m", "hidden")
+    done = tls_pub(door.port, *trust, *TOOL_LOGIN, "-t", topic, "-q", 1, "-m", "hidden")
     assert done.returncode == 0, done.stderr
     assert sub.lines() == ["hidden"]
 
@@ -61,6 +70,7 @@ def test_paho_over_tls_with_large_messages(daemon, door):
     daemon(door.option())
     topic, payload, got = unique("paho"), bytes(range(256)) * 4000, []
     client = paho.Client(client_id=unique("paho"))
+    client.username_pw_set(USER, PASSWORD)
     client.tls_set(ca_certs=str(door.authority.pem))
     client.on_connect = lambda *_: client.subscribe(topic, 2)
     client.on_subscribe = lambda *_: client.publish(topic, payload, 2)
@@ -68,7 +78,7 @@ def test_paho_over_tls_with_large_messages(daemon, door):
     client.connect("localhost", door.port)
     client.loop_start()
     try:
-        wait_until(lambda: got)
+        wait_until(lambda: got, "the message")
     finally:
         client.disconnect()
         client.loop_stop()
@@ -154,40 +164,51 @@ def test_garbage_instead_of_a_handshake(daemon, door, said):
             stranger.sendall(said)
             while stranger.recv(1000):  # An alert, and the end.
                 pass
-    assert handshakes(one) == {"full": 0, "resumed": 0, "failed": 1}
-    assert "no TLS with 127.0.0.1:" in one.text()
+    await_handshakes(one, failed=1)
+    one.await_text("no TLS with 127.0.0.1:")
     with door.connected() as client:
         client.ping()
 
 
-@pytest.mark.parametrize("threads", [0, 1])
-def test_stalled_handshakes_hold_nobody_up_and_end(daemon, door, threads):
-    one = daemon(door.option(), ANY_PORT, "--limits.connect_timeout_ms=6000",
-                 f"--threads.net={threads}")
+@contextlib.contextmanager
+def stalled_handshakes(door):
+    """Opens more connections than handshakes begin at once. They send a ClientHello, half of one,
+    or nothing."""
     hello = ssl.MemoryBIO(), ssl.MemoryBIO()
     half = context(door.authority).wrap_bio(*hello, server_hostname="localhost")
     with contextlib.suppress(ssl.SSLWantReadError):
         half.do_handshake()
     greeting = hello[1].read()
-    begun = time.monotonic()
     with contextlib.ExitStack() as stack:
         stalled = []
-        for n in range(600):  # More than begin at once; a part says nothing at all.
+        for n in range(STALLED):
             stranger = socket.create_connection(("127.0.0.1", door.port), TIMEOUT_S)
             stalled.append(stack.enter_context(stranger))
             if n % 10:
                 stranger.sendall(greeting[:len(greeting) // 2] if n % 2 else greeting)
+        yield stalled
+
+
+@pytest.mark.also_without_net_threads
+def test_stalled_handshakes_hold_nobody_up(daemon, door):
+    """The others get in although no stalled handshake reaches the timeout."""
+    one = daemon(door.option(), ANY_PORT, "--limits.connect_timeout_ms=600000")
+    with stalled_handshakes(door):
         for _ in range(20):
             with door.connected() as client:
                 client.ping()
-        assert time.monotonic() - begun < 5.5, "others were held up"
+        wait_until(lambda: handshakes(one)["full"] == 20, "20 handshakes to be counted")
+
+
+@pytest.mark.also_without_net_threads
+def test_stalled_handshakes_end(daemon, door):
+    one = daemon(door.option(), ANY_PORT, "--limits.connect_timeout_ms=2000")
+    with stalled_handshakes(door) as stalled:
         for stranger in stalled:
             with contextlib.suppress(ConnectionError):
                 while stranger.recv(10_000):
                     pass
-        assert time.monotonic() - begun < 12
-    wait_until(lambda: handshakes(one)["failed"] == 600)
-    assert handshakes(one)["full"] == 20
+    await_handshakes(one, failed=STALLED)
 
 
 # ---------------------------------------------------------------- certificates of clients
@@ -197,33 +218,33 @@ def test_a_certificate_is_asked_for(daemon, tmp_path, door):
     alice = door.authority.issue("alice")
     stranger = Authority(tmp_path / "other").issue("alice")
     old = door.authority.issue("old", dates=PAST)
-    one = daemon(door.asks_clients().option(), "--auth.anonymous=false")
-    with door.connected(alice) as client:
+    one = daemon(door.asks_clients().option())
+    with door.connected(alice, login=None) as client:
         client.ping()
     for certificate, why in ((None, "peer did not return a certificate"),
                              (stranger, "unable to get local issuer certificate"),
                              (old, "certificate has expired")):
         expect_no_entry(door, certificate)
         # It is told once a second at most.
-        wait_until(lambda: why in one.text() or expect_no_entry(door, certificate))
+        wait_until(lambda: why in one.text() or expect_no_entry(door, certificate), why)
 
 
-def test_the_user_is_the_one_of_the_certificate(daemon, door, tmp_path):
+def test_the_user_is_the_one_of_the_certificate(daemon, door):
     alice = door.authority.issue("alice")
-    rules = tmp_path / "acl"
-    rules.write_text("user alice\ntopic readwrite alice/#\n")
-    one = daemon(door.asks_clients().option(), "--auth.anonymous=false", f"--auth.acl_file={rules}")
+    one = daemon(door.asks_clients().option())
+    add_rules(one, "user alice\ntopic readwrite alice/#")
     for user in (None, "alice", "bob", ""):
-        with door.connected(alice, user=user) as client:
+        with door.connected(alice, user=user, login=None) as client:
             assert client.publish("alice/1", b"m", 1).reason == 0x10  # Nobody subscribes.
             assert client.publish("bob/1", b"m", 1).reason == NOT_AUTHORIZED
-            rows = ctl_of(one).rows("clients", "list")
+            rows = one.ask_rows("clients list")
             assert [row["user"] for row in rows] == ["alice"]
+            client.disconnect()
 
 
 def test_mosquitto_with_a_certificate(daemon, door):
     alice = door.authority.issue("alice")
-    daemon(door.asks_clients().option(), "--auth.anonymous=false")
+    daemon(door.asks_clients().option())
     trust = ("--cafile", door.authority.pem, "-t", "t", "-m", "m", "-q", 1)
     assert tls_pub(door.port, *trust, "--cert", alice.cert, "--key", alice.key).returncode == 0
     assert tls_pub(door.port, *trust).returncode != 0
@@ -233,9 +254,9 @@ def test_mosquitto_with_a_certificate(daemon, door):
 def test_what_names_the_user(daemon, door, source):
     alice = door.authority.issue("alice", san="email:alice@example.org,DNS:other")
     one = daemon(door.asks_clients(user_from=source).option())
-    user = {"san": "alice@example.org", "fingerprint": alice.fingerprint(), "none": ""}[source]
+    user = {"san": "alice@example.org", "fingerprint": alice.fingerprint(), "none": USER}[source]
     with door.connected(alice):
-        rows = ctl_of(one).rows("clients", "list")
+        rows = one.ask_rows("clients list")
         assert [row["user"] for row in rows] == [user]
 
 
@@ -243,17 +264,17 @@ def test_a_certificate_that_names_nobody(daemon, door):
     nameless = door.authority.issue("nameless", subject="/O=nobody", san=None)
     daemon(door.asks_clients().option())
     with door.client(nameless) as client:
-        client.connect(reason=NOT_AUTHORIZED)
+        client.connect(reason=NOT_AUTHORIZED, login=None)
         client.expect_closed()
 
 
 def test_an_optional_certificate(daemon, door):
     alice = door.authority.issue("alice")
-    daemon(door.asks_clients("optional").option(), "--auth.anonymous=false")
-    with door.connected(alice) as client:
+    daemon(door.asks_clients("optional").option())
+    with door.connected(alice, login=None) as client:
         client.ping()
     with door.client() as client:
-        client.connect(reason=NOT_AUTHORIZED)
+        client.connect(reason=NOT_AUTHORIZED, login=None)
 
 
 @TLS
@@ -279,10 +300,10 @@ def test_a_revoked_certificate(daemon, door, tls):
 # ---------------------------------------------------------------- new certificates
 
 
-@pytest.mark.parametrize("threads", [0, 2])
+@pytest.mark.also_without_net_threads
 @pytest.mark.parametrize("how", ["command", "signal"])
-def test_a_new_certificate_drops_nobody(daemon, door, how, threads):
-    one = daemon(door.option(), f"--threads.net={threads}")
+def test_a_new_certificate_drops_nobody(daemon, door, how):
+    one = daemon(door.option())
     before = shown(door.port)
     kept = door.connected()
     fresh = door.authority.issue("fresh")
@@ -313,12 +334,15 @@ def test_a_new_certificate_drops_nobody(daemon, door, how, threads):
 
 def test_when_certificates_expire(daemon, door):
     one = daemon(door.option(), ANY_PORT)
+    expires_at = ssl.cert_time_to_seconds(
+        openssl("x509", "-in", door.server.cert, "-noout", "-enddate").strip().split("=")[1])
     address = f"mqtts://127.0.0.1:{door.port}"
     row, = ctl_of(one).rows("tls", "list")
     assert (row["listener"], row["valid"]) == (address, True)
-    assert abs(row["expires_at"] / 1000 - time.time() - 2 * 86400) < 100
+    assert row["expires_at"] // 1000 == expires_at
+    asked_at = time.time()
     left = value(metrics(one), "tandemq_tls_certificate_expires_seconds", listener=address)
-    assert abs(left - 2 * 86400) < 100
+    assert asked_at - 2 <= expires_at - left <= time.time() + 2
     found = [v for v in ctl_of(one).rows("doctor") if v["check"] == "certificates"]
     assert [(v["state"], "expires in 1 days" in v["finding"]) for v in found] == [("warning", True)]
 
@@ -357,17 +381,20 @@ def test_a_session_is_resumed(daemon, door, tls, certified):
         with TlsClient(door.port, of_alice, session=session) as client:
             client.connect()
             assert client.resumed is (session is not None)
-            rows = ctl_of(one).rows("clients", "list")
-            assert rows[-1]["user"] == ("alice" if certified else "")
+            rows = one.ask_rows("clients list")
+            assert rows[-1]["user"] == ("alice" if certified else USER)
             session = client.session()
             client.disconnect()
-    assert handshakes(one) == {"full": 1, "resumed": 2, "failed": 0}
+    await_handshakes(one, full=1, resumed=2)
 
 
 @TLS
 def test_a_session_is_resumed_at_the_other_node(pair, door, tls):
-    one = pair(door.option(), "--admin.http=127.0.0.1:0")
+    doors = {"a": door, "b": copy.copy(door)}
+    doors["b"].port = free_port()  # Both nodes run on this machine.
+    one = pair(ANY_PORT, own=lambda name: [doors[name].option()])
     one.await_sync()
+    one.primary.await_port()
     trust = context(door.authority, version=tls)
     sessions = []
     for _ in range(20):
@@ -376,8 +403,9 @@ def test_a_session_is_resumed_at_the_other_node(pair, door, tls):
             sessions.append(client.session())
     one.primary.kill()
     one.promote(one.standby)
+    one.primary.await_port()
     for session in sessions:
-        with TlsClient(door.port, trust, session=session) as client:
+        with TlsClient(doors["b"].port, trust, session=session) as client:
             client.connect()
             assert client.resumed
-    assert handshakes(one.primary) == {"full": 0, "resumed": 20, "failed": 0}
+    await_handshakes(one.primary, resumed=20)

@@ -1,6 +1,5 @@
 """Clients on a unix socket: who may, who they are, and what becomes of its file."""
 
-import contextlib
 import os
 import socket
 import stat
@@ -10,8 +9,8 @@ import pytest
 
 from support import wire
 from support.client import TIMEOUT_S, Client, unique
-from support.ctl import Ctl
 from support.daemon import refusal
+from support.profile import TOOL_LOGIN
 from support.real_clients import Sub
 from support.wait import wait_until
 
@@ -19,16 +18,10 @@ from support.wait import wait_until
 class UnixClient(Client):
     def __init__(self, path):  # pylint: disable=super-init-not-called
         self.version, self.client_id, self.buffer, self.early = wire.V5, None, b"", []
-        wait_until(lambda: self._comes_to(path))  # The daemon opens its listeners one by one.
-
-    def _comes_to(self, path):
+        self.login = wire.LOGIN
         self.socket = socket.socket(socket.AF_UNIX)
         self.socket.settimeout(TIMEOUT_S)
-        with contextlib.suppress(FileNotFoundError, ConnectionRefusedError):
-            self.socket.connect(str(path))
-            return True
-        self.socket.close()
-        return False
+        self.socket.connect(str(path))
 
 
 @pytest.fixture
@@ -43,10 +36,9 @@ def option(path, query=""):
 def test_mosquitto_over_a_unix_socket(daemon, path):
     one = daemon(option(path))
     topic = unique("tools")
-    UnixClient(path).drop()
     sub = Sub(one, wire.V5, "--unix", path, "-t", topic, "-q", 1, "-C", 1)
     done = subprocess.run(["mosquitto_pub", "--unix", str(path), "-t", topic, "-q", "1",
-                           "-m", "near"], capture_output=True, timeout=TIMEOUT_S)
+                           "-m", "near", *TOOL_LOGIN], capture_output=True, timeout=TIMEOUT_S)
     assert done.returncode == 0, done.stderr
     assert sub.lines() == ["near"]
 
@@ -55,7 +47,7 @@ def test_a_client_is_shown_with_its_user_and_process(daemon, path):
     one = daemon(option(path))
     with UnixClient(path) as client:
         client.connect()
-        row = Ctl(one.folder / "admin.sock").rows("clients", "list")[0]
+        row = one.ask_rows("clients list")[0]
         assert row["address"] == f"unix:uid={os.getuid()},pid={os.getpid()}"
         assert row["listener"] == f"unix://{path}"
         client.publish("large", bytes(300_000), 1)
@@ -65,7 +57,6 @@ def test_a_client_is_shown_with_its_user_and_process(daemon, path):
 @pytest.mark.parametrize("query, mode", [("", 0o660), ("?mode=0600", 0o600), ("?mode=666", 0o666)])
 def test_the_file_has_the_mode_that_was_asked_for_and_goes_in_the_end(daemon, path, query, mode):
     one = daemon(option(path, query))
-    UnixClient(path).drop()
     status = path.stat()
     assert stat.S_ISSOCK(status.st_mode) and stat.S_IMODE(status.st_mode) == mode
     one.stop()
@@ -75,7 +66,6 @@ def test_the_file_has_the_mode_that_was_asked_for_and_goes_in_the_end(daemon, pa
 
 def test_a_file_left_by_a_crash_is_replaced(daemon, path):
     one = daemon(option(path))
-    UnixClient(path).drop()
     one.kill()
     assert path.exists()
     one.start()
@@ -86,7 +76,6 @@ def test_a_file_left_by_a_crash_is_replaced(daemon, path):
 
 def test_a_socket_in_use_and_another_file_stay_as_they_are(daemon, path, tmp_path):
     daemon(option(path))
-    UnixClient(path).drop()
     assert f"another process listens on '{path}'" in refusal(tmp_path, option(path))
     with UnixClient(path) as client:
         client.connect()
@@ -118,8 +107,9 @@ def test_only_the_primary_of_a_pair_has_the_file(pair, path):
     two.await_sync()
     assert not path.exists()
     two.switch_over(two.primary)
+    two.primary.await_port()
     with UnixClient(path) as client:
         client.connect()
         two.await_sync()
         two.switch_over(two.primary)
-        wait_until(lambda: not path.exists())
+        wait_until(lambda: not path.exists(), "the socket file to go")

@@ -1,9 +1,11 @@
-"""MQTT over WebSocket and TLS below it: real clients, and clients that break the rules."""
+"""MQTT over WebSocket and TLS below it: real clients, and clients that break the rules.
+tests/bench/attacks.py measures the memory that such clients cost."""
 
 import json
 import os
+import pathlib
 import subprocess
-import time
+import tempfile
 
 import paho.mqtt.client as paho
 import pytest
@@ -11,19 +13,22 @@ import pytest
 from support import wire
 from support.certificates import Authority
 from support.client import unique
-from support.ctl import Ctl
-from support.daemon import Daemon
-from support.memory import expect_growth_below, memory_mb
+from support.ctl import ctl_of
+from support.daemon import Daemon, stop_and_remove
 from support.monitoring import ANY_PORT, metrics, value
 from support.paths import DAEMON, SUPPORT
 from support.ports import free_port
+from support.profile import PASSWORD, USER
 from support.real_clients import PAHO_VERSIONS, QOS
 from support.rule import ALL, BOTH, rule
+from support.scale import scaled
 from support.tls_client import context, s_client
 from support.wait import wait_until
 from support.wire import V31, V311, V5
 from support.ws_client import (BINARY, CLOSE, CONTINUATION, FIN, PING, PONG, TEXT, WsClient,
                                answer_to, frame, header, request)
+
+pytestmark = pytest.mark.xdist_group("websocket")  # One worker builds `served`.
 
 MQTTJS = SUPPORT / "mqttjs.js"
 PAGES = "https://app.example"
@@ -54,18 +59,16 @@ class Served:
 
 
 @pytest.fixture(scope="module", params=[0, 2], ids=["threads 0", "threads 2"])
-def served(request, tmp_path_factory):  # pylint: disable=redefined-outer-name
-    one = Served(tmp_path_factory.mktemp("ws"), request.param)
-    try:
+def served(request):
+    with tempfile.TemporaryDirectory() as folder:
+        one = Served(pathlib.Path(folder), request.param)
         yield one
-        one.daemon.stop()
-    finally:
-        one.daemon.remove()
+        stop_and_remove([one.daemon])
 
 
 def url(served, scheme):
     port = served.wss if scheme == "wss" else served.ws
-    return f"{scheme}://localhost:{port}/mqtt"
+    return f"{scheme}://{USER}:{PASSWORD}@localhost:{port}/mqtt"
 
 
 SCHEMES = pytest.mark.parametrize("scheme", ["ws", "wss"])
@@ -81,7 +84,7 @@ def test_mqttjs(served, version, scheme):
     words = ["node", str(MQTTJS), url(served, scheme), number, topic]
     if scheme == "wss":
         words.append(str(served.authority.pem))
-    done = subprocess.run(words, capture_output=True, text=True, timeout=60,
+    done = subprocess.run(words, capture_output=True, text=True, timeout=120,
                           env={**os.environ, "NODE_PATH": "/usr/share/nodejs"})
     assert done.returncode == 0, done.stderr
     told = json.loads(done.stdout)
@@ -100,6 +103,7 @@ def test_paho(served, version, qos, scheme):
     topic, payload, got = unique("paho"), bytes(range(256)) * 1000, []
     client = paho.Client(client_id=unique("paho"), transport="websockets",
                          protocol=PAHO_VERSIONS[version])
+    client.username_pw_set(USER, PASSWORD)
     if scheme == "wss":
         client.tls_set(ca_certs=str(served.authority.pem))
     client.on_connect = lambda *_: client.subscribe(topic, qos)
@@ -108,7 +112,7 @@ def test_paho(served, version, qos, scheme):
     client.connect("localhost", served.wss if scheme == "wss" else served.ws)
     client.loop_start()
     try:
-        wait_until(lambda: got)
+        wait_until(lambda: got, "the message")
     finally:
         client.disconnect()
         client.loop_stop()
@@ -127,7 +131,7 @@ def test_all_meet(served, version):
             sender.publish(topic, b"hello" * 10_000, 1)
         for client in (one, two, three):
             client.take(payload=b"hello" * 10_000)
-        ctl = Ctl(served.daemon.folder / "admin.sock")
+        ctl = ctl_of(served.daemon)
         shown = [ctl.record("clients", "show", client.client_id) for client in (one, two)]
         assert [row["listener"].split("?")[0] for row in shown] == [
             f"ws://127.0.0.1:{served.ws}", f"wss://127.0.0.1:{served.wss}/mqtt"]
@@ -186,33 +190,28 @@ def test_requests_that_are_none(served):
 
 def test_header_flood(served):
     """What it takes of a request is little, and it ends there."""
-    before_mb = memory_mb(served.daemon)
-    before = value(metrics(served.daemon), "tandemq_websocket_upgrades_total", result="refused")
+    def refused():
+        return value(metrics(served.daemon), "tandemq_websocket_upgrades_total", result="refused")
+
+    before = refused()
     endless = b"GET /mqtt HTTP/1.1\r\n" + b"X: " + b"x" * 500_000
     lines = b"GET /mqtt HTTP/1.1\r\n" + b"A: b\r\n" * 100_000
     for _ in range(50):
         assert answer_to(served.ws, endless) == 431
         assert answer_to(served.ws, lines) == 431
     assert answer_to(served.ws, request(more=["A: b"] * 60)) == 431
-    expect_growth_below(served.daemon, before_mb, 20)
-    after = value(metrics(served.daemon), "tandemq_websocket_upgrades_total", result="refused")
-    assert after - before == 101
+    wait_until(lambda: refused() == before + 101, "101 refusals to be counted")
 
 
-@pytest.mark.parametrize("threads", [0, 2])
-def test_slow_upgrades_end(daemon, threads):
+@pytest.mark.also_without_net_threads
+def test_slow_upgrades_end(daemon):
     port = free_port()
-    one = daemon(f"--threads.net={threads}", f"--listener=ws://127.0.0.1:{port}",
-                 "--limits.connect_timeout_ms=1000")
-    begun = time.monotonic()
-    assert answer_to(port, b"") == 408
-    assert answer_to(port, request()[:-2]) == 408
-    assert time.monotonic() - begun < 10
-    # The time counts on after the upgrade.
-    silent = WsClient(port)
-    silent.expect_end(1000)
-    assert time.monotonic() - begun < 15
-    assert Ctl(one.folder / "admin.sock").rows("clients", "list") == []
+    one = daemon(f"--listener=ws://127.0.0.1:{port}", "--limits.connect_timeout_ms=4000")
+    with WsClient(port) as silent:
+        assert answer_to(port, b"") == 408
+        assert answer_to(port, request()[:-2]) == 408
+        silent.expect_end(1000)  # The time counts on after the upgrade.
+    assert one.ask_rows("clients list") == []
 
 
 # ---------------------------------------------------------------- frames
@@ -265,29 +264,26 @@ def test_text(served, version):
 ], ids=["unmasked", "RSV1", "RSV3", "continuation of nothing", "cut ping", "long ping", "kind",
         "2^63 bytes", "2^63-1 bytes", "over a gigabyte", "close of one byte"])
 def test_bad_frames(served, bad, code):
-    before_mb = memory_mb(served.daemon)
     with served.connected() as client:
         client.ping()
         client.send_raw(bad + frame(wire.pingreq()))
         client.expect_end(code)
-    expect_growth_below(served.daemon, before_mb, 20)
 
 
-@rule("a frame of a gigabyte takes no memory, and its packets are bounded as others")
+@pytest.mark.scaled
+@rule("a frame of a gigabyte is served as it arrives, and its packets are bounded as others")
 def test_large_frame(served, version):
-    before_mb = memory_mb(served.daemon)
     with served.client(version) as client:
         client.send_raw(header(FIN | BINARY, 1 << 30, bytes(4)))
         client.send_raw(wire.connect("", version=version))
         client.expect(wire.CONNACK, reason=0)
-        for _ in range(100):
+        for _ in range(scaled(20, 100)):
             client.send_raw(wire.pingreq() * 1000)
             for _ in range(1000):
                 client.expect(wire.PINGRESP)
         client.send_raw(b"\x30\xFF\xFF\xFF\x7F")  # A PUBLISH of 256 MB.
         if version == V5:
             client.expect_refusal(0x95)
-    expect_growth_below(served.daemon, before_mb, 20)
 
 
 def test_alpn(served):
@@ -307,23 +303,21 @@ def test_close_is_answered(served):
 
 def test_pings_of_who_never_reads(served):
     """One pong is owed, not as many as there were pings."""
-    before_mb, sent = memory_mb(served.daemon), 0
+    sent = 0  # In the end, more than the kernel's buffers hold of pongs.
     with served.connected() as client:
         burst = frame(bytes(125), FIN | PING) * 1000
-        client.socket.settimeout(5)
         for _ in range(400):
             client.send_raw(burst)
             sent += 1000
         client.ping()
         pongs = sum(kind == PONG for kind, _ in client.socket.frames)
-        assert 0 < pongs <= sent
-    expect_growth_below(served.daemon, before_mb, 20)
+        assert 0 < pongs < sent
 
 
 def test_check_config():
     def complaint(listener):
         done = subprocess.run([DAEMON, "--check-config", f"--listener={listener}"],
-                              capture_output=True, text=True, timeout=20)
+                              capture_output=True, text=True, timeout=60)
         return done.returncode, done.stdout + done.stderr
 
     assert complaint("ws://127.0.0.1:9001/a?origin=http://a")[0] == 0

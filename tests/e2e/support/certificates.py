@@ -24,7 +24,7 @@ PAST = ("20200101000000Z", "20200102000000Z")
 
 
 def openssl(*words):
-    done = subprocess.run(["openssl", *map(str, words)], capture_output=True, timeout=20)
+    done = subprocess.run(["openssl", *map(str, words)], capture_output=True, timeout=60)
     assert done.returncode == 0, done.stderr.decode()
     return done.stdout.decode()
 

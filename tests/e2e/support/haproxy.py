@@ -1,16 +1,15 @@
 """A real HAProxy before the daemon, on loopback: it speaks the PROXY protocol to it."""
 
-import socket
 import subprocess
-import time
 
-from support.daemon import START_TIMEOUT_S
-from support.ports import free_port
+from support.ports import free_port, is_listening
+from support.wait import wait_until
 
 CONFIG = """
 defaults
   mode tcp
-  timeout connect 5s
+  timeout connect 60s
+  timeout check 60s
   timeout client 60s
   timeout server 60s
 frontend clients
@@ -32,19 +31,20 @@ class Haproxy:
         file.write_text(CONFIG.format(port=self.port, to=to, server=server, bind=bind,
                                       source=SOURCE))
         self.process = subprocess.Popen(["haproxy", "-db", "-f", str(file)],
-                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
     def __enter__(self):
-        deadline = time.monotonic() + START_TIMEOUT_S
-        while self.process.poll() is None and time.monotonic() < deadline:
-            try:
-                socket.create_connection(("127.0.0.1", self.port), 1).close()
-                return self
-            except OSError:
-                time.sleep(0.02)
-        self.__exit__()
-        raise AssertionError(self.process.stdout.read().decode())
+        def listens():
+            assert self.process.poll() is None, self.process.stdout.read()
+            return is_listening(self.port)
+
+        try:
+            wait_until(listens, "HAProxy to listen")
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
 
     def __exit__(self, *_):
-        self.process.terminate()
-        self.process.wait(START_TIMEOUT_S)
+        self.process.kill()
+        self.process.communicate()

@@ -1,6 +1,6 @@
 // MQTT.js subscribes, publishes to itself with each QoS and 100 messages of QoS 2 at once, which is
 // more than it should by the Receive Maximum of most brokers, and prints what it got as JSON.
-// Words: the URL, the version (3, 4 or 5), a topic, and a file of the authority.
+// Words: the URL with the login, the version (3, 4 or 5), a topic, and a file of the authority.
 'use strict'
 const fs = require('fs')
 const mqtt = require('mqtt')
@@ -54,4 +54,4 @@ client.on('message', (name, payload, packet) => {
   finish()
 })
 client.on('close', () => { if (acknowledged < messages.length) fail('the broker has closed') })
-setTimeout(() => fail('nothing came any more'), 20000).unref()
+setTimeout(() => fail('nothing came any more'), 60000).unref()

@@ -74,7 +74,7 @@ class Door:
 
 
 class At:
-    """Where the tools of test_clients connect."""
+    """A port for the functions of real_clients.py."""
 
     def __init__(self, port):
         self.port = port

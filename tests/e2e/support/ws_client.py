@@ -26,7 +26,10 @@ def header(first, length, mask=b""):
 def frame(payload, first=FIN | BINARY, masked=True):
     mask = os.urandom(4) if masked else b""
     if masked:
-        payload = bytes(byte ^ mask[at % 4] for at, byte in enumerate(payload))
+        size = len(payload)
+        masks = (mask * (size // 4 + 1))[:size]
+        mixed = int.from_bytes(payload, "big") ^ int.from_bytes(masks, "big")
+        payload = mixed.to_bytes(size, "big")
     return header(first, len(payload), mask) + payload
 
 
