@@ -8,6 +8,12 @@ import socket
 TIMEOUT_S = 30
 
 
+def is_open(path):
+    """Returns whether the socket accepts connections. Unlike a call, this leaves no audit line."""
+    with socket.socket(socket.AF_UNIX) as probe:
+        return probe.connect_ex(str(path)) == 0
+
+
 def call(path, command, arguments):
     """Returns the lines of the response as JSON values; None if the daemon is not there or refuses.
     `command` is a name such as "store info"."""
