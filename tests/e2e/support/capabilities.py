@@ -8,10 +8,16 @@ import pytest
 
 # Each is a shell command that leaves nothing behind.
 NETWORK_NAMESPACES = ("network namespaces", "ip netns add tandemq-probe-$$ && "
-                      "ip netns delete tandemq-probe-$$")
+                      "ip netns delete tandemq-probe-$$ && unshare --net ip link add type veth")
 MOUNTS = ("mount namespaces", "unshare --mount mount -t tmpfs tmpfs /tmp")
 USER_MOUNTS = ("user and mount namespaces",
                "unshare --map-root-user --mount mount -t tmpfs tmpfs /tmp")
+OTHER_USER = ("the right to run as another user",
+              "setpriv --reuid=65534 --regid=65534 --clear-groups true")
+IPV6 = ("the address ::1", "grep -q '^0*1 ' /proc/net/if_inet6")
+PING = ("the right to ping", """/usr/bin/python3 -c 'from socket import *
+try: socket(AF_INET, SOCK_DGRAM, IPPROTO_ICMP)
+except OSError: socket(AF_INET, SOCK_RAW, IPPROTO_ICMP)' 2> /dev/null""")
 
 
 @functools.cache
