@@ -4,7 +4,7 @@ import pytest
 
 from support import wire
 from support.client import unique
-from support.ctl import Ctl
+from support.ctl import ctl_of
 from support.logins import as_user, scram_line, written
 from support.rule import NEW, rule
 from support.tokens import Key, key_set, token_options
@@ -48,7 +48,7 @@ def test_roles(ruled, version):
 
 
 def test_acl_test_says_which_rule_decides(ruled):
-    ctl = Ctl(ruled.folder / "admin.sock")
+    ctl = ctl_of(ruled)
     assert ctl.record("acl", "test", "publish", "line/1", "--user=ann") == {
         "allowed": True, "user": "ann", "rule": "topic readwrite line/#", "section": "role line",
         "line": 3, "why": "This rule allows it, and none denies it."}
@@ -76,8 +76,9 @@ def test_an_unknown_role_names_its_line(daemon, tmp_path):
 @pytest.fixture
 def tokens(daemon, tmp_path):
     key = Key(tmp_path, "EdDSA")
-    one = daemon(*token_options(key_set(tmp_path / "keys.json", key), "--auth.jwt_roles_claim=roles",
-                          f"--auth.acl_file={written(tmp_path / 'rules', RULES)}"))
+    one = daemon(*token_options(key_set(tmp_path / "keys.json", key)),
+                 "--auth.jwt_roles_claim=roles",
+                 f"--auth.acl_file={written(tmp_path / 'rules', RULES)}")
     one.key = key
     return one
 
@@ -106,13 +107,14 @@ def test_queue(tokens, version):
     for roles, wanted in ((["line"], [b"1"]), ([], [])):
         with token_client(tokens, "eve", "line", client_id=client_id, **session) as client:
             client.subscribe(("line/#", 1))
+            client.disconnect()
         with token_client(tokens, "root") as root:
             assert root.publish("line/1", b"1", 1).reason == 0
         with token_client(tokens, "eve", *roles, client_id=client_id, **session) as client:
             for payload in wanted:
                 client.take(payload, topic="line/1")
             client.ping()
-    drops = Ctl(tokens.folder / "admin.sock").rows("drops", f"--client={client_id}")
+    drops = ctl_of(tokens).rows("drops", f"--client={client_id}")
     assert [(row["reason"], row["topic"]) for row in drops] == [("not_authorized", "line/1")]
 
 
@@ -124,4 +126,5 @@ def test_will(tokens, version):
         left.drop()
         root.take(b"gone", topic="line/w")
     with tokens.client(version) as client:
-        client.connect(password=tokens.key.token(sub="eve"), will=wire.Will("line/w", b"x"), reason=0x87)
+        client.connect(password=tokens.key.token(sub="eve"), will=wire.Will("line/w", b"x"),
+                       reason=0x87)

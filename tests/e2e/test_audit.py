@@ -8,8 +8,9 @@ import stat
 
 import pytest
 
+from support import profile
 from support.client import unique
-from support.ctl import Ctl
+from support.ctl import ctl_of
 from support.logins import as_user, scram_line, written
 from support.rule import BOTH, rule
 from support.wait import wait_until
@@ -47,7 +48,7 @@ def await_lines(one, client_id, count):
     """The lines about a client, when there are so many."""
     def mine():
         return [line for line in lines(one.trail) if line.get("client") == client_id]
-    wait_until(lambda: len(mine()) >= count)
+    wait_until(lambda: len(mine()) >= count, f"{count} lines about {client_id}", mine)
     return mine()
 
 
@@ -93,14 +94,14 @@ def test_denied(audited, version):
 
 
 def test_commands_name_the_process_and_no_payload(audited):
-    ctl = Ctl(audited.folder / "admin.sock")
+    ctl = ctl_of(audited)
     ctl.text("publish", "t/x", "hush-hush")
     ctl.refused("clients", "kick", "nobody")
     ctl.rows("clients", "list")
 
     def commands():
         return [line for line in lines(audited.trail) if line["event"] == "admin_command"]
-    wait_until(lambda: len(commands()) == 3)
+    wait_until(lambda: len(commands()) == 3, "three commands in the trail", commands)
     published, kicked, listed = commands()
     assert published["uid"] == os.getuid() and published["pid"] > 0
     assert published["arguments"] == {"topic": "t/x", "payload_size": 9}
@@ -116,13 +117,12 @@ def test_the_file_is_opened_anew_on_sighup(audited):
     assert stat.S_IMODE(audited.trail.stat().st_mode) & 0o137 == 0
     audited.trail.rename(moved)
     audited.process.send_signal(signal.SIGHUP)
-    wait_until(audited.trail.exists)
+    wait_until(audited.trail.exists, "a new file")
     with as_user(audited, "ann") as client:
         client.disconnect()
     await_lines(audited, client.client_id, 2)
     assert lines(moved)[0]["event"] == "audit_started"
-    audited.process.send_signal(signal.SIGTERM)
-    audited.process.wait()
+    audited.stop()
     assert lines(audited.trail)[-1]["event"] == "audit_stopped"
     audited.start()
 
@@ -138,7 +138,7 @@ def test_lines_of_text_on_stderr(daemon):
     one = daemon("--audit.to=stderr", "--audit.format=text")
     client_id = unique("text client")
     one.connected(client_id=client_id).disconnect()
-    one.await_text(f' a disconnected client="{client_id}" address=127.0.0.1:')
+    one.await_text(f' a disconnected client="{client_id}" user={profile.USER} address=127.0.0.1:')
 
 
 def test_a_trail_that_cannot_be_is_refused_with_its_key(daemon, tmp_path):

@@ -2,9 +2,8 @@
 
 import pytest
 
-from support import wire
+from support import profile, wire
 from support.client import Client, unique
-from support.ctl import Ctl
 from support.logins import (BAD_PASSWORD, NOT_AUTHORIZED, SCRAM, Scram, auth, begin, challenge_of,
                             mosquitto_lines, reload, scram_line, written)
 from support.ports import free_port
@@ -119,8 +118,8 @@ def test_password_reload(daemon, tmp_path, version):
 @rule("a listener on all addresses lets nobody in without a name, but one on a loopback does", ALL)
 def test_anonymous_loopback(daemon, version):
     port = free_port()
-    one = daemon(f"--listener=mqtt://0.0.0.0:{port}")
-    with Client(port, version) as client:
+    one = daemon(f"--listener=mqtt://0.0.0.0:{port}", "--auth.password_file=")  # As shipped.
+    with Client(port, version, login=None) as client:
         client.connect(reason=NOT_AUTHORIZED.get(version, 5))
         client.expect_closed()
     one.connected(version).disconnect()
@@ -130,7 +129,7 @@ def test_anonymous_loopback(daemon, version):
 def test_anonymous_everywhere(daemon, version):
     port = free_port()
     daemon(f"--listener=mqtt://0.0.0.0:{port}", "--auth.anonymous=true")
-    with Client(port, version) as client:
+    with Client(port, version, login=None) as client:
         client.connect()
 
 
@@ -162,8 +161,7 @@ def logged_in(one, user="scram", **options):
 def test_scram(guarded, version):
     with logged_in(guarded) as client:
         client.ping()
-        assert '"user":"scram"' in Ctl(guarded.folder / "admin.sock").text("--json", "clients",
-                                                                           "list")
+        assert [row["user"] for row in guarded.ask_rows("clients list")] == ["scram"]
 
 
 @rule("SCRAM: a wrong password and an unknown user look alike", NEW)
@@ -192,8 +190,8 @@ def test_unknown_method(guarded, version, method):
 
 
 @rule("[MQTT-4.12.0-1] there is no SCRAM without a password file", NEW)
-def test_scram_without_file(broker, version):
-    with broker.client() as client:
+def test_scram_without_file(daemon, version):
+    with daemon(profile.OPEN).client() as client:
         begin(client, Scram("scram", "scram-password"))
         client.expect(wire.CONNACK, reason=0x8C)
         client.expect_closed()

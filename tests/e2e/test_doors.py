@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+from support.capabilities import OTHER_USER, require
 from support.client import TIMEOUT_S, Client
 from support.logins import scram_line, written
 from support.monitoring import http_port
@@ -58,7 +59,7 @@ def test_each_cell_of_the_table_is_held_by_a_test():
     rows = [row.strip("|").split(" | ") for row in re.findall(r"^\| .*`.*\|$", table, re.MULTILINE)]
     assert [row[0].strip() for row in rows] == list(HELD_BY)
     assert all(len(row) == 1 + len(HELD_BY[row[0].strip()]) and all(row) for row in rows)
-    tests = "".join(path.read_text() for kind in ("e2e/test_*.py", "*/*_test.cpp")
+    tests = "".join(path.read_text() for kind in ("e2e/**/test_*.py", "*/*_test.cpp")
                     for path in (ROOT / "tests").glob(kind))
     for cells in HELD_BY.values():
         for name in sum(cells, []):
@@ -100,14 +101,15 @@ def test_a_page_of_another_site_needs_a_password(daemon, tmp_path):
     daemon(f"--auth.password_file={users}", f"--listener=ws://127.0.0.1:{web}/mqtt")
     foreign = ["Origin: https://shop.example"]
     with WsClient(web, more=foreign) as page:
-        page.connect(reason=0x87)
+        page.connect(login=None, reason=0x87)
     with WsClient(web, more=foreign) as page:
         page.connect(user="anna", password="anna-password")
     with WsClient(web) as program:
-        program.connect()
+        program.connect(login=None)
 
 
 def test_sockets_are_closed_to_other_users_of_the_machine(daemon, tmp_path):
+    require(OTHER_USER)
     tmp_path.chmod(0o755)
     one = daemon(f"--listener=unix://{tmp_path}/mqtt.sock")
     one.folder.chmod(0o755)  # The modes of the sockets count, not that of their folder.

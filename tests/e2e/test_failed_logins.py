@@ -1,26 +1,15 @@
 """Who guesses passwords is slowed down."""
 
-import socket
 import time
 
 from support import wire
-from support.client import TIMEOUT_S, Client, unique
-from support.ctl import Ctl
+from support.client import Client, unique
 from support.logins import BAD_PASSWORD, Scram, auth, begin, challenge_of, scram_line, written
 from support.rule import BOTH, rule
+from support.wait import wait_until
 from support.wire import CONNACK, V5
 
 PAUSED = {V5: 0x9F}  # The older versions: return code 3.
-
-
-class ClientFrom(Client):
-    """Comes from another address of this machine."""
-
-    def __init__(self, port, version, address):
-        super().__init__(port, version)
-        self.socket.close()
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=TIMEOUT_S,
-                                               source_address=(address, 0))
 
 
 def guarded(daemon, tmp_path, *options):
@@ -29,34 +18,43 @@ def guarded(daemon, tmp_path, *options):
 
 
 def attempt(one, version, password, reason, address="127.0.0.1"):
-    with ClientFrom(one.port, version, address) as client:
+    with Client(one.port, version, source=address) as client:
         client.connect(user="user", password=password, reason=reason)
 
 
-def guess(one, version, number):
-    """A new wrong password from a new client. Its answer may take a while."""
-    client = ClientFrom(one.port, version, "127.0.0.1")
-    client.send(wire.connect(unique("guess"), version=version, user="user",
-                             password=f"wrong {number}"))
+def decided(one):
+    """Returns how many logins were found wrong, or were refused without a check."""
+    status = one.ask("status")
+    return status["logins_failed"] + status["logins_paused"]
+
+
+def guess(one, version):
+    """Sends a new wrong password from a new client, and returns that client when the broker has
+    decided. The response may come later."""
+    number = decided(one)
+    client = one.client(version)
+    client.send(wire.connect(unique("guess"), version, user="user", password=f"wrong {number}"))
+    wait_until(lambda: decided(one) > number, "the broker to decide", one.text)
     return client
 
 
 @rule("after five wrong guesses an address gets answers late, then none, and others do", BOTH)
 def test_wrong_passwords(daemon, tmp_path, version):
     one = guarded(daemon, tmp_path)
-    for number in range(4):
-        with guess(one, version, number) as client:
+    for _ in range(4):
+        with guess(one, version) as client:
             client.expect(CONNACK, reason=BAD_PASSWORD.get(version, 4))
-    late = [guess(one, version, number) for number in range(4, 9)]
     began = time.monotonic()
+    late = [guess(one, version)]
     late[0].expect(CONNACK, reason=BAD_PASSWORD.get(version, 4))
     assert time.monotonic() - began > 0.5
     one.await_text("too many different wrong logins from 127.0.0.1")
-    while True:  # The first place may be free again.
-        late.append(guess(one, version, len(late) + 4))
-        if Ctl(one.folder / "admin.sock").record("status")["logins_paused"] > 0:
-            break
-        assert time.monotonic() - began < TIMEOUT_S
+
+    def is_paused():
+        late.append(guess(one, version))
+        return one.ask("status")["logins_paused"] > 0
+
+    wait_until(is_paused, "a guess that is refused without a check", one.text)
     late[-1].expect(CONNACK, reason=PAUSED.get(version, 3))
     attempt(one, version, "right", 0, address="127.0.0.2")
     attempt(one, version, "right", 0)  # It is known now.
@@ -70,7 +68,7 @@ def test_same_password(daemon, tmp_path, version):
     for _ in range(30):
         attempt(one, version, "old", BAD_PASSWORD.get(version, 4))
     attempt(one, version, "right", 0)
-    status = Ctl(one.folder / "admin.sock").record("status")
+    status = one.ask("status")
     assert status["logins_failed"] == 30 and status["logins"]["checked"] == 2
 
 

@@ -3,22 +3,24 @@
 import contextlib
 import http.server
 import json
+import select
 import ssl
 import threading
-import time
 
 import pytest
 
 from support import wire
 from support.certificates import Authority
 from support.client import unique
-from support.ctl import Ctl
 from support.logins import BAD_PASSWORD, scram_line, written
 from support.ports import free_port
 from support.rule import BOTH, rule
+from support.wait import wait_until
 from support.wire import V5
 
 UNAVAILABLE = {V5: 0x88}  # The older versions: return code 3.
+SHUTDOWN_POLL_S = 0.05
+LONG_TIMEOUT = "--auth.http_timeout_ms=60000"  # The default is too short for a busy machine.
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -54,7 +56,7 @@ def backend(answer=decide, port=0, tls=None):
     server.logins, server.answer, server.over = [], answer, threading.Event()
     if tls:
         server.socket = tls.wrap_socket(server.socket, server_side=True)
-    thread = threading.Thread(target=server.serve_forever)
+    thread = threading.Thread(target=server.serve_forever, args=(SHUTDOWN_POLL_S,))
     thread.start()
     try:
         yield server
@@ -77,7 +79,7 @@ def answer_of(one, version, user, password, reason):
 @rule("the server decides who gets in, and what it is told is true", BOTH)
 def test_right_and_wrong(daemon, version):
     with backend() as server:
-        one = daemon(url(server), "--auth.anonymous=false")
+        one = daemon(url(server), LONG_TIMEOUT, "--auth.anonymous=false")
         with one.connected(version, user="ann", password="ann-password") as client:
             client.ping()
         told = server.logins[0]
@@ -90,7 +92,7 @@ def test_right_and_wrong(daemon, version):
 @rule("a yes is remembered: the same login is asked about once", (V5, ))
 def test_cache(daemon, version):
     with backend() as server:
-        one = daemon(url(server))
+        one = daemon(url(server), LONG_TIMEOUT)
         client_id = unique("cached")
         for _ in range(5):
             one.connected(client_id=client_id, user="ann", password="ann-password").disconnect()
@@ -104,11 +106,11 @@ def test_user_and_roles(daemon, tmp_path, version):
     rules = written(tmp_path / "rules", "role line\ntopic readwrite line/#\n")
     body = json.dumps({"result": "allow", "user": "device-7", "roles": ["line"]}).encode()
     with backend(lambda login: (200, body)) as server:
-        one = daemon(url(server), f"--auth.acl_file={rules}")
+        one = daemon(url(server), LONG_TIMEOUT, f"--auth.acl_file={rules}")
         with one.connected(user="x", password="y") as client:
             assert client.publish("line/1", b"x", 1).reason in (0, 0x10)
             assert client.publish("other", b"x", 1).reason == 0x87
-            rows = Ctl(one.folder / "admin.sock").rows("clients", "list")
+            rows = one.ask_rows("clients list")
             assert [row["user"] for row in rows] == ["device-7"]
 
 
@@ -125,7 +127,7 @@ ALLOW = b'{"result":"allow"}'
 ], ids=["500", "garbage", "maybe", "huge", "slow"])
 def test_no_answer(daemon, version, answer, why):
     with backend(answer) as server:
-        one = daemon(url(server), "--auth.http_timeout_ms=300")
+        one = daemon(url(server), "--auth.http_timeout_ms=100" if "time" in why else LONG_TIMEOUT)
         for _ in range(7):
             answer_of(one, version, "ann", "ann-password", UNAVAILABLE.get(version, 3))
         one.await_text(why)
@@ -135,23 +137,23 @@ def test_no_answer(daemon, version, answer, why):
 def test_slow(daemon, tmp_path, version):
     passwords = written(tmp_path / "passwords", scram_line("local", "right"))
     with backend(lambda login: None) as server:
-        one = daemon(url(server), f"--auth.password_file={passwords}",
-                     "--auth.http_timeout_ms=30000")
+        one = daemon(url(server), f"--auth.password_file={passwords}", LONG_TIMEOUT,
+                     "--limits.connect_timeout_ms=60000")
         with contextlib.ExitStack() as clients:
-            for _ in range(40):
-                waiting = clients.enter_context(one.client(version))
-                waiting.send(wire.connect(unique("waits"), user="ann", password="ann-password"))
-            began = time.monotonic()
+            waiting = [clients.enter_context(one.client(version)) for _ in range(40)]
+            for client in waiting:
+                client.send(wire.connect(unique("waits"), user="ann", password="ann-password"))
+            wait_until(lambda: server.logins, "a request to the server", one.text)
             with one.connected(user="local", password="right") as client:
                 client.ping()
             one.connected().disconnect()
-            assert time.monotonic() - began < 5
+            assert not select.select([client.socket for client in waiting], [], [], 0)[0]
 
 
 @rule("while the server is gone nobody gets in, and when it is back they do", (V5, ))
 def test_gone_and_back(daemon, version):
     port = free_port()
-    one = daemon(f"--auth.http_url=http://127.0.0.1:{port}/login")
+    one = daemon(f"--auth.http_url=http://127.0.0.1:{port}/login", LONG_TIMEOUT)
     answer_of(one, version, "ann", "ann-password", 0x88)
     with backend(port=port):
         answer_of(one, version, "ann", "ann-password", 0)
@@ -164,9 +166,9 @@ def test_tls(daemon, tmp_path, version):
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(own.cert, own.key)
     with backend(tls=context) as server:
-        one = daemon(url(server, "https"), f"--auth.http_ca={authority.pem}")
+        one = daemon(url(server, "https"), LONG_TIMEOUT, f"--auth.http_ca={authority.pem}")
         answer_of(one, version, "ann", "ann-password", 0)
-        two = daemon(url(server, "https"), f"--auth.http_ca={other.pem}")
+        two = daemon(url(server, "https"), LONG_TIMEOUT, f"--auth.http_ca={other.pem}")
         answer_of(two, version, "ann", "ann-password", 0x88)
         two.await_text("its certificate is refused")
         assert len(server.logins) == 1

@@ -3,15 +3,17 @@
 import hashlib
 import hmac
 import json
+import pathlib
 import queue
 import signal
+import tempfile
 import time
 
 import paho.mqtt.client as paho
 import pytest
 
+from support import wire
 from support.client import TIMEOUT_S, unique
-from support.ctl import Ctl
 from support.logins import BAD_PASSWORD, NOT_AUTHORIZED, reload, scram_line, written
 from support.real_clients import PAHO_VERSIONS
 from support.rule import ALL, BOTH, NEW, OLD, rule
@@ -25,19 +27,19 @@ def refused(one, version, token, why, user=""):
     with one.client(version) as client:
         client.connect(user=user, password=token, reason=BAD_PASSWORD.get(version, 4))
         client.expect_closed()
-    wait_until(lambda: one.text().count(why) > said)
+    wait_until(lambda: one.text().count(why) > said, f"{why!r} in the log", one.text)
     assert not any(part and part in one.text() for part in token.split(".")), "a token in the log"
 
 
 def user_of(one, client):
-    rows = Ctl(one.folder / "admin.sock").rows("clients", "list")
+    rows = one.ask_rows("clients list")
     return next(row["user"] for row in rows if row["client"] == client.client_id)
 
 
-@pytest.fixture(scope="module")
-def keys(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("keys")
-    return {alg: Key(folder, alg) for alg in ("HS256", *ALGORITHMS)}
+@pytest.fixture(scope="session")
+def keys(scratch):
+    with tempfile.TemporaryDirectory(prefix="keys-") as folder:
+        yield {alg: Key(pathlib.Path(folder), alg) for alg in ("HS256", *ALGORITHMS)}
 
 
 @pytest.fixture
@@ -141,8 +143,8 @@ def test_password_instead(guarded, version):
 @rule("passwords and tokens go side by side", NEW)
 def test_both(daemon, tmp_path, keys, version):
     passwords = written(tmp_path / "passwords", scram_line("bob", "secret"))
-    one = daemon(*token_options(key_set(tmp_path / "keys.json", keys["EdDSA"]),
-                          f"--auth.password_file={passwords}"))
+    one = daemon(*token_options(key_set(tmp_path / "keys.json", keys["EdDSA"])),
+                 f"--auth.password_file={passwords}")
     one.connected(version, user="bob", password="secret").disconnect()
     one.connected(version, password=keys["EdDSA"].token()).disconnect()
     with one.client(version) as client:
@@ -174,12 +176,17 @@ def test_rotation(daemon, tmp_path, version):
 def test_expiry(daemon, tmp_path, keys, version):
     path = key_set(tmp_path / "keys.json", keys["EdDSA"])
     one = daemon(*token_options(path))
-    end = int(time.time()) + 3
-    token = keys["EdDSA"].token(exp=end - 60)  # Clocks may differ by 60 seconds.
-    with one.connected(version, user="", password=token) as client:
-        client.ping()
-        client.expect_refusal(0x87)
+    for lifetime_s in (2, 4, 8, 16, 32):  # On a busy machine the token may expire before the login.
+        end = int(time.time()) + lifetime_s
+        token = keys["EdDSA"].token(exp=end - 60)  # Clocks may differ by 60 seconds.
+        with one.client(version) as client:
+            client.send(wire.connect(unique("expiry"), version, user="", password=token))
+            if is_accepted := client.expect(wire.CONNACK).reason == 0:
+                client.expect_refusal(0x87)
         assert time.time() > end - 0.5, "closed too early"
+        if is_accepted:
+            break
+    assert is_accepted
     one.await_text("the token has expired")
 
 

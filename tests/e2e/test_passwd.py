@@ -21,7 +21,7 @@ def users(tmp_path):
         done = subprocess.run([CTL, "passwd", *words, f"--password-file={path}", "--json"],
                               input=password, capture_output=True, text=True, timeout=TIMEOUT_S)
         assert done.returncode == status, done.stderr
-        return [json.loads(line) for line in done.stdout.splitlines()] if status == 0 else done.stderr
+        return done.stderr if status else [json.loads(line) for line in done.stdout.splitlines()]
 
     return passwd, path
 

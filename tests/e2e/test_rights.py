@@ -6,7 +6,7 @@ import pytest
 
 from support import wire
 from support.client import Client, unique
-from support.ctl import Ctl, end
+from support.ctl import ctl_of, end
 from support.logins import as_user, reload, scram_line, written
 from support.ports import free_port
 from support.rule import NEW, OLD, rule
@@ -44,7 +44,7 @@ def test_publish_denied(ruled, version, topic):
         client.publish(topic, b"x", 0)
         client.ping()
         watcher.expect_silence()
-        drops = Ctl(ruled.folder / "admin.sock").rows("drops", f"--client={client.client_id}")
+        drops = ruled.ask_rows("drops", client=client.client_id)
         assert [(row["reason"], row["topic"]) for row in drops] == [("not_authorized", topic)] * 3
 
 
@@ -93,7 +93,7 @@ def test_delivery_denied(ruled, version):
         for topic in ("other", "own/secret", "shown/x", "mail/bob/in"):
             sender.publish(topic, b"x", 1)
         client.take(b"x", topic="shown/x")
-        drops = Ctl(ruled.folder / "admin.sock").rows("drops", f"--client={client.client_id}")
+        drops = ruled.ask_rows("drops", client=client.client_id)
         assert [(row["reason"], row["topic"]) for row in drops] == [
             ("not_authorized", topic) for topic in ("other", "own/secret", "mail/bob/in")]
 
@@ -156,7 +156,7 @@ def test_subscriptions_reload(daemon, tmp_path, version):
     every, narrow = "topic readwrite #\n", "topic readwrite #\ntopic subscribe a/+\n"
     path = written(tmp_path / "rules", every)
     one = daemon(f"--auth.acl_file={path}")
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = ctl_of(one)
     with one.connected(version) as client, one.connected(V5) as sender:
         client.subscribe(("#", 1), ("a/+", 0))
         path.write_text(narrow)
@@ -177,10 +177,9 @@ def test_subscriptions_reload(daemon, tmp_path, version):
 
 def test_an_operator_sees_every_topic(ruled):
     """The rules are for clients: who may use the admin socket may do everything."""
-    ctl = Ctl(ruled.folder / "admin.sock")
-    watcher = ctl.stream("subscribe", "other")
+    watcher = ctl_of(ruled).stream("subscribe", "other")
     try:
-        wait_until(lambda: ctl.record("status")["subscriptions"] == 1)
+        wait_until(lambda: ruled.ask("status")["subscriptions"] == 1, "the subscription")
         with as_user(ruled, "root") as sender:
             sender.publish("other", b"seen", 1)
         assert json.loads(watcher.stdout.readline())["payload"] == "seen"
@@ -196,7 +195,7 @@ def test_a_listener_has_users_and_rules_of_its_own(daemon, tmp_path):
     one = daemon(f"--auth.password_file={inner}",
                  f"--listener=mqtt://127.0.0.1:{port}?auth.password_file={outer}&"
                  f"auth.acl_file={rules}&auth.anonymous=false")
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = ctl_of(one)
     with Client(port) as ann:
         ann.connect(user="ann", password="ann-password", reason=0x86)
     with Client(one.port) as eve:
@@ -209,6 +208,7 @@ def test_a_listener_has_users_and_rules_of_its_own(daemon, tmp_path):
         ann.subscribe("secret/#")
         assert ctl.record("acl", "test", "publish", "secret/x", "--client=both")["allowed"] is False
         eve.drop()
+        wait_until(lambda: not one.ask("sessions show", client="both")["connected"], "eve to leave")
         ann.expect_silence()  # Its listener would not have let it publish the will.
         ann.unsubscribe("secret/#")
         ann.publish("secret/x", b"kept", 1)

@@ -51,9 +51,10 @@ def written(path, text):
 
 def reload(one):
     """SIGHUP, and its end."""
-    said = one.text().count("users and rights were read again")
+    words = "users and rights were read again"
+    said = one.text().count(words)
     one.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: one.text().count("users and rights were read again") > said)
+    wait_until(lambda: one.text().count(words) > said, "the end of the reload", one.text)
 
 
 class Scram:
@@ -84,8 +85,8 @@ def auth(reason, data, method=SCRAM):
 
 
 def begin(client, scram, method=SCRAM, client_id=None, **options):
-    client.send(wire.connect(client_id or unique("scram"), props={"auth_method": method,
-                                                     "auth_data": scram.first}, **options))
+    props = {"auth_method": method, "auth_data": scram.first}
+    client.send(wire.connect(client_id or unique("scram"), props=props, **options))
 
 
 def challenge_of(client):
@@ -96,9 +97,9 @@ def challenge_of(client):
 
 def lets_in(one, user, password):
     with one.client() as client:
-        client.send(wire.connect("passwd", user=user, password=password))
+        client.send(wire.connect(unique("passwd"), user=user, password=password))
         reason = client.receive().reason
-    assert reason in (0, WRONG)
+    assert reason in (0, WRONG), hex(reason)
     return reason == 0
 
 

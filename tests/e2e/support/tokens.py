@@ -1,6 +1,7 @@
 """JSON Web Tokens, signed with the openssl command."""
 
 import base64
+import functools
 import hashlib
 import hmac
 import json
@@ -52,6 +53,7 @@ class Key:
     def pem(self):
         return openssl("pkey", "-in", self.path, "-pubout").decode()
 
+    @functools.cached_property
     def jwk(self):
         common = {"kid": self.kid, "alg": self.alg, "use": "sig"}
         if self.alg == "HS256":
@@ -86,7 +88,7 @@ class Key:
 
 
 def key_set(path, *keys):
-    return written(path, json.dumps({"keys": [key.jwk() for key in keys]}))
+    return written(path, json.dumps({"keys": [key.jwk for key in keys]}))
 
 
 def token_options(path, *more):
