@@ -1,15 +1,8 @@
 """tandemqctl explain against a real daemon, and what it still knows after a crash."""
 
 from support import wire
-from support.ctl import Ctl
+from support.ctl import ctl_of
 from support.sessions import settle
-from support.wait import wait_until
-
-
-def ctl_of(one):
-    ctl = Ctl(one.folder / "admin.sock")
-    wait_until(lambda: ctl.run("status").returncode == 0)
-    return ctl
 
 
 def explain(ctl, *words):
@@ -31,6 +24,7 @@ def test_what_happened_before_a_crash_is_known_after_it(daemon):
             sender.publish("t/1", b"x", 1)
             first = client.expect(wire.PUBLISH, topic="t/1")
             client.send(wire.ack(wire.PUBACK, first.packet_id))
+            client.ping()  # The PUBACK is read before the next message comes.
             sender.publish("t/2", b"x", 1)
             second = client.expect(wire.PUBLISH, topic="t/2")
         settle(one)

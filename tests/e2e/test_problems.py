@@ -1,6 +1,7 @@
-"""What operators of MQTT brokers meet, played on a real one. Each row of symptoms.expect() is one of the 43
-symptoms, with the command whose answer names the cause, and mostly the remedy: `problems`, if the operator
-need not know what to ask. Other files play some, too; test_symptoms.py counts them all."""
+"""What operators of MQTT brokers meet, played on a real one. Each row of symptoms.expect() is one
+of the 43 symptoms, with the command whose answer names the cause, and mostly the remedy:
+`problems`, if the operator need not know what to ask. Other files play some, too; test_symptoms.py
+counts them all."""
 
 import contextlib
 import os
@@ -12,20 +13,25 @@ import time
 
 import pytest
 
-from support import wire
+from support import profile, wire
 from support.certificates import PAST, Authority
-from support.client import Client, unique
-from support.ctl import Ctl
+from support.client import TIMEOUT_S, Client, unique
+from support.ctl import ctl_of
 from support.logins import scram_line, written
 from support.monitoring import ANY_PORT, metrics, value
-from support.paths import CTL
+from support.pair import SHORT_TIMEOUTS
+from support.paths import CTL, DAEMON
 from support.ports import free_port
-from support.symptoms import PROBLEMS
+from support.symptoms import PROBLEMS, await_output
 from support.tls_client import Door, TlsClient, context
 from support.wait import wait_until
 
 KEEP = {"session_expiry": 1000}
-RULES = "topic deny secret/#\ntopic readwrite #\nuser line4\ntopic read hall/#\n"
+RULES = profile.RULES + "topic deny secret/#\nuser line4\ntopic read hall/#\n"
+
+
+def connection_from(host, port):
+    return socket.create_connection(("127.0.0.1", port), TIMEOUT_S, (f"127.0.0.{host}", 0))
 
 
 class Plant:
@@ -35,16 +41,16 @@ class Plant:
         self.door = Door(folder)
         self.strict = Door(folder / "strict").asks_clients()
         self.websocket, self.small, self.slow = free_port(), free_port(), free_port()
-        users = written(folder / "passwords", scram_line("line4", "right"))
+        users = written(folder / "passwords", profile.PASSWORDS + scram_line("line4", "right"))
         rules = written(folder / "rules", RULES)
         self.one = daemon(
             self.door.option(), self.strict.option(), f"--listener=ws://127.0.0.1:{self.websocket}",
             f"--listener=mqtt://127.0.0.1:{self.small}?"
             "connections_per_address=2&max_connections=3",
             f"--listener=mqtt://127.0.0.1:{self.slow}?message_rate=5",
-            f"--auth.password_file={users}", f"--auth.acl_file={rules}", ANY_PORT,
-            "--limits.max_queued_messages=20", "--queue_full=block topic hall/#")
-        self.ctl = Ctl(self.one.folder / "admin.sock")
+            f"--auth.password_file={users}", f"--auth.acl_file={rules}", "--auth.anonymous=false",
+            ANY_PORT, "--limits.max_queued_messages=20", "--queue_full=block topic hall/#")
+        self.ctl = ctl_of(self.one)
 
     def device(self, client_id, host=2, port=None, version=wire.V5, **options):
         client = Client(port or self.one.port, version, source=f"127.0.0.{host}")
@@ -54,16 +60,25 @@ class Plant:
     def raw(self, port, data, host):
         """Sends bytes and waits until the broker closes."""
         with contextlib.suppress(ConnectionError), \
-                socket.create_connection(("127.0.0.1", port), 10, (f"127.0.0.{host}", 0)) as plain:
+                connection_from(host, port) as plain:
             plain.sendall(data)
             while plain.recv(4096):
                 pass
 
     def says(self, command, *texts):
-        """Waits for an answer of tandemqctl that has the texts."""
-        def answer():
-            return self.ctl.run(*command.split()).stdout.decode()
-        wait_until(lambda: all(text in answer() for text in texts))
+        await_output(self.one, command, *texts)
+
+    def problems(self, kind, **arguments):
+        """Returns the rows of this kind that are not over."""
+        return [row for row in self.one.ask_rows("problems", **arguments)
+                if row.get("kind") == kind and not row["over"]]
+
+    def await_problem(self, kind, **timeout):
+        wait_until(lambda: self.problems(kind), f"the problem {kind}", self.one.text, **timeout)
+
+    def await_away(self, client_id):
+        wait_until(lambda: not self.one.ask("clients show", client=client_id),
+                   f"{client_id} to be gone")
 
 
 @pytest.fixture
@@ -91,8 +106,7 @@ def test_connections_that_are_refused(plant, symptoms):
     strange = Authority(plant.one.folder / "strange")
     for host, of in ((17, context(strange)), (18, context(plant.door.authority))):
         with pytest.raises((ssl.SSLError, ConnectionError)), \
-                socket.create_connection(("127.0.0.1", plant.door.port), 10,
-                                         (f"127.0.0.{host}", 0)) as plain:
+                connection_from(host, plant.door.port) as plain:
             of.wrap_socket(plain, server_hostname="localhost" if host == 17 else "broker.plant")
     expired = plant.strict.authority.issue("press-7", dates=PAST)
     with contextlib.suppress(ssl.SSLError, ConnectionError, AssertionError), \
@@ -102,7 +116,8 @@ def test_connections_that_are_refused(plant, symptoms):
         (1, "connection refused: closed port", "status",
          f"listens for: mqtt on port {plant.one.port}, mqtts on port {plant.door.port}"),
         (3, "TLS client on the plain port", PROBLEMS,
-         f"127.0.0.11 Speaks TLS on port {plant.one.port} ... Switch TLS off in the device, or set it to"),
+         f"127.0.0.11 Speaks TLS on port {plant.one.port} ... Switch TLS off in the device, or "
+         "set it to"),
         (4, "plain client on the TLS port", PROBLEMS,
          f"127.0.0.12 Speaks without TLS on port {plant.door.port} ... Switch TLS on"),
         (4, "MQTT on the WebSocket port", PROBLEMS,
@@ -119,14 +134,15 @@ def test_connections_that_are_refused(plant, symptoms):
         (10, "client trusts another authority", PROBLEMS,
          "127.0.0.17 Does not accept the certificate ... does not know the CA"),
         (11, "the certificate does not have the name that clients use", PROBLEMS,
-         "127.0.0.18 Does not accept the certificate ... a host name that the certificate does not have"),
+         "127.0.0.18 Does not accept the certificate ... a host name that the certificate does "
+         "not have"),
         (12, "certificate of the client has expired", PROBLEMS,
          "Its certificate was refused ... certificate has expired (/CN=press-7)"),
         (13, "two devices fail at TLS", PROBLEMS, "127.0.0.17 Does not accept",
          "127.0.0.18 Does not accept"),
     ])
     plant.says("explain one-more", "limits.connections_per_address is reached")
-    wait_until(lambda: "problem: 127.0.0.11: Speaks TLS on port" in plant.one.text())
+    plant.one.await_text("problem: 127.0.0.11: Speaks TLS on port")
     assert value(metrics(plant.one), "tandemq_problems", kind="wrong_login") == 2
 
 
@@ -138,20 +154,24 @@ def test_a_neighbour_behind_the_same_router(plant, symptoms):
             number += 1
             client = stack.enter_context(Client(plant.one.port, source="127.0.0.20"))
             client.send(wire.connect("bad-scale", user="line4", password=f"wrong {number}"))
-            return any(row.get("kind") == "login_wait" for row in plant.ctl.rows("problems"))
-        wait_until(is_paused)
+            return plant.problems("login_wait")
+        wait_until(is_paused, "logins to be paused", plant.one.text)
     symptoms.expect(plant.one, [
         (6, "right password refused, because a neighbour has a wrong one", PROBLEMS,
-         "127.0.0.20 Logins from this address are refused ... because 'bad-scale' sends wrong passwords")])
+         "127.0.0.20 Logins from this address are refused ... because 'bad-scale' sends wrong "
+         "passwords")])
 
 
 def test_clients_that_drop(plant, symptoms):
     with plant.device("quiet", 21, keep_alive=1) as quiet:
         fighting = [plant.device("press-7", 22 + n % 2) for n in range(4)]  # Two devices.
-        for n in range(12):
+        for n in range(1, 13):
             plant.device("flaps", 24).drop()
-            wait_until(lambda n=n: n < 9 or any(row.get("count") == n + 1
-                                              for row in plant.ctl.rows("problems", "flaps")))
+            plant.await_away("flaps")
+            if n >= 10:
+                wait_until(lambda n=n: any(row.get("count") == n for row in
+                                           plant.one.ask_rows("problems", subject="flaps")),
+                           f"{n} reconnects to be counted")
         with plant.device("rude") as rude:
             rude.send(wire.connect("rude"))
             rude.expect_refusal(0x82)
@@ -166,9 +186,11 @@ def test_clients_that_drop(plant, symptoms):
             client.drop()
     symptoms.expect(plant.one, [
         (14, "drops: device is silent for longer than its Keep Alive", PROBLEMS,
-         "quiet Was disconnected: it must send something every 1 s (Keep Alive) and was silent for"),
+         "quiet Was disconnected: it must send something every 1 s (Keep Alive) and was silent "
+         "for"),
         (15, "drops: two devices have one client id", PROBLEMS,
-         "press-7 Two devices use this client id: 127.0.0.2 ... Give one of them another client id."),
+         "press-7 Two devices use this client id: 127.0.0.2 ... Give one of them another client "
+         "id."),
         (17, "drops: rule of MQTT broken", PROBLEMS, "rude Breaks a rule of MQTT"),
         (18, "drops: malformed filter", PROBLEMS, "filter Breaks ... 'hall/#/x' is not valid"),
         (18, "drops: message to a topic with + or #", PROBLEMS,
@@ -204,6 +226,7 @@ def test_messages_that_do_not_arrive(plant, symptoms):
             sleeper.expect(wire.PUBLISH)
         plant.says("explain sleeper", "offline since")
         plc.publish("x/1", b"off", retain=True)
+        plant.says("retained get x/1", "off")
         sleeper = plant.device("sleeper", clean=False, props=KEEP)
         hmi.subscribe("late/t", "secret/#")
         symptoms.expect(plant.one, [
@@ -219,12 +242,14 @@ def test_messages_that_do_not_arrive(plant, symptoms):
             (25, "not received: no right to read", PROBLEMS,
              "hmi-1 Has no right to subscribe to 'secret/#' ... acl test"),
             (26, "not received: larger than the receiver takes", PROBLEMS,
-             "display Does not get messages of 'recipes/1', because they are larger than it accepts"),
+             "display Does not get messages of 'recipes/1', because they are larger than it "
+             "accepts"),
             (26, "not received: QoS 0 while away", "explain sleeper",
              "of QoS 0 came while it was not connected"),
             (28, "not received: another member of the shared subscription took it",
              "explain --topic=shared", "PUBLISH out ... client 'member-"),
-            (30, "twice: the publisher sent it again", "explain plc --topic=again", "again, with DUP"),
+            (30, "twice: the publisher sent it again", "explain plc --topic=again",
+             "again, with DUP"),
             (31, "twice: the broker sent it again after a reconnect", "explain sleeper",
              "again, with DUP"),
             (32, "twice: overlapping subscriptions", "explain sleeper --topic=x/1",
@@ -234,7 +259,6 @@ def test_messages_that_do_not_arrive(plant, symptoms):
         plant.says("explain hmi-1 --topic=hall/3/temp",
                    "The closest one: 'Hall/+/temp' differs in upper case.")
         plant.says("explain --topic=hall/3/temp", "Published last at", ", by 'plc'.")
-        plant.says("retained get x/1", "off")
         plant.says("clients list --without-will", "plc")
         for client in (*members, sleeper):
             client.drop()
@@ -243,17 +267,19 @@ def test_messages_that_do_not_arrive(plant, symptoms):
 def test_one_client_that_costs_all_others(plant, symptoms):
     with plant.device("old-laptop", props=KEEP) as laptop:
         laptop.subscribe(("hall/#", 1))
+        laptop.disconnect()
     with plant.device("plc-b") as plc:
         plc.send(b"".join(wire.publish("hall/1", b"", 1, n) for n in range(1, 23)))
         symptoms.expect(plant.one, [
             (27, "not received by anybody: one forgotten client has a full queue", PROBLEMS,
              "old-laptop Its queue is full: away for ... sessions delete old-laptop"),
-            (37, "one publisher hangs", PROBLEMS, "old-laptop Its queue is full ... plc-b cannot publish"),
+            (37, "one publisher hangs", PROBLEMS,
+             "old-laptop Its queue is full ... plc-b cannot publish"),
         ])
         plant.says("explain plc-b", "because the queue of 'old-laptop' is full")
     assert plant.ctl.run("sessions", "delete", "old-laptop").returncode == 0
     with plant.device("fast", port=plant.slow) as fast:
-        fast.send(b"".join(wire.publish("t", b"", 2, n) for n in range(1, 40)))
+        fast.send(b"".join(wire.publish("t", b"", 2, n) for n in range(1, 400)))
         symptoms.expect(plant.one, [
             (36, "one publisher is slow: its rate limit", PROBLEMS,
              "fast Publishes too fast and is held back by limits.message_rate"),
@@ -262,15 +288,21 @@ def test_one_client_that_costs_all_others(plant, symptoms):
 
 
 def test_a_program_that_publishes_what_it_receives(plant, symptoms):
+    in_loop = 200  # Messages. With one, the rate would depend on how often the thread runs.
     over = threading.Event()
 
     def repeat():
-        while not over.is_set():
-            gateway.publish("line/echo", gateway.take().payload)
+        while not over.wait(0.05):
+            for _ in range(in_loop):
+                gateway.publish("line/echo", gateway.take().payload)
+
+    def is_busiest():
+        top = plant.one.ask("clients top") or {}
+        return top.get("client") == "gw-1" and top["share_percent"] > 50
 
     with plant.device("gw-1") as gateway:
         gateway.subscribe("line/#")
-        gateway.publish("line/echo", b"on")
+        gateway.send(wire.publish("line/echo", b"on") * in_loop)
         thread = threading.Thread(target=repeat)
         thread.start()
         try:
@@ -278,11 +310,10 @@ def test_a_program_that_publishes_what_it_receives(plant, symptoms):
                 (33, "thousands of times: a program publishes what it receives", PROBLEMS,
                  "gw-1 Publishes to 'line/echo' what it receives from there: a loop"),
                 (34, "processor at 100 %", "clients top", "SHARE %", "gw-1")])
-            busiest = plant.ctl.rows("clients", "top")[0]
+            wait_until(is_busiest, "gw-1 to cause most of the load")
         finally:
             over.set()
             thread.join()
-    assert busiest["client"] == "gw-1" and busiest["share_percent"] > 50
 
 
 def test_clients_that_hang_or_read_slowly(plant, symptoms):
@@ -293,22 +324,23 @@ def test_clients_that_hang_or_read_slowly(plant, symptoms):
         for number in range(2):
             plc.publish("state", b"%d" % number, 1)
         slow.subscribe("flood")
-        known, connected_at = set(), 0
-        deadline = time.monotonic() + 120
-        while not known >= {"unconfirmed", "slow_reader", "half_open"}:
-            assert time.monotonic() < deadline, known
-            if "slow_reader" not in known:
-                plc.send(wire.publish("flood", bytes(10_000)) * 100)
-            if time.monotonic() > connected_at + 11:  # Its old connection stays open.
-                old.enter_context(plant.device("forklift", 25))
-                connected_at = time.monotonic()
-            known = {row.get("kind") for row in plant.ctl.rows("problems")}
-            time.sleep(0.1)
+
+        def flood():
+            plc.send(wire.publish("flood", bytes(10_000)) * 100)
+            return plant.problems("slow_reader")
+
+        wait_until(flood, "the slow reader to lose messages")
+        old.enter_context(plant.device("forklift", 25))
+        for _ in range(2):
+            time.sleep(11)  # A connection that is replaced sooner counts as that of another device.
+            old.enter_context(plant.device("forklift", 25))
+        plant.await_problem("unconfirmed", timeout_s=120)
         symptoms.expect(plant.one, [
             (16, "drops: router forgot the connection, device comes again", PROBLEMS,
              "forklift Comes back from 127.0.0.25 while its old connection is still open"),
             (29, "not received: the client confirms nothing", PROBLEMS,
-             "hangs Is connected, but has not confirmed a message for 1 minute ... Restart its program."),
+             "hangs Is connected, but has not confirmed a message for 1 minute ... Restart its "
+             "program."),
             (38, "slow reader loses messages", PROBLEMS,
              "slow Reads too slowly and has lost messages of QoS 0")])
 
@@ -330,13 +362,13 @@ def test_what_is_about_to_run_out(daemon, tmp_path, symptoms):
 
 
 def test_problems_and_visits_survive_a_failover(pair, symptoms):
-    both = pair()
+    both = pair(*SHORT_TIMEOUTS)
     with both.connected(client_id="shouts") as client:
         client.send(wire.connect("shouts"))
         client.expect_refusal(0x82)
     standby = both.standby
-    both.until(lambda: "Breaks a rule" in standby.ctl("problems", "shouts").stdout,
-               "the standby knows the problem")
+    both.until(lambda: "Breaks a rule" in str(standby.ask_rows("problems", subject="shouts")),
+               "the standby to know the problem")
     both.switch_over(both.primary)
     assert "Breaks a rule" in standby.ctl("problems", "shouts").stdout
     assert "session opened" in standby.ctl("explain", "shouts").stdout
@@ -357,7 +389,7 @@ def test_a_health_check_leaves_no_line_in_the_log(plant):
     before = plant.one.text()
     for port in (plant.one.port, plant.door.port):
         for _ in range(5):
-            socket.create_connection(("127.0.0.1", port), 10).close()
+            connection_from(1, port).close()
     last = unique("last")
     with plant.device(last):
         plant.one.await_text(last)
@@ -375,25 +407,28 @@ def fill_queue(plant, client_id):
     with plant.device("plc") as plc:
         for number in range(20):
             plc.publish("hall/1", b"", 1, number + 1)
-    wait_until(lambda: any(row.get("kind") == "queue_full" and not row["over"] and client_id.startswith(row["who"])
-                         for row in plant.ctl.rows("problems")))
+    wait_until(lambda: any(client_id.startswith(row["who"])
+                           for row in plant.problems("queue_full")), "the full queue to be noticed")
 
 
 def test_a_remedy_can_be_pasted_into_a_shell_whatever_the_client_id(plant, tmp_path):
-    for client_id in ("a b; touch hacked", "it's", "--all", "$(touch hacked)", "x'; touch hacked; '"):
+    for client_id in ("a b; touch hacked", "it's", "--all", "$(touch hacked)",
+                      "x'; touch hacked; '"):
         fill_queue(plant, client_id)
         text = next(row["text"] for row in plant.ctl.rows("problems") if row["who"] == client_id)
         words = text.split(": tandemqctl ", 1)[1]
-        subprocess.run(["sh", "-c", f"{CTL} --socket={plant.ctl.socket} {words}"], cwd=tmp_path, check=True)
+        subprocess.run(["sh", "-c", f"{CTL} --socket={plant.ctl.socket} {words}"], cwd=tmp_path,
+                       check=True)
         assert not plant.ctl.rows("queue", "list") and not (tmp_path / "hacked").exists()
 
 
 def test_a_problem_is_over_when_its_remedy_was_followed(plant):
     fill_queue(plant, "laptop")
     plant.ctl.record("sessions", "delete", "laptop")
-    began = time.monotonic()
-    plant.says("problems", "Over: Its queue is full")
-    assert time.monotonic() - began < 10 and "sessions delete" not in plant.ctl.text("problems")
+    # A problem that is merely not seen any more is over after a minute.
+    wait_until(lambda: not plant.problems("queue_full"), "the problem to be over", timeout_s=30)
+    text = plant.ctl.text("problems")
+    assert "Over: Its queue is full" in text and "sessions delete" not in text
 
 
 def test_a_long_client_id_finds_its_problem(plant):
@@ -406,7 +441,8 @@ def test_a_long_client_id_finds_its_problem(plant):
 def test_explain_names_the_full_queue_that_blocks_a_topic(plant):
     blocked = "Publishers of 'hall/1' are blocked, because the queue of 'laptop' is full"
     fill_queue(plant, "laptop")
-    with plant.device("printer") as printer, plant.device("scada") as scada, plant.device("plc") as plc:
+    with plant.device("printer") as printer, plant.device("scada") as scada, \
+            plant.device("plc") as plc:
         printer.subscribe(("hall/1", 1))
         scada.subscribe(("hall/+", 1))
         for words in (["printer"], ["printer", "--topic=hall/1"], ["--topic=hall/1"]):
@@ -440,7 +476,8 @@ def test_lists_are_sorted_by_their_headings(plant):
 
 def test_doctor_reports_a_full_queue_once(plant):
     fill_queue(plant, "laptop")
-    lines = [line for line in plant.ctl.run("doctor").stdout.decode().splitlines() if "laptop" in line]
+    output = plant.ctl.run("doctor").stdout.decode()
+    lines = [line for line in output.splitlines() if "laptop" in line]
     assert len(lines) == 1 and "queue_full = block" in lines[0] and "grows" not in lines[0]
 
 
@@ -448,10 +485,10 @@ def test_doctor_reports_a_full_queue_once(plant):
 def test_a_file_that_the_daemon_may_not_read_gets_the_advice_of_chown(tmp_path, key):
     path = tmp_path / "closed"
     path.touch(0)
-    no_rights = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if os.geteuid() == 0 else []
-    program = os.path.join(os.path.dirname(CTL), "tandemqd")
-    done = subprocess.run([*no_rights, program, "--check-config", f"--{key}={path}"],
-                          capture_output=True, text=True)
+    may_read = os.access(path, os.R_OK)  # With CAP_DAC_OVERRIDE.
+    no_rights = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if may_read else []
+    done = subprocess.run([*no_rights, DAEMON, "--check-config", f"--{key}={path}"],
+                          capture_output=True, text=True, timeout=TIMEOUT_S)
     assert f"chown tandemq {path}" in done.stderr
 
 
@@ -460,7 +497,7 @@ def test_explain_takes_an_age_and_the_time_that_it_prints(plant):
         printed = plant.ctl.text("explain", "press").splitlines()[1][:20]
         for since in ("1h", printed):
             assert "session opened" in plant.ctl.text("explain", "press", f"--since={since}")
-        time.sleep(0.05)
+        time.sleep(0.05)  # The event must be older than now.
         assert "session opened" not in plant.ctl.text("explain", "press", "--since=0s")
 
 

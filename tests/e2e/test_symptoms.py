@@ -1,5 +1,5 @@
-"""Counts what the tests with the fixture `symptoms` have played. It is the last test of a run; to run it
-with those alone: make e2e ARGS='-m symptoms --symptoms=FILE', which also writes the table."""
+"""Counts what the tests with the fixture `symptoms` have played. It runs after them, in the same
+worker. To run these tests alone and write the table: make e2e ARGS='-m symptoms --symptoms=FILE'"""
 
 from support.symptoms import PROBLEMS
 

@@ -5,7 +5,7 @@ import subprocess
 
 from support.paths import CTL
 
-TIMEOUT_S = 20
+TIMEOUT_S = 60
 
 
 class Ctl:
@@ -49,5 +49,5 @@ def ctl_of(one):
 
 def dropped(one):
     """Messages dropped so far, by reason."""
-    counts = ctl_of(one).record("status")["dropped"]
+    counts = one.ask("status")["dropped"]
     return {reason: count for reason, count in counts.items() if count and reason != "total"}

@@ -1,14 +1,13 @@
-"""The table of symptoms: what operators of MQTT brokers meet, and the command that names the cause."""
+"""The table of symptoms that operators of MQTT brokers meet, and commands that name the cause."""
 
 import re
 import shlex
-import time
 from typing import NamedTuple
 
-from support.ctl import Ctl
+from support.ctl import ctl_of
+from support.wait import wait_until
 
 PROBLEMS = "problems"  # The command that needs no question.
-PATIENCE_S = 40
 
 
 class Row(NamedTuple):
@@ -23,40 +22,39 @@ class Row(NamedTuple):
 
 
 def find_lines(output, texts):
-    """For each text the first line that has it, or nothing if one is missing. In a text, " ... " stands
-    for anything."""
+    """Returns for each text the first line that has it, or nothing if one is missing. In a text,
+    " ... " stands for anything."""
     lines = [" ".join(line.split()) for line in output.splitlines()]
     patterns = [".*".join(map(re.escape, text.split(" ... "))) for text in texts]
     found = [next((line for line in lines if re.search(one, line)), None) for one in patterns]
     return "" if None in found else " / ".join(dict.fromkeys(found))
 
 
+def await_output(one, command, *texts):
+    """Waits until `tandemqctl command` prints the texts, and returns the lines that have them."""
+    def output():
+        return ctl_of(one).run(*shlex.split(command)).stdout.decode()
+
+    return wait_until(lambda: find_lines(output(), texts), f"'{command}' to say {texts}", output)
+
+
 class Symptoms:
     """What the tests of this run have played."""
 
     def __init__(self):
-        self.rows = {}  # By number, symptom and command: a test may run with several versions of MQTT.
+        # By number, symptom and command: a test may run with several versions of MQTT.
+        self.rows = {}
 
     def expect(self, one, rows):
-        """Each row: the number of the symptom, the symptom, the words behind `tandemqctl`, and what the
-        answer of the daemon `one` must say; see find_lines()."""
-        ctl = Ctl(one.folder / "admin.sock")
-        missing = []
+        """Each row has the number of the symptom, the symptom, the arguments of `tandemqctl`, and
+        the texts that it must print for the daemon `one`; see find_lines()."""
         for number, symptom, command, *texts in rows:
-            deadline = time.monotonic() + PATIENCE_S
-            while True:
-                output = ctl.run(*shlex.split(command)).stdout.decode()
-                answer = find_lines(output, texts)
-                if answer or time.monotonic() > deadline:
-                    break
-                time.sleep(0.02)
-            self.rows[number, symptom, command] = Row(number, symptom, command, answer)
-            if not answer:
-                missing.append(f"{number}: '{command}' does not say {texts}:\n{output}")
-        assert not missing, "\n".join(missing)
+            key = number, symptom, command
+            self.rows[key] = Row(*key, "")  # It stays in the table if no answer comes.
+            self.rows[key] = Row(*key, await_output(one, command, *texts))
 
     def answered(self, command=None):
-        """The numbers of the symptoms that were answered in all their forms, by one command or any."""
+        """The numbers of the symptoms that `command`, or any, has answered in all their forms."""
         forms = {(row.number, row.symptom) for row in self.rows.values()}
         good = {(row.number, row.symptom) for row in self.rows.values()
                 if row.answer and command in (None, row.command)}
