@@ -4,26 +4,26 @@ waits seconds where it would wait a minute. tests/monitoring/alerts.yml has a st
 import json
 import re
 import subprocess
-import time
 import urllib.parse
 import urllib.request
 
+from support.capabilities import PING, require
 from support.certificates import Authority
-from support.pair import PATIENCE_S, write_secret
+from support.pair import write_secret
 from support.paths import ROOT, TOOLS
 from support.ports import free_port
+from support.wait import TIMEOUT_S, wait_until
 
-FOR_S = 5  # Instead of up to a minute. No planned switchover takes so long.
+FOR_S = 3  # Instead of a minute.
 
 
 class Prometheus:
     def __init__(self, folder, ports, token):
         """`ports` are those of admin.http, by the name of the node."""
-        assert TOOLS.exists(), "'make monitoring-test' unpacks Prometheus"
         self.url = f"http://127.0.0.1:{free_port()}"
         rules = (ROOT / "etc/prometheus/tandemq.rules.yml").read_text()
         rules = re.sub(r"(?<=interval: )\w+", "1s", rules)
-        (folder / "rules.yml").write_text(re.sub(r"(?<=for: )(30s|1m)", f"{FOR_S}s", rules))
+        (folder / "rules.yml").write_text(re.sub(r"(?<=for: )1m", f"{FOR_S}s", rules))
         job = (ROOT / "etc/prometheus/tandemq.scrape.yml").read_text()
         job = re.sub(r"(?<=interval: )\w+", "1s", job)
         job = job.replace("/etc/prometheus/metrics.token", str(token))
@@ -41,7 +41,8 @@ class Prometheus:
         """The values by the first label of each; none while Prometheus starts."""
         words = urllib.parse.urlencode({"query": query})
         try:
-            with urllib.request.urlopen(f"{self.url}/api/v1/query?{words}") as answer:
+            with urllib.request.urlopen(f"{self.url}/api/v1/query?{words}",
+                                        timeout=TIMEOUT_S) as answer:
                 found = json.load(answer)["data"]["result"]
         except OSError:
             return {}
@@ -52,14 +53,14 @@ class Prometheus:
         return {name.removeprefix("Tandemq") for name in self.ask(query)}
 
     def await_alerts(self, *names):
-        deadline = time.monotonic() + PATIENCE_S
-        while self.fired() != set(names):
-            assert time.monotonic() < deadline, f"{self.fired()} fire, not {names}"
-            time.sleep(0.1)
+        wait_until(lambda: self.fired() == set(names), f"the alerts {names}", self.fired)
+
+    def await_scrapes(self):
+        wait_until(lambda: self.ask("sum(up)") == {"": "2"}, "a scrape of both nodes")
 
     def stop(self):
         self.process.terminate()
-        assert self.process.wait(PATIENCE_S) == 0
+        assert self.process.wait(TIMEOUT_S) == 0
 
 
 def test_a_switchover_is_silent_and_what_goes_wrong_is_not(pair, tmp_path):
@@ -71,12 +72,16 @@ def test_a_switchover_is_silent_and_what_goes_wrong_is_not(pair, tmp_path):
     one.await_sync()
     prometheus = Prometheus(tmp_path, ports, token)
     try:
-        one.until(lambda: prometheus.ask("sum(up)") == {"": "2"}, "the first scrapes")
+        prometheus.await_scrapes()
         one.switch_over(one.primary)
         one.await_sync()
+        leads = f'tandemq_role{{role="primary", instance=~".*:{ports[one.primary.name]}"}} == 1'
+        one.until(lambda: prometheus.ask(leads) and not prometheus.ask("ALERTS"),
+                  "the new primary to be scraped, with no alert pending")
 
         with one.connected(client_id="away", clean=False, props={"session_expiry": 100}) as away:
             away.subscribe(("t", 1))
+            away.disconnect()
         clients = [one.connected() for _ in range(9)]
         for _ in range(90):
             clients[0].publish("t", "x", 1)
@@ -96,6 +101,7 @@ def test_a_switchover_is_silent_and_what_goes_wrong_is_not(pair, tmp_path):
 
 def test_the_board_and_the_documentation_name_what_a_pair_exports(pair, tmp_path):
     """The witness has its metrics only where there is one (test_net_witness.py)."""
+    require(PING)  # For the gateway.
     ports = {"a": free_port(), "b": free_port()}
     beats = {"a": free_port(), "b": free_port()}
     other = {"a": "b", "b": "a"}
@@ -121,6 +127,7 @@ def test_the_board_and_the_documentation_name_what_a_pair_exports(pair, tmp_path
     assert len(queries) > 20
     prometheus = Prometheus(tmp_path, ports, token)
     try:
+        prometheus.await_scrapes()
         # What is compared with 0 has no value as long as all is well.
         one.until(lambda: all(prometheus.ask(query) or query.endswith("> 0") for query in queries),
                   "a value for each query of the board")

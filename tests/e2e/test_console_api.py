@@ -1,5 +1,5 @@
-"""The web console's API against a real pair: who gets in, also after a failover, and that machines
-never wait for a browser."""
+"""The web console's API against a real pair: who gets in, also after a failover, and that
+machines never wait for a browser."""
 
 import http.client
 import json
@@ -10,20 +10,18 @@ import time
 import pytest
 
 from support.certificates import openssl
-from support.ctl import Ctl, ctl_of
-from support.daemon import Daemon
+from support.client import TIMEOUT_S
+from support.ctl import ctl_of
 from support.ports import free_port
 from support.wait import wait_until
-
-TIMEOUT_S = 20
 
 
 def make_certificate(folder):
     """One for both nodes, as 'pair create' makes it."""
     cert, key = folder / "console.crt", folder / "console.key"
     openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
-            "-days", 2, "-subj", "/CN=pair", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key,
-            "-out", cert)
+            "-days", 2, "-subj", "/CN=pair", "-addext", "subjectAltName=IP:127.0.0.1",
+            "-keyout", key, "-out", cert)
     return cert, key
 
 
@@ -81,7 +79,8 @@ def consoles(pair, tmp_path):
 def test_a_code_opens_one_session_and_its_token_outlives_the_node(consoles, tmp_path):
     pair, browser_at = consoles
     first, second = pair.primary, pair.standby
-    url = first.ask("console")["url"]
+    began = time.monotonic()
+    url = ctl_of(first).record("console")["url"]
     assert url.startswith("https://127.0.0.1:")
     page = browser_at(first).open("GET", "/", headers={"Accept": "text/html"})
     assert page.status == 200 and "script-src 'self'" in page.headers["Content-Security-Policy"]
@@ -98,9 +97,13 @@ def test_a_code_opens_one_session_and_its_token_outlives_the_node(consoles, tmp_
     commands = {one["name"] for one in json.loads(browser.open("GET", "/v1/commands").read())}
     assert {"status", "clients list", "history"} <= commands
     assert not {"console", "doctor", "pair create"} & commands
-    audit = [json.loads(line) for line in (tmp_path / "a.audit").read_text().splitlines()]
-    assert any(line.get("via") == "console" and line["command"] == "status" and line["user"]
-               for line in audit)
+
+    def is_audited():
+        audit = map(json.loads, (tmp_path / "a.audit").read_text().split("\n")[:-1])
+        return any(line.get("via") == "console" and line["command"] == "status" and line["user"]
+                   for line in audit)
+
+    pair.until(is_audited, "the command in the audit trail")
 
     first.kill()
     with_token = browser_at(second)
@@ -112,7 +115,7 @@ def test_a_code_opens_one_session_and_its_token_outlives_the_node(consoles, tmp_
         pair.until(lambda: "last_takeover" in with_token.call("status")[1]["failover"],
                    "the gap to be noted")
     gap = with_token.call("status")[1]["failover"]["last_takeover"]
-    assert 0 < gap["unserved_ms"] < TIMEOUT_S * 1000
+    assert 0 < gap["unserved_ms"] < (time.monotonic() - began + 1) * 1000
     assert [row["unserved_ms"] for row in with_token.call("events")[1] if "unserved_ms" in row] == [
         gap["unserved_ms"]]
     first.launch()
@@ -122,7 +125,8 @@ def test_wrong_codes_and_ended_sessions_get_nothing(consoles):
     pair, browser_at = consoles
     browser = browser_at(pair.primary)
     assert browser.call("status")[0] == 401
-    answers = {browser.log_in("guess")[0] for _ in range(10)}
+    answers = set()
+    wait_until(lambda: answers.add(browser.log_in("guess")[0]) or 429 in answers, "a pause")
     assert answers == {401, 429}
     assert browser.log_in(code_of(pair.primary))[0] == 200  # It never waits for wrong ones.
     assert browser.call("status")[0] == 200
@@ -156,6 +160,7 @@ def test_a_stream_lasts_and_machines_do_not_wait(consoles):
     browser = browser_at(pair.primary)
     browser.log_in(code_of(pair.primary))
     stream = browser.open("POST", "/v1/subscribe", {"filter": ["#"]})
+    pair.until(lambda: pair.primary.status()["subscriptions"] == 1, "the subscription")
     hanging = [socket.create_connection(("127.0.0.1", browser.port)) for _ in range(100)]
     for one in hanging[:50]:
         one.sendall(b"POST /v1/status HTTP/1.1\r\nContent-Length: 9\r\n\r\n")
@@ -186,14 +191,13 @@ def test_the_status_comes_each_second_until_the_session_ends(consoles):
     pair, browser_at = consoles
     browser = browser_at(pair.primary)
     browser.log_in(code_of(pair.primary))
-    stream = browser.open("POST", "/v1/watch", {})
     since = time.monotonic()
+    stream = browser.open("POST", "/v1/watch", {})
     states = [json.loads(stream.readline()) for _ in range(3)]
-    assert 1.5 < time.monotonic() - since < TIMEOUT_S
+    assert time.monotonic() - since > 1.5
     assert all(one["role"] == "primary" and one["peer"]["in_sync"] for one in states)
     assert ctl_of(pair.primary).record("console", "--end")["ended"]
-    while stream.readline():
-        assert time.monotonic() - since < TIMEOUT_S, "the stream goes on without a session"
+    wait_until(lambda: not stream.readline(), "the stream to end with its session")
 
 
 def test_both_nodes_show_what_the_doctor_has_found_on_both(consoles):
@@ -212,27 +216,23 @@ def test_the_history_goes_on_after_a_failover(consoles):
     pair, browser_at = consoles
     browser = browser_at(pair.standby)
     browser.log_in(code_of(pair.primary))
-    pair.until(lambda: browser.call("history")[1], "a sample at the standby")
+    pair.until(lambda: pair.standby.ask("history"), "a sample at the standby")
     sample = browser.call("history", minutes=1440, rows=8640)[1][0]
     assert sample["memory_bytes"] > 1_000_000 and len(sample) == 13
     pair.switch_over(pair.primary)
     assert browser.call("history", minutes=1440, rows=8640)[1][0] == sample
 
 
-def test_beyond_loopback_the_console_wants_tls(tmp_path):
+def test_beyond_loopback_the_console_wants_tls(daemon, tmp_path):
     token = tmp_path / "token"
     token.write_text("0123456789abcdef\n")
     port = free_port()
-    node = Daemon((f"--admin.http=0.0.0.0:{port}", f"--admin.http_token_file={token}"))
-    try:
-        browser = Browser(port)
-        wait_until(lambda: browser.open("GET", "/health/live").status == 200)
-        code = Ctl(node.folder / "admin.sock").record("console")["url"].split("/#")[1]
-        status, answer = browser.log_in(code)
-        assert status == 403 and "needs TLS" in answer["error"]["text"]
-        assert browser.open("GET", "/", headers={"Accept": "text/html"}).status == 403
-        assert browser.open("GET", "/metrics").status == 401
-        browser.token = "0123456789abcdef"
-        assert browser.open("GET", "/metrics").status == 200
-    finally:
-        node.remove()
+    node = daemon(f"--admin.http=0.0.0.0:{port}", f"--admin.http_token_file={token}")
+    browser = Browser(port)
+    wait_until(lambda: browser.open("GET", "/health/live").status == 200, "the node to be alive")
+    status, answer = browser.log_in(code_of(node))
+    assert status == 403 and "needs TLS" in answer["error"]["text"]
+    assert browser.open("GET", "/", headers={"Accept": "text/html"}).status == 403
+    assert browser.open("GET", "/metrics").status == 401
+    browser.token = "0123456789abcdef"
+    assert browser.open("GET", "/metrics").status == 200

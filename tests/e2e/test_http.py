@@ -12,13 +12,13 @@ import pytest
 
 from support import wire
 from support.certificates import Authority
-from support.ctl import Ctl
+from support.client import TIMEOUT_S
+from support.ctl import ctl_of
+from support.daemon import run_daemon
 from support.monitoring import ANY_PORT, ask, http_port, metrics, value
-from support.paths import DAEMON, TOOLS
+from support.paths import TOOLS
 from support.ports import free_port
 from support.wait import wait_until
-
-TIMEOUT_S = 10
 
 
 def health(one, kind):
@@ -62,7 +62,7 @@ def test_the_status_is_that_of_tandemqctl(alone):
     status, body = ask(alone, "/status")
     assert status == 200
     told = json.loads(body)
-    assert shape(told) == shape(Ctl(alone.folder / "admin.sock").record("status"))
+    assert shape(told) == shape(ctl_of(alone).record("status"))
     assert told["role"] == "primary" and told["node"] == "a"
 
 
@@ -75,7 +75,7 @@ def traffic(one, count):
 
 
 def test_metrics_count_what_happens(alone):
-    wait_until(lambda: value(metrics(alone), "tandemq_connections") == 0)
+    wait_until(lambda: value(metrics(alone), "tandemq_connections") == 0, "no connection")
     before = metrics(alone)
     assert {family.kind for family in before.values()} == {"counter", "gauge", "histogram"}
     assert all(family.name.startswith("tandemq_") and family.help.endswith(".")
@@ -84,7 +84,7 @@ def test_metrics_count_what_happens(alone):
 
     traffic(alone, 30)
     with alone.connected(client_id="stays", clean=False, props={"session_expiry": 100}):
-        wait_until(lambda: value(metrics(alone), "tandemq_connections") == 1)
+        wait_until(lambda: value(metrics(alone), "tandemq_connections") == 1, "one connection")
         after = metrics(alone)
         assert value(after, "tandemq_sessions") >= 1
     for qos in "012":
@@ -100,7 +100,10 @@ def test_metrics_count_what_happens(alone):
                 assert after[name].samples[key] >= count, f"{name} fell"
 
 
-def test_commits_and_fsyncs_are_timed(alone):
+@pytest.mark.on_disk
+def test_commits_and_fsyncs_are_timed(daemon):
+    began = time.monotonic()
+    alone = daemon(ANY_PORT)
     with alone.connected(client_id="away", clean=False, props={"session_expiry": 100}) as client:
         client.subscribe(("kept", 1))
         client.disconnect()
@@ -111,13 +114,13 @@ def test_commits_and_fsyncs_are_timed(alone):
     assert value(seen, "tandemq_commit_duration_seconds", "_count") >= 20
     assert value(seen, "tandemq_fsync_duration_seconds", "_count") >= 20
     assert value(seen, "tandemq_fsync_records", "_sum") >= 20
-    assert 0 < value(seen, "tandemq_commit_duration_seconds", "_sum") < 60
+    assert 0 < value(seen, "tandemq_commit_duration_seconds", "_sum") < time.monotonic() - began
     assert value(seen, "tandemq_disk_free_bytes") > 0
     assert value(seen, "tandemq_resident_memory_bytes") > 1_000_000
 
 
 def test_dropped_messages_are_counted_by_their_reason(alone):
-    ctl = Ctl(alone.folder / "admin.sock")
+    ctl = ctl_of(alone)
     with alone.connected(client_id="away", clean=False, props={"session_expiry": 100}) as client:
         client.subscribe(("kept", 1))
         client.disconnect()
@@ -129,16 +132,15 @@ def test_dropped_messages_are_counted_by_their_reason(alone):
 
 
 def test_slow_and_rude_clients_keep_neither_machines_nor_clients_waiting(alone):
+    """If each rude client got its full two seconds, codes() would run into its timeout."""
     port = http_port(alone)
     rude = [socket.create_connection(("127.0.0.1", port)) for _ in range(100)]
     try:
         for one in rude:
             one.sendall(b"GET /metrics HTTP/1.1\r\nX-Slow: ")
-        began = time.monotonic()
         with alone.connected() as client:
             client.publish("t", "x", 1)
         assert codes(alone) == [200, 200, 200]
-        assert time.monotonic() - began < 5  # One after the other they would take 50 s.
     finally:
         for one in rude:
             one.close()
@@ -159,15 +161,15 @@ def test_a_process_that_hangs_is_not_alive(daemon, tmp_path):
     assert codes(one) == [200, 200, 200]
     os.mkfifo(pipe)
     pipe.rename(server.cert)
-    reload = Ctl(one.folder / "admin.sock").stream("tls", "reload")
+    reload = ctl_of(one).stream("tls", "reload")
     try:
-        wait_until(lambda: codes(one) == [503, 503, 503])
+        wait_until(lambda: codes(one) == [503, 503, 503], "the checks to fail")
         assert health(one, "live")[1]["role"] == "unknown"
         seen = metrics(one)
         assert value(seen, "tandemq_core_up") == 0
         assert "tandemq_term" not in seen and "tandemq_resident_memory_bytes" in seen
     finally:
-        wait_until(lambda: let_go(server.cert) or codes(one) == [200, 200, 200])
+        wait_until(lambda: let_go(server.cert) or codes(one) == [200, 200, 200], "the recovery")
         reload.communicate(timeout=TIMEOUT_S)
 
 
@@ -175,11 +177,9 @@ def test_a_port_that_is_taken_is_one_line_that_names_the_key(tmp_path):
     with socket.socket() as holder:
         holder.bind(("127.0.0.1", 0))
         holder.listen()
-        done = subprocess.run(
-            [DAEMON, f"--data.dir={tmp_path}", f"--admin.socket={tmp_path / 'admin.sock'}",
-             f"--listener=mqtt://127.0.0.1:{free_port()}",
-             f"--admin.http=127.0.0.1:{holder.getsockname()[1]}"],
-            capture_output=True, text=True, timeout=30)
+        done = run_daemon(f"--data.dir={tmp_path}", f"--admin.socket={tmp_path / 'admin.sock'}",
+                          f"--listener=mqtt://127.0.0.1:{free_port()}",
+                          f"--admin.http=127.0.0.1:{holder.getsockname()[1]}")
     assert done.returncode == 1
     said = [line for line in done.stderr.splitlines()
             if "LimitNOFILE" not in line and " info " not in line]
@@ -187,9 +187,8 @@ def test_a_port_that_is_taken_is_one_line_that_names_the_key(tmp_path):
     assert "in use by another process" in said[0] and "'admin.http'" in said[0]
 
 
-def test_only_loopback_is_allowed(tmp_path):
-    done = subprocess.run([DAEMON, "--check-config", "--admin.http=0.0.0.0:9883"],
-                          capture_output=True, text=True, timeout=30)
+def test_only_loopback_is_allowed():
+    done = run_daemon("--check-config", "--admin.http=0.0.0.0:9883")
     assert done.returncode == 1
     assert "admin.http" in done.stderr and "loopback" in done.stderr
 
@@ -238,10 +237,12 @@ def test_a_standby_without_its_primary_is_alive_and_not_ready(pair):
 
 
 def test_both_nodes_of_a_pair_tell_of_the_replication(pair):
+    began = time.monotonic()
     one = pair(ANY_PORT)
     one.await_equal()
     with one.connected() as client:
         client.publish("t", "x", 1, retain=True)
+        client.disconnect()
     one.await_equal()
     primary, standby = metrics(one.primary), metrics(one.standby)
     for seen, role in ((primary, "primary"), (standby, "standby")):
@@ -255,7 +256,7 @@ def test_both_nodes_of_a_pair_tell_of_the_replication(pair):
     assert value(primary, "tandemq_term") == value(standby, "tandemq_term") >= 1
     assert value(primary, "tandemq_log_position") == value(standby, "tandemq_log_position") > 0
     assert value(primary, "tandemq_replication_lag_bytes") == 0
-    assert 0 <= value(primary, "tandemq_replication_lag_seconds") < 60
+    assert 0 <= value(primary, "tandemq_replication_lag_seconds") < time.monotonic() - began
     assert "tandemq_replication_lag_seconds" not in standby
     assert "tandemq_retained_messages" in primary and "tandemq_retained_messages" not in standby
     for node in one.nodes:
@@ -264,6 +265,7 @@ def test_both_nodes_of_a_pair_tell_of_the_replication(pair):
                        text=True, check=True)
 
 
+@pytest.mark.on_disk
 def test_a_standby_times_its_disk_too(pair):
     one = pair(ANY_PORT, mode="flushed")
     one.await_equal()
