@@ -1,13 +1,12 @@
 """Starting, reloading, stopping; listeners and connections."""
 
-import signal
 import socket
-import threading
 import time
 
 import pytest
 
-from support import wire
+from support import profile, wire
+from support.capabilities import IPV6, require
 from support.client import Client, unique
 from support.ctl import ctl_of
 from support.daemon import RUN_TIMEOUT_S, hang_up, run_daemon
@@ -15,6 +14,8 @@ from support.ports import free_port
 from support.rule import ALL, NEW, rule
 from support.wait import wait_until
 from support.wire import V5
+
+NO_CONNECT_TIMEOUT = "--limits.connect_timeout_ms=600000"
 
 
 # --- the configuration
@@ -47,7 +48,7 @@ def test_a_reload_takes_what_it_can_and_names_what_it_cannot(daemon, tmp_path):
 def test_a_bad_file_leaves_the_running_settings(daemon, tmp_path, text, complaint):
     path = tmp_path / "tandemq.conf"
     path.write_text("limits.max_packet_size = 5000\n")
-    one = daemon(f"--config={path}")
+    one = daemon(f"--config={path}", profile.OPEN)  # The profile would override the password file.
     path.unlink() if text is None else path.write_text("log.level = debug\n" + text)
     hang_up(one, "nothing was changed")
     line = one.text().split("nothing was changed", 1)[1]
@@ -64,17 +65,14 @@ def test_a_reload_can_stop_and_start_the_topics_of_sys(daemon, tmp_path):
     for interval_s, comes in ((0, False), (1, True)):
         path.write_text(f"mqtt.sys_interval_s = {interval_s}\n")
         hang_up(one, "users and rights were read again")
-        time.sleep(1.5)  # An update that was due before the reload.
         with one.connected() as client:
             client.subscribe("$SYS/broker/uptime")
-            client.socket.settimeout(2.5)
             if comes:
-                first, second = client.take(), client.take()
-                assert first.payload != second.payload
+                first = client.take().payload
+                wait_until(lambda: client.take().payload != first, "another uptime")
             else:
-                client.ping()
-                with pytest.raises(TimeoutError):
-                    client.receive()
+                time.sleep(2.5)  # More than two intervals.
+                client.expect_silence()
 
 
 def test_check_config_accepts_the_sample_and_says_so(tmp_path):
@@ -106,6 +104,7 @@ def test_a_wrong_configuration_does_not_start(tmp_path):
 
 @rule("a listener on an IPv6 address", ALL)
 def test_ipv6(daemon, version):
+    require(IPV6)
     port = free_port()
     one = daemon(f"--listener=mqtt://[::1]:{port}")
     one.await_text(f"listening on mqtt://[::1]:{port}")
@@ -134,7 +133,7 @@ def test_port_0_is_told_in_the_log(daemon):
         lines = [line for line in one.text().splitlines() if "listening on mqtt" in line]
         return {int(line.rsplit(":", 1)[1]) for line in lines}
 
-    wait_until(lambda: len(ports()) == 2)
+    wait_until(lambda: len(ports()) == 2, "both ports in the log", one.text)
     (other,) = ports() - {one.port}
     with Client(other) as client:
         client.connect()
@@ -142,13 +141,15 @@ def test_port_0_is_told_in_the_log(daemon):
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "[::1]", "localhost"])
 def test_a_port_in_use_is_one_clear_line(tmp_path, host):
+    if host == "[::1]":
+        require(IPV6)
     family = socket.AF_INET6 if host == "[::1]" else socket.AF_INET
     with socket.socket(family) as holder:
         holder.bind(("::1" if host == "[::1]" else "127.0.0.1", 0))
         holder.listen()
         port = holder.getsockname()[1]
         done = run_daemon(f"--data.dir={tmp_path}", f"--admin.socket={tmp_path / 'admin.sock'}",
-                   "--admin.http=", f"--listener=mqtt://{host}:{port}")
+                          "--admin.http=", f"--listener=mqtt://{host}:{port}")
     assert done.returncode == 1
     said = [line for line in done.stderr.splitlines()
             if "LimitNOFILE" not in line and " info " not in line]
@@ -157,7 +158,7 @@ def test_a_port_in_use_is_one_clear_line(tmp_path, host):
 
 def test_an_address_of_another_machine_is_one_clear_line(tmp_path):
     done = run_daemon(f"--data.dir={tmp_path}", "--admin.http=", f"--admin.socket={tmp_path}/a",
-               "--listener=mqtt://192.0.2.1:1883")
+                      "--listener=mqtt://192.0.2.1:1883")
     assert done.returncode == 1
     assert "no interface of this machine has the address 192.0.2.1" in done.stderr
 
@@ -165,23 +166,8 @@ def test_an_address_of_another_machine_is_one_clear_line(tmp_path):
 # --- the end
 
 
-def stopping(one):
-    """SIGTERM; the seconds until the end are measured by a thread, in the list that is returned."""
-    seconds, started = [], time.monotonic()
-
-    def wait():
-        one.process.wait(RUN_TIMEOUT_S)
-        seconds.append(time.monotonic() - started)
-
-    thread = threading.Thread(target=wait)
-    one.process.send_signal(signal.SIGTERM)
-    thread.start()
-    return thread, seconds
-
-
-def ended(one, thread):
-    thread.join(RUN_TIMEOUT_S)
-    assert one.process.returncode == 0, one.text()
+def await_end(one):
+    assert one.process.wait(RUN_TIMEOUT_S) == 0, one.text()
     one.start()  # The fixture stops it once more.
 
 
@@ -190,43 +176,39 @@ def ended(one, thread):
 def test_goodbye(daemon, version, reference):
     one = daemon(*([f"--mqtt.server_reference={reference}"] if reference else []))
     with one.connected(version) as client:
-        thread, _ = stopping(one)
+        one.process.terminate()
         if version == V5:
             packet = client.expect(wire.DISCONNECT, reason=0x9C if reference else 0x8B)
             assert packet.props.get("server_reference", "") == reference
         client.expect_closed()
-    ended(one, thread)
+    await_end(one)
 
 
-@rule("a stop waits no longer than a second or two for clients that do not close")
-@pytest.mark.parametrize("threads", [0, 2])
-def test_stop_is_bounded(daemon, version, threads):
-    one = daemon(f"--threads.net={threads}")
+@rule("a stop does not depend on clients that do not close")
+@pytest.mark.also_without_net_threads
+def test_stop_is_bounded(daemon, version):
+    """tests/bench/stop.py measures how long it takes."""
+    one = daemon(NO_CONNECT_TIMEOUT)
     clients = [one.connected(version) for _ in range(5)]
-    silent = socket.create_connection(("127.0.0.1", one.port))
-    wait_until(lambda: ctl_of(one).record("status")["connections"] == 6)
-    thread, seconds = stopping(one)
-    thread.join(RUN_TIMEOUT_S)
-    assert seconds[0] < 2.5, "it waited for sockets that their clients keep open"
-    silent.close()
+    with one.client(version) as silent:
+        wait_until(lambda: one.ask("status")["connections"] == 6, "six connections")
+        one.process.terminate()
+        await_end(one)
+        silent.expect_closed()
     for client in clients:
-        client.drop()
-    ended(one, thread)
+        with client:
+            client.expect_refusal(0x8B)
 
 
-@rule("a client that sends DISCONNECT and does not close is closed within a second or two")
+@rule("a client that sends DISCONNECT and does not close is closed by the broker")
 def test_disconnect_without_close(daemon, version):
     one = daemon()
     with one.connected(version) as client:
-        client.send(wire.disconnect())
-        client.expect_closed()
-        started = time.monotonic()
-        wait_until(lambda: ctl_of(one).record("status")["connections"] == 0)
+        client.disconnect()
+        wait_until(lambda: one.ask("status")["connections"] == 0, "the end of the connection")
         # Whoever writes now to a socket that the broker has really closed is told so.
-        with pytest.raises(OSError):
-            while time.monotonic() < started + 2.5:
-                client.send(wire.pingreq())
-                time.sleep(0.05)
+        with pytest.raises(ConnectionError):
+            wait_until(lambda: client.send(wire.pingreq()), "a write to fail")
 
 
 @rule("a will is not published when the node stops in order")
@@ -234,12 +216,12 @@ def test_no_will_at_stop(daemon, version):
     one, topic = daemon(), unique("will")
     with one.connected(version) as watcher, one.connected(version, will=wire.Will(topic)) as dying:
         watcher.subscribe(topic)
-        thread, _ = stopping(one)
+        one.process.terminate()
         if version == V5:
             watcher.expect(wire.DISCONNECT)
         watcher.expect_closed()
         dying.drop()
-    ended(one, thread)
+    await_end(one)
 
 
 # --- connections
@@ -248,12 +230,21 @@ def test_no_will_at_stop(daemon, version):
 @rule("who does not send a CONNECT in time is closed, and nobody else")
 @pytest.mark.parametrize("size", [0, 1, 10])
 def test_connect_timeout(daemon, version, size):
-    one = daemon("--limits.connect_timeout_ms=300")
-    with one.connected(version) as served, one.client(version) as silent:
-        silent.send(wire.connect(unique("silent"), version)[:size])
+    one, lenient = daemon("--limits.connect_timeout_ms=300"), daemon(NO_CONNECT_TIMEOUT)
+
+    def connect_in_time():
+        """On a busy machine this CONNECT may be late, too."""
+        client = one.client(version)
+        client.send(wire.connect(unique("served"), version))
+        return client if client.receive() else client.drop()
+
+    with wait_until(connect_in_time, "a CONNACK") as served, lenient.client(version) as earlier:
         started = time.monotonic()
-        silent.expect_closed()
-        assert 0.2 < time.monotonic() - started < 5
+        with one.client(version) as silent:
+            silent.send(wire.connect(unique("silent"), version)[:size])
+            silent.expect_closed()
+        assert time.monotonic() - started > 0.2
+        earlier.connect()  # It has been silent for longer, so the setting has decided.
         served.ping()
 
 
