@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from support.ctl import Ctl
+from support.ctl import TIMEOUT_S, Ctl, ctl_of
 from support.paths import CTL
 from support.wait import wait_until
 
@@ -17,9 +17,7 @@ SESSION = {"clean": False, "props": {"session_expiry": 100000}}
 @pytest.fixture
 def started(daemon):
     one = daemon()
-    ctl = Ctl(one.folder / "admin.sock")
-    wait_until(lambda: ctl.run("status").returncode == 0)
-    return one, ctl
+    return one, ctl_of(one)
 
 
 def data_dir(one):
@@ -40,9 +38,7 @@ def publish(one, *payloads, topic="t"):
 
 def queued(one, name="away"):
     """What waits for the session, all of it."""
-    ctl = Ctl(one.folder / "admin.sock")
-    wait_until(lambda: ctl.run("status").returncode == 0)
-    return [row["payload"] for row in ctl.rows("queue", "peek", name, "--limit=100000")]
+    return [row["payload"] for row in one.ask_rows("queue peek", client=name, limit=100000)]
 
 
 class Load:
@@ -73,11 +69,11 @@ def test_a_backup_under_load_holds_all_that_was_acknowledged_before(started, tmp
     one, ctl = started
     leave_session(one)
     with Load(one) as load:
-        wait_until(lambda: load.acknowledged > 100)
+        wait_until(lambda: load.acknowledged > 100, "100 messages")
         before = load.acknowledged
         rows = ctl.rows("backup", "create", str(tmp_path / "backup"))
         after = load.acknowledged
-        wait_until(lambda: load.acknowledged > after + 100)
+        wait_until(lambda: load.acknowledged > after + 100, "100 more messages")
     assert rows[-1]["folder"] == str(tmp_path / "backup")
     assert rows[-1]["sessions"] == 1
     one.kill()
@@ -125,7 +121,7 @@ def test_a_backup_needs_an_empty_folder_that_the_broker_can_write(started, tmp_p
 def test_a_path_is_that_of_the_operator(started, tmp_path):
     _, ctl = started
     done = subprocess.run([CTL, f"--socket={ctl.socket}", "backup", "create", "here"],
-                          cwd=tmp_path, capture_output=True, timeout=20)
+                          cwd=tmp_path, capture_output=True, timeout=TIMEOUT_S)
     assert done.returncode == 0, done.stderr
     assert b"PROGRESS" in done.stdout
     assert json.loads((tmp_path / "here" / "backup.json").read_text())["format"] == 1
@@ -174,10 +170,9 @@ def moment():
 def test_a_point_in_time_is_brought_back(daemon, tmp_path):
     archive = tmp_path / "archive"
     one = daemon(f"--store.archive_dir={archive}", "--store.log_bytes_max=1M")
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = ctl_of(one)
     leave_session(one)
     publish(one, "1")
-    wait_until(lambda: ctl.run("status").returncode == 0)
     backup = str(tmp_path / "backup")
     ctl.text("backup", "create", backup)
     publish(one, "2")
@@ -210,7 +205,7 @@ def test_a_point_in_time_is_brought_back(daemon, tmp_path):
         "backup", "restore", backup, data_dir(one), "--replace", f"--archive={archive}",
         "--until=2001-01-01T00:00:00Z")
     assert "is not a time" in ctl.refused("backup", "restore", backup, data_dir(one), "--replace",
-                                       f"--archive={archive}", "--until=yesterday")
+                                          f"--archive={archive}", "--until=yesterday")
     assert second > first
     one.start()
 
@@ -224,8 +219,7 @@ def test_an_archive_that_cannot_be_written_holds_nobody_up(daemon, tmp_path):
     one.await_text("the log cannot be archived")
     archive.unlink()
     one.await_text("the log is archived again")
-    ctl = Ctl(one.folder / "admin.sock")
-    wait_until(lambda: ctl.record("store", "info")["archived"] >= 3)
+    wait_until(lambda: one.ask("store info")["archived"] >= 3, "three archived records")
     assert list(archive.glob("log-*.tqlog"))
 
 
@@ -261,7 +255,7 @@ def damaged(daemon, tmp_path):
 def test_a_damaged_store_is_not_served_unless_it_is_wished(damaged):
     one, _ = damaged
     one.launch()
-    assert one.process.wait(20) == 1
+    assert one.process.wait(TIMEOUT_S) == 1
     assert "--repair" in one.text()
     one.options = ("--repair",)
     one.start()

@@ -1,22 +1,23 @@
-"""A clock that is set, or wrong, costs nobody a session or a message: what expires does so after the
-time that has passed."""
+"""A clock that is set, or wrong, costs nobody a session or a message: what expires does so after
+the time that has passed."""
 
-import json
 import subprocess
 import time
 
 import pytest
 
-from support.paths import CTL, SUPPORT
+from support.ctl import ctl_of
+from support.paths import SUPPORT
 
 SOURCE = SUPPORT / "wall_clock.cpp"
 DAY_S = 86_400
+SLACK_S = 30
 LASTING = {"clean": False, "props": {"session_expiry": 600}}
 
 
-@pytest.fixture(scope="module")
-def library(tmp_path_factory):
-    path = tmp_path_factory.mktemp("clock") / "wall_clock.so"
+@pytest.fixture
+def library(tmp_path):
+    path = tmp_path / "wall_clock.so"
     subprocess.run(["g++", "-shared", "-fPIC", "-O2", "-o", path, SOURCE], check=True)
     return path
 
@@ -29,11 +30,6 @@ def restart_ahead(node, library, ahead_s):
     node.wrapper = ["env", f"LD_PRELOAD={library}", f"WALL_CLOCK={clock}"]
     node.begin()
     return lambda seconds: clock.write_text(str(seconds))
-
-
-def ctl(node, *words):
-    return subprocess.run([CTL, f"--socket={node.folder / 'admin.sock'}", "--json", *words],
-                          capture_output=True, text=True, check=True).stdout
 
 
 def leave_a_message(node):
@@ -56,15 +52,17 @@ def fetch_it(node):
 def test_a_clock_that_is_set_right_lets_nothing_expire(daemon, library, ahead_s):
     node = daemon()
     set_clock = restart_ahead(node, library, ahead_s)
+    began = time.time()
     leave_a_message(node)
     set_clock(0)
     node.await_text("the clock of this machine was set")
-    shown = json.loads(ctl(node, "sessions", "show", "pump"))
-    assert abs(shown["suspended_at"] / 1000 - time.time()) < 60, shown
+    ctl = ctl_of(node)
+    shown = ctl.record("sessions", "show", "pump")
+    assert began - SLACK_S < shown["suspended_at"] / 1000 < time.time() + SLACK_S, shown
     file = str(node.folder / "export")
-    ctl(node, "export", f"--file={file}")
-    ctl(node, "sessions", "delete", "pump")
-    ctl(node, "import", file)
+    ctl.text("export", f"--file={file}")
+    ctl.text("sessions", "delete", "pump")
+    ctl.text("import", file)
     node.restart()
     fetch_it(node)
 
@@ -74,7 +72,7 @@ def test_a_standby_goes_by_the_time_of_its_primary(pair, library):
     one.await_sync()
     leave_a_message(one)
     restart_ahead(one.standby, library, DAY_S)
-    one.until(lambda: one.standby.says("from that of the primary, by which it goes now"), "the time")
+    one.standby.await_text("from that of the primary, by which it goes now")
     one.await_sync()
     one.primary.kill()
     fetch_it(one.await_takeover())

@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from support.ctl import TIMEOUT_S, Ctl, end
+from support.ctl import TIMEOUT_S, Ctl, ctl_of, end
 from support.paths import CTL
 from support.wait import wait_until
 
@@ -18,9 +18,11 @@ from support.wait import wait_until
 @pytest.fixture
 def started(daemon):
     one = daemon()
-    ctl = Ctl(one.folder / "admin.sock")
-    wait_until(lambda: ctl.run("status").returncode == 0)
-    return one, ctl
+    return one, ctl_of(one)
+
+
+def await_count(one, name, count):
+    wait_until(lambda: one.ask("status")[name] == count, f"{count} {name}", one.text)
 
 
 def queue_for(one, name, payloads, topic="t"):
@@ -35,10 +37,10 @@ def queue_for(one, name, payloads, topic="t"):
 
 
 def test_the_status_counts_what_is_there(started):
-    _, ctl = started
+    one, ctl = started
     status = ctl.record("status")
     assert status["role"] == "primary" and status["node"] == "a"
-    assert status["connections"] == 0
+    await_count(one, "connections", 0)  # The fixture has probed the port.
     ctl.text("publish", "kept", "payload", "--retain", "--qos=1")
     assert ctl.record("status")["retained"] == {"count": 1, "bytes": 11}
     assert "retained messages:" in ctl.text("status", "--all")
@@ -61,16 +63,17 @@ def test_a_script_that_shuts_down_its_output_gets_the_whole_list(started):
 
 
 def test_a_stream_ends_when_its_script_leaves_with_a_stray_newline(started):
-    one, ctl = started
+    one, _ = started
     body = b'{"filter": ["quiet"]}'
     with socket.socket(socket.AF_UNIX) as script:
         script.settimeout(TIMEOUT_S)
         script.connect(str(one.folder / "admin.sock"))
-        script.sendall(b"POST /v1/subscribe HTTP/1.1\r\nContent-Length: %d\r\n\r\n" % len(body) + body)
+        script.sendall(b"POST /v1/subscribe HTTP/1.1\r\nContent-Length: %d\r\n\r\n" % len(body))
+        script.sendall(body)
         assert b" 200 " in script.recv(4096)
-        wait_until(lambda: ctl.record("status")["subscriptions"] == 1)
+        await_count(one, "subscriptions", 1)
         script.sendall(b"\r\n")
-    wait_until(lambda: ctl.record("status")["subscriptions"] == 0)
+    await_count(one, "subscriptions", 0)
 
 
 def test_wrong_usage_and_no_broker_are_exit_code_2(started, tmp_path):
@@ -167,7 +170,7 @@ def test_drops_are_followed(started):
 
 @pytest.mark.parametrize("qos", [0, 1, 2])
 def test_subscribe_shows_messages_as_they_come(started, qos):
-    _, ctl = started
+    one, ctl = started
     ctl.text("publish", "before", "kept", "--retain", f"--qos={qos}")
     stream = ctl.stream("subscribe", "#", "--qos=2")
     try:
@@ -179,7 +182,7 @@ def test_subscribe_shows_messages_as_they_come(started, qos):
             assert (row["topic"], row["payload"], row["qos"]) == ("t", str(number), qos)
     finally:
         end(stream)
-    wait_until(lambda: ctl.record("status")["sessions"] == 0)
+    await_count(one, "sessions", 0)
 
 
 def test_a_subscription_loses_nothing_of_qos_1(started):
@@ -187,7 +190,7 @@ def test_a_subscription_loses_nothing_of_qos_1(started):
     one, ctl = started
     stream = ctl.stream("subscribe", "t", "--qos=1")
     try:
-        wait_until(lambda: ctl.record("status")["subscriptions"] == 1)
+        await_count(one, "subscriptions", 1)
         publisher = one.connected()
         for number in range(3000):
             publisher.publish("t", str(number), 1)
@@ -211,8 +214,8 @@ def test_a_trace_shows_a_client_until_it_is_stopped(started):
     stream = ctl.stream("trace", "start", "client", "watched")
     try:
         client = one.connected(client_id="watched")
-        while not select.select([stream.stdout], [], [], 0.1)[0]:
-            client.publish("t", "x", 1)
+        wait_until(lambda: client.publish("t", "x", 1) and
+                   select.select([stream.stdout], [], [], 0)[0], "the trace to begin")
         row = json.loads(stream.stdout.readline())
         assert (row["client"], row["topic"]) == ("watched", "t") and "PUBLISH in" in row["text"]
         assert ctl.record("trace", "stop", "client", "somebody") == {"stopped": 0}
@@ -240,12 +243,12 @@ def test_the_level_of_the_log_is_shown_and_set(started):
 
 def test_a_stop_ends_the_streams_and_removes_the_socket(daemon):
     one = daemon()
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = ctl_of(one)
     stream = ctl.stream("subscribe", "#")
-    wait_until(lambda: ctl.record("status")["connections"] == 1)
+    await_count(one, "subscriptions", 1)
     one.stop()
     assert stream.wait(TIMEOUT_S) == 1
     stream.communicate()
     assert not (one.folder / "admin.sock").exists()
     one.start()
-    assert ctl.record("status")["connections"] == 0
+    await_count(one, "connections", 0)

@@ -1,5 +1,5 @@
-"""What an operator can set up wrong: tandemqctl doctor names it, and so does the log, in one line that
-says what to do."""
+"""What an operator can set up wrong: tandemqctl doctor names it, and so does the log, in one line
+that says what to do."""
 
 import json
 import subprocess
@@ -7,19 +7,13 @@ import time
 
 import pytest
 
+from support.ctl import TIMEOUT_S
 from support.daemon import stop_and_remove
-from support.doctor import ERROR, OK, WARNING, examine, has
+from support.doctor import ERROR, OK, WARNING, await_finding, examine, has
 from support.fake_standby import FakeStandby, about
-from support.pair import PATIENCE_S, Node, meeting, write_secret
+from support.pair import Node, meeting, write_secret
 from support.paths import CTL, DAEMON
 from support.ports import free_port
-
-
-def until(condition, what, node):
-    deadline = time.monotonic() + PATIENCE_S
-    while not condition():
-        assert time.monotonic() < deadline, f"waited for {what}:\n{node.text()}"
-        time.sleep(0.02)
 
 
 @pytest.fixture
@@ -42,7 +36,7 @@ def test_of_a_pair_in_order_the_doctor_finds_no_error(pair):
     one = pair()
     one.await_sync()
     for each in one.nodes:
-        until(lambda node=each: has(node, "clocks", OK, "within a second"), "its clock", each)
+        await_finding(each, "clocks", OK, "within a second")
         findings = examine(each)
         for check in ("daemon", "configuration", "data", "secrets", "peer", "pair", "versions",
                       "policy", "vip"):
@@ -55,15 +49,16 @@ def test_two_nodes_of_one_id_are_told_so(node):
     second = node("a", port=ports[1], peer=ports[0])
     for each in (first, second):
         words = "has our own node.id, 'a': if replication.peer is an address of this node"
-        until(lambda one=each: one.says(words), "its log", each)
-        until(lambda one=each: has(one, "peer", ERROR, words), "the doctor", each)
+        each.await_text(words)
+        await_finding(each, "peer", ERROR, words)
 
 
 def test_a_node_whose_peer_is_itself_is_told_so(node):
     port = free_port()
     one = node("a", port=port, peer=port)
-    until(lambda: one.says("put the other node's there"), "its log", one)
-    assert has(one, "peer", ERROR, "is the address of this node: set the address of the other one")
+    one.await_text("put the other node's there")
+    await_finding(one, "peer", ERROR,
+                  "is the address of this node: set the address of the other one")
 
 
 def test_two_clusters_are_told_apart(node):
@@ -72,8 +67,8 @@ def test_two_clusters_are_told_apart(node):
     second = node("b", "--cluster.id=other", port=ports[1], peer=ports[0])
     for each in (first, second):
         words = "set the same cluster.id on both nodes"
-        until(lambda one=each: one.says(words), "its log", each)
-        until(lambda one=each: has(one, "peer", ERROR, words), "the doctor", each)
+        each.await_text(words)
+        await_finding(each, "peer", ERROR, words)
 
 
 def test_two_secrets_are_told_apart_and_so_is_one_that_others_can_read(node, tmp_path):
@@ -82,9 +77,9 @@ def test_two_secrets_are_told_apart_and_so_is_one_that_others_can_read(node, tmp
     other = write_secret(tmp_path / "other")
     second = node("b", port=ports[1], peer=ports[0], secret=other)
     words = "copy the same replication.secret_file to both nodes"
-    until(lambda: has(first, "peer", ERROR, words) and has(second, "peer", ERROR, words),
-          "the doctor", first)
-    assert first.says(words) and second.says(words)
+    for each in (first, second):
+        each.await_text(words)
+        await_finding(each, "peer", ERROR, words)
     assert has(second, "secrets", OK, str(other))
     other.chmod(0o644)
     assert has(second, "secrets", WARNING, "chmod 600")
@@ -95,20 +90,20 @@ def test_two_secrets_are_told_apart_and_so_is_one_that_others_can_read(node, tmp
 def test_a_peer_that_is_away_and_a_pair_without_a_leader_are_told(node):
     ports = free_port(), free_port()
     first = node("a", port=ports[0], peer=ports[1])
-    until(lambda: has(first, "peer", ERROR, "Connection refused"), "the doctor", first)
+    await_finding(first, "peer", ERROR, "Connection refused")
     second = node("b", port=ports[1], peer=ports[0])
-    until(lambda: has(second, "pair", ERROR, "run 'tandemqctl promote' here"), "the doctor", second)
+    await_finding(second, "pair", ERROR, "run 'tandemqctl promote' here")
 
 
 def test_clocks_apart_are_told(lone_primary):
     node, port, secret = lone_primary
     with FakeStandby(port, secret) as standby:
         standby.tell(about(int((time.time() + 3600) * 1000)))
-        until(lambda: has(node, "clocks", ERROR, "ahead of the one here"), "the doctor", node)
-        until(lambda: node.says("ahead of the clock here"), "the log", node)
+        await_finding(node, "clocks", ERROR, "ahead of the one here")
+        node.await_text("ahead of the clock here")
         assert has(node, "versions", WARNING, "the other node runs 0.0.1")
         standby.tell(about(int((time.time() - 5) * 1000)))
-        until(lambda: has(node, "clocks", WARNING, "set both with NTP (chrony)"), "the doctor", node)
+        await_finding(node, "clocks", WARNING, "set both with NTP (chrony)")
 
 
 def vip_options(folder, address):
@@ -119,23 +114,22 @@ def vip_options(folder, address):
 def test_a_virtual_address_on_neither_node_is_told(node, tmp_path):
     one = node("a", *vip_options(tmp_path, "203.0.113.10/24"))
     assert one.ctl("promote", "--force").returncode == 0
-    until(lambda: has(one, "vip", ERROR, "is not here although this node leads"), "the doctor", one)
-    until(lambda: one.says("vip.address 203.0.113.10/24 is not on this machine"), "the log", one)
+    await_finding(one, "vip", ERROR, "is not here although this node leads")
+    one.await_text("vip.address 203.0.113.10/24 is not on this machine")
 
 
 def test_a_virtual_address_on_a_node_that_does_not_lead_is_told(node, tmp_path):
     one = node("a", *vip_options(tmp_path, "127.0.0.1"))
-    until(lambda: has(one, "vip", ERROR, "is here, and this node does not lead"), "the doctor", one)
-    until(lambda: one.says("is on this machine, and this node does not lead"), "the log", one)
+    await_finding(one, "vip", ERROR, "is here, and this node does not lead")
+    one.await_text("is on this machine, and this node does not lead")
 
 
 def test_a_virtual_address_on_both_nodes_is_told(pair, tmp_path):
     one = pair("--vip.address=127.0.0.1", f"--vip.role_file={tmp_path}/role")
     one.await_sync()
     for each in one.nodes:
-        until(lambda node=each: has(node, "vip", ERROR, "is on both nodes"), "the doctor", each)
-        until(lambda node=each: node.says("vip.address is on this machine and on that of"), "its log",
-              each)
+        await_finding(each, "vip", ERROR, "is on both nodes")
+        each.await_text("vip.address is on this machine and on that of")
 
 
 def written(tmp_path, *lines):
@@ -146,7 +140,7 @@ def written(tmp_path, *lines):
 
 def offline(tmp_path, *words):
     done = subprocess.run([CTL, f"--socket={tmp_path}/nobody.sock", "--json", "doctor", *words],
-                          capture_output=True, text=True, timeout=PATIENCE_S)
+                          capture_output=True, text=True, timeout=TIMEOUT_S)
     assert done.returncode == 1, (done.stdout, done.stderr)
     return [(row["check"], row["state"], row["finding"])
             for row in map(json.loads, done.stdout.splitlines())]
@@ -163,11 +157,12 @@ def test_a_folder_of_the_role_file_that_is_missing_is_told_without_a_broker(tmp_
                for check, state, text in findings)
     assert any(check == "vip" and state == ERROR and "its folder does not exist" in text
                for check, state, text in findings)
-    assert any(check == "peer" and "is the address of this node" in text for check, _, text in findings)
+    assert any(check == "peer" and "is the address of this node" in text
+               for check, _, text in findings)
     done = subprocess.run([DAEMON, f"--config={path}",
                            f"--data.dir={tmp_path}/data", "--admin.http=",
                            f"--admin.socket={tmp_path}/x.sock"],
-                          capture_output=True, text=True, timeout=PATIENCE_S)
+                          capture_output=True, text=True, timeout=TIMEOUT_S)
     assert done.returncode == 1
     assert "there is no folder" in done.stderr and "make it" in done.stderr
 

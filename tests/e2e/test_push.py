@@ -1,27 +1,27 @@
 """`tandemqctl pair push` and `passwd`: what one node has is in force on both."""
 
-import json
 import subprocess
 
 import pytest
 
 from support.ctl import TIMEOUT_S
-from support.doctor import OK, WARNING, has
+from support.doctor import OK, WARNING, await_finding
 from support.logins import lets_in, scram_line
 from support.paths import CTL
 
 
 @pytest.fixture
 def two(pair, tmp_path):
-    """A function that starts a pair whose nodes have configuration files and users of their own, with
-    `more` lines in that of b."""
+    """A function that starts a pair whose nodes have configuration files and users of their own,
+    with `more` lines in that of b."""
 
     def start(more=""):
         for name, lines in (("a", ""), ("b", more)):
             users = tmp_path / f"{name}.users"
             users.write_text(scram_line("old", "old-password"))
             (tmp_path / f"{name}.conf").write_text(
-                f"auth.password_file = {users}\nauth.anonymous = false\nauth.failures_max = 0\n{lines}")
+                f"auth.password_file = {users}\nauth.anonymous = false\n"
+                f"auth.failures_max = 0\n{lines}")
         one = pair(own=lambda name: (f"--config={tmp_path / name}.conf",))
         one.await_sync()
         return one
@@ -30,7 +30,7 @@ def two(pair, tmp_path):
 
 
 def passwd(node, *words, password=""):
-    """Runs it on the node, without --password-file. Returns where it says that the change is in force."""
+    """Runs it on the node, without --password-file. Returns where the change is in force."""
     done = subprocess.run([CTL, f"--socket={node.folder / 'admin.sock'}", "passwd", *words],
                           input=password, capture_output=True, text=True, timeout=TIMEOUT_S)
     assert done.returncode == 0, done.stderr
@@ -44,8 +44,7 @@ def push(node, status=0):
 
 
 def value(node, key):
-    rows = map(json.loads, node.ctl("config", "show").stdout.splitlines())
-    return next(row["value"] for row in rows if row["key"] == key)
+    return next(row["value"] for row in node.ask_rows("config show") if row["key"] == key)
 
 
 def add_line(tmp_path, node, line):
@@ -55,7 +54,7 @@ def add_line(tmp_path, node, line):
 
 def await_alike(one):
     for node in one.nodes:
-        one.until(lambda node=node: has(node, "alike", OK, "the same users"), "equal settings")
+        await_finding(node, "alike", OK, "the same users")
 
 
 def test_a_password_changed_on_one_node_is_in_force_on_both(two):
@@ -97,7 +96,7 @@ def test_an_edit_after_a_push_wins_and_both_outlive_a_restart(two, tmp_path):
     add_line(tmp_path, b, "limits.max_inflight = 8")
     assert "limits.max_inflight: 'tandemqctl pair push'" in b.ctl("config", "reload").stdout
     assert value(b, "limits.max_inflight") == "8"
-    one.until(lambda: has(a, "alike", WARNING, "limits.max_inflight"), "a finding")
+    await_finding(a, "alike", WARNING, "limits.max_inflight")
     b.restart()
     one.await_sync()
     assert value(b, "limits.max_inflight") == "8"

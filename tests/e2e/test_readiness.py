@@ -1,12 +1,12 @@
-"""What a standby must have before it is needed: free ports, the passwords and rules of today, and the
-secret of the pair."""
+"""What a standby must have before it is needed: free ports, the passwords and rules of today, and
+the secret of the pair."""
 
 import contextlib
 import socket
 
-from support.doctor import ERROR, OK, WARNING, has
+from support.doctor import ERROR, OK, WARNING, await_finding, has
 from support.logins import scram_line
-from support.pair import as_shipped, write_secret
+from support.pair import SHORT_TIMEOUTS, write_secret
 
 
 @contextlib.contextmanager
@@ -20,15 +20,17 @@ def listening(port):
 
 
 def test_a_standby_whose_port_is_taken_does_not_take_over(pair):
-    one = pair(policy="heartbeat", timing=as_shipped)
+    one = pair(*SHORT_TIMEOUTS, policy="heartbeat")
     one.await_sync()
     a, b = one.primary, one.standby
     with listening(b.port):
-        one.until(lambda: b.ctl("health").returncode == 1, "b to notice")
-        one.until(lambda: has(a, "pair", ERROR, "is in use by another process"), "a to hear of it")
+        one.until(lambda: not b.ask("health")["ready"], "b to notice")
+        assert b.ctl("health").returncode == 1
+        a.await_text("b could not take over")
+        await_finding(a, "pair", ERROR, "is in use by another process")
         assert has(b, "pair", ERROR, "is in use by another process")
         refused = a.ctl("switchover")
-        assert refused.returncode == 1 and "could not serve clients" in refused.stderr, refused.stderr
+        assert refused.returncode == 1 and "could not serve clients" in refused.stderr, refused
         term = a.status()["term"]
         a.kill()
         one.until(lambda: b.status()["failover"]["role"] == "reconciling", "b to give up")
@@ -37,7 +39,8 @@ def test_a_standby_whose_port_is_taken_does_not_take_over(pair):
         a.launch()
         one.until(a.leads, "a to lead again")
         one.await_sync()
-    one.until(lambda: b.ctl("health").returncode == 0, "b to notice")
+    one.until(lambda: b.ask("health")["ready"], "b to notice")
+    assert b.ctl("health").returncode == 0
     a.kill()
     one.await_takeover()
 
@@ -48,15 +51,15 @@ def test_both_nodes_take_new_passwords_and_keep_them(pair, tmp_path):
     one = pair(f"--auth.password_file={users}", "--auth.anonymous=false")
     one.await_sync()
     a, b = one.nodes
-    one.until(lambda: has(a, "alike", OK, "the same users"), "the nodes to compare")
+    await_finding(a, "alike", OK, "the same users")
     users.write_text(scram_line("new", "new-password"))
     assert a.ctl("config", "reload").returncode == 0
     for node in (a, b):
-        one.until(lambda node=node: has(node, "alike", WARNING, "auth.password_file:"), "a finding")
+        await_finding(node, "alike", WARNING, "auth.password_file:")
     reloaded = b.ctl("config", "reload")
     assert reloaded.returncode == 0, reloaded.stderr
     for node in (a, b):
-        one.until(lambda node=node: has(node, "alike", OK, "the same users"), "the end of it")
+        await_finding(node, "alike", OK, "the same users")
     for _ in range(2):  # The second one leads to a node that led with the old file.
         one.switch_over(one.primary)
         one.connected(user="new", password="new-password").disconnect()
@@ -81,7 +84,7 @@ def test_the_secret_is_changed_without_an_outage(pair):
     one.secret.write_text(old)
     b.restart()  # It has the old one alone, and dials.
     one.await_sync()
-    one.until(lambda: has(a, "alike", OK, "the same users"), "the nodes to compare")
+    await_finding(a, "alike", OK, "the same users")
     reload(b, new + old)
     one.switch_over(b)  # Now the one that dials has the new one first, too.
     one.await_sync()

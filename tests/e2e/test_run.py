@@ -1,13 +1,17 @@
-"""`make run`, by its script: what a newcomer sees, pastes, and reads when something is in the way. Each
-test has a loopback of its own, so that the usual ports are free."""
+"""`make run`, by its script: what a newcomer sees, pastes, and reads when something is in the way.
+Each test has a loopback of its own, so that the usual ports are free."""
 
+import contextlib
 import os
 import re
 import shutil
+import signal
 import subprocess
 
 import pytest
 
+from support.capabilities import NETWORK_NAMESPACES, require
+from support.client import unique
 from support.paths import ROOT
 from support.wait import TIMEOUT_S, wait_until
 
@@ -16,13 +20,14 @@ class Run:
     """packaging/run in a folder and a network of its own; `beside` another one in the same ones."""
 
     def __init__(self, folder, beside=None, **settings):
-        self.log = folder / f"log{id(self)}"
+        self.log = folder / unique("log")
         enter = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$0"']
         if beside:
             enter = beside.inside()
         with self.log.open("wb") as log:
             self.process = subprocess.Popen([*enter, str(folder / "packaging/run")], stdout=log,
-                                            stderr=log, env={**os.environ, **settings})
+                                            stderr=log, env={**os.environ, **settings},
+                                            start_new_session=True)
 
     def inside(self):
         return ["nsenter", f"--target={self.process.pid}", "--net"]
@@ -34,14 +39,20 @@ class Run:
         """Pastes the first block of commands that it prints; returns what they print."""
         wait_until(lambda: "Ctrl-C" in self.text(), "commands to paste", self.text)
         block = re.search("Paste this.*\n\n((?:  .*\n)+)", self.text())[1]
-        done = subprocess.run([*self.inside(), "sh", "-e"], input=block, capture_output=True, text=True,
-                              timeout=TIMEOUT_S)
+        done = subprocess.run([*self.inside(), "sh", "-e"], input=block, capture_output=True,
+                              text=True, timeout=TIMEOUT_S)
         assert done.returncode == 0, f"{done.stderr}\n{self.text()}"
         return done.stdout
 
     def stop(self):
         self.process.terminate()
         assert self.process.wait(TIMEOUT_S) == 0, self.text()
+
+    def kill(self):
+        """Ends the script and its nodes, if a failed test has left them."""
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
 
     def error(self):
         """The last line of one that could not start."""
@@ -50,37 +61,47 @@ class Run:
 
 
 @pytest.fixture
-def folder(tmp_path):
+def run(tmp_path):
+    """A function that starts packaging/run in tmp_path."""
+    require(NETWORK_NAMESPACES)
     (tmp_path / "packaging").mkdir()
     (tmp_path / "packaging/run").symlink_to(ROOT / "packaging/run")
     (tmp_path / "build").symlink_to(ROOT / "build")
-    return tmp_path
+    started = []
+
+    def start(**settings):
+        started.append(Run(tmp_path, **settings))
+        return started[-1]
+
+    yield start
+    for one in started:
+        one.kill()
 
 
 MESSAGE = "hall/3/temperature 21.5\n"
 
 
-def test_what_a_pair_prints_can_be_pasted(folder):
-    one = Run(folder)
+def test_what_a_pair_prints_can_be_pasted(run):
+    one = run()
     assert one.paste().endswith(MESSAGE)
-    taken = Run(folder, beside=one, RUN_PORT="1884").error()
+    taken = run(beside=one, RUN_PORT="1884").error()
     assert taken.startswith("Port 1884 is in use.") and taken.endswith("RUN_PORT=1894"), taken
     one.stop()
-    again = Run(folder)  # The node that was killed is back, and the other one leads.
+    again = run()  # The node that was killed is back, and the other one leads.
     assert again.paste().endswith(MESSAGE) and "connect to port 1884" in again.text()
     again.stop()
 
 
-def test_a_single_broker(folder):
-    one = Run(folder, NODES="1", RUN_PORT="2883")
+def test_a_single_broker(run):
+    one = run(NODES="1", RUN_PORT="2883")
     assert one.paste().endswith(MESSAGE)
     one.stop()
 
 
-def test_a_node_that_cannot_start_ends_the_pair(folder):
-    (folder / "run/b/store").mkdir(parents=True)
-    (folder / "run/b/store/CURRENT").write_text("This names no file of RocksDB.")
-    one = Run(folder)
+def test_a_node_that_cannot_start_ends_the_pair(run, tmp_path):
+    (tmp_path / "run/b/store").mkdir(parents=True)
+    (tmp_path / "run/b/store/CURRENT").write_text("This names no file of RocksDB.")
+    one = run()
     assert one.error() == "Node b could not start. The lines above say why."
     assert "b | " in one.text() and "A pair runs" not in one.text()
 

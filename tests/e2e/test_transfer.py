@@ -1,11 +1,12 @@
 """tandemqctl export and import: from one daemon to another, where the clients go on."""
 
 import json
+import time
 
 import pytest
 
 from support import wire
-from support.ctl import Ctl
+from support.ctl import Ctl, ctl_of
 from support.rule import ALL, rule
 from support.sessions import keep, leave_subscribed, resume, settle
 from support.wait import wait_until
@@ -16,12 +17,8 @@ def pair(daemon):
     """Two daemons, each with its tandemqctl."""
 
     def start(*options):
-        both = []
-        for one in (daemon(*options), daemon()):
-            ctl = Ctl(one.folder / "admin.sock")
-            wait_until(lambda ctl=ctl: ctl.run("status").returncode == 0)
-            both += [one, ctl]
-        return both
+        one, other = daemon(*options), daemon()
+        return one, ctl_of(one), other, ctl_of(other)
 
     return start
 
@@ -79,17 +76,21 @@ def test_a_will_moves_with_the_time_at_which_it_is_due(pair, tmp_path):
     one, source, other, target = pair()
     leave_subscribed(one, wire.V5, "watcher", "will")
     client = one.client()
-    will = wire.Will("will", b"gone", 1, props={"will_delay": 3})
-    client.connect("mortal", will=will, **keep(wire.V5))
+    will = wire.Will("will", b"gone", 1, props={"will_delay": 3600})
+    client.connect("mortal", will=will, **keep(wire.V5, 7200))
+    began_ms = int(time.time() * 1000)
     client.drop()
-    wait_until(lambda: one_is_away(source, "mortal"))
-    assert move(source, target, tmp_path)["taken"]["will"] == 1
+    wait_until(lambda: not one.ask("sessions show", client="mortal")["connected"], "it to leave")
+    lines = [json.loads(line) for line in source.text("export").splitlines()]
+    (exported,) = [line for line in lines if line["type"] == "will"]
+    assert began_ms - 1000 < exported["at"] - 3_600_000 < time.time() * 1000 + 1000
+    exported["at"] = due_ms = int(time.time() * 1000) + 2000  # As if most of the hour were over.
+    path = tmp_path / "export.jsonl"
+    path.write_text("".join(json.dumps(line) + "\n" for line in lines))
+    assert target.record("import", str(path))["taken"]["will"] == 1
     with resume(other, wire.V5, "watcher") as watcher:
         watcher.take("gone", qos=1)
-
-
-def one_is_away(ctl, client):
-    return not ctl.record("sessions", "show", client)["connected"]
+    assert time.time() * 1000 > due_ms - 500
 
 
 def test_messages_on_disk_only_are_exported_and_shown(pair, tmp_path):
@@ -99,8 +100,8 @@ def test_messages_on_disk_only_are_exported_and_shown(pair, tmp_path):
     with one.connected() as sender:
         for n in range(500):
             sender.publish("t", f"{n} {body}", 1)
-    status = source.record("store", "info")
-    wait_until(lambda: source.record("store", "info")["tables_at"] > status["tables_at"])
+        written = one.ask("store info")["last_lsn"]
+    wait_until(lambda: one.ask("store info")["tables_at"] >= written, "the tables to be written")
     rows = source.rows("queue", "peek", "away", "--limit=500")
     assert [row["payload"].split()[0] for row in rows] == [str(n) for n in range(500)]
     assert "oldest_at" in source.record("queue", "show", "away")

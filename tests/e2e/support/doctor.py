@@ -2,6 +2,8 @@
 
 import json
 
+from support.wait import wait_until
+
 OK, WARNING, ERROR = "ok", "warning", "error"
 
 
@@ -20,3 +22,9 @@ def examine(node, *words):
 def has(node, check, state, words, *options):
     return any(one == state and words in text
                for one, text in examine(node, *options).get(check, []))
+
+
+def await_finding(node, check, state, words):
+    """Runs tandemqctl for each poll, because the checks are made there and not in the daemon."""
+    wait_until(lambda: has(node, check, state, words), f"the finding {words!r}",
+               lambda: f"{examine(node)}\n{node.text()}")
