@@ -157,8 +157,7 @@ TEST_CASE("QoS 0 beyond the bound of an outbox is dropped and told, QoS 1 is not
   const std::string payload(7'000, 'x');
   std::size_t delivered = 0;
   REQUIRE(loop.run_until([&] {
-    loop.deliver(id, QoS::at_most_once, "t", payload);
-    ++delivered;
+    for (int i = 0; i < 10; ++i, ++delivered) loop.deliver(id, QoS::at_most_once, "t", payload);
     return loop.count<OutboxDropped>() > 0;
   }));
   loop.deliver(id, QoS::at_least_once, "one", payload);
@@ -183,11 +182,15 @@ TEST_CASE("an outbox far beyond its bound is told once") {
   Loopback loop(limits);
   auto peer = loop.connect();
   const ConnectionId id = loop.last<Opened>().connection;
+  const auto flood = [&] {
+    for (int i = 0; i < 100; ++i)
+      loop.deliver(id, QoS::at_least_once, "t", std::string(7'000, 'x'));
+  };
   REQUIRE(loop.run_until([&] {
-    loop.deliver(id, QoS::at_least_once, "t", std::string(7'000, 'x'));
+    flood();
     return loop.count<OutboxOverflowed>() > 0;
   }));
-  for (int i = 0; i < 100; ++i) loop.deliver(id, QoS::at_least_once, "t", std::string(7'000, 'x'));
+  flood();
   loop.put_out(id, Close{"too slow"});
   peer->close();
   REQUIRE(loop.run_until([&] { return loop.count<Closed>() == 1; }));
