@@ -12,6 +12,7 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
+from support import profile  # noqa: E402
 from support.daemon import Daemon  # noqa: E402
 from support.paths import ROOT  # noqa: E402
 from support.pair import Pair, as_shipped  # noqa: E402
@@ -55,6 +56,7 @@ def main():
     parser.add_argument("--rate", type=int, default=5000)
     parser.add_argument("--harmed", type=int)
     asked = parser.parse_args()
+    profile.switch_off()
     before = os.getloadavg()[0]
     if asked.what == "takeover":
         figures = after_a_takeover(asked.clients or 19_800, asked.rate, asked.harmed or 500)

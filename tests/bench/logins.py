@@ -10,6 +10,7 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
+from support import profile  # noqa: E402
 from support.fleet import WRONG, Fleet, password_file  # noqa: E402
 from support.pair import Pair, as_shipped  # noqa: E402
 
@@ -30,6 +31,7 @@ def main():
     parser.add_argument("--limit", type=float, default=180, help="seconds for each step")
     parser.add_argument("--patience", type=float, default=5, help="seconds a device waits")
     options = parser.parse_args()
+    profile.switch_off()
     names = [f"device-{i}" for i in range(options.devices)]
     with tempfile.TemporaryDirectory(prefix="tandemq-logins-") as folder:
         path = password_file(pathlib.Path(folder) / "passwords", ["faulty", *names])

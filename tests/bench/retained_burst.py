@@ -14,7 +14,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
-from support import wire  # noqa: E402
+from support import profile, wire  # noqa: E402
 from support.client import Client  # noqa: E402
 from support.pair import Pair, as_shipped  # noqa: E402
 
@@ -73,6 +73,7 @@ def main():
     options.add_argument("--topics", type=int, default=3_000_000)
     options.add_argument("--visits", type=int, default=20)
     options = options.parse_args()
+    profile.switch_off()
     with tempfile.TemporaryDirectory() as folder:
         pair = Pair(pathlib.Path(folder), policy="heartbeat", timing=as_shipped)
         try:

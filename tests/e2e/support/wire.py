@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 V31, V311, V5 = 3, 4, 5
 LOGIN = ("plant", "plant-password")  # The user of profile.py.
+logs_in = True  # Benchmarks clear this with profile.switch_off().
 
 (CONNECT, CONNACK, PUBLISH, PUBACK, PUBREC, PUBREL, PUBCOMP, SUBSCRIBE, SUBACK, UNSUBSCRIBE,
  UNSUBACK, PINGREQ,
@@ -113,7 +114,7 @@ def connect(client_id="", version=V5, clean=True, keep_alive=0, props=None, will
     """Logs in with `login` unless the caller gives a user, a password, the flags or an
     authentication method. With login=None the client is anonymous."""
     has_method = isinstance(props, dict) and "auth_method" in props
-    if login and (user, password, flags) == (None, None, None) and not has_method:
+    if logs_in and login and (user, password, flags) == (None, None, None) and not has_method:
         user, password = login
     if flags is None:
         flags = 0x02 if clean else 0
