@@ -13,10 +13,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 # pylint: disable=wrong-import-position
 from support.client import Client  # noqa: E402
-from support.netns import GATEWAY, MQTT_PORT, VIP, NetPair, Network, end_all  # noqa: E402
+from support.net_failover import connect_all_anew, fail_over  # noqa: E402
+from support.net_failover import idle_clients, serving_pair  # noqa: E402
+from support.netns import MQTT_PORT, VIP, Network, end_all  # noqa: E402
 from support.pair import as_shipped  # noqa: E402
-from support.net_failover import connect, fail_over  # noqa: E402
-from support.net_failover import connect_all_anew, idle_clients  # noqa: E402
 from support.witnessed_pair import WitnessedPair  # noqa: E402
 
 ROUNDS = 20
@@ -52,12 +52,7 @@ def by_witness(network):
 
 
 def by_gateway(network):
-    pair = NetPair(network, f"--failover.gateway={GATEWAY}", policy="gateway", second_path=True,
-                   timing=as_shipped)
-    pair.promote(pair.nodes[0])
-    pair.await_sync()
-    pair.until(lambda: network.holders() == ["a"], "the virtual IP on a")
-    return pair
+    return serving_pair(network, policy="gateway", timing=as_shipped)
 
 
 def kill(pair):
@@ -77,7 +72,7 @@ def lose_host(pair):
 def switch_over(pair):
     """From the end of a client's connection to the next one."""
     heir = pair.standby
-    with connect(pair, "watcher") as watcher:
+    with pair.connect("watcher") as watcher:
         order = threading.Thread(target=heir.ctl, args=("switchover",))
         order.start()
         while watcher.receive() is not None:
@@ -106,7 +101,7 @@ def gaps(make, harm):
         for _ in range(ROUNDS):
             found.append(harm(pair))
             pair.await_sync()
-            pair.until(lambda: pair.network.holders() == [pair.primary.name], "the virtual IP")
+            pair.await_vip(pair.primary)
     return sorted(found)
 
 
@@ -132,7 +127,7 @@ def crowd():
         pair.await_served()
         first = time.monotonic() - began
         pair.call_primary(heir)
-        again, _, _ = connect_all_anew(pair, asleep)
+        again = connect_all_anew(pair, asleep)
         back = time.monotonic() - began
         sessions = heir.status()["sessions"]
         for client in again:

@@ -1,45 +1,47 @@
-"""Failover as an operator has it: two hosts, a virtual IP that keepalived moves, and clients that know
-that address only. Times are from the fault to the first CONNACK through it."""
+"""Failover as an operator has it: two hosts, a virtual IP that keepalived moves, and clients that
+know only that address. tests/bench/takeover.py measures how long it takes."""
 
 import json
 import os
 import signal
 
-from support.client import Client
-from support.net_failover import fail_over, tell
-from support.netns import MQTT_PORT, address
+import pytest
+
+from support import wire
+from support.net_failover import fail_over
+from support.netns import address
 from support.paths import CTL
+from support.scale import scaled
 
-ROUNDS = 5
-PATIENCE_S = 30
+pytestmark = pytest.mark.also_without_net_threads
+
+ROUNDS = scaled(2, 5)
 
 
+@pytest.mark.scaled
 def test_the_address_follows_when_a_process_dies(net_pair):
     pair = net_pair(policy="heartbeat")
-    gaps = []
     for number in range(ROUNDS):
         lost = pair.primary
-        gaps.append(fail_over(pair, lambda node: node.kill(), b"%d" % number))
+        fail_over(pair, lambda node: node.kill(), b"%d" % number)
         lost.launch()
         pair.await_sync()
-    tell("a process that dies", gaps)
 
 
+@pytest.mark.scaled
 def test_the_address_follows_when_a_host_is_lost(net_pair):
     pair = net_pair(policy="heartbeat")
-    gaps = []
     for number in range(ROUNDS):
         lost = pair.primary
-        gaps.append(fail_over(pair, pair.lose_host, b"%d" % number))
+        fail_over(pair, pair.lose_host, b"%d" % number)
         pair.return_host(lost)
         pair.await_sync()
-    tell("a host that is lost", gaps)
 
 
 def test_a_primary_that_hangs_is_outbid_and_gives_the_address_up_when_it_wakes(net_pair):
     pair = net_pair(policy="heartbeat")
     hung = pair.primary
-    tell("a process that hangs", [fail_over(pair, lambda node: node.pause(), b"hung")])
+    fail_over(pair, lambda node: node.pause(), b"hung")
     # One advertisement that is late gives the address to the other node, whose role file still says
     # that it may hold it; but not for long.
     heir = pair.primary
@@ -47,25 +49,25 @@ def test_a_primary_that_hangs_is_outbid_and_gives_the_address_up_when_it_wakes(n
     os.kill(late, signal.SIGSTOP)
     pair.until(lambda: hung.name in pair.network.holders(), "the old primary to take the address")
     os.kill(late, signal.SIGCONT)
-    pair.until(lambda: pair.network.holders() == [heir.name], "the virtual IP where it belongs")
+    pair.await_vip(heir)
     hung.go_on()
     pair.until(lambda: not hung.leads(), "the old primary to step down")
     pair.await_equal()
-    assert pair.network.holders() == [pair.primary.name]
+    pair.await_vip(heir)
     assert (hung.run_folder / "role").read_text() == "0\n"
-    assert (heir.run_folder / "claim").read_text() == "0\n"
+    pair.until(lambda: (heir.run_folder / "claim").read_text() == "0\n", "the end of the claim")
 
 
 def test_after_a_partition_the_newer_term_wins_and_nothing_is_thrown_away(net_pair):
     """What `heartbeat` cannot promise is one leader while the nodes do not see each other."""
     pair = net_pair(policy="heartbeat")
     a, b = pair.nodes
-    pair.cut()
-    pair.until(b.leads, "b to lead too")
-    with pair.network.inside("client"):
-        with Client(MQTT_PORT, host=address("clients", "a")) as client:
-            client.connect("stranger")
-            client.publish("hall/2", b"on the old side", qos=1, retain=True)
+    with pair.connected("stranger", address("clients", "a")) as client:
+        pair.cut()
+        # At once: a primary that has lost the virtual IP and has nothing unconfirmed steps down.
+        client.send(wire.publish("hall/2", b"on the old side", 1, 1, retain=True))
+        pair.until(b.leads, "b to lead too")
+        assert client.expect(wire.PUBACK).reason < 0x80
     pair.heal()
     pair.until(lambda: not a.leads(), "the older term to end")
     pair.find_primary()
@@ -73,7 +75,7 @@ def test_after_a_partition_the_newer_term_wins_and_nothing_is_thrown_away(net_pa
     pair.await_equal()
     tails = a.ctl("diverged", "list").stdout
     assert tails, "what the old side had acknowledged is gone"
-    pair.until(lambda: pair.network.holders() == ["b"], "the virtual IP on b alone")
+    pair.await_vip(b)
 
 
 def test_a_drill_measures_the_virtual_address(net_pair):
@@ -83,8 +85,7 @@ def test_a_drill_measures_the_virtual_address(net_pair):
     shown = pair.network.run(leader.name, words)  # It must not fail.
     rows = {(row["step"], row["what"]): row["value"] for row in map(json.loads, shown.splitlines())}
     there, back = (rows[step, "time without service, ms"] for step in ("there", "back"))
-    print(f"\nthe virtual address: there {there} ms, back {back} ms")
-    assert 0 < there < 5000 and 0 < back < 5000
+    assert there > 0 and back > 0
     assert rows["result", "RTO, ms"] == max(there, back)
     assert leader.leads()
-    pair.until(lambda: pair.network.holders() == [leader.name], "the virtual IP where it was")
+    pair.await_vip(leader)

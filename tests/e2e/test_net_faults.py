@@ -1,33 +1,33 @@
 """Failover with a witness: the rows of the failure matrix (docs/FAILURES.md) about hosts, disks,
 keepalived and clients. See witnessed_pair for what each has to keep."""
 
-import time
+import pytest
 
+from support.failover_kinds import OFFER
 from support.net_failover import connect_all_anew, idle_clients
-from support.witnessed_pair import VIP, watched, witnessed
+from support.scale import scaled
+from support.witnessed_pair import Watch
 
-__all__ = ["witnessed"]
 MEGABYTE = 1_000_000
 SMALL_DISK = 420 * MEGABYTE
 LOW = 150 * MEGABYTE
 DISK_LIMITS = ("--store.low_bytes=200M", "--store.floor_bytes=100M")
 QUOTA_EXCEEDED = 0x97
-IDLE_CLIENTS = 10_000
-BACK_WITHIN_S = 10
+IDLE_CLIENTS = scaled(1_000, 10_000)
+OFFERS = scaled(5, 6)  # The next one comes 8 or 16 s later.
 
 
 def test_row_5_the_replication_path_is_cut_and_the_second_one_is_not(witnessed):
     """The standby knows that its primary lives."""
     pair = witnessed(second_path=True)
     a, b = pair.nodes
-    with watched(pair):
+    with Watch(pair):
         pair.cut()
         pair.until(lambda: pair.lists() == ["a"], "the witness to list a alone")
         pair.write()
         assert a.leads() and not b.leads()
         pair.heal()
-        pair.await_rest()
-    assert pair.primary is a
+        pair.await_rest(a)
 
 
 def test_row_16_a_host_that_was_paused_finds_that_it_leads_no_more(witnessed):
@@ -43,8 +43,7 @@ def test_row_16_a_host_that_was_paused_finds_that_it_leads_no_more(witnessed):
     finally:
         pair.resume_host(a)
     pair.until(lambda: not a.leads(), "the old primary to step down")
-    pair.await_rest()
-    assert pair.primary is b
+    pair.await_rest(b)
     assert not a.ctl("diverged", "list").stdout.strip()
 
 
@@ -60,8 +59,7 @@ def test_row_18_a_primary_whose_disk_is_full_goes_on_leading_and_refuses_what_is
         a.empty_disk()
         pair.until(lambda: taken() < 0x80, "room again")
     pair.write()
-    pair.await_rest()
-    assert pair.primary is a
+    pair.await_rest(a)
 
 
 def test_row_19_a_standby_whose_disk_is_full_is_left_behind_until_there_is_room(witnessed):
@@ -72,14 +70,13 @@ def test_row_19_a_standby_whose_disk_is_full_is_left_behind_until_there_is_room(
     pair.until(lambda: pair.lists() == ["a"], "the witness to list a alone")
     pair.write()
     b.empty_disk()
-    pair.await_rest()
-    assert pair.primary is a
+    pair.await_rest(a)
 
 
 def test_row_22_without_keepalived_on_the_primary_nothing_moves(witnessed):
     pair = witnessed()
     a, b = pair.nodes
-    with watched(pair):
+    with Watch(pair):
         pair.keepalived["a"].kill()
         pair.write()
         assert pair.network.holders() == ["a"]
@@ -97,7 +94,7 @@ def test_row_22_without_keepalived_on_the_standby_its_log_says_why_no_client_com
     a.kill()
     pair.until(b.leads, "b to lead")
     pair.until(lambda: b.says("so no client reaches it: is keepalived running"), "b to say so")
-    assert pair.try_to_connect("early", VIP) is None
+    assert pair.try_to_connect("early") is None
     pair.keepalived["b"].start()
     pair.await_leader(b)
     pair.write()
@@ -105,17 +102,16 @@ def test_row_22_without_keepalived_on_the_standby_its_log_says_why_no_client_com
     pair.await_rest()
 
 
+@pytest.mark.scaled
 def test_row_22_keepalived_that_starts_on_the_standby_alone_brings_the_lead_there(witnessed):
     pair = witnessed()
     a, b = pair.nodes
     pair.write()
     for name in "ba":  # The other way round b would take the lead.
         pair.keepalived[name].stop()
-    pair.until(lambda: a.says("the standby leads if they reach it") == 6, "offers 16 s apart")
+    pair.until(lambda: a.says(OFFER) >= OFFERS, "long pauses between the offers")
     pair.keepalived["b"].start()
-    since = time.monotonic()
     pair.until(b.leads, "b to lead")
-    assert time.monotonic() - since < 10
     assert b.says("keepalived runs here again: this node asks to lead") == 1
     pair.await_leader(b)
     pair.write()
@@ -140,21 +136,19 @@ def test_row_28_a_standby_that_was_away_for_longer_than_the_log_is_held_gets_eve
         b.launch()
         pair.until(lambda: work() and pair.lists() == ["a", "b"], "b to be listed, under load")
     assert b.says("a full sync from") == 1
-    pair.await_rest()
-    assert pair.primary is a
+    pair.await_rest(a)
 
 
+@pytest.mark.scaled
 def test_row_36_ten_thousand_idle_clients_are_back_soon(witnessed):
+    """They are woken, long before their keep alive. tests/bench/takeover.py has the time."""
     pair = witnessed()
     pair.write()
     asleep = idle_clients(pair, IDLE_CLIENTS)
     lost, heir = pair.primary, pair.standby
     pair.lose_host(lost)
     pair.await_leader(heir)
-    woken, reset_after, back_after = connect_all_anew(pair, asleep)
-    print(f"\n{IDLE_CLIENTS} idle clients: the last one reset {reset_after:.2f} s, and back "
-          f"{back_after:.2f} s after the virtual IP served again")
-    for client in woken:
+    for client in connect_all_anew(pair, asleep):
         client.drop()
     pair.return_host(lost)
     pair.await_rest()

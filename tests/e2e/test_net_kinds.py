@@ -1,25 +1,19 @@
 """A failover of every kind under load, with the real keepalived; `make long` plays hundreds."""
 
-import pathlib
-import random
-import sys
+import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "bench"))
+from support.failover_kinds import KINDS, PAUSE_S, RATE, Failovers
+from support.scale import scaled, seed
 
-# pylint: disable=wrong-import-position
-from failovers import KINDS, Failovers, net_pair  # noqa: E402
-from support.netns import Network, end_all  # noqa: E402
-from support.pair import patient  # noqa: E402
+PARTS = scaled(4, 1)  # Each pair plays its share of the kinds, one after the other.
 
 
-def test_nothing_is_lost_or_doubled_in_a_failover_of_every_kind():
-    started = [Network()]
-    try:
-        started[0] = pair = net_pair(started[0], patient)
-        failovers = Failovers(pair, random.randrange(1 << 32))
-        failovers.run(len(KINDS))
-        print(f"\n{failovers.report()}")
-        assert set(failovers.gaps) == set(KINDS)
-        pair.await_equal()
-    finally:
-        end_all(started)
+@pytest.mark.scaled
+@pytest.mark.parametrize("part", range(PARTS))
+def test_nothing_is_lost_or_doubled_in_a_failover_of_every_kind(net_pair, part):
+    kinds = tuple(KINDS)[part::PARTS]
+    pair = net_pair(policy="gateway")
+    failovers = Failovers(pair, seed(), kinds, scaled(80, RATE), scaled(0.5, PAUSE_S))
+    failovers.run(len(kinds))
+    assert set(failovers.gaps) == set(kinds)
+    pair.await_equal()

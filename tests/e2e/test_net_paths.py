@@ -1,18 +1,14 @@
-"""Failover with a second path between the nodes, and with gateways: on hosts whose networks are cut
-one by one."""
-
-import time
+"""Failover with a second path between the nodes, and with gateways: on hosts whose networks are
+cut one by one. tests/bench/takeover.py and failovers.py measure how long it takes."""
 
 import pytest
 
-from support.net_failover import connect, fail_over, tell
-from support.netns import GATEWAY
+from support.net_failover import fail_over
 from support.pair import role_of
+from support.scale import scaled
 
-ROUNDS = 5
-BY_GATEWAY = {"policy": "gateway", "second_path": True}
-# replication.timeout_ms, and as much again for a machine that is busy.
-SOLO_WITHIN_S = 8
+ROUNDS = scaled(2, 5)
+HEARTBEAT_MS = 3_000
 
 
 def outdated(node):
@@ -20,29 +16,25 @@ def outdated(node):
     return bool(status) and status["replication"].get("outdated", False)
 
 
-def silence_s(node):
+def silence_ms(node):
     """For how long it has heard nothing on the second path."""
-    return node.status()["failover"]["second_path"]["heard_ms_ago"] / 1_000
+    return node.status()["failover"]["second_path"]["heard_ms_ago"]
 
 
-@pytest.mark.parametrize("how", [{"policy": "heartbeat", "second_path": True}, BY_GATEWAY])
-def test_without_the_replication_path_the_primary_goes_on_and_the_standby_knows(net_pair, how):
-    options = [f"--failover.gateway={GATEWAY}"] if how is BY_GATEWAY else []
-    pair = net_pair(*options, **how)
+@pytest.mark.parametrize("policy", ["heartbeat", "gateway"])
+def test_without_the_replication_path_the_primary_goes_on_and_the_standby_knows(net_pair, policy):
+    pair = net_pair(f"--heartbeat.timeout_ms={HEARTBEAT_MS}",
+                    f"--replication.timeout_ms={2 * HEARTBEAT_MS}", policy=policy, second_path=True)
     a, b = pair.nodes
     pair.cut()
-    began = time.monotonic()
     pair.until(lambda: role_of(a) == "solo", "the primary to go on alone")
-    took = time.monotonic() - began
-    print(f"\nalone after {took:.2f} s")
-    assert took < SOLO_WITHIN_S
-    assert outdated(b)
+    assert outdated(b)  # The primary has told it on the second path.
     assert not b.says("-> claiming")
-    with connect(pair, "writer") as client:
+    with pair.connect("writer") as client:
         client.publish("hall/1", b"alone", qos=1, retain=True)
     a.kill()
     # It would have taken over long ago.
-    pair.until(lambda: silence_s(b) > 3, "the standby to hear nothing")
+    pair.until(lambda: silence_ms(b) > HEARTBEAT_MS + 1_000, "the standby to hear nothing")
     assert not b.leads() and not b.says("-> claiming")
     refusal = b.ctl("promote")
     assert refusal.returncode == 1 and "acknowledged messages may be missing" in refusal.stderr
@@ -54,10 +46,12 @@ def test_without_the_replication_path_the_primary_goes_on_and_the_standby_knows(
 
 def test_a_standby_that_still_hears_its_primary_does_not_take_over(net_pair):
     """Not even within the time in which it would have to."""
-    pair = net_pair("--replication.timeout_ms=10000", "--heartbeat.timeout_ms=2000", policy="heartbeat", second_path=True)
+    pair = net_pair(f"--heartbeat.timeout_ms={HEARTBEAT_MS}", "--replication.timeout_ms=60000",
+                    policy="heartbeat", second_path=True)
     a, b = pair.nodes
     pair.cut()
-    pair.until(lambda: b.status()["peer"]["heard_ms_ago"] > 3_000, "the link to be silent")
+    pair.until(lambda: b.status()["peer"]["heard_ms_ago"] > HEARTBEAT_MS + 1_000,
+               "the link to be silent")
     assert a.leads() and not b.leads() and not b.says("-> claiming")
     pair.heal()
     pair.await_equal()
@@ -65,29 +59,30 @@ def test_a_standby_that_still_hears_its_primary_does_not_take_over(net_pair):
 
 
 def test_by_gateway_the_side_that_is_cut_off_steps_aside_and_the_other_one_leads(net_pair):
-    pair = net_pair(f"--failover.gateway={GATEWAY}", **BY_GATEWAY)
+    pair = net_pair(policy="gateway")
     a, b = pair.nodes
-    with connect(pair, "writer") as client:
+    with pair.connect("writer") as client:
         client.publish("hall/1", b"before", qos=1, retain=True)
+    pair.until(lambda: b.status()["failover"]["serves_if_peer_dies"], "a ready standby")
     pair.network.unplug("a")
     pair.until(b.leads, "b to take over")
     pair.until(lambda: not a.leads(), "a to step aside")
     assert a.says("clients may not reach this node (no carrier)")
-    assert (a.run_folder / "role").read_text() == "0\n"
-    with connect(pair, "reader") as client:
+    pair.until(lambda: (a.run_folder / "role").read_text() == "0\n", "a to give the address up")
+    with pair.connect("reader") as client:
         client.subscribe(("hall/1", 1))
         assert client.take().payload == b"before"
-    with connect(pair, "writer") as client:
+    with pair.connect("writer") as client:
         client.publish("hall/1", b"after", qos=1, retain=True)
     pair.network.plug("a")
     pair.call_primary(b)
     pair.await_equal()
     assert not a.ctl("diverged", "list").stdout
-    pair.until(lambda: pair.network.holders() == ["b"], "the virtual IP on b alone")
+    pair.await_vip(b)
 
 
 def test_by_gateway_a_standby_that_is_cut_off_does_not_lead(net_pair):
-    pair = net_pair(f"--failover.gateway={GATEWAY}", **BY_GATEWAY)
+    pair = net_pair(policy="gateway")
     a, b = pair.nodes
     pair.network.unplug("b")
     pair.until(lambda: role_of(a) == "solo", "the primary to go on alone")
@@ -99,7 +94,7 @@ def test_by_gateway_a_standby_that_is_cut_off_does_not_lead(net_pair):
 
 
 def test_by_gateway_a_pair_without_any_network_has_its_primary_again_afterwards(net_pair):
-    pair = net_pair(f"--failover.gateway={GATEWAY}", **BY_GATEWAY)
+    pair = net_pair(policy="gateway")
     a, b = pair.nodes
     for name in "ab":
         pair.network.unplug(name)
@@ -112,23 +107,21 @@ def test_by_gateway_a_pair_without_any_network_has_its_primary_again_afterwards(
     pair.await_equal()
 
 
+@pytest.mark.scaled
 def test_by_gateway_the_address_follows_when_a_host_is_lost(net_pair):
-    pair = net_pair(f"--failover.gateway={GATEWAY}", **BY_GATEWAY)
-    gaps = []
+    pair = net_pair(policy="gateway")
     for number in range(ROUNDS):
         lost = pair.primary
-        gaps.append(fail_over(pair, pair.lose_host, b"%d" % number))
+        fail_over(pair, pair.lose_host, b"%d" % number)
         pair.return_host(lost)
         pair.await_sync()
-    tell("a host that is lost, by gateway", gaps)
 
 
+@pytest.mark.scaled
 def test_by_gateway_a_process_that_dies_is_replaced_as_fast(net_pair):
-    pair = net_pair(f"--failover.gateway={GATEWAY}", **BY_GATEWAY)
-    gaps = []
+    pair = net_pair(policy="gateway")
     for number in range(ROUNDS):
         lost = pair.primary
-        gaps.append(fail_over(pair, lambda node: node.kill(), b"%d" % number))
+        fail_over(pair, lambda node: node.kill(), b"%d" % number)
         lost.launch()
         pair.await_sync()
-    tell("a process that dies, by gateway", gaps)

@@ -1,7 +1,11 @@
 """Two pairs with a bridge each way, and three failovers under load; `make long` plays 60."""
 
-from support.sites import play
+import pytest
+
+from support.scale import scaled, seed
+from support.sites import RATE, play
 
 
+@pytest.mark.scaled
 def test_nothing_is_lost_or_doubled_between_two_pairs():
-    play(3, 1, ("process killed", "switchover", "process hangs"))
+    play(3, seed(), ("process killed", "switchover", "process hangs"), scaled(30, RATE))

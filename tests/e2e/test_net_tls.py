@@ -3,16 +3,15 @@ session of TLS that it has, instead of a handshake that costs both sides a signa
 
 import concurrent.futures
 import resource
-import ssl
-import time
 
 import pytest
 
 from support.certificates import Authority
 from support.netns import VIP
+from support.scale import scaled
 from support.tls_client import TLS, TlsClient, context, handshakes
 
-CLIENTS = 2_000
+CLIENTS = scaled(200, 2_000)
 AT_ONCE = 16  # Threads of clients.
 TLS_PORT = 8883
 LASTING = {"session_expiry": 3_600}
@@ -53,35 +52,31 @@ class Crowd:
         return client.resumed, connack.session_present
 
     def connect_all(self):
-        """The same of all of them, and the seconds it took."""
-        began = time.monotonic()
+        """Returns the different results of connect()."""
         with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
-            found = list(pool.map(self.connect, range(CLIENTS)))
-        return found, time.monotonic() - began
+            return set(pool.map(self.connect, range(CLIENTS)))
 
     def leave(self):
         while self.clients:
             self.clients.pop().socket.close()
 
 
+@pytest.mark.scaled
 @TLS
-def test_clients_resume_at_the_new_primary(witnessed, door, tls):  # noqa: F811
+def test_clients_resume_at_the_new_primary(witnessed, door, tls):
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     authority, listener = door
     pair = witnessed(listener, "--admin.http=127.0.0.1:0", "--limits.accept_rate=0")
     crowd = Crowd(pair, context(authority, version=tls))
-    found, full_s = crowd.connect_all()
-    assert set(found) == {(False, False)}
+    assert crowd.connect_all() == {(False, False)}
     assert counted(pair, pair.primary) == {"full": CLIENTS, "resumed": 0}
     pair.await_sync()
     lost, heir = pair.primary, pair.standby
     pair.lose_host(lost)
+    pair.await_leader(heir)
     pair.until(lambda: pair.serves(port=TLS_PORT), "TLS at the virtual IP")
     crowd.leave()
-    found, resumed_s = crowd.connect_all()
-    assert set(found) == {(True, True)}
+    assert crowd.connect_all() == {(True, True)}
     assert counted(pair, heir) == {"full": 0, "resumed": CLIENTS}
     crowd.leave()
-    print(f"\n{CLIENTS} clients, {ssl.TLSVersion(tls).name}: {full_s:.2f} s to connect them, "
-          f"{resumed_s:.2f} s to resume them at the new primary")

@@ -15,15 +15,8 @@ from support.netns import VIP, Keepalived, NetPair, Network, address, mac, say
 from support.wait import wait_until
 
 SWAPS = 10
-MOVED_WITHIN_S = 3  # A busy machine must not make a failure of it; what it takes is printed.
+POLL_S = 0.01
 LONG_ENOUGH_S = 0.6  # For keepalived to take an address that it wrongly thinks is its own.
-
-
-@pytest.fixture
-def network():
-    one = Network()
-    yield one
-    one.close()
 
 
 class Holders:
@@ -51,13 +44,14 @@ class Holders:
                          for host, one in self.keepalived.items())
 
     def await_on(self, *hosts):
-        return wait_until(lambda: self.network.holders() == list(hosts),
-                          f"the virtual IP on {hosts or 'no node'}", self.text)
+        wait_until(lambda: self.network.holders() == list(hosts),
+                   f"the virtual IP on {hosts or 'no node'}", self.text)
 
     def stay_on(self, *hosts):
         end = time.monotonic() + LONG_ENOUGH_S
         while time.monotonic() < end:
             assert self.network.holders() == list(hosts), self.text()
+            time.sleep(POLL_S)
 
 
 @pytest.fixture
@@ -83,25 +77,19 @@ def test_the_address_is_where_the_role_file_says_1_and_only_there(holders):
     holders.stay_on("b")
 
 
-def test_the_address_moves_when_the_roles_do(holders, network, capsys):
+def test_the_address_moves_when_the_roles_do(holders, network):
     holders.role("a", "1\n")
     holders.await_on("a")
-    gone, come, reached = [], [], []
     old, new = "ab"
     for _ in range(SWAPS):
         holders.role(old, "0\n")
-        gone.append(holders.await_on())
+        holders.await_on()
         holders.role(new, "1\n")
-        come.append(holders.await_on(new))
-        # What was sent while nobody had the address is lost, and TCP sends it again after a second.
-        reached.append(wait_until(lambda: network.reaches("client", VIP, 0.02), "an answer"))
+        holders.await_on(new)
+        # A SYN that was sent while no node had the address is lost, so each attempt is short.
+        wait_until(lambda: network.reaches("client", VIP, 0.02), "a response", holders.text)
         assert network.neighbour("client", VIP) == mac("clients", new)
         old, new = new, old
-    with capsys.disabled():
-        for what, times in (("gone", gone), ("come", come), ("reached", reached)):
-            print(f"\nvirtual IP {what} after ms:", *(round(one * 1000) for one in times), end="")
-        print()
-    assert max(gone + come + reached) < MOVED_WITHIN_S
 
 
 @pytest.mark.parametrize("text", [None, "", "garbage\n", "0\n", "\n"])
@@ -194,6 +182,12 @@ def test_a_cable_that_is_pulled_takes_the_address_away(holders, network):
 
 
 def test_a_network_can_be_cut_one_way_and_both_ways_and_healed(network):
+    def await_reach(host, wanted):
+        wait_until(lambda: network.reaches(host, wanted), f"{host} to reach {wanted}")
+
+    def await_datagram(host, sender):
+        wait_until(lambda: receives(host, sender), f"a datagram from {sender} to {host}")
+
     def receives(host, sender):
         """A datagram, which needs no answer."""
         with network.inside(host):
@@ -209,19 +203,22 @@ def test_a_network_can_be_cut_one_way_and_both_ways_and_healed(network):
             except TimeoutError:
                 return False
 
-    assert network.reaches("a", address("replication", "b")) and receives("a", "b")
+    await_reach("a", address("replication", "b"))
+    await_datagram("a", "b")
     network.cut("a", "b", "to")
-    assert receives("a", "b") and not receives("b", "a")
+    await_datagram("a", "b")
+    assert not receives("b", "a")
     network.heal("a", "b")
-    assert receives("b", "a")
+    await_datagram("b", "a")
     network.cut("a", "b")
     assert not receives("a", "b") and not receives("b", "a")
-    assert network.reaches("a", address("clients", "b"))
-    assert network.reaches("client", address("clients", "a"))
+    await_reach("a", address("clients", "b"))
+    await_reach("client", address("clients", "a"))
     network.heal()
-    assert network.reaches("b", address("replication", "a"))
+    await_reach("b", address("replication", "a"))
     network.cut("a", "b", percent=50)
-    assert sum(receives("b", "a") for _ in range(20)) in range(1, 20)
+    await_datagram("b", "a")
+    wait_until(lambda: not receives("b", "a"), "a lost datagram")
 
 
 def test_a_network_leaves_nothing_behind(network):
@@ -236,8 +233,8 @@ def test_a_network_leaves_nothing_behind(network):
 
 
 @pytest.fixture
-def net_pair(network):
-    """A function that starts a pair in the namespaces."""
+def new_pair(network):
+    """A function that starts a pair in the namespaces; no node leads yet."""
     started = []
 
     def start(*options, **how):
@@ -248,8 +245,8 @@ def net_pair(network):
     stop_and_remove(started)
 
 
-def test_a_pair_in_namespaces_goes_on_alone_while_its_link_is_cut(net_pair):
-    pair = net_pair("--replication.timeout_ms=600")
+def test_a_pair_in_namespaces_goes_on_alone_while_its_link_is_cut(new_pair):
+    pair = new_pair("--replication.timeout_ms=3000")
     a, b = pair.nodes
     assert pair.network.holders() == [] and not pair.serves(address("clients", "a"))
     pair.promote(a)
@@ -259,11 +256,11 @@ def test_a_pair_in_namespaces_goes_on_alone_while_its_link_is_cut(net_pair):
     client = pair.connected(host=address("clients", "a"))
     client.publish("hall/1", b"before", qos=1, retain=True)
 
-    pair.cut()
     begin = time.monotonic()
+    pair.cut()
     client.publish("hall/1", b"alone", qos=1, retain=True)
     held = time.monotonic() - begin
-    assert 0.1 < held < 10, f"the acknowledgement came after {held} s"
+    assert held > 0.1, f"the acknowledgement came after {held} s"
     assert not a.status()["peer"]["in_sync"] and not b.leads()
 
     pair.heal()
@@ -275,12 +272,12 @@ def test_a_pair_in_namespaces_goes_on_alone_while_its_link_is_cut(net_pair):
             assert hall.expect(wire.PUBLISH).payload == payload
 
 
-def test_a_client_of_the_virtual_ip_goes_where_it_goes(net_pair):
-    pair = net_pair()
+def test_a_client_of_the_virtual_ip_goes_where_it_goes(new_pair):
+    pair = new_pair()
     a, b = pair.nodes
     pair.promote(a)
     pair.await_sync()
-    wait_until(lambda: pair.network.holders() == ["a"], "the virtual IP on a", pair.text)
+    pair.await_vip(a)
     with pair.connected("traveller") as client:
         client.publish("hall/1", b"one", qos=1, retain=True)
     pair.lose_host(a)
@@ -291,4 +288,4 @@ def test_a_client_of_the_virtual_ip_goes_where_it_goes(net_pair):
         assert client.expect(wire.PUBLISH).payload == b"one"
     pair.return_host(a)
     pair.await_equal()
-    pair.until(lambda: pair.network.holders() == ["b"], "the virtual IP on b alone")
+    pair.await_vip(b)

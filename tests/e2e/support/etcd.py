@@ -1,12 +1,12 @@
 """A real etcd on the host `witness` of a Network."""
 
+import base64
+import http.client
 import json
 import os
 import shutil
 import signal
 import subprocess
-
-import pytest
 
 from support.netns import address
 from support.wait import wait_until
@@ -14,12 +14,15 @@ from support.wait import wait_until
 PORT = 2379
 PEER_PORT = 2380
 PEER = f"http://127.0.0.1:{PEER_PORT}"
+TIMEOUT_S = 30
+
+
+def _encoded(text):
+    return base64.b64encode(text.encode()).decode()
 
 
 class Etcd:
     def __init__(self, network, quota_bytes=0):
-        if not shutil.which("etcd"):
-            pytest.skip("etcd not found: run make dev-deps")
         self.network = network
         self.url = f"http://{address('witness', 'witness')}:{PORT}"
         self.log = network.folder / "etcd.log"
@@ -40,23 +43,43 @@ class Etcd:
 
     def ctl(self, *words):
         return subprocess.run(
-            [*self.network.words("witness"), "etcdctl", f"--endpoints={self.url}", *words],
-            capture_output=True, text=True, timeout=20, env={**os.environ, "ETCDCTL_API": "3"})
+            [*self.network.words("witness"), "etcdctl", f"--endpoints={self.url}",
+             f"--dial-timeout={TIMEOUT_S}s", f"--command-timeout={TIMEOUT_S}s", *words],
+            capture_output=True, text=True, timeout=2 * TIMEOUT_S,
+            env={**os.environ, "ETCDCTL_API": "3"})
+
+    def ask(self, path, **request):
+        """Returns the response of the JSON gateway, or None if etcd is away or refuses. Starting
+        etcdctl costs too much for polling."""
+        connection = http.client.HTTPConnection(address("witness", "witness"), PORT, TIMEOUT_S)
+        try:
+            with self.network.inside("witness"):
+                connection.request("POST", f"/v3/{path}", json.dumps(request).encode())
+            response = connection.getresponse()
+            return json.load(response) if response.status == 200 else None
+        except ConnectionError:
+            return None
+        finally:
+            connection.close()
 
     def answers(self):
-        return self.ctl("--dial-timeout=500ms", "--command-timeout=500ms", "get",
-                        "x").returncode == 0
+        return self.ask("kv/range", key=_encoded("x"))
+
+    def records(self):
+        """Returns the records of the pair, in the order of their keys."""
+        found = self.ask("kv/range", key=_encoded("/tandemq/"), range_end=_encoded("/tandemq0"))
+        return [json.loads(base64.b64decode(one["value"])) for one in found.get("kvs", [])]
 
     def figures(self):
         """The revision, and the bytes of the database."""
-        done = self.ctl("endpoint", "status", "--write-out=json")
-        status = json.loads(done.stdout)[0]["Status"]
-        return status["header"]["revision"], status["dbSize"]
+        status = self.ask("maintenance/status")
+        return int(status["header"]["revision"]), int(status["dbSize"])
 
     def fill(self):
         """Another user of this etcd writes until no room is left."""
-        while self.ctl("put", "another/user", "x" * 50_000).returncode == 0:
-            pass
+        value = _encoded("x" * 50_000)
+        wait_until(lambda: not self.ask("kv/put", key=_encoded("another/user"), value=value),
+                   "etcd to be full")
 
     def make_room(self):
         revision, _ = self.figures()

@@ -1,82 +1,79 @@
 """Failovers of a pair in network namespaces, as its clients see them."""
 
 import contextlib
-import os
 import resource
 import select
-import statistics
 import time
 
 import pytest
 
 from support.client import Client
-from support.netns import MQTT_PORT, VIP, NetPair, Network, end_all
-from support.pair import PATIENCE_S
+from support.daemon import stop_and_remove
+from support.netns import GATEWAY, HIGH_PRIORITY, MQTT_PORT, VIP, NetPair, Network
+from support.wait import TIMEOUT_S
 
-IDLE_CLIENTS = int(os.environ.get("TANDEMQ_IDLE_CLIENTS", "100"))
 KEEP_ALIVE_S = 3_600
-RESET_WITHIN_S = 1 + IDLE_CLIENTS / 10_000
 
 
 @pytest.fixture
-def net_pair():
-    """A function that starts a pair in namespaces; node a leads, b is in sync."""
+def network():
+    """Hosts in network namespaces."""
+    one = Network(HIGH_PRIORITY)
+    yield one
+    one.close()
+
+
+@pytest.fixture
+def net_pair(network):
+    """A function that starts a pair in namespaces; see serving_pair()."""
     started = []
 
     def start(*options, **how):
-        network = Network()
-        started.append(network)
-        pair = NetPair(network, *options, **how)
-        started[-1] = pair
-        pair.promote(pair.nodes[0])
-        pair.await_sync()
-        pair.until(lambda: network.holders() == ["a"], "the virtual IP on a")
-        return pair
+        started.append(serving_pair(network, *options, **how))
+        return started[-1]
 
     yield start
-    end_all(started)
+    stop_and_remove(started)
 
 
-def try_to_connect(pair, client_id):
-    with pair.network.inside("client"), contextlib.suppress(OSError, AssertionError):
-        client = Client(MQTT_PORT, host=VIP, timeout_s=0.2)
-        client.connect(client_id)
-        return client
-    return None
-
-
-def connect(pair, client_id):
-    """Again and again, as clients do that are in a hurry."""
-    deadline = time.monotonic() + PATIENCE_S
-    while True:
-        if client := try_to_connect(pair, client_id):
-            return client
-        assert time.monotonic() < deadline, pair.text()
+def serving_pair(network, *options, **how):
+    """Returns a pair whose node a leads and has the virtual IP, with b in sync. The policy
+    `gateway` comes with a gateway and a second path, as docs/OPERATIONS.md advises."""
+    if how.get("policy") == "gateway":
+        options, how = (f"--failover.gateway={GATEWAY}", *options), {"second_path": True, **how}
+    pair = NetPair(network, *options, **how)
+    try:
+        pair.promote(pair.nodes[0])
+        pair.await_sync()
+        pair.await_vip(pair.primary)
+    except BaseException:
+        pair.remove()
+        raise
+    return pair
 
 
 def fail_over(pair, harm, payload):
-    """The seconds until a client is served again; what it was acknowledged is there."""
-    with connect(pair, "writer") as client:
+    """Harms the primary, and checks that the other node has an acknowledged message. Returns the
+    seconds until a client was served again."""
+    def read(client):
+        client.subscribe(("hall/1", 1))
+        assert client.take().payload == payload
+
+    with pair.connect("writer") as client:
         client.publish("hall/1", payload, qos=1, retain=True)
     lost, heir = pair.primary, pair.standby
+    pair.until(lambda: heir.status()["failover"]["serves_if_peer_dies"], "a ready standby")
     began = time.monotonic()
     harm(lost)
     pair.await_served()
     gap = time.monotonic() - began
-    with connect(pair, "reader") as client:
-        client.subscribe(("hall/1", 1))
-        assert client.take().payload == payload
-    assert heir.leads()
-    pair.call_primary(heir)  # The other one may hang, and not answer.
-    pair.until(lambda: pair.network.holders() == [heir.name], "the virtual IP where it belongs")
+    pair.await_takeover()
+    pair.await_vip(heir)
+    pair.as_client("reader", read)
     return gap
 
 
-def tell(what, gaps):
-    print(f"\n{what}: median {statistics.median(gaps):.2f} s, at the most {max(gaps):.2f} s")
-
-
-def idle_clients(pair, count=IDLE_CLIENTS):
+def idle_clients(pair, count):
     """Connected by the virtual IP, and known to the standby."""
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
@@ -103,19 +100,15 @@ def connect_anew(pair, client):
 
 
 def connect_all_anew(pair, asleep):
-    """They wait to be woken. Returns the new ones, and after how many seconds the last one was
-    reset and was back."""
-    began = time.monotonic()
-    count = len(asleep)
-    poller = select.epoll()
-    for descriptor in asleep:
-        poller.register(descriptor, select.EPOLLIN)
-    woken, reset_after = [], 0
-    while asleep:
-        events = poller.poll(timeout=RESET_WITHIN_S + 10)
-        assert events, f"{len(asleep)} of {count} clients sleep on:\n{pair.text()}"
-        reset_after = time.monotonic() - began
-        for descriptor, _ in events:
-            poller.unregister(descriptor)
-            woken.append(connect_anew(pair, asleep.pop(descriptor)))
-    return woken, reset_after, time.monotonic() - began
+    """Connects each idle client again when its connection is reset, and returns the new clients."""
+    count, woken = len(asleep), []
+    with select.epoll() as poller:
+        for descriptor in asleep:
+            poller.register(descriptor, select.EPOLLIN)
+        while asleep:
+            events = poller.poll(TIMEOUT_S)
+            assert events, f"{len(asleep)} of {count} clients sleep on:\n{pair.text()}"
+            for descriptor, _ in events:
+                poller.unregister(descriptor)
+                woken.append(connect_anew(pair, asleep.pop(descriptor)))
+    return woken

@@ -1,6 +1,6 @@
-"""A pair in a network of its own: namespaces for node a, node b, a client, the witness and a machine
-of another site (far), bridges between them in another one, and real keepalived. The machine's own network is not touched; all this
-goes with close(), or at the end of the process."""
+"""A pair in a network of its own. Node a, node b, a client, the witness and a machine of another
+site (far) each have a network namespace, and one more has the bridges between them. The machine's
+own network is not touched. close() or the end of the process removes everything."""
 
 import atexit
 import contextlib
@@ -39,7 +39,11 @@ REPLICATION_PORT = 7400
 HEARTBEAT_PORT = 7401
 GATEWAY = "192.0.2.3"  # The host `client`.
 DISCARD_PORT = 9
+SYN_S, CONNACK_S = 0.2, 2  # Timeouts of one attempt to connect.
 CLONE_NEWNET = 0x40000000
+# A lease of the witness lasts 0.8 s whatever the settings say, so in tests the nodes and etcd run
+# before other processes, as keepalived does. Without CAP_SYS_NICE they run like the others.
+HIGH_PRIORITY = ("nice", "-n", "-10")
 
 _numbers = itertools.count(1)
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -55,22 +59,58 @@ def mac(network, host):
     return f"02:00:00:00:{list(NETWORKS).index(network):02x}:{HOSTS.index(host):02x}"
 
 
+def tolerant(options):
+    """Returns timeouts with which a pair decides the same if the machine stalls for two seconds,
+    unless `options` have their own."""
+    if not patient(options):
+        return []
+    if any(option.startswith("--witness.etcd=") for option in options):
+        # Between the two, the primary depends on its lease, so they are close together.
+        heartbeat_ms, replication_ms = 3000, 3200
+    elif any(option.startswith("--failover.gateway=") for option in options):
+        # Half of the first is a gap in the gateway's responses, and a margin before the second.
+        heartbeat_ms, replication_ms = 4500, 9000
+    else:
+        heartbeat_ms, replication_ms = 3000, 5500  # A standby takes over only between the two.
+    return [f"--heartbeat.timeout_ms={heartbeat_ms}", f"--replication.timeout_ms={replication_ms}"]
+
+
 def _set_namespace(descriptor):
     if _libc.setns(descriptor, CLONE_NEWNET) != 0:
         raise OSError(ctypes.get_errno(), "setns")
 
 
+def _identity(path):
+    """Returns the device and the inode of a namespace, or None if it cannot be read."""
+    try:
+        status = os.stat(path)
+    except OSError:
+        return None
+    return status.st_dev, status.st_ino
+
+
+def _ip(commands):
+    script = "".join(f"{command}\n" for command in commands)
+    done = subprocess.run(["ip", "-batch", "-"], input=script, capture_output=True, text=True,
+                          timeout=PATIENCE_S)
+    assert done.returncode == 0, f"{script}{done.stderr}"
+    return done.stdout
+
+
 class Network:
-    def __init__(self):
-        """Skips the test if this process may not create network namespaces."""
+    def __init__(self, wrapper=()):
+        """Skips the test if this process may not create network namespaces. `wrapper` stands before
+        each command that runs on a host."""
         require(NETWORK_NAMESPACES)
+        self.wrapper = wrapper
         self.prefix = f"tandemq-{os.getpid()}-{next(_numbers)}"
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-netns-"))
         self.namespaces = []
         self.processes = []
         self.cuts = {}  # (receiver, network) to {sender: percent}
         # Who ends the tests by SIGTERM has them clean up, as with Ctrl-C.
-        if signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
+        if (signal.getsignal(signal.SIGTERM) is signal.SIG_DFL
+                and threading.current_thread() is threading.main_thread()):
             signal.signal(signal.SIGTERM, signal.default_int_handler)
         atexit.register(self.close)
         try:
@@ -80,23 +120,19 @@ class Network:
             raise
 
     def _build(self):
-        for host in ("switch", *HOSTS):
-            self._call("ip", "netns", "add", self.name(host))
-            self.namespaces.append(host)
-            self._ip(host, "link set lo up")
+        self.namespaces = ["switch", *HOSTS]
+        _ip(f"netns add {self.name(host)}" for host in self.namespaces)
+        commands = {host: ["link set lo up"] for host in self.namespaces}
         for network, (_, hosts) in NETWORKS.items():
-            self._ip("switch", f"link add {network} type bridge")
-            self._ip("switch", f"link set {network} up")
+            commands["switch"].append(f"link add {network} up type bridge")
             for host in hosts:
-                self._connect(network, host)
-
-    def _connect(self, network, host):
-        port = self.port(network, host)
-        self._ip("switch", f"link add {port} type veth peer name {network} "
-                           f"address {mac(network, host)} netns {self.name(host)}")
-        self._ip("switch", f"link set {port} master {network} up")
-        self._ip(host, f"addr add {address(network, host)}/24 dev {network}")
-        self._ip(host, f"link set {network} up")
+                commands["switch"].append(
+                    f"link add {self.port(network, host)} master {network} up type veth "
+                    f"peer name {network} address {mac(network, host)} netns {self.name(host)}")
+                commands[host] += [f"addr add {address(network, host)}/24 dev {network}",
+                                   f"link set {network} up"]
+        for host, lines in commands.items():
+            self.ip(host, *lines)
 
     def name(self, host):
         return f"{self.prefix}-{host}"
@@ -110,7 +146,12 @@ class Network:
 
     def words(self, host):
         """What stands before a command that runs on `host`."""
-        return ["ip", "netns", "exec", self.name(host)]
+        return ["ip", "netns", "exec", self.name(host), *self.wrapper]
+
+    def ip(self, host, *commands):
+        """Executes commands of ip(8) on `host`, all in one process, and returns their output."""
+        with self.inside(host):
+            return _ip(commands)
 
     def run(self, host, command, **options):
         """Runs a list of words to its end; its output is text, and it must not fail."""
@@ -131,7 +172,7 @@ class Network:
         uses it, and when."""
         ours = os.open(f"/proc/self/task/{threading.get_native_id()}/ns/net", os.O_RDONLY)
         try:
-            theirs = os.open(f"/run/netns/{self.name(host)}", os.O_RDONLY)
+            theirs = os.open(self._file(host), os.O_RDONLY)
             try:
                 _set_namespace(theirs)
             finally:
@@ -188,13 +229,21 @@ class Network:
         self._set_ports(host, networks, "up")
 
     def _set_ports(self, host, networks, state):
-        for network in networks or [one for one in NETWORKS if host in NETWORKS[one][1]]:
-            self._ip("switch", f"link set {self.port(network, host)} {state}")
+        networks = networks or [one for one in NETWORKS if host in NETWORKS[one][1]]
+        self.ip("switch", *(f"link set {self.port(one, host)} {state}" for one in networks))
 
-    def holders(self, wanted=VIP):
-        """The nodes on which the address is configured."""
-        return [host for host in "ab"
-                if f"inet {wanted}/" in self._ip(host, "-4 addr show dev clients")]
+    def holders(self):
+        """The nodes on which the virtual IP is configured."""
+        return [host for host in "ab" if self._holds_vip(host)]
+
+    def _holds_vip(self, host):
+        with self.inside(host), socket.socket(type=socket.SOCK_DGRAM) as probe:
+            try:
+                probe.bind((VIP, 0))
+            except OSError as error:
+                assert error.errno == errno.EADDRNOTAVAIL, error
+                return False
+        return True
 
     def reaches(self, host, wanted, timeout_s=1):
         """Whether an address answers `host`: that nobody listens there is an answer too."""
@@ -204,12 +253,12 @@ class Network:
 
     def neighbour(self, host, wanted):
         """The hardware address to which `host` sends what is for this address."""
-        words = self._ip(host, f"neigh show {wanted}").split()
+        words = self.ip(host, f"neigh show {wanted}").split()
         return words[words.index("lladdr") + 1] if "lladdr" in words else None
 
     def forget_vip(self, host):
         if host in self.holders():
-            self._ip(host, f"addr del {VIP}/24 dev clients")
+            self.ip(host, f"addr del {VIP}/24 dev clients")
 
     # --- the end
 
@@ -219,33 +268,24 @@ class Network:
             if process.poll() is None:
                 process.kill()
             process.wait()
-        for host in self.namespaces:
-            self._end_all_in(host)
-            subprocess.run(["ip", "netns", "delete", self.name(host)], check=False)
+        # A namespace lives as long as the children of the killed processes do.
+        for pid in self.pids(*self.namespaces):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+        _ip(f"netns delete {self.name(host)}" for host in self.namespaces
+            if os.path.exists(self._file(host)))
         self.namespaces.clear()
         self.processes.clear()
         shutil.rmtree(self.folder, ignore_errors=True)
 
-    def _end_all_in(self, host):
-        """Children of what was killed; a namespace lives as long as they do. Nobody but what this
-        test has started is in there."""
-        for pid in self.pids(host):
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, signal.SIGKILL)
+    def pids(self, *hosts):
+        """The processes on these hosts. This test has started all of them."""
+        wanted = {_identity(self._file(host)) for host in hosts} - {None}
+        others = {int(name) for name in os.listdir("/proc") if name.isdigit()} - {os.getpid()}
+        return [pid for pid in sorted(others) if _identity(f"/proc/{pid}/ns/net") in wanted]
 
-    def pids(self, host):
-        found = subprocess.run(["ip", "netns", "pids", self.name(host)], capture_output=True,
-                               text=True, check=False)
-        return [int(pid) for pid in found.stdout.split()]
-
-    def _ip(self, host, words):
-        return self._call("ip", "-n", self.name(host), *words.split())
-
-    @staticmethod
-    def _call(*words):
-        done = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_S)
-        assert done.returncode == 0, f"{' '.join(words)}: {done.stderr}"
-        return done.stdout
+    def _file(self, host):
+        return f"/run/netns/{self.name(host)}"
 
 
 class Keepalived:
@@ -327,6 +367,9 @@ class NetNode(Node):
                                f"--vip.address={VIP}", *options),
                         wrapper=lambda folder: [*network.words(name), *wrapper, *disk(folder)])
 
+    def may_hold_vip(self):
+        return (self.run_folder / "role").read_text() == "1\n"
+
     def fill_disk(self, free):
         """Leaves so many bytes of a small disk. Its mount is to be seen by the daemon alone."""
         data = pathlib.Path(f"/proc/{self.process.pid}/root{self.data('')}")
@@ -344,7 +387,7 @@ class NetPair(Pair):
 
     # pylint: disable-next=super-init-not-called
     def __init__(self, network, *options, mode="written", policy="manual", second_path=False,
-                 wrapper=(), small_disks=None, timing=patient):
+                 wrapper=(), small_disks=None, timing=tolerant):
         self.network = network
         self.policy = policy
         self.tries_both = False
@@ -382,16 +425,16 @@ class NetPair(Pair):
         return client
 
     def serves(self, host=VIP, port=MQTT_PORT):
-        """Whether somebody takes connections there. Lost on the way is a no."""
+        """Whether a connection to this address is accepted within a second."""
         with self.network.inside("client"), contextlib.suppress(OSError):
             socket.create_connection((host, port), timeout=1).close()
             return True
         return False
 
     def await_served(self):
-        """Until one of many clients has its CONNACK from the virtual IP. One begins every 20 ms, and
-        none waits for what another one has lost: whoever tries without a pause always loses a packet
-        while the address moves."""
+        """Waits until one of many clients has a CONNACK from the virtual IP. A new one begins every
+        20 ms, because a single client would lose a packet while the address moves, and then wait a
+        second for its retransmission."""
         deadline = time.monotonic() + PATIENCE_S
         with self.network.inside("client"), selectors.DefaultSelector() as waiting:
             try:
@@ -422,6 +465,43 @@ class NetPair(Pair):
                 key.fileobj.close()
         return False
 
+    def connect(self, prefix="client"):
+        """Returns a client of the virtual IP, and tries again until one is accepted."""
+        return self.until(lambda: self.try_to_connect(prefix), "a CONNACK from the virtual IP")
+
+    def try_to_connect(self, prefix="client"):
+        """Each attempt has a new client id, so one that was given up cannot displace the next."""
+        with contextlib.suppress(OSError, AssertionError), contextlib.ExitStack() as on_failure:
+            with self.network.inside("client"):
+                client = on_failure.enter_context(Client(MQTT_PORT, host=VIP, timeout_s=SYN_S))
+            client.socket.settimeout(CONNACK_S)
+            client.connect(unique(prefix))
+            client.socket.settimeout(PATIENCE_S)
+            on_failure.pop_all()
+            return client
+        return None
+
+    def as_client(self, prefix, action):
+        """Calls `action` with a client of the virtual IP. While the role file of a dead or hung
+        primary still says 1, one late advertisement moves the address there for a moment, which
+        resets connections. Only then is `action` repeated with a new client."""
+        def attempt():
+            with self.connect(prefix) as client:
+                try:
+                    action(client)
+                    return True
+                except (ConnectionError, AssertionError) as error:
+                    is_reset = isinstance(error, ConnectionError) or "closed instead" in str(error)
+                    if is_reset and all(node.may_hold_vip() for node in self.nodes):
+                        return False
+                    raise
+
+        self.until(attempt, "a connection that is not reset")
+
+    def await_vip(self, node):
+        self.until(lambda: self.network.holders() == [node.name],
+                   f"the virtual IP on {node.name} alone")
+
     def cut(self, direction="both", network="replication", percent=100):
         """Between the nodes."""
         self.network.cut("a", "b", direction, network, percent)
@@ -438,11 +518,13 @@ class NetPair(Pair):
     def pause_host(self, node):
         """All processes of the node at once; its network goes on answering."""
         for pid in self.network.pids(node.name):
-            os.kill(pid, signal.SIGSTOP)
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGSTOP)
 
     def resume_host(self, node):
         for pid in self.network.pids(node.name):
-            os.kill(pid, signal.SIGCONT)
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGCONT)
 
     def return_host(self, node):
         """As after a boot: without the virtual IP, and with an empty runtime directory."""
@@ -460,13 +542,12 @@ class NetPair(Pair):
 
 
 def end_all(started):
-    """The pairs and networks of a fixture, also those that were only begun."""
-    for one in started:
-        if isinstance(one, NetPair):
-            try:
-                one.stop()
-            finally:
-                one.remove()
-                one.network.close()
-        else:
-            one.close()
+    """Ends pairs and networks; all of them, even if one fails to stop."""
+    with contextlib.ExitStack() as stack:
+        for one in started:
+            if isinstance(one, NetPair):
+                stack.callback(one.network.close)
+                stack.callback(one.remove)
+                stack.callback(one.stop)
+            else:
+                stack.callback(one.close)

@@ -1,21 +1,18 @@
-"""Two sites: pairs in networks of their own, and a bridge from each to the other. Their gateways forward a
-port to the virtual IP of their site, as firewalls do. The load has publishers and subscribers at both."""
+"""Two sites: pairs in networks of their own, and a bridge from each to the other. Their gateways
+forward a port to the virtual IP of their site, as firewalls do. The load has publishers and
+subscribers at both."""
 
 import asyncio
-import json
 import socket
-import sys
 
 from support import wire
+from support.bridges import login_lines
 from support.crash_clients import Publisher, Subscriber, Wanderer
 from support.crash_ledger import Ledger, Receipts
-from support.crash_load import Load
-from support.netns import GATEWAY, MQTT_PORT, VIP, NetPair, Network, end_all
-from support.pair import patient
-from support.paths import ROOT
-
-sys.path.insert(0, str(ROOT / "tests/bench"))
-import failovers  # noqa: E402  # pylint: disable=wrong-import-position
+from support.crash_load import Load, busy_moment
+from support.failover_kinds import KINDS, SYN_S, is_well
+from support.net_failover import serving_pair
+from support.netns import GATEWAY, MQTT_PORT, VIP, Network, end_all
 
 NAMES = ("east", "west")
 WAN = ("198.18.0.1", "198.18.0.2")
@@ -42,11 +39,10 @@ SUBSCRIBERS = ((Subscriber, 2, wire.V5, 0.0), (Subscriber, 1, wire.V311, 0.05),
 
 def join(networks):
     """A line between the gateways, which are the hosts `client`."""
-    networks[0].run("client", ["ip", "link", "add", "wan", "type", "veth", "peer", "name", "wan",
-                               "netns", networks[1].name("client")])
+    networks[0].ip("client",
+                   f"link add wan type veth peer name wan netns {networks[1].name('client')}")
     for network, own, other in zip(networks, WAN, reversed(WAN)):
-        network.run("client", ["ip", "addr", "add", f"{own}/30", "dev", "wan"])
-        network.run("client", ["ip", "link", "set", "wan", "up"])
+        network.ip("client", f"addr add {own}/30 dev wan", "link set wan up")
         network.run("client", ["sysctl", "-qw", "net.ipv4.ip_forward=1"])
         network.run("client", ["nft", "-f", "-"], input=NAT.format(
             gateway=GATEWAY, forwarded=FORWARDED_PORT, other=other, port=MQTT_PORT, vip=VIP))
@@ -58,16 +54,13 @@ class Site:
     def __init__(self, name, network):
         self.name = name
         file = network.folder / "bridges.conf"
-        file.write_text(f"[{name}]\naddress = mqtt://{GATEWAY}:{FORWARDED_PORT}\n"
-                        f"topic = {name}/# both 2\n")
-        self.pair = NetPair(network, f"--bridge.file={file}", f"--failover.gateway={GATEWAY}",
-                            policy="gateway", second_path=True, timing=patient)
-        self.pair.promote(self.pair.nodes[0])
+        file.write_text("\n".join([f"[{name}]", f"address = mqtt://{GATEWAY}:{FORWARDED_PORT}",
+                                   f"topic = {name}/# both 2", *login_lines(network.folder), ""]))
+        self.pair = serving_pair(network, f"--bridge.file={file}", policy="gateway")
 
     def bridge(self):
         """Its row of `bridge list`; without a state while no node can say it."""
-        shown = self.pair.primary.ctl("bridge", "list").stdout.splitlines()
-        return json.loads(shown[0]) if shown else {}
+        return self.pair.primary.ask("bridge list") or {}
 
     def retained(self):
         """What a new subscriber gets, until a message of its own."""
@@ -92,9 +85,9 @@ class SitesLedger(Ledger):
 class SitesLoad(Load):
     """Each message has to come to all subscribers of both sites."""
 
-    def __init__(self, sites, seed):
+    def __init__(self, sites, seed, rate):
         self.sites = sites
-        super().__init__(self, seed, RATE, connect_s=failovers.SYN_S)
+        super().__init__(self, seed, rate, connect_s=SYN_S)
 
     def make_clients(self, rate):
         self.homes = {}
@@ -156,7 +149,7 @@ class SitesLoad(Load):
                     if (has := reader.receipts.get(name, Receipts()).last) < count]
 
         try:
-            await self.until(lambda: not missing(), "all that was acknowledged to come to both sites")
+            await self.until(lambda: not missing(), "all acknowledged messages at both sites")
         except AssertionError as failure:
             raise AssertionError(f"{missing()}\n{failure}") from None
 
@@ -183,13 +176,13 @@ class SitesLoad(Load):
 
     def summary(self):
         ledger = self.ledger
-        return (f"seed {self.seed}, {self.kills} failovers in {self.age_s():.0f} s: {ledger.acknowledged} "
-                f"messages acknowledged, {ledger.received} received at both sites, {ledger.copies} copies "
-                f"of QoS 1, {ledger.redelivered} redeliveries")
+        return (f"seed {self.seed}, {self.kills} failovers in {self.age_s():.0f} s: "
+                f"{ledger.acknowledged} messages acknowledged, {ledger.received} received at both "
+                f"sites, {ledger.copies} copies of QoS 1, {ledger.redelivered} redeliveries")
 
 
 class TwoSites:
-    def __init__(self, seed, kinds=tuple(failovers.KINDS)):
+    def __init__(self, seed, kinds, rate):
         self.kinds, self.started, self.sites = kinds, [], []
         try:
             for _ in NAMES:
@@ -200,9 +193,8 @@ class TwoSites:
                 self.sites.append(Site(name, networks[n]))
                 self.started[n] = self.sites[n].pair
             for site in self.sites:
-                site.pair.await_sync()
                 site.pair.until(lambda s=site: s.bridge().get("state") == "connected", "the bridge")
-            self.load = SitesLoad(self.sites, seed)
+            self.load = SitesLoad(self.sites, seed, rate)
         except BaseException:
             self.close()
             raise
@@ -226,11 +218,11 @@ class TwoSites:
         await self.load.settle()
 
     async def _fail_over(self, site, kind):
-        load, pair, harm = self.load, site.pair, failovers.KINDS[kind]
-        await load.until(lambda: failovers.is_well(pair), f"{site.name} to be well")
+        load, pair, harm = self.load, site.pair, KINDS[kind]
+        await load.until(lambda: is_well(pair), f"{site.name} to be well")
         lost, heir = pair.primary, pair.standby
         assert lost.leads(), load.story(f"{heir.name} has taken over by itself:\n{pair.text()}")
-        await failovers.busy_moment(load)
+        await busy_moment(load)
         await asyncio.to_thread(harm.do, pair, lost)
         await load.until(heir.leads, f"{heir.name} to lead after: {kind}")
         pair.call_primary(heir)
@@ -242,11 +234,10 @@ class TwoSites:
         await asyncio.to_thread(harm.undo, pair, lost)
 
 
-def play(failovers_count, seed, kinds=tuple(failovers.KINDS)):
+def play(failovers_count, seed, kinds=tuple(KINDS), rate=RATE):
     """The ledger fails at once when something is lost, out of order, or comes twice with QoS 2."""
-    two = TwoSites(seed, kinds)
+    two = TwoSites(seed, kinds, rate)
     try:
-        print(f"\nseed {seed}", flush=True)
         two.run(failovers_count)
     finally:
         print(two.load.summary())

@@ -3,19 +3,40 @@ each row of the failure matrix (docs/FAILURES.md): what was acknowledged is ther
 serve, both nodes are equal in the end, and the virtual IP is on the one that serves."""
 
 import contextlib
-import json
 import socket
-import statistics
 import threading
 import time
 
 import pytest
 
-from support.client import Client
+from support.daemon import stop_and_remove
 from support.etcd import Etcd
-from support.netns import MQTT_PORT, VIP, NetPair, Network, address, end_all
+from support.netns import MQTT_PORT, NetPair, address
 
-PATIENCE_S = 30
+LEASE_LAPSED = "neither the witness nor the standby answers"
+LEASE_SLACK_S = 0.5  # A lease lasts 0.8 s and is renewed every 0.25 s.
+HEARTBEAT_S = 0.1
+STALL_POLL_S = 0.1
+WATCH_POLL_S = 0.02
+
+
+class StallMeter(threading.Thread):
+    """Notices when the machine stands still."""
+
+    def __init__(self):
+        super().__init__(daemon=True)
+        self.ends = threading.Event()
+        self._woken_at = time.monotonic()
+        self._longest_s = 0
+        self.start()
+
+    def run(self):
+        while not self.ends.wait(STALL_POLL_S):
+            self._longest_s = self.longest_s()
+            self._woken_at = time.monotonic()
+
+    def longest_s(self):
+        return max(time.monotonic() - self._woken_at, self._longest_s)
 
 
 class WitnessedPair(NetPair):
@@ -24,121 +45,138 @@ class WitnessedPair(NetPair):
     def __init__(self, network, *options, mode="written", policy="heartbeat", quota_bytes=0,
                  **how):
         self.etcd = Etcd(network, quota_bytes)
+        self.stalls = None
         super().__init__(network, f"--witness.etcd={self.etcd.url}", *options, mode=mode,
                          policy=policy, **how)
         a = self.nodes[0]
-        self.until(lambda: a.ask("witness init"), "the first record at the witness")
-        self.until(a.leads, "a to lead")
-        self.await_sync()
-        self.until(lambda: network.holders() == ["a"], "the virtual IP on a")
         self.sent = 0
+        self.stalls = StallMeter()
+        try:
+            self.until(lambda: a.leads() or a.ask("witness init"), "the first record")
+            self.until(lambda: self._lead_from(a), "a to lead, with b in sync")
+            self.await_leader(a)
+        except BaseException:
+            self.remove()
+            raise
+
+    def _lead_from(self, node):
+        """Returns whether `node` leads a pair at rest; asks for the lead if a stall moved it."""
+        self.find_primary()
+        self.await_sync()
+        if not node.leads():
+            assert self.stall_ended_lease(node), self.text()
+            node.ctl("switchover")
+            return False
+        time.sleep(2 * HEARTBEAT_S)  # Until a ping is answered, only the lease keeps it leading.
+        return node.leads() and self.in_sync()
+
+    def remove(self):
+        if self.stalls:
+            self.stalls.ends.set()
+        super().remove()
+
+    def stall_ended_lease(self, node):
+        """Whether `node` has stepped down because the machine stalled for longer than its lease
+        allows. That is correct, no setting prevents it, and either node may lead afterwards."""
+        return bool(node.says(LEASE_LAPSED)) and self.stalls.longest_s() > LEASE_SLACK_S
+
+    def await_alone(self, node):
+        """Waits until the witness lists `node` alone. Returns False if a stall ended its lease."""
+        self.until(lambda: self.lists() == [node.name] or self.stall_ended_lease(node),
+                   f"the witness to list {node.name} alone")
+        return not self.stall_ended_lease(node)
 
     def lists(self):
         """Who may lead, as the witness says."""
-        found = self.etcd.ctl("get", "--prefix", "/tandemq/").stdout.splitlines()
-        records = dict(zip(found[::2], map(json.loads, found[1::2]), strict=True))
+        records = self.etcd.records()
         if not records:
             return []
-        holds = records[min(records)]  # The heir's, if the primary's was deleted.
+        holds = records[0]  # The heir's, if the primary's was deleted.
         nodes = sorted(member["node"] for member in holds["insync"])
         return nodes if len(records) == 2 else [holds["primary"]]
-
-    def try_to_connect(self, client_id, host=VIP):
-        with self.network.inside("client"), contextlib.suppress(OSError, AssertionError):
-            client = Client(MQTT_PORT, host=host, timeout_s=0.2)
-            client.connect(client_id)
-            client.socket.settimeout(PATIENCE_S)
-            return client
-        return None
-
-    def connect(self, client_id, host=VIP):
-        deadline = time.monotonic() + PATIENCE_S
-        while True:
-            if client := self.try_to_connect(client_id, host):
-                return client
-            assert time.monotonic() < deadline, self.text()
 
     def write(self):
         """Something that is acknowledged, and has to be found later."""
         self.sent += 1
-        with self.connect("writer") as client:
-            client.publish(f"hall/{self.sent}", b"%d" % self.sent, qos=1, retain=True)
+        self.as_client("writer", lambda client: client.publish(
+            f"hall/{self.sent}", b"%d" % self.sent, qos=1, retain=True))
 
     def check(self):
-        with self.connect("reader") as client:
+        def read(client):
             client.subscribe(("hall/#", 1))
             found = {client.take().payload for _ in range(self.sent)}
             assert found == {b"%d" % number for number in range(1, self.sent + 1)}
 
+        self.as_client("reader", read)
+
     def await_leader(self, node):
         self.until(node.leads, f"{node.name} to lead")
         self.call_primary(node)
-        self.until(lambda: self.network.holders() == [node.name], "the virtual IP where it belongs")
+        self.await_vip(node)
 
-    def await_rest(self):
-        """Both are there and equal, and the witness lists both."""
-        self.find_primary()
-        self.await_equal()
-        self.until(lambda: self.lists() == ["a", "b"], "the witness to list both")
-        self.until(lambda: self.network.holders() == [self.primary.name],
-                   "the virtual IP where it belongs")
+    def await_rest(self, leader=None):
+        """Waits until both are equal and listed at the witness, and checks that `leader` leads. A
+        primary depends on its lease for a moment while it admits a standby."""
+        def rests():
+            self.find_primary()
+            self.await_equal()
+            return (self.lists() == ["a", "b"] and self.primary.leads()
+                    and self.network.holders() == [self.primary.name])
+
+        self.until(rests, "the witness to list both, and the virtual IP on the primary")
         self.check()
+        assert leader in (None, self.primary) or self.stall_ended_lease(leader), self.text()
 
     def fail_over(self, harm):
-        """The seconds from the harm to a client that is served again."""
+        """Harms the primary; the other node then serves all that was acknowledged."""
         self.write()
-        lost, heir = self.primary, self.standby
-        began = time.monotonic()
-        harm(lost)
-        self.await_served()
-        gap = time.monotonic() - began
+        heir = self.standby
+        harm(self.primary)
         self.await_leader(heir)
         self.check()
-        return gap
 
 
 @pytest.fixture
-def witnessed():
+def witnessed(network):
     """A function that starts a pair with a witness."""
     started = []
 
     def start(*options, **how):
-        network = Network()
-        started.append(network)
-        pair = WitnessedPair(network, *options, **how)
-        started[-1] = pair
-        return pair
+        started.append(WitnessedPair(network, *options, **how))
+        return started[-1]
 
     yield start
-    end_all(started)
+    stop_and_remove(started)
 
 
-@contextlib.contextmanager
-def watched(pair):
-    """Neither accepts connections while the other one does, whatever happens in here."""
-    both = []
-    ends = threading.Event()
+class Watch:
+    """Checks that neither node accepts connections while the other one does."""
 
-    def serves(host):
-        with pair.network.inside("client"), contextlib.suppress(OSError):
-            socket.create_connection((address("clients", host), MQTT_PORT), timeout=0.1).close()
+    def __init__(self, pair):
+        self.pair = pair
+        self.overlaps = 0
+        self._ends = threading.Event()
+        self._thread = threading.Thread(target=self._run)
+
+    def __enter__(self):
+        self._thread.start()
+
+    def __exit__(self, *_):
+        self._ends.set()
+        self._thread.join()
+        assert not self.overlaps, f"both nodes served {self.overlaps} times:\n{self.pair.text()}"
+
+    def _run(self):
+        while not self._ends.wait(WATCH_POLL_S):
+            # The kernel accepts connections for a process that does not run, and this thread may
+            # stall between two probes. So an overlap counts if it is there after both have run.
+            self.overlaps += (self._both_accept()
+                              and all(node.ask("status") for node in self.pair.nodes)
+                              and self._both_accept())
+
+    def _both_accept(self):
+        with self.pair.network.inside("client"), contextlib.suppress(OSError):
+            for host in "aba":
+                socket.create_connection((address("clients", host), MQTT_PORT), timeout=0.1).close()
             return True
         return False
-
-    def watch():
-        while not ends.wait(0.01):
-            if serves("a") and serves("b"):
-                both.append(time.monotonic())
-
-    thread = threading.Thread(target=watch)
-    thread.start()
-    try:
-        yield
-    finally:
-        ends.set()
-        thread.join()
-    assert not both, f"both nodes served {len(both)} times:\n{pair.text()}"
-
-
-def tell(what, gaps):
-    print(f"\n{what}: median {statistics.median(gaps):.2f} s, at the most {max(gaps):.2f} s")
