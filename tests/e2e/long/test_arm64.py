@@ -3,22 +3,24 @@
 import subprocess
 
 from support.daemon import Daemon
+from support.packages import make_and_copy
 from support.paths import ROOT
+from support.profile import TOOL_LOGIN
 
 
 def test_a_package_for_another_processor_holds_a_broker_that_runs(monkeypatch, tmp_path):
-    subprocess.run(["make", "deb", "ARCH=arm64"], cwd=ROOT, check=True)
-    [package] = (ROOT / "build/deb").glob("tandemq_*_arm64.deb")
+    package = make_and_copy(["deb", "ARCH=arm64"], "deb/tandemq_*_arm64.deb", tmp_path)
     subprocess.run(["dpkg", "--extract", package, tmp_path], check=True)
     monkeypatch.setattr("support.daemon.DAEMON", str(tmp_path / "usr/sbin/tandemqd"))
     processor = ["qemu-aarch64-static", "-L", str(ROOT / "build/arm64/root")]
     daemon = Daemon([], wrapper=lambda folder: processor)
     try:
-        port = ["-p", str(daemon.port)]
-        subprocess.run(["mosquitto_pub", *port, "-q", "2", "-r", "-t", "hall/3", "-m", "21.5"], check=True)
+        broker = ["-p", str(daemon.port), *TOOL_LOGIN]
+        subprocess.run(["mosquitto_pub", *broker, "-q", "2", "-r", "-t", "hall/3", "-m", "21.5"],
+                       check=True)
         daemon.stop()
         daemon.start()
-        read = ["mosquitto_sub", *port, "-t", "hall/#", "-C", "1", "-W", "10"]
+        read = ["mosquitto_sub", *broker, "-t", "hall/#", "-C", "1", "-W", "60"]
         assert subprocess.run(read, capture_output=True, text=True).stdout == "21.5\n"
     finally:
         daemon.remove()

@@ -1,4 +1,4 @@
-"""20 rounds of what tests/e2e/test_bridge.py does in two, with the time-outs that a Mosquitto has; and
+"""20 rounds of what tests/e2e/test_bridge.py does in two, with Mosquitto's own timeouts; and
 Node-RED, which is too large for CI. The times are printed."""
 
 import itertools

@@ -1,5 +1,5 @@
-"""A bridge to a Mosquitto that is killed twenty times under load. What that Mosquitto has acknowledged and
-then forgotten is the only loss; the numbers are printed."""
+"""A bridge to a Mosquitto that is killed twenty times under load. What that Mosquitto has
+acknowledged and then forgotten is the only loss; the numbers are printed."""
 
 import collections
 import time
@@ -42,7 +42,7 @@ def version_of(link):
 
 
 def packets_of(recorded, version, *types):
-    """The whole packets of one direction that are of these types; the last one may have been cut."""
+    """Yields the whole packets of these types in one direction; the last one may be cut."""
     at = 0
     while at + 1 < len(recorded):
         cursor = wire.Cursor(recorded[at + 1:at + 5])
@@ -60,7 +60,8 @@ def packets_of(recorded, version, *types):
 
 def acknowledged_by(link):
     """Payloads that the Mosquitto has taken over: PUBACK, or PUBREC. Packet ids come again."""
-    sent, acknowledged, version = collections.defaultdict(collections.deque), set(), version_of(link)
+    sent, acknowledged = collections.defaultdict(collections.deque), set()
+    version = version_of(link)
     for packet in packets_of(link.recorded["broker"], version, wire.PUBLISH):
         sent[packet.packet_id].append(packet.payload)
     for packet in packets_of(link.recorded["client"], version, wire.PUBACK, wire.PUBREC):
@@ -80,7 +81,8 @@ def test_twenty_crashes(daemon, tmp_path):
             for kill in range(KILLS + 1):
                 # Without a saved database, each crash would lose the session.
                 ready = time.time()
-                wait_until(lambda t=ready: database.exists() and database.stat().st_mtime > t, "a save")
+                wait_until(lambda t=ready: database.exists() and database.stat().st_mtime > t,
+                           "a save")
                 for n in range(ROUND):
                     sent.append(b"%d" % len(sent))
                     client.publish("load/x", sent[-1], 1 + n % 2, 1 + n)

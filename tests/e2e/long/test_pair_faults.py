@@ -1,10 +1,11 @@
-"""What can go wrong while two machines become a pair: each is as it was afterwards, file by file."""
+"""What can go wrong while two machines become a pair: each is then as it was, file by file."""
 
 import subprocess
 import time
 
 import pytest
 
+from support.machine import TIMEOUT_S
 from support.pairing import creating, files_of, interrupt, pair_up
 from support.wait import wait_until
 
@@ -24,7 +25,7 @@ def refusal(a, b, *options):
     """What `join` says, while `create` waits; afterwards both machines are as before."""
     before = [files_of(one) for one in (a, b)]
     with creating(a) as (_, join):
-        done = b.call("tandemqctl", *join, *options, timeout=120)
+        done = b.call("tandemqctl", *join, *options)
     assert done.returncode == 1, done.stdout
     assert [files_of(one) for one in (a, b)] == before
     return done.stderr
@@ -49,7 +50,7 @@ def test_three_wrong_codes_end_it(bare):
     with creating(a) as (create, join):
         for _ in range(3):
             assert b.call("tandemqctl", *join[:-1], "0" * 15).returncode == 1
-        assert create.wait(timeout=10) == 1
+        assert create.wait(TIMEOUT_S) == 1
         late = b.call("tandemqctl", *join)
     assert late.returncode == 1 and "No connection to" in late.stderr
 
@@ -57,7 +58,7 @@ def test_three_wrong_codes_end_it(bare):
 @pytest.mark.parametrize("where", [0, 1])
 @pytest.mark.parametrize("signal", ["INT", "HUP"])
 def test_an_interruption_at_each_step(bare, where, signal):
-    """Ctrl-C, or a terminal that is closed, on either machine, ever later until the pair is there."""
+    """Ctrl-C, or a closed terminal, on either machine, ever later until the pair is there."""
     a, b = bare
     before = [files_of(one) for one in bare]
     interrupted = 0
@@ -67,10 +68,10 @@ def test_an_interruption_at_each_step(bare, where, signal):
                                        stderr=subprocess.STDOUT, text=True)
             time.sleep(tenths / 10)  # The step at which it comes is what is tried.
             interrupt(bare[where], signal)
-            said = [joining.communicate(timeout=120)[0]]
+            said = [joining.communicate(TIMEOUT_S)[0]]
             if joining.returncode != 0:
                 interrupt(a)  # It would wait for the next try.
-            said.append(create.communicate(timeout=120)[0])
+            said.append(create.communicate(TIMEOUT_S)[0])
         if (joining.returncode, create.returncode) == (0, 0):
             break
         interrupted += 1

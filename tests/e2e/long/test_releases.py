@@ -5,6 +5,7 @@ import subprocess
 
 from support import wire
 from support.client import Client
+from support.machine import TIMEOUT_S
 from support.netns import VIP
 from support.pairing import USER, add_user, creating, pair_up, serves
 from support.wait import wait_until
@@ -19,7 +20,7 @@ def publish(network, text):
 
 
 def visit(network, *topics):
-    """The session of a meter, which is away otherwise: the message that waits, or a subscription."""
+    """Connects a meter that is otherwise away. It subscribes, or takes the queued message."""
     with network.inside("client"), Client(1883, wire.V311, VIP) as client:
         client.connect("meter", clean=False, **USER)
         return client.subscribe(*topics) if topics else client.take().payload
@@ -44,8 +45,8 @@ def test_the_machines_of_a_pair_are_upgraded_one_after_the_other(machines):
     [new] = machines("b", suite="trixie")
     new.install()
     with creating(old, "replace") as (create, join):
-        new.run("tandemqctl", *join, timeout=120)
-        assert create.wait(timeout=60) == 0
+        new.run("tandemqctl", *join)
+        assert create.wait(TIMEOUT_S) == 0
     old.run("tandemqctl", "wait", "--in-sync", "--timeout=50s")
     old.power_off()
     await_service(network, new)
@@ -68,8 +69,9 @@ def test_a_store_moves_between_releases(machines):
         for one in both:
             one.run("systemctl", "stop", "tandemq")
         target.run("find", DATA, "-mindepth", "1", "-delete")
-        subprocess.run(["cp", "-r", f"{source.root()}{DATA}", f"{target.root()}/var/lib"], check=True)
+        subprocess.run(["cp", "-r", f"{source.root()}{DATA}", f"{target.root()}/var/lib"],
+                       check=True)
         target.run("chown", "-R", "tandemq:tandemq", DATA)
         target.run("systemctl", "start", "tandemq")
-        kept = target.call("mosquitto_sub", "-t", "hall/#", "-W", "2", "-v").stdout.splitlines()
-        assert kept == ["hall/0 a", "hall/1 b", "hall/2 a"][:number + 1], target.text()
+        kept = target.run("mosquitto_sub", "-t", "hall/#", "-C", str(number + 1), "-W", "60", "-v")
+        assert kept.splitlines() == ["hall/0 a", "hall/1 b", "hall/2 a"][:number + 1], target.text()

@@ -1,12 +1,14 @@
 """The packages on bare machines without internet: installed, upgraded, removed, purged."""
 
 import os
+import pathlib
 import re
 import subprocess
+import tempfile
 
 import pytest
 
-from support.machine import built_package, make, with_epoch
+from support.packages import built_package, make, make_and_copy, with_epoch
 from support.paths import ROOT
 from support.wait import wait_until
 
@@ -18,19 +20,24 @@ KEPT = ("/etc/.pwd.lock", "/etc/group", "/etc/gshadow", "/etc/passwd", "/etc/sha
 # Each system has these, and updates them.
 REQUIRED = {"/bin/sh", "config", "ld-linux-x86-64.so.2", "libc.so.6", "libcrypto.so.3", "libm.so.6",
             "libssl.so.3", "libsystemd.so.0", "rpmlib", "rtld", "systemd"}
+WITH_REPO = pytest.mark.xdist_group("repo")  # One worker makes it.
 
 
 @pytest.fixture(scope="module")
-def repo(tmp_path_factory):
-    """The folder that `make repo` makes."""
-    folder = tmp_path_factory.mktemp("make") / "repo"
-    environment = {"GNUPGHOME": str(tmp_path_factory.mktemp("gpg"))}
-    gpg = {"env": {**os.environ, **environment}, "check": True}
-    subprocess.run(["gpg", "--batch", "--quiet", "--passphrase=", "--quick-generate-key", KEY,
-                    "ed25519", "sign"], **gpg)
-    make("repo", f"KEY={KEY}", f"REPO={folder}", **environment)
-    yield folder
-    subprocess.run(["gpgconf", "--kill", "all"], **gpg)
+def repo(scratch):
+    """The directory that `make repo` makes. It builds the packages a second time."""
+    built_package()
+    _, disk = scratch
+    folder = pathlib.Path(disk, "repo")
+    with tempfile.TemporaryDirectory(prefix="gpg-", dir=disk) as home:
+        gpg = {"env": {**os.environ, "GNUPGHOME": home}, "check": True}
+        try:
+            subprocess.run(["gpg", "--batch", "--quiet", "--passphrase=", "--quick-generate-key",
+                            KEY, "ed25519", "sign"], **gpg)
+            make("repo", f"KEY={KEY}", f"REPO={folder}", GNUPGHOME=home)
+        finally:
+            subprocess.run(["gpgconf", "--kill", "all"], **gpg)
+    return folder
 
 
 def files(machine):
@@ -42,7 +49,7 @@ def keep_message(machine):
 
 
 def kept_message(machine):
-    return machine.run("mosquitto_sub", "-t", "hall/temperature", "-C", "1", "-W", "20").strip()
+    return machine.run("mosquitto_sub", "-t", "hall/temperature", "-C", "1", "-W", "60").strip()
 
 
 def test_a_package_is_installed_upgraded_removed_and_purged(machines, tmp_path):
@@ -86,6 +93,7 @@ def test_a_package_is_installed_upgraded_removed_and_purged(machines, tmp_path):
     assert [file for file in files(machine) - before if not file.startswith(KEPT)] == []
 
 
+@WITH_REPO
 def test_a_package_that_is_built_again_is_the_same_and_has_no_faults(repo):
     package = built_package()
     before = package.read_bytes()
@@ -96,7 +104,8 @@ def test_a_package_that_is_built_again_is_the_same_and_has_no_faults(repo):
     assert found.stdout == "", found.stdout
 
 
-def test_apt_and_rpm_install_what_is_signed(machines, repo):
+@WITH_REPO
+def test_apt_and_rpm_install_what_is_signed(machines, repo, tmp_path):
     [machine] = machines("a")
     machine.copy(repo, "/srv/tandemq")
     machine.write("/etc/apt/sources.list",
@@ -115,8 +124,7 @@ def test_apt_and_rpm_install_what_is_signed(machines, repo):
     machine.run("rpm", "--install", "--nodeps", package)  # rpm does not know what dpkg has.
     keep_message(machine)
 
-    make("rpm", "VERSION=99")
-    [newer] = (ROOT / "build/rpm").glob("*/tandemq-[0-9]*.rpm")
+    newer = make_and_copy(["rpm", "VERSION=99"], "rpm/*/tandemq-[0-9]*.rpm", tmp_path)
     machine.copy(newer, "/srv/newer.rpm")
     process = machine.unit("MainPID")
     machine.run("rpm", "--upgrade", "--nodeps", "/srv/newer.rpm")
@@ -142,19 +150,19 @@ def test_three_commands_lead_from_a_broker_to_rows_in_postgresql(machines, tmp_p
     [machine] = machines("a")
     machine.install()
     machine.copy(fetched(machine, tmp_path / "debs", "postgresql"), "/srv/debs")
-    [package] = (ROOT / "build/deb").glob("tandemq-sink-postgresql_*.deb")
-    machine.copy(package, "/srv/debs")
-    commands = re.search(r"```\n(apt install .*?)```", (ROOT / "docs/SINKS.md").read_text(), re.DOTALL)
+    machine.copy(built_package("tandemq-sink-postgresql"), "/srv/debs")
+    guide = (ROOT / "docs/SINKS.md").read_text()
+    commands = re.search(r"```\n(apt install .*?)```", guide, re.DOTALL)
     install, create, enable = commands[1].splitlines()
     assert install.endswith(" postgresql")
-    machine.run("sh", "-c", "cd /srv/debs && apt-get install --yes ./*.deb", timeout=300)
+    machine.run("sh", "-c", "cd /srv/debs && apt-get install --yes ./*.deb")
     assert machine.unit("ActiveState", of="tandemq-sink-postgresql") == ["inactive"]
     machine.run("sh", "-c", create)
     machine.run("sh", "-c", enable)
     keep_message(machine)
     query = "psql -At tandemq -c 'SELECT topic, value FROM mqtt'"
-    wait_until(lambda: machine.run("su", "postgres", "-c", query) == "hall/temperature|21.5\n", "the row",
-               lambda: machine.run("journalctl", "--unit=tandemq-sink-postgresql"))
+    wait_until(lambda: machine.run("su", "postgres", "-c", query) == "hall/temperature|21.5\n",
+               "the row", lambda: machine.run("journalctl", "--unit=tandemq-sink-postgresql"))
     assert machine.unit("StatusText", of="tandemq-sink-postgresql")[:3] == ["Writes", "to", "mqtt:"]
     machine.run("systemd-analyze", "security", "--threshold=19", "tandemq-sink-postgresql")
     machine.run("apt-get", "purge", "--yes", "tandemq-sink-postgresql")

@@ -1,12 +1,14 @@
 """The programs of `make LINK=static`, which packages contain, run on all supported systems."""
 
-import os
 import re
 import subprocess
 
 import pytest
 
+from support.packages import make
 from support.paths import ROOT
+
+pytestmark = pytest.mark.xdist_group("static")  # One worker runs make.
 
 # Each system has these and updates them.
 LIBRARIES = {"libc.so.6", "libm.so.6", "libcrypto.so.3", "libssl.so.3", "libsystemd.so.0"}
@@ -18,8 +20,7 @@ ALLOCATOR = {"aligned_alloc", "calloc", "free", "malloc", "malloc_usable_size", 
 
 @pytest.fixture(scope="module", params=["tandemqd", "tandemqctl", "tandemq-sink-postgresql"])
 def program(request):
-    environment = {name: value for name, value in os.environ.items() if "MAKE" not in name}
-    subprocess.run(["make", "LINK=static"], cwd=ROOT, env=environment, check=True)
+    make("LINK=static")
     return ROOT / "build/static" / request.param
 
 

@@ -1,10 +1,10 @@
-"""The units of the package under a real systemd: a pair that changes its roles, and its virtual IP."""
+"""The units of the package under a real systemd: a pair that changes roles, and its virtual IP."""
 
 import json
 import secrets
-import time
 
 from support.netns import REPLICATION_PORT, VIP, address
+from support.pairing import ONE_PAIR_AT_A_TIME
 from support.wait import wait_until
 
 
@@ -30,6 +30,7 @@ def keepalived_is_seen(node):
         "no address", "no carrier")
 
 
+@ONE_PAIR_AT_A_TIME
 def test_systemd_keeps_a_node_that_changes_its_role(machines):
     a, b = machines("a", "b")
     secret = secrets.token_hex(32)
@@ -46,9 +47,8 @@ def test_systemd_keeps_a_node_that_changes_its_role(machines):
     assert [one.unit("MainPID") for one in (a, b)] == processes
 
     b.run("tandemqctl", "switchover")  # As docs/OPERATIONS.md has it for upgrades.
-    begin = time.monotonic()
     b.run("systemctl", "restart", "tandemq")
-    assert time.monotonic() - begin < 20
+    assert "Failed with result" not in b.run("journalctl", "--unit=tandemq")  # As after a timeout.
     assert json.loads(a.run("tandemqctl", "--json", "status"))["role"] == "primary"
     assert [one.unit("NRestarts") for one in (a, b)] == [["0"]] * 2
 

@@ -1,8 +1,7 @@
 """Bare machines: each is a Debian with its own systemd and disk, and stands at one host of a
-netns.Network. It has what a server in a plant has, and no internet. Needs root."""
+netns.Network. It has what a server in a plant has, and no internet."""
 
 import fcntl
-import functools
 import os
 import pathlib
 import re
@@ -10,12 +9,15 @@ import shutil
 import subprocess
 import tempfile
 
-from support.netns import GATEWAY, PATIENCE_S
+from support.capabilities import require
+from support.netns import GATEWAY
+from support.packages import built_package
 from support.paths import ROOT
 from support.wait import wait_until
 
 PACKAGES = ("ca-certificates", "curl", "dbus", "iproute2", "iputils-ping", "keepalived",
-            "mosquitto-clients", "needrestart", "nftables", "openssl", "procps", "rpm", "systemd-sysv")
+            "mosquitto-clients", "needrestart", "nftables", "openssl", "procps", "rpm",
+            "systemd-sysv")
 # Each machine gets an id of its own at its first boot. The timers of apt would hold its lock.
 CUSTOMIZE = """
 : > "$1/etc/machine-id" && rm -f "$1/etc/resolv.conf"
@@ -32,6 +34,21 @@ CGROUPS = [tree for tree in map(pathlib.Path, (
     "/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd"))
            if (tree / "cgroup.procs").exists()]
 ENVIRONMENT = ("PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LANG=C.UTF-8")
+TIMEOUT_S = 300  # Of a command. Other workers boot machines and compress packages meanwhile.
+# The probe mounts an overlay where the disks will be, and needs a cgroup that can be killed.
+BOOTING = ("systemd-nspawn, overlay mounts and cgroups", f"""set -e
+systemd-nspawn --version
+directory=$(mktemp -d) && trap 'cd / && rm -rf "$directory"' EXIT
+cd "$directory" && mkdir lower upper work root
+layers=lowerdir=lower,upperdir=upper,workdir=work
+unshare --mount --pid --fork mount -t overlay -o $layers overlay root
+for tree in {' '.join(map(str, CGROUPS))}; do
+  mkdir "$tree/tandemq-probe-$$"
+  if test -e "$tree/tandemq-probe-$$/cgroup.kill"; then can_kill=yes; fi
+  rmdir "$tree/tandemq-probe-$$"
+done
+test "$can_kill" || {{ echo 'no cgroup has the file cgroup.kill' >&2; false; }}
+""")
 
 
 def debian(suite):
@@ -40,7 +57,8 @@ def debian(suite):
     folder = ROOT / "build/machines" / suite
     folder.parent.mkdir(parents=True, exist_ok=True)
     command = ["mmdebstrap", "--variant=minbase", f"--include={','.join(PACKAGES)}",
-               "--dpkgopt=force-unsafe-io", f"--customize-hook={CUSTOMIZE}", suite, str(folder), "-"]
+               "--dpkgopt=force-unsafe-io", f"--customize-hook={CUSTOMIZE}", suite, str(folder),
+               "-"]
     made = folder.with_suffix(".made")
     with open(folder.with_suffix(".lock"), "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -63,36 +81,10 @@ def _archives(suite):
         rf"'(\S+)/dists/{ours}(|-updates|-security)/InRelease'", asked))
 
 
-def make(*words, **variables):
-    """`make` as from a shell, also where the tests are run by another one. Packages are packed fast."""
-    environment = {name: value for name, value in os.environ.items() if "MAKE" not in name}
-    subprocess.run(["make", "-s", *words], cwd=ROOT, check=True, stdout=subprocess.DEVNULL,
-                   env={**environment, "DEB_BUILD_OPTIONS": "noautodbgsym",
-                        "DPKG_DEB_COMPRESSOR_LEVEL": "1", **variables})
-
-
-@functools.cache
-def built_package():
-    """The Debian package of this tree."""
-    make("deb")
-    [package] = (ROOT / "build/deb").glob("tandemq_*.deb")
-    return package
-
-
-def with_epoch(package, epoch, folder):
-    """The same package with a higher version."""
-    raw, made = folder / f"epoch{epoch}", folder / f"epoch{epoch}.deb"
-    subprocess.run(["dpkg-deb", "--raw-extract", package, raw], check=True)
-    control = raw / "DEBIAN/control"
-    control.write_text(control.read_text().replace("\nVersion: ", f"\nVersion: {epoch}:"))
-    subprocess.run(["dpkg-deb", "--build", "--root-owner-group", "-Znone", raw, made], check=True,
-                   stdout=subprocess.DEVNULL)
-    return made
-
-
 class Machine:
     def __init__(self, network, host, suite="bookworm"):
         """Boots a new machine at `host`, which is a, b or far."""
+        require(BOOTING)
         self.network = network
         self.host = host
         self.debian = debian(suite)
@@ -115,7 +107,7 @@ class Machine:
         """With the disk as it is. Returns when systemd has started everything."""
         self.network.forget_vip(self.host)
         self.network.plug(self.host)
-        self.network.run(self.host, ["ip", "route", "replace", "default", "via", GATEWAY])
+        self.network.ip(self.host, f"route replace default via {GATEWAY}")
         self.process = subprocess.Popen(
             ["unshare", "--mount", "sh", "-euc", BOOT, str(self.folder), str(self.debian),
              " ".join(map(str, self.cgroups)), "--register=no", "--keep-unit", "--console=pipe",
@@ -123,7 +115,7 @@ class Machine:
              "--capability=CAP_NET_ADMIN", f"--machine={self.host}",
              f"--network-namespace-path=/run/netns/{self.network.name(self.host)}"],
             stdin=subprocess.DEVNULL, env={**os.environ, "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"})
-        wait_until(self._has_booted, f"{self.host} to boot", self.text)
+        wait_until(self._has_booted, f"{self.host} to boot", self.text, TIMEOUT_S)
 
     def _has_booted(self):
         assert self.process.poll() is None, f"{self.host} went off again:\n{self.text()}"
@@ -166,7 +158,7 @@ class Machine:
         return ["nsenter", "--all", f"--target={self._init()}", "setpriv", "--pdeathsig=TERM",
                 "env", "-i", *ENVIRONMENT]
 
-    def call(self, *words, timeout=PATIENCE_S, **options):
+    def call(self, *words, timeout=TIMEOUT_S, **options):
         if "input" not in options:
             options.setdefault("stdin", subprocess.DEVNULL)
         return subprocess.run([*self.words(), *words], capture_output=True, text=True, check=False,
@@ -194,7 +186,7 @@ class Machine:
     def install(self, package=None):
         """The package of this tree, or another one. Without a terminal, as a timer does it."""
         self.copy(package or built_package(), "/tmp/tandemq.deb")
-        return self.run("sh", "-c", "apt-get install --yes /tmp/tandemq.deb 2>&1", timeout=120)
+        return self.run("sh", "-c", "apt-get install --yes /tmp/tandemq.deb 2>&1")
 
     def unit(self, *names, of="tandemq"):
         """Properties of a unit."""

@@ -4,18 +4,25 @@ import contextlib
 import re
 import subprocess
 
+import pytest
+
 from support.client import Client
+from support.machine import TIMEOUT_S
 from support.netns import VIP
 
 PASSWORD = "correct horse"
 USER = {"user": "line4", "password": PASSWORD}
+# Pairs that are installed from the package have the shipped timeouts, and would change roles on
+# a machine that many of them overload. So one worker runs all their tests, one after the other.
+ONE_PAIR_AT_A_TIME = pytest.mark.xdist_group("booted-pairs")
 WATCHED = ("/etc/tandemq", "/var/lib/tandemq")
 
 
 def files_of(one):
     """With owner, mode and content; the log of a broker that runs is not compared."""
     names = one.run("find", *WATCHED, "-not", "-path", "*/store/*", "-printf", "%p %M %u\n")
-    return sorted(names.splitlines()), one.run("sh", "-c", "cat $(find /etc/tandemq -type f | sort)")
+    content = one.run("sh", "-c", "cat $(find /etc/tandemq -type f | sort)")
+    return sorted(names.splitlines()), content
 
 
 def interrupt(one, signal="INT"):
@@ -32,7 +39,7 @@ def running(one, *words):
         yield process
     finally:
         interrupt(one)
-        process.wait(timeout=60)
+        process.wait(timeout=TIMEOUT_S)
 
 
 @contextlib.contextmanager
@@ -49,8 +56,8 @@ def creating(one, *words):
 def pair_up(a, b, *options):
     """What both commands have said."""
     with creating(a) as (create, join):
-        joined = b.run("tandemqctl", *join, *options, timeout=120)
-        created = create.communicate(timeout=60)[0]
+        joined = b.run("tandemqctl", *join, *options)
+        created = create.communicate(timeout=TIMEOUT_S)[0]
         assert create.returncode == 0, created
     return created, joined
 

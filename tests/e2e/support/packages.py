@@ -1,0 +1,72 @@
+"""Builds the packages of this tree for tests that may run in parallel.
+
+`make deb` and `make rpm` remove their directories first. So only one worker runs make at a time,
+and tests use copies that were taken before the next one could begin.
+"""
+
+import contextlib
+import fcntl
+import os
+import shutil
+import subprocess
+import uuid
+
+from support.paths import ROOT
+
+COPIES = ROOT / "build/test-packages"
+RUN_ID = os.environ.get("PYTEST_XDIST_TESTRUNUID") or uuid.uuid4().hex  # The same in all workers.
+
+
+@contextlib.contextmanager
+def _build_lock():
+    with open(ROOT / "build/test-packages.lock", "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def _make(words, variables):
+    """Runs make as from a shell, also if another make runs the tests. Compression is fast."""
+    environment = {name: value for name, value in os.environ.items() if "MAKE" not in name}
+    subprocess.run(["make", "-s", *words], cwd=ROOT, check=True, stdout=subprocess.DEVNULL,
+                   env={**environment, "DEB_BUILD_OPTIONS": "noautodbgsym",
+                        "DPKG_DEB_COMPRESSOR_LEVEL": "1", **variables})
+
+
+def make(*words, **variables):
+    with _build_lock():
+        _make(words, variables)
+
+
+def make_and_copy(words, pattern, directory):
+    """Runs make, and returns a copy in `directory` of the one file in build/ that matches."""
+    with _build_lock():
+        _make(words, {})
+        [made] = (ROOT / "build").glob(pattern)
+        return directory / shutil.copy(made, directory)
+
+
+def built_package(name="tandemq"):
+    """Returns a Debian package of this tree. The first call of a run of pytest builds them."""
+    copies = COPIES / RUN_ID
+    if not copies.exists():
+        with _build_lock():
+            if not copies.exists():
+                _make(["deb"], {})
+                shutil.rmtree(COPIES, ignore_errors=True)
+                (COPIES / "new").mkdir(parents=True)
+                for package in (ROOT / "build/deb").glob("*.deb"):
+                    shutil.copy(package, COPIES / "new")
+                (COPIES / "new").rename(copies)
+    [package] = copies.glob(f"{name}_*.deb")
+    return package
+
+
+def with_epoch(package, epoch, folder):
+    """The same package with a higher version."""
+    raw, made = folder / f"epoch{epoch}", folder / f"epoch{epoch}.deb"
+    subprocess.run(["dpkg-deb", "--raw-extract", package, raw], check=True)
+    control = raw / "DEBIAN/control"
+    control.write_text(control.read_text().replace("\nVersion: ", f"\nVersion: {epoch}:"))
+    subprocess.run(["dpkg-deb", "--build", "--root-owner-group", "-Znone", raw, made], check=True,
+                   stdout=subprocess.DEVNULL)
+    return made

@@ -1,0 +1,82 @@
+"""Upgrades a pair of booted machines with `apt`, in any order, while clients connect."""
+
+import concurrent.futures
+import threading
+import time
+
+from support.netns import VIP
+from support.packages import built_package, with_epoch
+from support.pairing import add_user, pair_up, serves
+
+
+class Clients(threading.Thread):
+    """New ones all the time, on the virtual address; `longest_s` is how long none was served."""
+
+    def __init__(self, network):
+        super().__init__(daemon=True)
+        self.network = network
+        self.longest_s = 0.0
+        self.ends = threading.Event()
+
+    def run(self):
+        with self.network.inside("client"):
+            served = time.monotonic()
+            while not self.ends.is_set():
+                # TCP repeats a lost SYN after a second only: clients try anew.
+                if serves(VIP, timeout_s=0.1):
+                    now = time.monotonic()
+                    self.longest_s = max(self.longest_s, now - served)
+                    served = now
+
+    def __enter__(self):
+        self.start()
+        return self
+
+    def __exit__(self, *_):
+        self.ends.set()
+        self.join()
+
+
+def await_in_sync(*nodes):
+    for one in nodes:
+        one.run("tandemqctl", "wait", "--in-sync", "--timeout=50s")
+
+
+def leader(*nodes):
+    [one] = [one for one in nodes if one.call("tandemqctl", "health", "--serving").returncode == 0]
+    return one
+
+
+def upgrade_in_any_order(a, b, directory):
+    """Makes a pair of two bare machines and upgrades it. Returns for each order the longest time
+    in which no client was served, in seconds."""
+    for one in (a, b):
+        one.install()
+    add_user(a)
+    pair_up(a, b)
+    gaps = {}
+    packages = [with_epoch(built_package(), epoch, directory) for epoch in (1, 2, 3)]
+
+    def upgrade(name, package, *nodes):
+        """At the same time, as timers do it at night."""
+        with Clients(a.network) as clients, concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(lambda one: one.install(package), nodes))
+            await_in_sync(a, b)
+        gaps[name] = round(clients.longest_s, 3)
+
+    upgrade("the standby", packages[0], b)
+    upgrade("the primary", packages[0], a)
+    upgrade("both at once", packages[1], a, b)
+    one = leader(a, b)
+    other = b if one is a else a
+    other.run("systemctl", "stop", "tandemq")
+    program = one.unit("MainPID")
+    with Clients(a.network) as clients:
+        said = one.install(packages[2])
+    assert "the old program goes on" in " ".join(said.split()).lower(), said
+    assert one.unit("MainPID") == program
+    gaps["the primary, whose standby is away"] = round(clients.longest_s, 3)
+    other.run("systemctl", "start", "tandemq")
+    await_in_sync(a, b)
+    one.run("tandemqctl", "restart")
+    return gaps
