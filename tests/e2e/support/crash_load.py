@@ -165,9 +165,11 @@ class Load:
 
     async def begin(self):
         """Subscribers first: whoever is steady gets all from the first message on."""
+        self.resting = True  # Otherwise the wanderers are all online only by luck.
         self.start(self.subscribers)
         await self.until(lambda: all(one.is_idle() for one in self.subscribers),
                          "the first subscriptions")
+        self.resting = False
         self.start(self.publishers + self.watchers)
 
     async def settle(self):

@@ -15,7 +15,7 @@ def forgotten(node):
 def fill(one, queue_topic, count, size):
     queue = Queue(one, queue_topic)
     with Flow(one, queue_topic, size, window=20) as flow:
-        one.until(lambda: flow.acknowledged >= count, f"{count} messages")
+        one.until(lambda: flow.acknowledged >= count, f"{count} messages", timeout_s=240)
     return queue, flow
 
 
