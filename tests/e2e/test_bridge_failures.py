@@ -8,7 +8,7 @@ from support.certificates import Authority
 from support.client import Client
 from support.ctl import Ctl
 from support.full_sync import start_with_long_log
-from support.pair import Pair
+from support.pair import SHORT_TIMEOUTS, Pair
 from support.ports import free_port
 from support.wait import wait_until
 from support.wire import V5
@@ -157,7 +157,7 @@ def test_a_primary_that_hangs_and_wakes(pair, daemon, tmp_path):
     """Row 1: the new primary has the bridge, and the old one does not connect again."""
     there = daemon()
     one = pair(f"--bridge.file={write_bridge(tmp_path / 'b.conf', there.port, 't out 2')}",
-               policy="heartbeat")
+               *SHORT_TIMEOUTS, policy="heartbeat")
     one.await_sync()
     await_connected(one.primary)
     with there.connected(**READER) as reader:
