@@ -41,7 +41,7 @@ ifeq ($(FLAVOUR),release)
   # needs -g, which takes a fifth longer to compile.
   FLAVOUR_FLAGS := -O2 $(DEBUG) $(HARDENED)
 else ifeq ($(FLAVOUR),tsan)
-  # Without optimisation clang compiles this in half the time of g++.
+  # With a precompiled header, clang compiles this faster than g++.
   COMPILER := clang++
   # Asio's fences are nothing that ThreadSanitizer understands; its locks are, and they suffice.
   FLAVOUR_FLAGS := -O1 -g1 -fno-omit-frame-pointer -fsanitize=thread -DASIO_DISABLE_FENCED_BLOCK
