@@ -229,10 +229,10 @@ kind_of = $(if $(findstring _test,$(1))$(filter $(UNOPTIMISED),$(1)),plain,optim
 FLAGS.plain := -O0 -U_FORTIFY_SOURCE $(if $(SANITIZED),-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS)
 FLAGS.optimised := $(COVERAGE)
 
-# The sanitizer builds have a precompiled header for each kind of object. g++ gains too little from
-# one, so the release build proves that each source has its own includes.
+# The tests of the sanitizer builds have a precompiled header for each kind of object; g++ gains too
+# little from one. The library has none: with <iomanip> in sight, its calls of quoted() change meaning.
 ifneq ($(and $(SANITIZED),$(UNITS)),)
-PCH_USERS := $(LIB_OBJECTS) $(TEST_OBJECTS) $(call objects_of,$(FUZZ_SOURCES))
+PCH_USERS := $(TEST_OBJECTS) $(call objects_of,$(FUZZ_SOURCES))
 PCH_FLAGS := -fpch-instantiate-templates -Xclang -fno-pch-timestamp
 $(PCH_USERS): PCH = $(PCH_FLAGS) -include $(B)/pch/$(call kind_of,$*).h
 $(PCH_USERS): tests/precompiled.h | $(B)/pch/plain.h.gch $(B)/pch/optimised.h.gch

@@ -1,5 +1,5 @@
-// The library headers that most sources include. The Makefile precompiles them for the sanitizer
-// builds; each source still includes what it uses.
+// The library headers that most sources include. The Makefile precompiles them for the tests of the
+// sanitizer builds; each source still includes what it uses.
 #include <algorithm>
 #include <array>
 #include <atomic>
