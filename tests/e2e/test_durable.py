@@ -1,7 +1,6 @@
 """What is there again after a kill -9 and a restart or a failover; test_crash.py does it in full
 traffic."""
 
-import subprocess
 import time
 
 import pytest
@@ -10,8 +9,6 @@ from support import wire
 from support.client import Client
 from support.daemon import stop_and_remove
 from support.pair import Pair
-from support.paths import BENCH
-from support.profile import PASSWORD, USER
 from support.rule import ALL, BOTH, NEW, rule
 from support.sessions import await_away, expect_time_left, keep, leave_subscribed, resume, settle
 from support.wire import V5
@@ -359,12 +356,13 @@ def test_queued_qos0(daemon, version, setting):
 @pytest.mark.parametrize("window", [1, 20, 200])
 def test_messages_that_pass_through_leave_no_rows(daemon, window):
     """They are in the log. Rows are for messages that stay: a row costs more CPU than a message.
-    Besides, once a second each session that has changed may cost two rows."""
-    one, sessions, began = daemon(), 100, time.monotonic()
-    load = f"pairs --port {one.port} --qos 1 --persistent --window {window} --messages 20000"
-    subprocess.run([BENCH, *load.split(), "--connections", str(sessions), "--warmup-ms", "0",
-                    "--user", USER, "--password", PASSWORD], check=True, stdout=subprocess.DEVNULL)
-    seen = one.ask("status")
-    assert seen["received"]["qos1"] >= 20_000
-    session_rows = 2 * sessions * int(time.monotonic() - began)
-    assert (seen["table_rows"] - session_rows) / seen["received"]["qos1"] < 0.05
+    The receiver keeps in step with the sender, so no backlog grows however they are scheduled."""
+    one, count = daemon(), 4_000
+    with resume(one, V5, "receiver", present=False) as receiver, one.connected() as sender:
+        receiver.subscribe(("t", 1))
+        for _ in range(count // window):
+            sender.send(b"".join(wire.publish("t", b"x", 1, 1 + n) for n in range(window)))
+            for _ in range(window):
+                sender.expect(wire.PUBACK, reason=0)
+                receiver.take("x")
+    assert one.ask("status")["table_rows"] / count < 0.05

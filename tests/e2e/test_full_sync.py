@@ -20,10 +20,10 @@ def image(node):
     return replication.get("image") if replication and replication["phase"] == "image" else None
 
 
-def has_come(one, size):
-    """Whether the standby takes the image and has so many bytes of it."""
-    now = image(one.standby)
-    return bool(now) and now["bytes"] >= size
+def rows_taken(one):
+    """The rows of the image that the standby has; 0 outside a full sync. The bytes that status shows
+    are only an estimate."""
+    return (image(one.standby) or {"rows": 0})["rows"]
 
 
 def log_of(one):
@@ -82,8 +82,8 @@ def test_after_a_long_absence_the_standby_gets_everything_under_load(pair, proxy
 # For each phase in which a node dies: the bytes after which the link stalls, so that a slow test
 # does not miss the phase, and how the phase shows. The image has 6 MB.
 PHASES = {
-    "early in the image": (1_500_000, lambda one: has_come(one, 200_000)),
-    "late in the image": (5_000_000, lambda one: has_come(one, 3_500_000)),
+    "early in the image": (1_500_000, rows_taken),
+    "late in the image": (5_000_000, rows_taken),
     "at its installation": (math.inf, lambda one: one.standby.says("the full sync is complete")),
     "right after it": (math.inf, lambda one: one.standby.says("this node is in sync") > 1),
 }
@@ -99,6 +99,8 @@ def test_a_death_during_a_full_sync_loses_nothing(pair, proxy, victim, phase):
         queues = [filled, (queue, flow)]
         proxy.to["b"].stall(stall_after_bytes)
         one.standby.launch()
+        if stall_after_bytes < math.inf:
+            one.until(proxy.to["b"].is_stalled, "the link to stall")
         one.until(lambda: is_reached(one), phase)
         killed = getattr(one, victim)
         killed.kill()
@@ -119,10 +121,12 @@ def test_a_full_sync_goes_on_where_the_link_was_cut(pair, proxy):
     one, (queue, flow) = start_with_long_log(pair, "4M", peer_ports=proxy.between)
     proxy.to["b"].stall()
     one.standby.launch()
+    rows = 0
     for cuts in (1, 2, 3):
         proxy.to["b"].stall(after_bytes=1_500_000)  # The full sync cannot end before the cut.
-        one.until(lambda: one.standby.status()["peer"]["role"] == "primary"
-                  and has_come(one, cuts * 500_000), "a new link and more of the image")
+        one.until(proxy.to["b"].is_stalled, "a new link to stall")
+        one.until(lambda: rows_taken(one) > rows, "more of the image")
+        rows = rows_taken(one)
         proxy.cut()
         one.until(lambda: one.standby.says("the link to a has ended") >= cuts, "the link to end")
     proxy.to["b"].resume()

@@ -177,6 +177,7 @@ class Case:
         with client:
             for topic in sorted(topics):
                 assert client.publish(topic, b"kept", 1, retain=True).reason < 0x80, topic
+            client.disconnect()  # Until then its client id is closed to other users.
 
     def answer(self, line):
         client, actions = self.connected(line)
@@ -190,7 +191,8 @@ class Case:
                 continue
             client, _ = self.connected(line)
         if client:
-            client.drop()
+            with client:
+                client.disconnect()
 
     @staticmethod
     def can(client, action):

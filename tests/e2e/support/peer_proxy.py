@@ -33,6 +33,9 @@ class Direction:
             self._stall_at = self.passed + after_bytes
             self._changed.notify_all()
 
+    def is_stalled(self):
+        return self.passed >= self._stall_at
+
     def resume(self):
         self.stall(after_bytes=math.inf)
 
