@@ -1,7 +1,7 @@
 // What an operator sees in the web console, in Chromium, at a real pair.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Browser, Pair, debian, tool } from './pair.mjs';
+import { Browser, Pair, debian, given, tool } from './pair.mjs';
 
 const mqtt = debian('mqtt');
 const SHOTS = process.env.SHOTS;  // A folder; empty: no pictures.
@@ -12,7 +12,8 @@ let browser;
 
 async function client(id, options = {}) {
   const one = mqtt.connect({ host: '127.0.0.1', port: pair.leader().port, clientId: id, protocolVersion: 5,
-    reconnectPeriod: 0, clean: false, properties: { sessionExpiryInterval: 3600 }, ...options });
+    reconnectPeriod: 0, clean: false, properties: { sessionExpiryInterval: 3600 }, ...given.login,
+    ...options });
   one.on('error', () => {});
   clients.push(one);
   await new Promise((resolve) => { one.once('connect', resolve); });

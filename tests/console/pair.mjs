@@ -15,6 +15,8 @@ process.env.NODE_PATH = '/usr/share/nodejs';  // MQTT.js as a package of Debian.
 Module._initPaths();
 export const debian = createRequire(import.meta.url);
 const PATIENCE_MS = 30_000;
+// tests/e2e/test_console.py gives the ports of its worker and the strict profile.
+export const given = JSON.parse(process.env.TANDEMQ_GIVEN ?? '{"options": []}');
 
 export async function until(condition, what) {
   for (const end = Date.now() + PATIENCE_MS; Date.now() < end; await sleep(20)) {
@@ -83,10 +85,11 @@ export class Pair {
     pair.folder = mkdtempSync(path.join(os.tmpdir(), 'tandemq-console-'));
     const secret = path.join(pair.folder, 'secret');
     writeFileSync(secret, randomBytes(32).toString('hex'), { mode: 0o600 });
-    const [a, b, ...ports] = await freePorts(6);
+    const [a, b, ...ports] = given.ports ?? await freePorts(6);
     const make = (name, own, other) => new Node(pair.folder, name,
       { mqtt: ports.pop(), http: ports.pop() }, [`--replication.listen=127.0.0.1:${own}`,
-        `--replication.peer=127.0.0.1:${other}`, `--replication.secret_file=${secret}`, ...options]);
+        `--replication.peer=127.0.0.1:${other}`, `--replication.secret_file=${secret}`,
+        ...given.options, ...options]);
     pair.nodes = [make('a', a, b), make('b', b, a)];
     await Promise.all(pair.nodes.map((node) => node.start()));
     pair.nodes[0].ctl('promote');
