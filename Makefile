@@ -455,6 +455,7 @@ long:
 	$(STEP) $(MAKE) fuzz T=120
 	$(STEP) $(MAKE) soak ARGS=
 	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
+	$(STEP) /usr/bin/python3 tests/bench/upgrades.py
 	$(STEP) $(PYTEST) -n0 -s --full tests/e2e/long
 
 # Compares with Debian's mosquitto, and writes docs/BENCHMARKS.md when asked to (ARGS=--help).
