@@ -449,6 +449,8 @@ soak: all
 # fuzzing, the soak, hundreds of failovers (ARGS goes to these), and upgrades on booted machines.
 long:
 	$(STEP) $(MAKE) ci-deps
+	$(STEP) packaging/install_deps <(echo g++-aarch64-linux-gnu)
+	$(STEP) packaging/unpack <(echo qemu-user-static qemu-aarch64-static) $(dir $(TOOLS))
 	$(STEP) $(MAKE) test-programs
 	$(STEP) $(MAKE) e2e ARGS='--full -m scaled'
 	$(STEP) $(MAKE) sim
@@ -456,6 +458,9 @@ long:
 	$(STEP) $(MAKE) soak ARGS=
 	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
 	$(STEP) /usr/bin/python3 tests/bench/upgrades.py
+	$(STEP) /usr/bin/python3 tests/bench/stop.py
+	$(STEP) $(MAKE) bench ARGS=--hostile
+	$(STEP) $(MAKE) bench ARGS=--replicated
 	$(STEP) $(PYTEST) -n0 -s --full tests/e2e/long
 
 # Compares with Debian's mosquitto, and writes docs/BENCHMARKS.md when asked to (ARGS=--help).

@@ -81,6 +81,8 @@ def attacked(run, fortress, attack):
                 cpu = 100 * (cpu_s(broker.process.pid) - cpu_before_s) / (SECONDS + HEAD_START_S)
     if attacker.returncode != 0 or found.get("entered", 0) > 0:
         raise RuntimeError(f"{attack}: {found}")
+    if most - before > MEMORY_BUDGET_MB:
+        raise RuntimeError(f"{attack}: the broker grew by {most - before:.0f} MB")
     return found, figures, most - before, cpu
 
 

@@ -222,6 +222,8 @@ def paused_standby(run):
             grown_mb = (pair.primary.ctl("status")["memory_bytes"] - before) / 1e6
         finally:
             pair.standby.process.send_signal(signal.SIGCONT)
+    if grown_mb >= PAUSED_BUDGET_MB:
+        raise RuntimeError(f"with a paused standby the primary grew by {grown_mb:.0f} MB")
     return "\n## A paused standby\n\n" + run.table(
         ["2,000 messages of 50 KB", ""],
         [[f"growth of the primary's memory, MB (< {PAUSED_BUDGET_MB})", f"{grown_mb:,.0f}"]])

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Measures how long a broker waits for clients that do not close their sockets: after their
-DISCONNECT, and after SIGTERM. Both should take a second or two."""
+DISCONNECT, and after SIGTERM. The exit code is 1 if either takes longer than WAIT_MAX_S."""
 
 import contextlib
 import pathlib
@@ -14,6 +14,8 @@ from support import wire  # noqa: E402
 from support.daemon import Daemon  # noqa: E402
 from support.wait import wait_until  # noqa: E402
 
+WAIT_MAX_S = 2.5
+
 
 def measure(threads):
     one = Daemon([f"--threads.net={threads}"])
@@ -25,12 +27,13 @@ def measure(threads):
                 wait_until(lambda: leaves.send(wire.pingreq()), "a write to fail")
             closed = time.monotonic()
             one.stop()
-            print(f"threads.net={threads}: closed {closed - began:.1f} s after DISCONNECT, "
-                  f"stopped {time.monotonic() - closed:.1f} s after SIGTERM")
+            close_s, stop_s = closed - began, time.monotonic() - closed
+            print(f"threads.net={threads}: closed {close_s:.1f} s after DISCONNECT, "
+                  f"stopped {stop_s:.1f} s after SIGTERM")
+            return max(close_s, stop_s)
     finally:
         one.remove()
 
 
 if __name__ == "__main__":
-    for count in (0, 2):
-        measure(count)
+    sys.exit(max(measure(0), measure(2)) > WAIT_MAX_S)
