@@ -34,11 +34,14 @@ class GroupFile {
 
 TEST_CASE("the socket is given to the group of the process, or of root to any") {
   const GroupFile file;
-  const std::string own = getgrgid(getegid())->gr_name;
-  CHECK(give_to_group(file.path(), own, false));
+  // A container may run with a group that has no name.
+  if (const group* own = getgrgid(getegid()))
+    CHECK(give_to_group(file.path(), std::string(own->gr_name), false));
   CHECK(file.group() == getegid());
   const auto given = give_to_group(file.path(), "daemon", false);
-  CHECK(given.has_value() == (geteuid() == 0));
+  const GroupFile probe;
+  const bool may = chown(probe.path().c_str(), geteuid(), getgrnam("daemon")->gr_gid) == 0;
+  CHECK(given.has_value() == may);
   CHECK(file.group() == (given ? getgrnam("daemon")->gr_gid : getegid()));
 }
 

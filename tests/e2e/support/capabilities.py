@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-# Each is a shell command that leaves nothing behind.
+# Each has a name and a shell command that tries it.
 NETWORK_NAMESPACES = ("network namespaces", "ip netns add tandemq-probe-$$ && "
                       "ip netns delete tandemq-probe-$$ && unshare --net ip link add type veth")
 MOUNTS = ("mount namespaces", "unshare --mount mount -t tmpfs tmpfs /tmp")

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 
 from support import profile
-from support.capabilities import MOUNTS, require
+from support.capabilities import MOUNTS, OTHER_USER, require
 from support.paths import DAEMON, LIBRARIES, UNPACKED
 from support.ports import free_port
 from support.wait import TIMEOUT_S, wait_until
@@ -51,6 +51,9 @@ class Postgres:
         self.small = small
         if small:
             require(MOUNTS)
+        is_root = os.getuid() == 0  # The server refuses to run as root.
+        if is_root:
+            require(OTHER_USER)
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-pg-"))
         self.folder.chmod(0o755)
         self.data, self.log, self.port = self.folder / "data", self.folder / "log", free_port()
@@ -58,7 +61,7 @@ class Postgres:
         self.small_disk = self.folder / "small"
         self.small_disk.mkdir()
         root, self.user = UNPACKED, {}
-        if os.getuid() == 0:  # The server refuses to run as root.
+        if is_root:
             root, self.user = self._copy_programs(), {"user": NOBODY, "group": NOBODY}
             os.chown(self.data, NOBODY, NOBODY)
         [self.programs] = root.glob("usr/lib/postgresql/*/bin")
