@@ -27,9 +27,8 @@ WITH_REPO = pytest.mark.xdist_group("repo")  # One worker makes it.
 def repo(scratch):
     """The directory that `make repo` makes. It builds the packages a second time."""
     built_package()
-    _, disk = scratch
-    folder = pathlib.Path(disk, "repo")
-    with tempfile.TemporaryDirectory(prefix="gpg-", dir=disk) as home:
+    folder = pathlib.Path(scratch, "repo")
+    with tempfile.TemporaryDirectory(prefix="gpg-", dir=scratch) as home:
         gpg = {"env": {**os.environ, "GNUPGHOME": home}, "check": True}
         try:
             subprocess.run(["gpg", "--batch", "--quiet", "--passphrase=", "--quick-generate-key",
