@@ -14,9 +14,9 @@ import sys
 import time
 
 from support import wire
+from support.fortress import PASSWORD, RETAINED_MAX, USER
 from support.ws_client import BINARY, CONTINUATION, FIN, PING, frame, header, request
 
-USER, PASSWORD = "mallory", "let-me-in"
 SOURCES = 100  # Addresses of loopback that attackers come from.
 HALF_OPEN = 10_000
 LEVELS = 65_535
@@ -249,9 +249,13 @@ def retained_flood(port, seconds):
     """A retained message for each topic that there could be."""
     ends = time.monotonic() + seconds
     found = collections.Counter()
-    while time.monotonic() < ends:
+
+    def goes_on():  # Well beyond the limit, however slow the machine is.
+        return time.monotonic() < ends or found["sent"] < 2 * RETAINED_MAX
+
+    while goes_on():
         one = Inside(port)
-        while one.open and time.monotonic() < ends:
+        while one.open and goes_on():
             topics = (f"mallory/{found['sent']}/{at}" for at in range(100))
             one.send(b"".join(wire.publish(topic, bytes(1_000), retain=True) for topic in topics))
             found["sent"] += 100

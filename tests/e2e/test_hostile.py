@@ -45,5 +45,5 @@ def test_the_broker_stands(daemon, tmp_path, attack):
                one.text)
     exchange()
     status = one.ask("status")
-    assert status["retained"]["count"] <= RETAINED_MAX
+    assert status["retained"]["count"] == (RETAINED_MAX if attack == "retained_flood" else 0)
     assert (status["sessions"], status["subscriptions"]) == (2, 1)

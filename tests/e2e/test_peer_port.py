@@ -76,6 +76,14 @@ def test_who_says_nothing_is_sent_away(busy):
             node.await_text("the peer said nothing within 4000 ms")
 
 
+def test_the_pair_does_not_wait_for_a_silent_stranger(pair):
+    one = pair(PLAIN)
+    one.await_sync()
+    with Speaker(one.listen_ports[0]), Speaker(one.listen_ports[1]), Flow(one) as flow:
+        one.until(lambda: flow.acknowledged >= 50, "traffic")
+        assert not any(node.says("said nothing") for node in one.nodes), one.text()
+
+
 def test_who_has_our_own_name_or_another_secret_is_refused(busy):
     for node, port in zip(busy.nodes, busy.listen_ports):
         with Speaker(port) as twin:

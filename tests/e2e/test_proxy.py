@@ -145,10 +145,13 @@ def test_a_header_that_is_cut_or_late_ends_the_connection(daemon):
     with proxied(entry.port, LINE[:20]) as cut:
         cut.socket.shutdown(socket.SHUT_WR)
         cut.expect_closed()
+    lenient = Entry(daemon, "--limits.connect_timeout_ms=600000")
     begin = time.monotonic()
-    with proxied(entry.port, LINE[:20]) as late:
+    with proxied(lenient.port, LINE[:20]) as earlier, proxied(entry.port, LINE[:20]) as late:
         late.expect_closed()
-    assert time.monotonic() - begin > 0.9
+        assert time.monotonic() - begin > 0.9
+        earlier.send(LINE[20:])
+        earlier.connect()  # It has waited for longer, so the setting has decided.
     entry.await_refused("header", 2)
 
 

@@ -3,10 +3,10 @@ find listeners for plain MQTT, TLS and WebSocket."""
 
 import subprocess
 
-from hostile import PASSWORD, USER
 from support.certificates import Authority
 from support.ports import free_port
 
+USER, PASSWORD = "mallory", "let-me-in"
 RULES = f"""\
 topic readwrite good/#
 topic readwrite bench/#

@@ -3,9 +3,11 @@ each row of the failure matrix (docs/FAILURES.md): what was acknowledged is ther
 serve, both nodes are equal in the end, and the virtual IP is on the one that serves."""
 
 import contextlib
+import os
 import socket
 import threading
 import time
+import warnings
 
 import pytest
 
@@ -31,6 +33,8 @@ class StallMeter(threading.Thread):
         self.start()
 
     def run(self):
+        with contextlib.suppress(PermissionError):  # The priority of the nodes.
+            os.setpriority(os.PRIO_PROCESS, threading.get_native_id(), -10)
         while not self.ends.wait(STALL_POLL_S):
             self._longest_s = self.longest_s()
             self._woken_at = time.monotonic()
@@ -78,7 +82,11 @@ class WitnessedPair(NetPair):
     def stall_ended_lease(self, node):
         """Whether `node` has stepped down because the machine stalled for longer than its lease
         allows. That is correct, no setting prevents it, and either node may lead afterwards."""
-        return bool(node.says(LEASE_LAPSED)) and self.stalls.longest_s() > LEASE_SLACK_S
+        stalled = bool(node.says(LEASE_LAPSED)) and self.stalls.longest_s() > LEASE_SLACK_S
+        if stalled:
+            warnings.warn(f"the machine stalled and ended the lease of {node.name}, so this run "
+                          "does not show which node leads")
+        return stalled
 
     def await_alone(self, node):
         """Waits until the witness lists `node` alone. Returns False if a stall ended its lease."""
