@@ -13,6 +13,7 @@ from support.paths import SUPPORT
 from support.real_clients import Paho
 from support.rule import OLD, rule
 from support.symptoms import PROBLEMS
+from support.wait import wait_until
 from support.wire import V311, V5
 
 BRIDGES = pytest.mark.parametrize("version", VERSIONS)
@@ -90,6 +91,8 @@ def test_mqttjs(strict):
 def test_mosquitto_bridge(strict, tmp_path):
     edge = Edge(tmp_path, strict[1].port, "topic # out 1")
     try:
+        # Mosquitto 2.0.11 reorders messages while it connects: findings/mosquitto_bridge_slow_dns.sh.
+        wait_until(lambda: "Received CONNACK" in edge.text(), "the bridge", edge.text)
         with Client(edge.port, V311) as local:
             local.connect()
             local.publish("no", "x", 1)
