@@ -377,12 +377,14 @@ check: unit-tests
 # ThreadSanitizer needs a fixed memory layout where the kernel randomises too many bits.
 RUN_BY := $(if $(filter tsan,$(FLAVOUR)),$(shell setarch -R true 2>/dev/null && echo setarch -R)) \
           $(if $(SYSROOT),qemu-aarch64-static -L $(SYSROOT))
-# With ARGS the chosen cases run in one process, which prints as it goes.
+# With ARGS the chosen cases run in one process, which prints as it goes. So do those under
+# ThreadSanitizer: it cannot see the guards of cpp-httplib's static variables, and reports a race if
+# the first requests of a process are concurrent ones.
 unit-tests: $(UNIT_TESTS) $(TOOLS)
 	$(call say,RUN,$<)
 	$(Q)$(WITH_TOOLS) ASAN_OPTIONS=detect_stack_use_after_return=1 UBSAN_OPTIONS=print_stacktrace=1 \
 	  TSAN_OPTIONS=halt_on_error=1:suppressions=tests/tsan.txt \
-	  $(if $(ARGS),,tests/run_shards $(P)/shards) $(RUN_BY) $< $(ARGS)
+	  $(if $(ARGS)$(filter tsan,$(FLAVOUR)),,tests/run_shards $(P)/shards) $(RUN_BY) $< $(ARGS)
 
 asan tsan:
 	@$(MAKE) FLAVOUR=$@ unit-tests
