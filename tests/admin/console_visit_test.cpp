@@ -98,6 +98,7 @@ class ConsoleServed {
     };
     server.start(std::move(callbacks));
   }
+  ~ConsoleServed() { server.stop(); }  // Before `calls_` goes, to which its threads write.
   [[nodiscard]] httplib::Client client() const {
     httplib::Client one("127.0.0.1", server.port());
     one.set_read_timeout(std::chrono::seconds(60));
