@@ -24,7 +24,7 @@ WORKERS_PER_CORE = 4  # The tests mostly wait.
 WORKERS_MAX = 16
 TMPFS = "/dev/shm"
 TMPFS_MIN_BYTES = 4 << 30
-DISK = tempfile.gettempdir()
+DISK = os.environ.get("TMPDIR", "/var/tmp")  # /tmp may be a small tmpfs.
 
 
 def pytest_addoption(parser):
