@@ -79,12 +79,15 @@ Result<void> PairController::outdated() {
   return file_.change([](NodeState& state) { state.outdated = true; });
 }
 
+// The role changes at once: a standby that loses its link while it is `syncing` does not take over.
 Result<void> PairController::in_sync() {
-  return file_.change([](NodeState& state) {
+  auto written = file_.change([](NodeState& state) {
     state.outdated = false;
     state.role = NodeState::Role::standby;
     state.sync = NodeState::Sync::none;
   });
+  if (written) look();
+  return written;
 }
 
 // ---------------------------------------------------------------- the second path

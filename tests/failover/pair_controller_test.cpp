@@ -87,6 +87,17 @@ TEST_CASE("a standby in sync begins a new term when the process of the primary i
   CHECK(node.file.state().role == Was::solo);
 }
 
+TEST_CASE("a standby takes over from a primary that dies right after it has said 'in sync'") {
+  Node node(Was::standby, false);
+  node.view.has_link = true;
+  node.controller.look();
+  REQUIRE(node.role() == Role::syncing);
+  node.view.standby.in_sync = true;
+  REQUIRE(node.controller.in_sync());
+  node.lose_primary();
+  CHECK(node.role() == Role::promoting);
+}
+
 TEST_CASE("a standby that has let its peer lead again does not take over") {
   Node node;
   CHECK_FALSE(node.controller.greet("a").is_primary);
