@@ -93,14 +93,18 @@ Forecast of_claiming(const Settings& settings) {
 std::string waits_for(Role role, const Facts& facts, const Settings& settings, Instant now) {
   const Standing& standing = facts.standing;
   const bool asked = facts.tried_peer || standing.restored;
-  if (role != Role::reconciling || standing.follows || !asked) return {};
+  constexpr const char* kWithoutWitness =
+      "This node sees no primary, and the witness does not answer: 'tandemqctl witness show' says "
+      "why.";
+  const bool lacks_witness = settings.witness && !facts.witness.answers;
+  if (standing.follows) return {};
+  if (lacks_witness && (role == Role::insync || role == Role::claiming)) return kWithoutWitness;
+  if (role != Role::reconciling || !asked) return {};
   constexpr const char* kOtherFirst =
       "Start the other node. Only if it is lost for good: 'tandemqctl promote --force' ";
   switch (objection_to_promote(facts, settings, now)) {
     case Objection::none:
-      if (settings.witness && !facts.witness.answers)
-        return "This node sees no primary, and the witness does not answer: 'tandemqctl witness "
-               "show' says why.";
+      if (lacks_witness) return kWithoutWitness;
       return "This node sees no primary. If the other node does not serve clients either: "
              "run 'tandemqctl promote' here.";
     case Objection::restored:

@@ -208,9 +208,10 @@ class PairController {
     bool admits = false;          // The standby waits.
     bool offered = false;         // The primary waits.
     bool releases = false;
-    bool complained = false;
-    Instant again_at;     // What was refused is not asked for sooner.
-    std::string refusal;  // See refusal().
+    bool complained = false;  // The last line in the log names a trouble.
+    bool answered = false;    // The last request had a valid answer.
+    Instant again_at;         // What was refused is not asked for sooner.
+    std::string refusal;      // See refusal().
   };
   // What the policy asks for.
   struct Proof {
@@ -258,7 +259,7 @@ class PairController {
   void end_promotion();
   void end_offer();
   void end_admission();
-  void tell_trouble();
+  void tell_trouble(bool answered);
 
   const Config config_;
   NodeFile& file_;

@@ -20,7 +20,8 @@ void PairController::ask_witness() {
 
 void PairController::witness_answered(const WitnessOutcome& outcome) {
   dialogue_->take(outcome, now());
-  tell_trouble();
+  const auto* unknown = std::get_if<WitnessUnknown>(&outcome);
+  tell_trouble(unknown == nullptr || unknown->full);
   look();
 }
 
@@ -115,9 +116,13 @@ Result<void> PairController::establish() {
   return {};
 }
 
-void PairController::tell_trouble() {
+// Logs when trouble begins or ends, and when a witness that is in trouble stops or starts to
+// answer.
+void PairController::tell_trouble(bool answered) {
   const std::string& trouble = dialogue_->concern();
-  if (std::exchange(witness_.complained, !trouble.empty()) == !trouble.empty()) return;
+  const bool complained = std::exchange(witness_.complained, !trouble.empty());
+  const bool answered_before = std::exchange(witness_.answered, answered);
+  if (complained == !trouble.empty() && (trouble.empty() || answered == answered_before)) return;
   if (trouble.empty()) {
     log(Severity::info, "witness: it answers");
   } else {

@@ -138,6 +138,20 @@ TEST_CASE("with a witness the forecast is what the witness makes possible") {
   CHECK(says(forecast_of(Role::insync, facts, settings, kNow), "after 2900 ms"));
 }
 
+TEST_CASE("a standby that has lost both its primary and the witness says so") {
+  Settings settings = kHeartbeat;
+  settings.witness = true;
+  for (const Role role : {Role::insync, Role::claiming}) {
+    Facts facts = following();
+    CHECK(waits_for(role, facts, settings, kNow).empty());
+    facts.standing.follows = false;
+    CHECK(waits_for(role, facts, settings, kNow).find("witness does not answer") !=
+          std::string::npos);
+    facts.witness.answers = true;
+    CHECK(waits_for(role, facts, settings, kNow).empty());
+  }
+}
+
 TEST_CASE("a node that comes back alone says what may be missing, and which command decides") {
   const auto says = [&](const Facts& facts, const std::string& words) {
     return waits_for(Role::reconciling, facts, kHeartbeat, kNow).find(words) != std::string::npos;
