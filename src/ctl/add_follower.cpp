@@ -170,13 +170,13 @@ Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node) {
   bool is_first = true;
   while (!is_interrupted()) {
     const auto status = client_.ask("status", Json::object());
+    if (auto good = wire.check_waiting(); !good) return good;
     const Json followers = status ? part_of(*status, "followers") : Json::array();
     for (const Json& one : followers) {
       if (text_of(one, "node") != node || !one.value("connected", false)) continue;
       if (one.value("in_sync", false)) return {};
       connected_at = Clock::now();
     }
-    if (auto good = wire.check_waiting(); !good) return good;
     if (Clock::now() - connected_at > kConnectPatience)
       return failure(node + " does not connect to this pair: 'journalctl -u tandemq' on " + node +
                      " says why.");

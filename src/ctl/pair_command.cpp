@@ -209,6 +209,8 @@ int run_join(const std::string& socket, const Request& request) {
   Result<void> done = files ? node.put(*files) : tl::unexpected(files.error());
   if (done) done = node.remove(config.data_dir + "/" + kPushedFolder);  // Of an earlier pair.
   if (done) done = node.restart(true);
+  // After "ready" the other side may keep its changes without asking again.
+  if (done && is_interrupted()) done = failure("Interrupted.");
   if (!done) {
     static_cast<void>(wire->send({{"failed", done.error().text}}));
     return refuse({done.error().text});

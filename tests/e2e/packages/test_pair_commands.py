@@ -9,8 +9,8 @@ from support import wire
 from support.client import Client
 from support.machine import TIMEOUT_S
 from support.netns import VIP, address
-from support.pairing import (ONE_PAIR_AT_A_TIME, USER, add_user, creating, files_of, interrupt,
-                             pair_up, running, serves)
+from support.pairing import (ONE_PAIR_AT_A_TIME, USER, add_user, await_invitation, creating,
+                             expect_files, files_of, interrupt, pair_up, running, serves)
 from support.wait import wait_until
 
 pytestmark = ONE_PAIR_AT_A_TIME
@@ -95,7 +95,7 @@ def expect_retained(one, *topics):
 def follower_lag(leading):
     """In records; None while it is away."""
     status = json.loads(leading.run("tandemqctl", "--json", "status"))
-    return next((one["lag_records"] for one in status["followers"]
+    return next((one["lag_records"] for one in status.get("followers", ())
                  if one["connected"] and one["in_sync"]), None)
 
 
@@ -108,7 +108,7 @@ def test_a_third_machine_follows_the_pair_and_leads_when_the_site_is_lost(bare, 
         publish("before")
     with creating(a, "add-follower") as (create, join):
         joined = far.run("tandemqctl", *join)
-        created = create.communicate(TIMEOUT_S)[0]
+        created = create.communicate(timeout=TIMEOUT_S)[0]
         assert create.returncode == 0, created
     assert all("far follows the pair and has all its data" in said for said in (created, joined))
     assert [one.unit("MainPID") for one in bare] == before  # No client was disconnected.
@@ -126,37 +126,50 @@ def test_a_third_machine_follows_the_pair_and_leads_when_the_site_is_lost(bare, 
     expect_retained(far, "before", "after")
 
 
+# The broker runs, but `systemctl restart`, and with it `pair join`, waits until the file is there.
+HOLD = """[Service]
+ExecStartPost=+/bin/sh -c 'until test -e /run/go-on; do sleep 0.05; done'
+"""
+
+
 def test_a_follower_that_gives_up_changes_nothing(bare, far):
+    """Ctrl-C comes late: the follower has all data, and only its command has not ended."""
     a, b = bare
     pair_up(a, b)
-    before = [files_of(one) for one in (a, far)]
+    far.write("/etc/systemd/system/tandemq.service.d/hold.conf", HOLD)
+    far.run("systemctl", "daemon-reload")
+    before = files_of(a, far)
     with creating(a, "add-follower") as (create, join):
         same = far.call("tandemqctl", *join, "--node=b")
         assert same.returncode == 1 and "The other node of the pair is called b" in same.stderr
-        assert [files_of(one) for one in (a, far)] == before
+        expect_files(before, a, far)
+        await_invitation(a)
         with running(far, *join) as joining:
-            while "has joined" not in (line := create.stdout.readline()):
-                assert line, "pair add-follower has ended"
+            wait_until(lambda: follower_lag(a) is not None, "far to follow a", far.text)
             interrupt(far)
+            far.run("touch", "/run/go-on")
             assert joining.wait(TIMEOUT_S) == 1
+        for line in create.stdout:
+            if "Nothing was changed" in line:  # It has undone its part, and waits for another try.
+                break
         interrupt(a)
-        create.communicate(TIMEOUT_S)
-    assert [files_of(one) for one in (a, far)] == before
+        create.communicate(timeout=TIMEOUT_S)
+    expect_files(before, a, far)
     assert all("0.0.0.0:7402" not in one.run("tandemqctl", "config", "show") for one in bare)
     far.run("tandemqctl", "wait", "--role=primary")
 
 
 def test_what_speaks_against_a_pair_is_said_on_both_machines_and_nothing_is_changed(bare):
     a, b = bare
-    before = [files_of(one) for one in bare]
+    before = files_of(a, b)
     with creating(a) as (create, join):
         wrong = b.call("tandemqctl", *join[:-1], "00000-00000-00000")
         assert wrong.returncode == 1 and "The code is wrong" in wrong.stderr
         same = b.call("tandemqctl", *join, "--node=a")
         assert same.returncode == 1 and "Both machines are called a" in same.stderr
-        assert [files_of(one) for one in bare] == before
+        expect_files(before, a, b)
         interrupt(a)
-        text = create.communicate(TIMEOUT_S)[0]
+        text = create.communicate(timeout=TIMEOUT_S)[0]
     assert "The code is wrong" in text and "Both machines are called a" in text
-    assert [files_of(one) for one in bare] == before
+    expect_files(before, a, b)
     assert [one.unit("NRestarts") for one in bare] == [["0"]] * 2

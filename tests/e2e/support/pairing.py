@@ -9,20 +9,38 @@ import pytest
 from support.client import Client
 from support.machine import TIMEOUT_S
 from support.netns import VIP
+from support.wait import wait_until
 
 PASSWORD = "correct horse"
 USER = {"user": "line4", "password": PASSWORD}
 # Pairs that are installed from the package have the shipped timeouts, and would change roles on
 # a machine that many of them overload. So one worker runs all their tests, one after the other.
 ONE_PAIR_AT_A_TIME = pytest.mark.xdist_group("booted-pairs")
-WATCHED = ("/etc/tandemq", "/var/lib/tandemq")
+SETTINGS = "/etc/tandemq"
+DATA = "/var/lib/tandemq"
 
 
-def files_of(one):
-    """With owner, mode and content; the log of a broker that runs is not compared."""
-    names = one.run("find", *WATCHED, "-not", "-path", "*/store/*", "-printf", "%p %M %u\n")
-    content = one.run("sh", "-c", "cat $(find /etc/tandemq -type f | sort)")
-    return sorted(names.splitlines()), content
+def files_of(*machines):
+    """Mode and owner by host and path, and for settings a hash of the content. Left out is what a
+    broker that runs writes at any time: its store, and the temporary name of a file it replaces."""
+    files = {}
+    for one in machines:
+        sums = one.run("find", SETTINGS, "-type", "f", "-exec", "sha256sum", "{}", "+")
+        hashes = {line[66:]: line[:12] for line in sums.splitlines()}
+        for line in one.run("find", SETTINGS, DATA, "(", "-path", f"{DATA}/store/*", "-o", "-path",
+                            f"{DATA}/*.new", "-type", "f", ")", "-prune", "-o",
+                            "-printf", "%p\t%M %u\n").splitlines():
+            path, about = line.split("\t")
+            files[f"{one.host}:{path}"] = f"{about} {hashes.get(path, '')}".strip()
+    return files
+
+
+def expect_files(before, *machines):
+    """They are as files_of() has found them before. A failure names only those that differ."""
+    now = files_of(*machines)
+    changes = [f"{path}: {before.get(path, 'absent')} -> {now.get(path, 'absent')}"
+               for path in sorted({*before, *now}) if before.get(path) != now.get(path)]
+    assert not changes, "\n".join(changes)
 
 
 def interrupt(one, signal="INT"):
@@ -42,6 +60,11 @@ def running(one, *words):
         process.wait(timeout=TIMEOUT_S)
 
 
+def await_invitation(one):
+    """A command opens its port after it has shown the code, and again after each failed attempt."""
+    wait_until(lambda: '"tandemqctl"' in one.run("ss", "-ltnpH"), "the port for joining", one.text)
+
+
 @contextlib.contextmanager
 def creating(one, *words):
     """`pair create`, or another command that shows a code; gives its process and the words to type
@@ -50,6 +73,7 @@ def creating(one, *words):
         line = process.stdout.readline()
         join = re.search(r"tandemqctl (pair join \S+ \S+)$", line)
         assert join, line + process.stdout.read()
+        await_invitation(one)
         yield process, join[1].split()
 
 
