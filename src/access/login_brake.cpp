@@ -22,6 +22,10 @@ std::string text_of_six(std::array<std::uint8_t, 16> bytes) {
   return std::string(text.data()) + "/64";
 }
 
+std::string client_key(const LoginBrake::Guess& guess) {
+  return guess.network + '\n' + guess.client;
+}
+
 }  // namespace
 
 std::string network_of(std::string_view address) {
@@ -41,7 +45,7 @@ std::string network_of(std::string_view address) {
 
 std::optional<LoginBrake::Pass> LoginBrake::admit(const Guess& guess, const Rules& rules,
                                                   Instant now) {
-  Pass pass{guess.network, guess.network + '\n' + guess.client, now.plus_s(kCheckMaxS)};
+  Pass pass{guess.network, client_key(guess), now.plus_s(kCheckMaxS)};
   if (rules.failures_max == 0) return pass;
   forget_before(now);
   Entry* client = find(pass.client);
@@ -82,6 +86,10 @@ void LoginBrake::withdraw(const Pass& pass) {
     const auto place = std::find(entry->places.begin(), entry->places.end(), pass.place);
     if (place != entry->places.end()) entry->places.erase(place);
   }
+}
+
+bool LoginBrake::has_failed(const Guess& guess) const {
+  return entries_.contains(client_key(guess));
 }
 
 std::int64_t LoginBrake::pause_ms(const Entry& entry, const Rules& rules) {

@@ -58,6 +58,7 @@ class LoginBrake {
   std::int64_t wrong(const Pass& pass, const Rules& rules, Instant now);
   void withdraw(const Pass& pass);  // The check said nothing.
 
+  [[nodiscard]] bool has_failed(const Guess& guess) const;  // Its client, not only its address.
   [[nodiscard]] std::size_t count() const { return entries_.size(); }
 
  private:

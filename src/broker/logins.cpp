@@ -16,6 +16,13 @@ LoginCheck* LoginDesk::find(const LoginDigest& digest) {
   return found == checks.end() ? nullptr : &*found;
 }
 
+LoginCheck* LoginDesk::find_guess_from(std::string_view network) {
+  const auto found = std::find_if(checks.begin(), checks.end(), [&](const LoginCheck& one) {
+    return one.pass && one.pass->network == network;
+  });
+  return found == checks.end() ? nullptr : &*found;
+}
+
 std::optional<LoginCheck> LoginDesk::take(ConnectionId connection) {
   const auto found = std::find_if(checks.begin(), checks.end(), [&](const LoginCheck& one) {
     return one.connection == connection;
@@ -164,6 +171,12 @@ void refuse_busy(Step& step, Connection& connection) {
          "too many logins wait to be checked, try again later");
 }
 
+void refuse_braked(Step& step, Connection& connection) {
+  ++step.context.telemetry.counters.logins_paused;
+  refuse(step, connection, ReasonCode::connection_rate_exceeded,
+         "too many different wrong logins came from this address, try again later");
+}
+
 void let_wait(Step& step, Connection& connection, const Login& login) {
   if (connection.waits_since.is_never()) connection.waits_since = step.now;
   const Session* session = step.state.find_session(connection.client_id);
@@ -184,10 +197,17 @@ void begin_check(Step& step, Connection& connection) {
   LoginCheck check{
       connection.id, login.check->digest(context.logins.known), {}, context.policy.access, {}};
   LoginCheck* same = login.check->result_lasts() ? desk.find(check.digest) : nullptr;
-  if (same != nullptr) return same->same.push_back(connection.id);
+  if (same != nullptr) return same->behind.push_back(connection.id);
   if (context.logins.known.find(check.digest) == LoginMemory::Verdict::unknown) {
-    check.pass = admit_guess(step, connection, connection.connect->user_name.value_or(""));
-    if (!check.pass) return;
+    LoginBrake& brake = context.logins.brake;
+    const auto guess = guess_of(step, connection, connection.connect->user_name.value_or(""));
+    check.pass = brake.admit(guess, brake_rules(step), step.now);
+    if (!check.pass) {
+      // A check that is under way frees its place if its password is right.
+      LoginCheck* ahead = brake.has_failed(guess) ? nullptr : desk.find_guess_from(guess.network);
+      if (ahead != nullptr) return ahead->behind.push_back(connection.id);
+      return refuse_braked(step, connection);
+    }
   }
   ++context.telemetry.counters.logins_checked;
   desk.checks.push_back(std::move(check));
@@ -294,7 +314,7 @@ void login_checked(Step& step, PasswordChecked&& checked) {
   } else if (connection != nullptr) {
     answer_checked(step, *connection, std::move(checked.result), pause_ms);
   }
-  for (const ConnectionId id : check->same)
+  for (const ConnectionId id : check->behind)
     if (Connection* other = waiting_connection(step, id)) log_in(step, *other);
   begin_checks(step);
 }
@@ -315,11 +335,8 @@ std::optional<LoginBrake::Pass> admit_guess(Step& step, Connection& connection,
                                             std::string_view user) {
   auto pass = step.context.logins.brake.admit(guess_of(step, connection, user), brake_rules(step),
                                               step.now);
-  if (pass) return pass;
-  ++step.context.telemetry.counters.logins_paused;
-  refuse(step, connection, ReasonCode::connection_rate_exceeded,
-         "too many different wrong logins came from this address, try again later");
-  return std::nullopt;
+  if (!pass) refuse_braked(step, connection);
+  return pass;
 }
 
 // Each user name makes up for one wrong guess, once.

@@ -32,7 +32,9 @@ struct LoginCheck {
   LoginDigest digest{};
   std::optional<LoginBrake::Pass> pass;  // None: it was verified before.
   std::shared_ptr<const Access> access;  // What it is checked against.
-  std::vector<ConnectionId> same;        // The same login on other connections.
+  // They log in anew when this check ends: the same login on other connections, and logins from the
+  // same address for which the brake has no place meanwhile.
+  std::vector<ConnectionId> behind;
 };
 
 // Those that one kind of worker checks.
@@ -42,6 +44,7 @@ struct LoginDesk {
   std::size_t checks_max = 2;
 
   [[nodiscard]] LoginCheck* find(const LoginDigest& digest);  // Null: it is not under way.
+  [[nodiscard]] LoginCheck* find_guess_from(std::string_view network);  // The oldest, or null.
   [[nodiscard]] std::optional<LoginCheck> take(ConnectionId connection);
 };
 

@@ -162,6 +162,27 @@ TEST_CASE("a guesser waits for each answer, and right passwords get in beside it
   }
 }
 
+TEST_CASE("a login waits for the last place of its address while a check holds that place") {
+  Lab lab(quiet(), with_users(line_of("bob", "secret") + line_of("ann", "hers")));
+  lab.context().logins.hashes.checks_max = 16;
+  for (int i = 0; i < 8; ++i)  // The last four keep their places.
+    begin(lab, std::to_string(i), v5("c" + std::to_string(i))).verify_password();
+  std::string password;
+  SUBCASE("and gets the place of a right password") {
+    password = "secret";
+  }
+  SUBCASE("and is refused if a wrong password keeps the place") {
+    password = "wrong";
+  }
+  Client& first = begin(lab, password, v5("first"));
+  Client& second = begin(lab, "hers", v5("second"), kHere, "ann");
+  CHECK(second.next().empty());
+  CHECK(lab.context().telemetry.counters.logins_checked == 9);
+  first.verify_password();
+  if (password == "secret") second.verify_password();
+  CHECK(second.next() == (password == "secret" ? "CONNACK" : "CONNACK 0x9F"));
+}
+
 TEST_CASE("an address with too many wrong guesses is refused: 0x9F, to MQTT 3 code 3") {
   Lab lab(quiet(), with_bob());
   for (int i = 0; i < 9; ++i)

@@ -43,10 +43,8 @@ def test_one_device_with_an_old_password_keeps_out_no_other_one_behind_its_addre
 def test_guesses_wait_and_right_passwords_do_not(daemon, tmp_path):
     """One guess after the other over many users, and a client that nobody knows beside it."""
     one = daemon(*logins_of(tmp_path, names(30)))
-    # The address has five slots. The fifth and the sixth guess hold one each for their pause, which
-    # leaves three for the checks that the broker runs at once.
-    with Fleet([one.port], [], retry_s=0.01, patience_s=60, wrong=names(6)) as guesser:
-        play_until(guesser, lambda: one.ask("status")["logins"]["checked"] >= 6, "six guesses")
+    with Fleet([one.port], [], retry_s=0.01, patience_s=60, wrong=names(7)) as guesser:
+        play_until(guesser, lambda: one.ask("status")["logins"]["checked"] >= 7, "seven guesses")
         with Fleet([one.port], names(30)[20:]) as good:
             assert good.run(LIMIT_S) and not good.refusals
 
