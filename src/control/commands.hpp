@@ -44,7 +44,7 @@ struct CommandCallbacks {
   std::function<Result<std::vector<Problem>>()> problems = nullptr;  // Of either role.
   std::function<Result<std::vector<Samples::Sample>>(std::int64_t minutes, std::size_t rows)>
       samples = nullptr;  // Of either role.
-  std::function<std::vector<BridgeReport>()> bridges = nullptr;
+  std::function<Result<std::vector<BridgeReport>>()> bridges = nullptr;
   std::function<Result<std::vector<BridgeSettings>>()> bridge_settings = nullptr;  // In force.
   std::function<void()> bridges_set = nullptr;  // Core thread: new settings are committed.
   std::function<void(const std::string& name)> bridge_changed = nullptr;  // See Bridges.

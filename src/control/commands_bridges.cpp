@@ -51,9 +51,11 @@ RowSource sentence_rows(const std::vector<std::string>& lines) {
   return at_once(std::move(rows));
 }
 
-RowSource list_bridges(const CommandCallbacks& callbacks) {
+Result<RowSource> list_bridges(const CommandCallbacks& callbacks) {
+  const auto reports = callbacks.bridges();
+  if (!reports) return tl::unexpected(reports.error());
   std::vector<Json> rows;
-  for (const BridgeReport& one : callbacks.bridges()) rows.push_back(to_json(one));
+  for (const BridgeReport& one : *reports) rows.push_back(to_json(one));
   if (rows.empty())
     rows.push_back(Json{
         {"sentence", "No bridge runs on this node: none is set up, or the other node leads."}});
@@ -293,20 +295,22 @@ std::string sentence_of(const BridgeStatus& status) {
   return {};
 }
 
-std::optional<BridgeReport> find_report(const CommandCallbacks& callbacks,
-                                        const std::string& name) {
-  for (BridgeReport& one : callbacks.bridges())
+Result<BridgeReport> find_report(const CommandCallbacks& callbacks, const std::string& name) {
+  auto reports = callbacks.bridges();
+  if (!reports) return tl::unexpected(reports.error());
+  for (BridgeReport& one : *reports)
     if (one.status.name == name) return std::move(one);
-  return std::nullopt;
+  return failure(kNotPrimary);
 }
 
 Result<Json> show_bridge(const CommandCallbacks& callbacks, const std::string& name) {
   const auto settings = find_bridge(callbacks, name);
   if (!settings) return tl::unexpected(settings.error());
   const auto before = find_report(callbacks, name);
+  if (!before) return tl::unexpected(before.error());
   std::this_thread::sleep_for(kMeasured);
   const auto report = find_report(callbacks, name);
-  if (!before || !report) return failure(kNotPrimary);
+  if (!report) return tl::unexpected(report.error());
   const BridgeStatus& status = report->status;
   Json json = to_json(*report);
   json["text"] = sentence_of(status);

@@ -123,7 +123,7 @@ std::string ControlService::metrics(NodeFigures figures, const std::string& fold
   figures.disk_free_bytes = free_disk_bytes(folder);
   const auto ask = [this] { return callbacks_.figures(); };
   if (auto core = ask_core(parts_.io, ask, kGlances)) figures.core = std::move(*core);
-  figures.bridges = bridges();
+  if (auto reports = bridges()) figures.bridges = std::move(*reports);
   if (audit_log_.active()) {
     figures.audit_lines = audit_log_.counts().lines;
     figures.audit_lost = audit_log_.counts().lost;
@@ -132,11 +132,13 @@ std::string ControlService::metrics(NodeFigures figures, const std::string& fold
 }
 
 // A standby has none.
-std::vector<BridgeReport> ControlService::bridges() {
+Result<std::vector<BridgeReport>> ControlService::bridges() {
+  auto statuses = callbacks_.bridges();
+  if (!statuses) return tl::unexpected(statuses.error());
   std::vector<BridgeReport> reports;
-  for (BridgeStatus& status : callbacks_.bridges()) reports.push_back({std::move(status)});
+  for (BridgeStatus& status : *statuses) reports.push_back({std::move(status)});
   if (reports.empty()) return reports;
-  const auto asked = ask(parts_.runner, [reports](Primary& primary, Instant) {
+  return ask(parts_.runner, [reports](Primary& primary, Instant) {
     std::vector<BridgeReport> all = reports;
     for (BridgeReport& one : all) {
       const State& state = primary.broker().state();
@@ -153,7 +155,6 @@ std::vector<BridgeReport> ControlService::bridges() {
     }
     return all;
   });
-  return asked ? *asked : reports;
 }
 
 HealthReport ControlService::health() {

@@ -56,7 +56,7 @@ class ControlService {
     std::function<Result<std::vector<std::string>>()> reload_certificates;
     std::function<std::vector<Json>()> certificates;
     std::function<Feed&()> feed;                                  // Only of a node that leads.
-    std::function<std::vector<BridgeStatus>()> bridges;           // Any thread.
+    std::function<Result<std::vector<BridgeStatus>>()> bridges;   // Any thread.
     std::function<void()> bridges_set;                            // New settings are committed.
     std::function<void(const std::string& name)> bridge_changed;  // Any thread.
   };
@@ -84,8 +84,8 @@ class ControlService {
   void start_http(const CommandHandlers& handlers, const CallReport& report);
   // Any thread. `folder`: data.dir.
   std::string metrics(NodeFigures figures, const std::string& folder);
-  HealthReport health();                // Any thread.
-  std::vector<BridgeReport> bridges();  // Any thread.
+  HealthReport health();                        // Any thread.
+  Result<std::vector<BridgeReport>> bridges();  // Any thread.
 
   const Parts parts_;
   const Callbacks callbacks_;

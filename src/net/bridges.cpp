@@ -222,8 +222,8 @@ void Bridges::watch() {
   });
 }
 
-std::vector<BridgeStatus> Bridges::status() {
-  if (!runs_) return {};
+Result<std::vector<BridgeStatus>> Bridges::status() {
+  if (!runs_) return std::vector<BridgeStatus>();
   const auto promise = std::make_shared<std::promise<std::vector<BridgeStatus>>>();
   std::future<std::vector<BridgeStatus>> answer = promise->get_future();
   asio::post(io_, [this, promise] {
@@ -231,7 +231,8 @@ std::vector<BridgeStatus> Bridges::status() {
     for (const auto& link : links_) all.push_back(link->status());
     promise->set_value(std::move(all));
   });
-  if (answer.wait_for(kAnswerMax) != std::future_status::ready) return {};
+  if (answer.wait_for(kAnswerMax) != std::future_status::ready)
+    return failure("The bridges of this node are too busy to answer. Try again.");
   return answer.get();
 }
 

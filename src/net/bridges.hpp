@@ -44,7 +44,8 @@ class Bridges {
   // Ends all of them and does not wait: the destructor does, a second at most.
   void leave();
 
-  [[nodiscard]] std::vector<BridgeStatus> status();  // Any thread.
+  // Any thread. An error: the thread of the bridges has not answered within a second.
+  [[nodiscard]] Result<std::vector<BridgeStatus>> status();
 
  private:
   using Links = std::vector<std::unique_ptr<BridgeLink>>;

@@ -2,8 +2,8 @@
 
 import subprocess
 
-from support.bridges import (READER, act, await_connected, bridge_of, login_lines, pause, show,
-                             write_bridge)
+from support.bridges import (READER, act, await_connected, bridge_of, listed, login_lines, pause,
+                             show, write_bridge)
 from support.certificates import Authority
 from support.client import Client
 from support.ctl import Ctl
@@ -51,14 +51,14 @@ def test_a_removed_bridge_leaves_nothing_behind(daemon, edge, tmp_path):
     assert "1 messages wait for 'west'" in ctl.refused("bridge", "remove", "west")
     done = act(one, "remove", "--force")
     assert done["deleted"] == 1 and "is deleted" in done["there"] and "[west]" in done["next"]
-    wait_until(lambda: bridge_of(one)["state"] == "none", "its end")
+    wait_until(lambda: not listed(one), "its end")
     with Client(edge.port, V5) as there:
         there.connect()
         there.publish("a", "nobody waits for it", 1)
     with one.connected(V5) as client:
         client.publish("a", "nor for this", 1)
     one.restart()  # With the same file.
-    assert bridge_of(one)["state"] == "none"
+    assert not listed(one)
     assert ctl.run("sessions", "show", WEST).returncode == 1
 
 
@@ -201,7 +201,7 @@ def test_a_standby_that_got_everything_anew_has_the_bridge_too(pair, daemon, tmp
     one.launch()
     with there.connected() as reader:
         reader.subscribe(("t", 2))
-        assert bridge_of(one.primary)["state"] == "paused"
+        wait_until(lambda: bridge_of(one.primary)["state"] == "paused", "the pause", one.text)
         act(one.primary, "resume")
         for n in range(1, 201):
             reader.take(str(n))

@@ -23,7 +23,8 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
                "remote_username plant7", "remote_password secret",
                "bridge_attempt_unsubscribe false", "start_type automatic")
     client_id = f"{socket.gethostname()}.site"
-    wait_until(lambda: f"as {client_id}" in far.text(), "the bridge of the Mosquitto", far.text)
+    wait_until(lambda: f"Sending SUBACK to {client_id}" in far.text(),
+               "the bridge of the Mosquitto to subscribe", far.text)
     try:
         far.stop()
         with Client(old.port, V5) as here:
@@ -59,8 +60,8 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
             assert sorted(int(there.take(topic="there/up/x").payload)
                           for _ in range(20)) == list(range(20))
             there.expect_silence()
-        wait_until(lambda: one.ask("bridge list")["received"] == 20, "the messages from there",
-                   one.text)
+        wait_until(lambda: (one.ask("bridge list") or {}).get("received") == 20,
+                   "the messages from there", one.text)
     finally:
         far.stop()
         old.stop()

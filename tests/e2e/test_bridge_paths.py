@@ -27,7 +27,10 @@ def start(daemon, folder, name, port, *others, rows=("t/# both 2", "state/# both
 
 
 def bridges(one):
-    return [row for row in one.ask_rows("bridge list") if "name" in row]
+    """Each site has a bridge, but the command fails while the bridges are too busy to answer."""
+    return wait_until(lambda: [row for row in one.ask_rows("bridge list") or []
+                               if "name" in row],
+                      "the bridges to be listed", one.text)
 
 
 def await_bridges(sites):

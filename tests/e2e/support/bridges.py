@@ -29,9 +29,15 @@ def write_bridge(path, port, *rows, more=(), scheme="mqtt", query=""):
     return path
 
 
-def bridge_of(one):
+def listed(one):
+    """Returns the row of the bridge, or None."""
     rows = one.ask_rows("bridge list") or []
-    return next((row for row in rows if row.get("name") == "west"), {"state": "none"})
+    return next((row for row in rows if row.get("name") == "west"), None)
+
+
+def bridge_of(one):
+    """Waits for the row: the command fails while the bridges are too busy to answer."""
+    return wait_until(lambda: listed(one), "the bridge to be listed", one.text)
 
 
 def await_connected(one):
@@ -39,7 +45,7 @@ def await_connected(one):
 
 
 def show(one):
-    return one.ask("bridge show", name="west")
+    return wait_until(lambda: one.ask("bridge show", name="west"), "'bridge show'", one.text)
 
 
 def act(one, *words):
