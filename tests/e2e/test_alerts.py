@@ -131,7 +131,9 @@ def test_the_board_and_the_documentation_name_what_a_pair_exports(pair, tmp_path
         # What is compared with 0 has no value as long as all is well.
         one.until(lambda: all(prometheus.ask(query) or query.endswith("> 0") for query in queries),
                   "a value for each query of the board")
-        exported = prometheus.ask('count by (__name__) ({__name__=~"tandemq_.*"})')
+        # Of all scrapes: one that takes more than its second ends the series of that node.
+        exported = prometheus.ask(
+            'count by (__name__) (last_over_time({__name__=~"tandemq_.*"}[10m]))')
     finally:
         prometheus.stop()
     exported = {re.sub("_(bucket|sum|count)$", "", name) for name in exported}

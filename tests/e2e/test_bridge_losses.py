@@ -67,8 +67,8 @@ def test_a_message_above_the_size_limit_of_mosquitto_is_refused_at_once(daemon, 
                 here.publish("ok/large", "x" * 5000, qos)
             here.publish("ok/small", "next", 1)
             there.take("next")
-        shown = show(one)
-        assert shown["refused_kept"] == 2 and "last_error" not in shown
+        wait_until(lambda: show(one)["refused_kept"] == 2, "the refusals", one.text)
+        assert "last_error" not in show(one)
     finally:
         edge.stop()
 

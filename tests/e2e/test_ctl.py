@@ -211,12 +211,15 @@ def test_a_list_of_many_pages_is_complete(started):
 
 def test_a_trace_shows_a_client_until_it_is_stopped(started):
     one, ctl = started
+    client = one.connected(client_id="watched")
     stream = ctl.stream("trace", "start", "client", "watched")
     try:
-        client = one.connected(client_id="watched")
         wait_until(lambda: client.publish("t", "x", 1) and
                    select.select([stream.stdout], [], [], 0)[0], "the trace to begin")
+        client.publish("t", "x", 1)
         row = json.loads(stream.stdout.readline())
+        while " out" in row["text"]:  # It may have begun between a message and its answer.
+            row = json.loads(stream.stdout.readline())
         assert (row["client"], row["topic"]) == ("watched", "t") and "PUBLISH in" in row["text"]
         assert ctl.record("trace", "stop", "client", "somebody") == {"stopped": 0}
         assert ctl.record("trace", "stop") == {"stopped": 1}

@@ -40,6 +40,14 @@ def small_disk():
     stop_and_remove(started)
 
 
+def take_room(one, size):
+    """Returns a new file of `size` bytes on the daemon's disk."""
+    filler = pathlib.Path(f"/proc/{one.process.pid}/root{one.folder}/data/filler")
+    with open(filler, "wb") as taken:
+        os.posix_fallocate(taken.fileno(), 0, size)
+    return filler
+
+
 @rule("a full disk refuses what is new, loses nothing, and serves again when there is room", NEW)
 def test_full_and_back(small_disk, version, symptoms):
     one = small_disk(260 * MEGABYTE)
@@ -55,11 +63,15 @@ def test_full_and_back(small_disk, version, symptoms):
             assert puback.reason == 0 and count < 30_000, f"never full, after {count} messages"
             count += 1
         assert count > 1_000
+        # The store may free its log at any moment. With this file the payloads alone are too much.
+        filler = take_room(one, max(61 * MEGABYTE - count * len(PAYLOAD), 1))
+        wait_until(lambda: one.ask("store info")["disk_low"], "the disk to be low")
         symptoms.expect(one, [(39, "disk full", PROBLEMS,
                                "Its disk is nearly full, so no new messages are stored. Make room")])
         # What needs no room goes on, and what would be new is refused.
         sender.publish("nobody/listens", b"", 1, 1)
         one.client(version).connect("new", QUOTA_EXCEEDED, clean=False, props={"session_expiry": 1000})
+    filler.unlink()
     with one.connected(version, **AWAY) as away:
         assert [int(away.take().payload[:8]) for _ in range(count)] == list(range(count))
         with one.connected(version) as sender:
@@ -82,9 +94,7 @@ def test_what_comes_over_a_bridge_waits_at_the_other_site(small_disk, daemon, tm
     with one.connected() as here, there.connected() as sender:
         for n in range(OUTGOING):
             here.publish("out/a", str(n), 1, 1 + n)
-        filler = pathlib.Path(f"/proc/{one.process.pid}/root{one.folder}/data/filler")
-        with open(filler, "wb") as taken:
-            os.posix_fallocate(taken.fileno(), 0, 330 * MEGABYTE)
+        filler = take_room(one, 330 * MEGABYTE)
         one.await_text("store.low_bytes")
         for n in range(100):
             sender.publish("in/a", str(n), 1 + n % 2, 1 + n)

@@ -102,6 +102,7 @@ def test_it_has_the_limits_and_users_of_the_pair(sites):
 
 def test_a_follower_that_was_away_too_long_gets_everything_anew(sites):
     one = sites("--store.log_bytes_max=1M", "--replication.log_bytes_max=2M")
+    one.pair.await_sync()
     queue = Queue(one.pair)
     one.await_equal()
     one.far.kill()

@@ -44,6 +44,12 @@ def test_the_broker_stands(daemon, tmp_path, attack):
     wait_until(lambda: one.ask("status")["connections"] == 2, "the attacker's connections to end",
                one.text)
     exchange()
-    status = one.ask("status")
-    assert status["retained"]["count"] == (RETAINED_MAX if attack == "retained_flood" else 0)
-    assert (status["sessions"], status["subscriptions"]) == (2, 1)
+    wanted = (2, 2, 1, RETAINED_MAX if attack == "retained_flood" else 0)
+
+    def counts():
+        status = one.ask("status")
+        return (status["connections"], status["sessions"], status["subscriptions"],
+                status["retained"]["count"])
+
+    # The last connections of the attacker may have been waiting to be accepted.
+    wait_until(lambda: counts() == wanted, f"the counts {wanted}", counts)

@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from support import wire
+from support import exposition, wire
 from support.certificates import Authority
 from support.client import TIMEOUT_S
 from support.ctl import ctl_of
@@ -165,8 +165,9 @@ def test_a_process_that_hangs_is_not_alive(daemon, tmp_path):
     try:
         wait_until(lambda: codes(one) == [503, 503, 503], "the checks to fail")
         assert health(one, "live")[1]["role"] == "unknown"
-        seen = metrics(one)
-        assert value(seen, "tandemq_core_up") == 0
+        status, text = ask(one, "/metrics")
+        seen = exposition.parse(text)
+        assert status == 200 and value(seen, "tandemq_core_up") == 0
         assert "tandemq_term" not in seen and "tandemq_resident_memory_bytes" in seen
     finally:
         wait_until(lambda: let_go(server.cert) or codes(one) == [200, 200, 200], "the recovery")

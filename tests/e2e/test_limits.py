@@ -33,11 +33,20 @@ def test_slow_receiver_qos0(daemon, version):
         for _ in range(burst):
             assert int(quick.take().payload[:8]) == seen
             seen += 1
+    got = []
+
+    def is_accounted_for():
+        """The thread of the slow one may lag behind, so its drops may not all be counted yet."""
+        while slow.buffer or slow.has_input():
+            got.append(int(slow.take().payload[:8]))
+        return len(got) + dropped(one).get("outbox_full", 0) == total
+
+    wait_until(is_accounted_for, "each message to arrive or be counted",
+               lambda: f"{len(got)} have arrived, dropped: {dropped(one)}")
     lost = dropped(one)
     assert set(lost) == {"outbox_full"} and lost["outbox_full"] > 0
     rows = ctl_of(one).rows("drops", f"--client={slow.client_id}")
     assert {(row["reason"], row["topic"]) for row in rows} == {("outbox_full", "t")}
-    got = [int(slow.take().payload[:8]) for _ in range(total - lost["outbox_full"])]
     assert got == sorted(got) and got[0] == 0
     slow.expect_silence()
     assert dropped(one) == lost, "what was not dropped has arrived"
@@ -107,6 +116,7 @@ def test_full_reject(daemon, version, qos):
     with back() as receiver:
         for n in range(3):
             receiver.take(str(n))
+        receiver.expect_silence()  # The broker has read its acknowledgements.
         assert sender.publish(topic, b"again", qos, 9).reason == 0, "there is room again"
         receiver.take("again")
         receiver.expect_silence()

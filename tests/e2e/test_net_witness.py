@@ -71,8 +71,9 @@ def test_row_8_a_primary_that_only_clients_see_stops_before_the_standby_leads(wi
     a, b = pair.nodes
     pair.write()
     with Watch(pair):
-        pair.cut()
+        # In the other order a could go on alone between the two cuts.
         pair.network.cut("a", "witness", network="witness")
+        pair.cut()
         pair.await_leader(b)
         assert not a.leads()
         pair.write()
@@ -84,13 +85,14 @@ def test_row_8_a_primary_that_only_clients_see_stops_before_the_standby_leads(wi
 def test_row_10_without_the_witness_a_healthy_pair_goes_on_and_nobody_takes_over(witnessed):
     pair = witnessed()
     a, b = pair.nodes
+    pair.await_ready_standby()
     pair.etcd.kill()
     pair.until(lambda: "trouble" in a.status()["witness"], "a to miss the witness")
     pair.write()
     assert a.leads()
     a.kill()
     pair.until(lambda: not b.status()["peer"]["connected"], "b to miss a")
-    pair.until(lambda: b.status()["failover"]["role"] != "insync", "b to ask")
+    pair.until(lambda: b.status()["failover"]["role"] == "claiming", "b to ask")
     assert not b.leads()
     pair.etcd.start()
     pair.await_leader(b)
@@ -102,6 +104,7 @@ def test_row_11_without_the_witness_a_pair_that_is_cut_stops_until_it_is_back(wi
     pair = witnessed()
     a, b = pair.nodes
     pair.write()
+    pair.await_ready_standby()
     with Watch(pair):
         pair.etcd.kill()
         pair.cut()

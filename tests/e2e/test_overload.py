@@ -311,7 +311,8 @@ def pressure(one):
 @rule("memory.max_bytes: the heaviest publisher waits, then nobody is let in; nothing is lost")
 def test_memory(daemon, version, tmp_path):
     path = tmp_path / "tandemq.conf"
-    path.write_text("limits.max_queued_bytes = 10G\n")
+    queues = "limits.max_queued_bytes = 10G\nlimits.max_queued_messages = 10000000\n"
+    path.write_text(queues)
     one = daemon(f"--config={path}", ANY_PORT)
     topic, name = unique("heavy"), unique("away")
     keep = {"clean": False, **({"props": {"session_expiry": 1000}} if version == V5 else {})}
@@ -326,45 +327,55 @@ def test_memory(daemon, version, tmp_path):
     wait_until(lambda: heavy.acknowledged > 50, "the heavy publisher to begin")
 
     def limit_to(percent):
-        used = one.ask("status")["memory_bytes"]
-        path.write_text("limits.max_queued_bytes = 10G\n" +
-                        f"memory.max_bytes = {used * 100 // percent}\n")
+        """Returns when the broker has compared its memory with the new limit."""
+        limit = one.ask("status")["memory_bytes"] * 100 // percent
+        path.write_text(f"{queues}memory.max_bytes = {limit}\n")
         hang_up(one, "users and rights were read again")
+        wait_until(lambda: one.ask("status")["memory"]["max_bytes"] == limit, "the new limit")
 
     def is_held():
         return one.ask("clients show", client=heavy.client.client_id)["held"]
 
-    def stays_held():
-        """Under pressure the allocator gives back what is free: that may end the pressure once."""
-        if is_held():
-            time.sleep(1.5)
-            if is_held() and pressure(one) != "none":
-                return True
-        if pressure(one) == "none":
-            limit_to(83)
-        return False
+    def is_let_in():
+        with one.client(version) as client:
+            client.send(wire.connect(unique("new"), version, login=one.login))
+            reason = client.expect(wire.CONNACK).reason
+        assert reason in (0, code(version, 0x97))
+        return reason == 0
 
-    wait_until(stays_held, "the heavy publisher to be held")
-    held_at = heavy.acknowledged
-    light.publish("light", b"x", 1)
-    light.ping()
-    one.connected(version).disconnect()
-    assert hits(one, "memory_publishers") >= 1
+    def only_the_heavy_one_waits():
+        """This stage is narrow. The memory grows until the publisher is held, and shrinks when the
+        allocator gives back what is free, so the limit has to follow it."""
+        if pressure(one) != "publishers":
+            limit_to(83)
+        holds = hits(one, "memory_publishers")
+        if not holds or not is_held():
+            return False
+        light.publish("light", b"x", 1)
+        light.ping()
+        # Still held, and not anew: the pressure has lasted all the while.
+        return is_let_in() and is_held() and hits(one, "memory_publishers") == holds
+
+    wait_until(only_the_heavy_one_waits, "only the heavy publisher to wait", one.text)
     one.await_text("the broker does not read from the clients that publish most")
 
-    limit_to(110)
-    wait_until(lambda: pressure(one) == "connections", "connections to be refused")
+    limit_to(300)  # This limit and the next ones are beyond any movement of the memory.
+    assert pressure(one) == "connections"
+    wait_until(is_held, "the heavy publisher to be held")
+    refusals = hits(one, "memory_connections")
     with one.client(version) as client:
         client.connect(reason=code(version, 0x97))
         client.expect_closed()
     light.publish("light", b"x", 1)
-    assert heavy.acknowledged <= held_at + 1
-    assert hits(one, "memory_connections") >= 1
+    held_at = heavy.acknowledged
+    assert hits(one, "memory_connections") == refusals + 1
     assert metrics(one)["tandemq_memory_pressure"].samples[("", ())] == 2
     one.await_text("new clients are refused")
+    limit_to(400)  # The publisher stays held beyond the broker's next look.
+    assert heavy.acknowledged <= held_at + 1
 
-    limit_to(20)
-    wait_until(lambda: pressure(one) == "none", "the end of the pressure")
+    limit_to(5)
+    assert pressure(one) == "none"
     wait_until(lambda: heavy.acknowledged > held_at + 50, "the heavy publisher to go on")
     heavy.end()
     one.await_text("the broker reads from all publishers again")

@@ -363,6 +363,7 @@ def test_what_is_about_to_run_out(daemon, tmp_path, symptoms):
 
 def test_problems_and_visits_survive_a_failover(pair, symptoms):
     both = pair(*SHORT_TIMEOUTS)
+    both.await_sync()
     with both.connected(client_id="shouts") as client:
         client.send(wire.connect("shouts"))
         client.expect_refusal(0x82)

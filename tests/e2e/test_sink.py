@@ -217,7 +217,7 @@ def test_messages_wait_while_the_database_is_away(daemon, postgres, sink):
         for number in range(3_000):
             client.publish("a", str(number), 1)
     program.await_text("The database takes no rows, so messages wait in the broker: ")
-    assert program.says("Connection refused")
+    program.await_text("Connection refused")  # The first attempt may have had the old connection.
     postgres.start()
     wait_until(lambda: postgres.count() == 3_000, "the rows", program.text)
 
@@ -248,7 +248,10 @@ def test_a_full_disk_of_the_database_is_said_and_loses_nothing(daemon, tmp_path)
         program = Sink(tmp_path / "sink", one.port, postgres)
         wait_until(lambda: subscribed(one), "the subscription")
         with one.connected() as client:
-            for _ in range(200):
+            # Otherwise the first batch could be larger than the disk.
+            client.publish("a", os.urandom(100_000), 1)
+            wait_until(lambda: postgres.count() == 1, "the first row", program.text)
+            for _ in range(199):
                 client.publish("a", os.urandom(100_000), 1)
         program.await_text("No space left on device; free disk space on the database server")
         assert 0 < postgres.count() < 200

@@ -117,12 +117,14 @@ def test_async_slows_publishers_down_to_what_the_standby_takes(pair, proxy, lag_
 
 def leave_behind(one, proxy):
     """The standby stands still until the primary goes on without it, and then cannot reach it."""
+    one.until(lambda: len(proxy.alive()) == 1, "the other calls to end")
+    # Before the primary calls again. The link stays, so what is on its way still arrives.
+    proxy.refusing = True
     one.standby.pause()
     with one.connected() as client:
         for number in range(5):
             client.publish(f"missed/{number}", b"alone", 1, retain=True)
     one.until(lambda: is_alone(one), "the primary to go on alone")
-    proxy.refusing = True  # What is on its way to the standby still arrives.
     one.standby.go_on()
     one.until(lambda: one.standby.status()["replication"]["outdated"], "the standby to know")
 

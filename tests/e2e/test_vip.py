@@ -137,7 +137,10 @@ def test_a_claim_outbids_a_primary_that_does_not_let_go(holders):
     holders.claim("a", "50\n")
     holders.await_on("a")
     # On a busy machine b may take it back for a moment, as long as its role file says that it may.
+    faults = holders.keepalived["b"].text().count("Entering FAULT STATE")
     holders.role("b", "0\n")
+    wait_until(lambda: holders.keepalived["b"].text().count("Entering FAULT STATE") > faults,
+               "b to read its role file", holders.text)
     holders.await_on("a")
     holders.claim("a", "0\n")
     holders.stay_on("a")

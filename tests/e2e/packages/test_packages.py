@@ -160,7 +160,9 @@ def test_three_commands_lead_from_a_broker_to_rows_in_postgresql(machines, tmp_p
     machine.run("sh", "-c", enable)
     keep_message(machine)
     query = "psql -At tandemq -c 'SELECT topic, value FROM mqtt'"
-    wait_until(lambda: machine.run("su", "postgres", "-c", query) == "hall/temperature|21.5\n",
+    row = "hall/temperature|21.5\n"
+    # The query fails until the sink has made its table.
+    wait_until(lambda: machine.call("su", "postgres", "-c", query).stdout == row,
                "the row", lambda: machine.run("journalctl", "--unit=tandemq-sink-postgresql"))
     assert machine.unit("StatusText", of="tandemq-sink-postgresql")[:3] == ["Writes", "to", "mqtt:"]
     machine.run("systemd-analyze", "security", "--threshold=19", "tandemq-sink-postgresql")

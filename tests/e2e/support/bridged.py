@@ -172,6 +172,10 @@ class Sites:
 
     def await_bridge(self):
         wait_until(lambda: self.states and self.states[-1] == b"1", "the bridge", self.edge.text)
+        # Mosquitto announces the bridge before it subscribes. This message follows its SUBSCRIBEs.
+        self.edge_end.publish("up/x", b"subscribed", 2)
+        wait_until(lambda: self.hub_end.seen["up/x", b"subscribed"], "the bridge to subscribe",
+                   self.edge.text)
 
     def burst(self, count=50):
         """Messages on their way in both directions."""

@@ -29,9 +29,14 @@ def ask(one, path, method="GET"):
 
 
 def metrics(one):
-    status, text = ask(one, "/metrics")
-    assert status == 200
-    return exposition.parse(text)
+    """Waits for a whole page. Most metrics are missing if the core thread stalls for a second."""
+    def whole_page():
+        status, text = ask(one, "/metrics")
+        assert status == 200
+        families = exposition.parse(text)
+        return value(families, "tandemq_core_up") and families
+
+    return wait_until(whole_page, "the metrics of the core thread", one.text)
 
 
 def value(families, name, suffix="", **labels):

@@ -94,6 +94,12 @@ class WitnessedPair(NetPair):
                    f"the witness to list {node.name} alone")
         return not self.stall_ended_lease(node)
 
+    def await_ready_standby(self):
+        """Waits until the standby has read that the witness lists it. It reads once a second, so
+        it may be in sync before it has seen any record."""
+        self.until(lambda: self.standby.status()["failover"]["serves_if_peer_dies"],
+                   "the standby to read that it is listed")
+
     def lists(self):
         """Who may lead, as the witness says."""
         records = self.etcd.records()
