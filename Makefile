@@ -1,6 +1,6 @@
 # tandemq. `make help` lists the targets. One flavour a build folder: build/release, build/asan,
-# build/tsan. Say V=1 to see whole commands, FLAVOUR=... to choose a flavour by hand, UNITY=0 to
-# compile each source by itself and without a precompiled header.
+# build/tsan, build/fuzz. Say V=1 to see whole commands, FLAVOUR=... to choose a flavour by hand,
+# UNITY=0 to compile each source by itself and without a precompiled header.
 
 FLAVOUR ?= $(or $(ARCH),release)
 DEBUG ?= -g1
@@ -35,6 +35,7 @@ say = $(if $(filter 1,$(V)),,@printf '%-5s %s\n' '$(1)' "$(2)")
 
 B := build/$(FLAVOUR)
 HARDENED := -fstack-protector-strong -D_FORTIFY_SOURCE=2
+ASAN_AND_UBSAN := -fsanitize=address,undefined -fno-sanitize-recover=all
 ifeq ($(FLAVOUR),release)
   COMPILER := g++
   # Enough for backtraces, with the lines of inlined functions too. What a debugger shows of variables
@@ -44,16 +45,16 @@ else ifeq ($(FLAVOUR),tsan)
   # With a precompiled header, clang compiles this faster than g++.
   COMPILER := clang++
   # Asio's fences are nothing that ThreadSanitizer understands; its locks are, and they suffice.
-  FLAVOUR_FLAGS := -O1 -g1 -fno-omit-frame-pointer -fsanitize=thread -DASIO_DISABLE_FENCED_BLOCK
-  UNOPTIMISED := $(addsuffix %,src replication failover)
+  FLAVOUR_FLAGS := -O0 -g1 -fsanitize=thread -DASIO_DISABLE_FENCED_BLOCK
 else ifeq ($(FLAVOUR),asan)
-  # The unit tests and the fuzzers share it.
   COMPILER := clang++
-  FLAVOUR_FLAGS := -O1 -g1 -fno-omit-frame-pointer -fsanitize=address,undefined \
-                   -fno-sanitize-recover=all
-  COVERAGE := -fsanitize=fuzzer-no-link
-  # Neither the fuzzers nor the simulator spend their time here.
-  UNOPTIMISED := $(addsuffix %,$(addprefix src/,admin control ctl daemon node pair sink transport))
+  FLAVOUR_FLAGS := -O0 -g1 -fno-omit-frame-pointer $(ASAN_AND_UBSAN)
+  # The unit tests spend their time here. Elsewhere optimising takes longer than it saves.
+  OPTIMISED := $(addsuffix %,$(addprefix src/,base broker journal mqtt session topic) \
+                 failover replication tests/sim.)
+else ifeq ($(FLAVOUR),fuzz)
+  COMPILER := clang++
+  FLAVOUR_FLAGS := -O1 -g1 -fno-omit-frame-pointer $(ASAN_AND_UBSAN) -fsanitize=fuzzer-no-link
 else ifeq ($(FLAVOUR),arm64)
   # For gateways. The packages g++-aarch64-linux-gnu and mmdebstrap have what compiles it here.
   COMPILER := aarch64-linux-gnu-g++
@@ -61,10 +62,10 @@ else ifeq ($(FLAVOUR),arm64)
   SYSROOT := $(B)/root
   FLAVOUR_FLAGS := -O2 $(DEBUG) $(HARDENED) --sysroot=$(CURDIR)/$(SYSROOT)
 else
-  $(error FLAVOUR is release, asan, tsan or arm64, not '$(FLAVOUR)')
+  $(error FLAVOUR is release, asan, tsan, fuzz or arm64, not '$(FLAVOUR)')
 endif
 
-SANITIZED := $(filter asan tsan,$(FLAVOUR))
+SANITIZED := $(filter asan tsan fuzz,$(FLAVOUR))
 
 CXX := $(if $(shell command -v ccache),ccache )$(COMPILER)
 # All clones share the cache. For a precompiled header NAME.gch, ccache hashes NAME.gch.sum.
@@ -181,8 +182,8 @@ UNIT_TESTS := $(P)/unit_tests
 BENCH := $(if $(BENCH_SOURCES),$(P)/tandemq_bench)
 
 .PHONY: all help deps dev-deps ci-deps run demo test test-programs check unit-tests monitoring-test \
-        model asan tsan sim fuzz fuzzers e2e packages-test soak long bench format lint clang-tidy \
-        install install-sink-postgresql deb rpm repo docs console clean FORCE
+        analysis model asan tsan sim fuzz fuzzers fuzz-corpora e2e packages-test soak long bench \
+        format lint clang-tidy install install-sink-postgresql deb rpm repo docs console clean FORCE
 
 all: $(DAEMON) $(CTL) $(SINK)
 
@@ -225,27 +226,29 @@ $(CONSOLE_FILES): src/admin/console_files.S $(wildcard src/console/built/*) $(B)
 	$(Q)$(COMPILER) $(if $(SYSROOT),--sysroot=$(CURDIR)/$(SYSROOT)) -c $< -o $@
 
 # Test cases are compiled without optimisation: they run once, what they test does the work.
-kind_of = $(if $(findstring _test,$(1))$(filter $(UNOPTIMISED),$(1)),plain,optimised)
-FLAGS.plain := -O0 -U_FORTIFY_SOURCE $(if $(SANITIZED),-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS)
-FLAGS.optimised := $(COVERAGE)
+TEST_CASE_FLAGS := -O0 -U_FORTIFY_SOURCE $(if $(SANITIZED),-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS)
 
-# The tests of the sanitizer builds have a precompiled header for each kind of object; g++ gains too
-# little from one. The library has none: with <iomanip> in sight, its calls of quoted() change meaning.
-ifneq ($(and $(SANITIZED),$(UNITS)),)
-PCH_USERS := $(TEST_OBJECTS) $(call objects_of,$(FUZZ_SOURCES))
+# The tests of the sanitizer builds have a precompiled header. The library and g++ gain too little
+# from one.
+ifneq ($(and $(filter asan tsan,$(FLAVOUR)),$(UNITS)),)
+PCH_USERS := $(filter-out $(OPTIMISED:%=$(B)/unity/%),$(TEST_OBJECTS)) \
+             $(call objects_of,$(FUZZ_SOURCES))
 PCH_FLAGS := -fpch-instantiate-templates -Xclang -fno-pch-timestamp
-$(PCH_USERS): PCH = $(PCH_FLAGS) -include $(B)/pch/$(call kind_of,$*).h
-$(PCH_USERS): tests/precompiled.h | $(B)/pch/plain.h.gch $(B)/pch/optimised.h.gch
+$(PCH_USERS): PCH = $(PCH_FLAGS) -include $(B)/precompiled.h
+$(PCH_USERS): tests/precompiled.h | $(B)/precompiled.h.gch
 endif
-$(B)/pch/%.h: tests/precompiled.h
+$(B)/precompiled.h: tests/precompiled.h
 	@mkdir -p $(@D) && cp $< $@
 # An upgrade of a package may change the headers in it.
-$(B)/pch/%.h.gch: $(B)/pch/%.h $(B)/compile.flags $(wildcard /var/lib/dpkg/status)
+$(B)/precompiled.h.gch: $(B)/precompiled.h $(B)/compile.flags $(wildcard /var/lib/dpkg/status)
 	$(call say,PCH,$@)
-	$(Q)$(COMPILER) $(CPPFLAGS) $(CXXFLAGS) $(FLAGS.$*) $(PCH_FLAGS) -x c++-header $< -o $@
-	$(Q)$(COMPILER) $(CPPFLAGS) $(CXXFLAGS) $(FLAGS.$*) -E -P -x c++ $< | sha256sum > $@.sum
+	$(Q)$(COMPILER) $(CPPFLAGS) $(CXXFLAGS) $(PCH_FLAGS) -x c++-header $< -o $@
+	$(Q)$(COMPILER) $(CPPFLAGS) $(CXXFLAGS) -E -P -x c++ $< | sha256sum > $@.sum
 
-COMPILE = $(Q)$(CXX) $(CPPFLAGS) $(CXXFLAGS) $(FLAGS.$(call kind_of,$*)) $(PCH) \
+# Huge pages, and fewer runs of the garbage collector of g++, save a tenth of the time.
+COMPILE = $(Q)GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(CXX) $(CPPFLAGS) $(CXXFLAGS) $(PCH) \
+            $(if $(SANITIZED),,--param=ggc-min-heapsize=524288) \
+            $(if $(findstring _test,$*),$(TEST_CASE_FLAGS)) $(if $(filter $(OPTIMISED),$*),-O1) \
             $(if $(filter $(MESSAGE_PATH),$*),$(INLINING)) -MMD -MP -c $< -o $@
 $(B)/obj/%.o: %.cpp $(B)/compile.flags
 	@mkdir -p $(@D)
@@ -302,7 +305,7 @@ $(P)/unit_tests: $(TEST_OBJECTS) $(call objects_of,$(PROGRAM_SOURCES)) $(LIB) $(
 $(P)/tandemq_bench: $(call objects_of,$(BENCH_SOURCES)) $(LIB) $(STATIC) $(P)/bench.sources
 	$(call say,LINK,$@)
 	$(link) $(ALLOCATOR) -o $@
-ifeq ($(FLAVOUR),asan)
+ifneq ($(filter asan fuzz,$(FLAVOUR)),)
 $(FUZZERS:%=$(B)/%): $(B)/%: $(B)/obj/tests/fuzz/%.o $(B)/libshared.a $(LIB)
 	$(call say,LINK,$@)
 	$(link) -fsanitize=fuzzer -o $@
@@ -371,6 +374,13 @@ test:
 	$(STEP) $(MAKE) e2e
 test-programs: all $(UNIT_TESTS) $(BENCH)
 
+# These steps overlap, because ThreadSanitizer and spin use only one processor.
+analysis: step-asan step-tsan step-model step-lint step-fuzz-corpora
+step-asan step-tsan: $(TOOLS)
+step-fuzz-corpora: step-asan
+step-%: FORCE
+	$(STEP) $(MAKE) $*
+
 # The rules for this code base (tests/tidy_test.cpp) are unit tests like the others.
 check: unit-tests
 
@@ -413,14 +423,12 @@ model:
 # input that fails is kept in build/fuzz/artifacts. Without -entropic=0, bookkeeping takes most of
 # the time of hub_fuzz. SEED=n fixes the random seed.
 fuzz:
-	@$(MAKE) FLAVOUR=asan fuzzers
-	@$(MAKE) FLAVOUR=asan $(FUZZERS:%=run-%)
-fuzzers: $(FUZZERS:%=build/asan/%)
-.PHONY: $(FUZZERS:%=run-%)
-$(FUZZERS:%=run-%): run-%: build/asan/%
+	@$(MAKE) FLAVOUR=fuzz fuzzers
+	@$(MAKE) FLAVOUR=fuzz $(FUZZERS:%=run-%)
+fuzzers: $(FUZZERS:%=$(B)/%)
+.PHONY: $(FUZZERS:%=run-%) $(FUZZERS:%=replay-%)
+$(FUZZERS:%=run-%): run-%: $(B)/%
 	@mkdir -p build/fuzz/corpus/$* build/fuzz/artifacts
-	@test -n "$$(ls tests/fuzz/corpus/$* 2>/dev/null)" || \
-	  { echo 'tests/fuzz/corpus/$* holds no seed'; exit 1; }
 	$(call say,FUZZ,$* for $(T) s)
 	$(Q)UBSAN_OPTIONS=print_stacktrace=1 \
 	  $< -max_total_time=$(T) -seed=$(SEED) -timeout=10 -rss_limit_mb=2048 -entropic=0 \
@@ -430,6 +438,14 @@ $(FUZZERS:%=run-%): run-%: build/asan/%
 	  { tail -n 60 build/fuzz/$*.log; exit 1; }
 	@printf '%-5s %s: %s inputs, none failed\n' FUZZ $* \
 	  "$$(sed -n 's/^stat::number_of_executed_units: *//p' build/fuzz/$*.log)"
+
+# Each seed once. That needs no coverage, so the objects of `make asan` serve.
+fuzz-corpora:
+	@$(MAKE) FLAVOUR=asan $(FUZZERS:%=replay-%)
+$(FUZZERS:%=replay-%): replay-%: $(B)/%
+	$(Q)UBSAN_OPTIONS=print_stacktrace=1 $< -artifact_prefix=$<- tests/fuzz/corpus/$*/* \
+	  > $<.log 2>&1 || { tail -n 60 $<.log; exit 1; }
+	@printf '%-5s %s: %s seeds, none failed\n' FUZZ $* "$$(grep -c '^Executed ' $<.log)"
 
 # The end-to-end tests start the daemons of build/release themselves, on free ports.
 e2e: all $(BENCH) $(TOOLS) $(NODE_MODULES)
@@ -588,7 +604,8 @@ define HELP
   make run        a pair on ports 1883 and 1884 with its data in ./run; NODES=1 runs a single
                   broker, RUN_PORT=n chooses other ports
   make test       the first tier: dev-deps, build, check, monitoring-test, e2e
-  .ci/run         the second: make test, lint, model, asan, tsan, fuzz, packages-test
+  .ci/run         the second: make test, analysis, packages-test
+  make analysis   asan, tsan, fuzz-corpora, model and lint, side by side
   make long       the third, as root: full durations, fuzzing, soak, hundreds of failovers
   make check      the rules for this code base and the unit tests; ARGS=-tc='pattern*' chooses
   make asan       the unit tests under AddressSanitizer and UndefinedBehaviorSanitizer
@@ -597,6 +614,7 @@ define HELP
   make sim        two nodes in the simulator: RUNS=n seeds, or the story of SEED=n
   make model      spin proves the model of the takeover, and what bad orders end in
   make fuzz T=60  each fuzzer for T seconds
+  make fuzz-corpora  each fuzzer on its seeds in tests/fuzz/corpus, once
   make e2e        real daemons and real clients; ARGS=... goes to pytest
   make packages-test  the deb and the rpm, on booted machines
   make demo       the primary of a pair is killed under load, and what came of it
