@@ -16,13 +16,6 @@ LoginCheck* LoginDesk::find(const LoginDigest& digest) {
   return found == checks.end() ? nullptr : &*found;
 }
 
-LoginCheck* LoginDesk::find_guess_from(std::string_view network) {
-  const auto found = std::find_if(checks.begin(), checks.end(), [&](const LoginCheck& one) {
-    return one.pass && one.pass->network == network;
-  });
-  return found == checks.end() ? nullptr : &*found;
-}
-
 std::optional<LoginCheck> LoginDesk::take(ConnectionId connection) {
   const auto found = std::find_if(checks.begin(), checks.end(), [&](const LoginCheck& one) {
     return one.connection == connection;
@@ -63,7 +56,12 @@ void Logins::remove(ConnectionId connection) {
 }
 
 std::size_t Logins::waiting() const {
-  return hashes.waiting.size() + remote.waiting.size();
+  std::size_t count = 0;
+  for (const LoginDesk* desk : {&hashes, &remote}) {
+    count += desk->waiting.size();
+    for (const LoginCheck& check : desk->checks) count += check.behind.size();
+  }
+  return count;
 }
 
 std::int64_t Logins::wait_ms(Instant now) const {
@@ -187,6 +185,18 @@ void let_wait(Step& step, Connection& connection, const Login& login) {
     refuse_busy(step, connection);
 }
 
+// A check under way frees its place in the brake if its password is right. Returns one that `guess`
+// can wait for, or null. All logins behind a check are tried again in one step, so they are few.
+LoginCheck* check_ahead_of(Logins& logins, const LoginBrake::Guess& guess) {
+  constexpr std::size_t kBehindMax = 64;
+  if (logins.brake.has_failed(guess)) return nullptr;
+  for (LoginDesk* desk : {&logins.hashes, &logins.remote})
+    for (LoginCheck& check : desk->checks)
+      if (check.pass && check.pass->network == guess.network && check.behind.size() < kBehindMax)
+        return &check;
+  return nullptr;
+}
+
 // Begins the next check. Settings and known logins may have changed while it waited.
 void begin_check(Step& step, Connection& connection) {
   BrokerContext& context = step.context;
@@ -199,12 +209,10 @@ void begin_check(Step& step, Connection& connection) {
   LoginCheck* same = login.check->result_lasts() ? desk.find(check.digest) : nullptr;
   if (same != nullptr) return same->behind.push_back(connection.id);
   if (context.logins.known.find(check.digest) == LoginMemory::Verdict::unknown) {
-    LoginBrake& brake = context.logins.brake;
     const auto guess = guess_of(step, connection, connection.connect->user_name.value_or(""));
-    check.pass = brake.admit(guess, brake_rules(step), step.now);
+    check.pass = context.logins.brake.admit(guess, brake_rules(step), step.now);
     if (!check.pass) {
-      // A check that is under way frees its place if its password is right.
-      LoginCheck* ahead = brake.has_failed(guess) ? nullptr : desk.find_guess_from(guess.network);
+      LoginCheck* const ahead = check_ahead_of(context.logins, guess);
       if (ahead != nullptr) return ahead->behind.push_back(connection.id);
       return refuse_braked(step, connection);
     }

@@ -44,7 +44,6 @@ struct LoginDesk {
   std::size_t checks_max = 2;
 
   [[nodiscard]] LoginCheck* find(const LoginDigest& digest);  // Null: it is not under way.
-  [[nodiscard]] LoginCheck* find_guess_from(std::string_view network);  // The oldest, or null.
   [[nodiscard]] std::optional<LoginCheck> take(ConnectionId connection);
 };
 

@@ -178,6 +178,9 @@ TEST_CASE("a login waits for the last place of its address while a check holds t
   Client& second = begin(lab, "hers", v5("second"), kHere, "ann");
   CHECK(second.next().empty());
   CHECK(lab.context().telemetry.counters.logins_checked == 9);
+  for (int i = 1; i < 64; ++i) begin(lab, "more", v5("m" + std::to_string(i)));
+  CHECK(lab.context().logins.waiting() == 64);
+  CHECK(begin(lab, "more", v5("one too many")).next() == "CONNACK 0x9F");
   first.verify_password();
   if (password == "secret") second.verify_password();
   CHECK(second.next() == (password == "secret" ? "CONNACK" : "CONNACK 0x9F"));
