@@ -123,7 +123,8 @@ std::string ControlService::metrics(NodeFigures figures, const std::string& fold
   figures.disk_free_bytes = free_disk_bytes(folder);
   const auto ask = [this] { return callbacks_.figures(); };
   if (auto core = ask_core(parts_.io, ask, kGlances)) figures.core = std::move(*core);
-  if (auto reports = bridges()) figures.bridges = std::move(*reports);
+  // The reports need the core thread too, and would wait for it longer than Prometheus does.
+  if (figures.core) figures.bridges = bridges().value_or(std::vector<BridgeReport>());
   if (audit_log_.active()) {
     figures.audit_lines = audit_log_.counts().lines;
     figures.audit_lost = audit_log_.counts().lost;
