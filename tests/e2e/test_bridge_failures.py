@@ -1,12 +1,13 @@
 """What operators do with a bridge, and the rows of the table in docs/BRIDGES.md that need real brokers."""
 
+import os
 import subprocess
 
 from support.bridges import (READER, act, await_connected, bridge_of, listed, login_lines, pause,
                              show, write_bridge)
 from support.certificates import Authority
 from support.client import Client
-from support.ctl import Ctl
+from support.ctl import Ctl, ctl_of
 from support.full_sync import start_with_long_log
 from support.pair import SHORT_TIMEOUTS, Pair
 from support.ports import free_port
@@ -38,6 +39,22 @@ def test_a_paused_bridge_stays_paused_over_a_failover(pair, edge, tmp_path):
         there.take("1")
     wait_until(lambda: show(one.primary)["queued"] == 0, "the end of the queue")
     assert show(one.primary)["text"] == "connected: messages go both ways"
+
+
+def test_bridges_that_do_not_answer_are_an_error_and_not_an_empty_list(daemon, tmp_path):
+    """The thread of the bridges reads the password for each attempt, and a pipe has no end."""
+    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', free_port(), 'a out 1')}")
+    bridge_of(one)
+    password, pipe = tmp_path / "plant.password", tmp_path / "pipe"
+    os.link(password, tmp_path / "kept")
+    os.mkfifo(pipe)
+    with open(pipe, "r+b", buffering=0):
+        pipe.rename(password)
+        wait_until(lambda: one.ask_rows("bridge list") is None, "the bridge to hang", one.text)
+        for words in (["list"], ["show", "west"]):
+            assert "too busy to answer" in ctl_of(one).refused("bridge", *words)
+        (tmp_path / "kept").rename(password)
+    assert bridge_of(one)["state"] != "connected"
 
 
 def test_a_removed_bridge_leaves_nothing_behind(daemon, edge, tmp_path):

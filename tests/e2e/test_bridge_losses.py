@@ -102,7 +102,8 @@ def test_what_a_changed_file_loses_is_announced_and_counted(daemon, edge, tmp_pa
     assert "No line carries 2 of" in said and "to 'c' that wait" in said and "for 'tandemq.west'" in said
     assert "No line carries 2 of" in apply(one, tmp_path, edge.port, "b out 1")
     act(one, "resume")
-    wait_until(lambda: bridge_of(one)["queued"] == 0 and "not_carried" in ctl.text("drops"), "the drop")
+    wait_until(lambda: bridge_of(one)["queued"] == 0, "the drop")
+    wait_until(lambda: "not_carried" in str(one.ask_rows("drops")), "its reason")
     shown = show(one)
     assert (shown["refused"], shown["refused_kept"], shown["dropped"]) == (0, 2, 1)
     assert "no line gives it a name" in ctl.text("problems")

@@ -30,6 +30,7 @@ def test_row_5_the_replication_path_is_cut_and_the_second_one_is_not(witnessed):
         pair.await_rest(a)
 
 
+@pytest.mark.also_without_net_threads
 def test_row_16_a_host_that_was_paused_finds_that_it_leads_no_more(witnessed):
     """As a virtual machine that is moved: it is silent, and then goes on where it was."""
     pair = witnessed()

@@ -66,6 +66,7 @@ def test_row_6_both_paths_are_cut_and_both_see_the_witness(witnessed):
         pair.await_rest(a)
 
 
+@pytest.mark.also_without_net_threads
 def test_row_8_a_primary_that_only_clients_see_stops_before_the_standby_leads(witnessed):
     pair = witnessed()
     a, b = pair.nodes
@@ -100,6 +101,7 @@ def test_row_10_without_the_witness_a_healthy_pair_goes_on_and_nobody_takes_over
     pair.await_rest()
 
 
+@pytest.mark.also_without_net_threads
 def test_row_11_without_the_witness_a_pair_that_is_cut_stops_until_it_is_back(witnessed):
     pair = witnessed()
     a, b = pair.nodes
@@ -140,6 +142,7 @@ def test_row_13_a_witness_that_stalls_for_two_seconds_stops_no_client(witnessed)
     pair.await_rest()
 
 
+@pytest.mark.also_without_net_threads
 def test_row_15_a_primary_that_hangs_finds_that_it_leads_no_more(witnessed):
     pair = witnessed()
     a, b = pair.nodes

@@ -2,12 +2,16 @@
 
 import json
 
+import pytest
+
 from support import wire
 from support.client import unique
 from support.ctl import ctl_of, dropped
 from support.rule import rule
 from support.wait import wait_until
 from support.wire import V311, V5
+
+pytestmark = pytest.mark.also_without_net_threads
 
 ROOM = 20
 

@@ -11,6 +11,8 @@ from support.flow import Flow
 from support.peer_speaker import PLAIN, Speaker
 from support.scale import scaled
 
+pytestmark = pytest.mark.also_without_net_threads
+
 RATE = 600  # Messages a second.
 
 

@@ -1,6 +1,7 @@
 // What the controller of one node decides, event by event. Two of them together run in tests/sim.
 #include "failover/pair_controller.hpp"
 
+#include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -17,10 +18,13 @@ constexpr std::uint64_t kUs = 7;
 // A standby in sync, with a primary that has just sent something.
 class Node {
  public:
-  explicit Node(Was was = Was::standby, bool follows = true)
-      : file(state_of(was), [this](const NodeState&) {
-          return disk_full ? Result<void>(failure("no space left")) : Result<void>();
-        }) {
+  explicit Node(Was was = Was::standby, bool follows = true, Settings settings = {})
+      : file(state_of(was),
+             [this](const NodeState&) {
+               return disk_full ? Result<void>(failure("no space left")) : Result<void>();
+             }),
+        controller({settings, {"b", 1, "boot"}, ReplicationMode::written, kUs}, file,
+                   [this] { return view; }) {
     view.now = Instant{1'000'000};
     view.end = view.standby.end = {kTerm, 100, 0};
     view.standby.in_sync = follows;
@@ -47,8 +51,7 @@ class Node {
   PairView view;
   bool disk_full = false;
   NodeFile file;
-  PairController controller{
-      {Settings{}, {"b", 1, "boot"}, ReplicationMode::written, kUs}, file, [this] { return view; }};
+  PairController controller;
 
  private:
   static NodeState state_of(Was was) {
@@ -112,6 +115,23 @@ TEST_CASE("a standby whose listeners cannot be opened does not take over") {
   node.lose_primary();
   CHECK(node.role() == Role::insync);
   CHECK(node.controller.objection() == Objection::cannot_serve);
+}
+
+TEST_CASE(
+    "the log says once that a witness has no record, and once that it has stopped answering") {
+  Node node(Was::standby, true, {.witness = true});
+  const auto logged_after = [&](const WitnessOutcome& outcome) {
+    node.actions();
+    node.controller.witness_answered(outcome);
+    std::string text;
+    while (const auto action = node.controller.next())
+      if (const auto* line = std::get_if<LogLine>(&*action)) text += line->text;
+    return text;
+  };
+  CHECK(logged_after(WitnessDone{}).find("has no record") != std::string::npos);
+  CHECK(logged_after(WitnessDone{}).empty());
+  CHECK(logged_after(WitnessUnknown{"connection refused"}) == "witness: connection refused");
+  CHECK(logged_after(WitnessUnknown{"timeout"}).empty());
 }
 
 TEST_CASE("a lead that has become pointless is not begun") {

@@ -30,13 +30,12 @@ def write_bridge(path, port, *rows, more=(), scheme="mqtt", query=""):
 
 
 def listed(one):
-    """Returns the row of the bridge, or None."""
-    rows = one.ask_rows("bridge list") or []
+    """Returns the row of the bridge, or None. The command fails while the bridges are busy."""
+    rows = wait_until(lambda: one.ask_rows("bridge list"), "'bridge list'", one.text)
     return next((row for row in rows if row.get("name") == "west"), None)
 
 
 def bridge_of(one):
-    """Waits for the row: the command fails while the bridges are too busy to answer."""
     return wait_until(lambda: listed(one), "the bridge to be listed", one.text)
 
 

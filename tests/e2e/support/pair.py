@@ -137,6 +137,7 @@ class Pair:
         gives them timeouts, `own` gives a node options that the other one does not have."""
         self.policy = policy
         self.tries_both = False
+        self._luck = random.Random(0)
         self.secret = write_secret(folder / "secret")
         self.listen_ports = [free_port(), free_port()]
         reach = peer_ports(self.listen_ports) if peer_ports else self.listen_ports[::-1]
@@ -153,7 +154,7 @@ class Pair:
         """Where clients connect. Those that know both addresses try one of them."""
         if not self.tries_both:
             return self.primary.port
-        return random.choice(self.nodes).port
+        return self._luck.choice(self.nodes).port
 
     @property
     def process(self):
