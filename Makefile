@@ -126,7 +126,7 @@ UNIT_SOURCES := $(filter-out tests/e2e/% tests/bench/% tests/fuzz/%,$(call sourc
 # Where there is one thread only there is nothing for ThreadSanitizer to see.
 SINGLE_THREADED := broker config doctor journal mqtt session sim sink topic transfer
 ifeq ($(FLAVOUR),tsan)
-  UNIT_SOURCES := $(filter-out tests/%_test.cpp,$(UNIT_SOURCES)) \
+  UNIT_SOURCES := $(filter-out tests/%_test.cpp tests/sim/%,$(UNIT_SOURCES)) \
                   $(filter-out $(SINGLE_THREADED:%=tests/%/%),$(filter tests/%_test.cpp,\
                     $(wildcard tests/*/*_test.cpp)))
 endif
@@ -182,7 +182,7 @@ UNIT_TESTS := $(P)/unit_tests
 BENCH := $(if $(BENCH_SOURCES),$(P)/tandemq_bench)
 
 .PHONY: all help deps dev-deps ci-deps run demo test test-programs check unit-tests monitoring-test \
-        analysis model asan tsan sim fuzz fuzzers fuzz-corpora e2e packages-test soak long bench \
+        model asan tsan sim fuzz fuzzers fuzz-corpora e2e packages-test soak long bench \
         format lint clang-tidy install install-sink-postgresql deb rpm repo docs console clean FORCE
 
 all: $(DAEMON) $(CTL) $(SINK)
@@ -225,8 +225,11 @@ $(CONSOLE_FILES): src/admin/console_files.S $(wildcard src/console/built/*) $(B)
 	$(call say,AS,$<)
 	$(Q)$(COMPILER) $(if $(SYSROOT),--sysroot=$(CURDIR)/$(SYSROOT)) -c $< -o $@
 
-# Test cases are compiled without optimisation: they run once, what they test does the work.
-TEST_CASE_FLAGS := -O0 -U_FORTIFY_SOURCE $(if $(SANITIZED),-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS)
+# Tests are compiled without optimisation: they run once, and the code that they test does the work.
+# The simulator and the benchmark do their own.
+is_test_code = $(or $(findstring _test,$(1)),$(filter-out tests/sim% tests/bench/%,\
+                 $(if $(SANITIZED),,$(filter tests/%,$(1)))))
+TEST_FLAGS := -O0 -U_FORTIFY_SOURCE $(if $(SANITIZED),-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS)
 
 # The tests of the sanitizer builds have a precompiled header. The library and g++ gain too little
 # from one.
@@ -248,7 +251,7 @@ $(B)/precompiled.h.gch: $(B)/precompiled.h $(B)/compile.flags $(wildcard /var/li
 # Huge pages, and fewer runs of the garbage collector of g++, save a tenth of the time.
 COMPILE = $(Q)GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(CXX) $(CPPFLAGS) $(CXXFLAGS) $(PCH) \
             $(if $(SANITIZED),,--param=ggc-min-heapsize=524288) \
-            $(if $(findstring _test,$*),$(TEST_CASE_FLAGS)) $(if $(filter $(OPTIMISED),$*),-O1) \
+            $(if $(call is_test_code,$*),$(TEST_FLAGS)) $(if $(filter $(OPTIMISED),$*),-O1) \
             $(if $(filter $(MESSAGE_PATH),$*),$(INLINING)) -MMD -MP -c $< -o $@
 $(B)/obj/%.o: %.cpp $(B)/compile.flags
 	@mkdir -p $(@D)
@@ -375,11 +378,16 @@ test:
 test-programs: all $(UNIT_TESTS) $(BENCH)
 
 # These steps overlap, because ThreadSanitizer and spin use only one processor.
-analysis: step-asan step-tsan step-model step-lint step-fuzz-corpora
-step-asan step-tsan: $(TOOLS)
-step-fuzz-corpora: step-asan
-step-%: FORCE
+ANALYSES := $(addprefix step-,asan tsan model lint fuzz-corpora)
+analysis: $(ANALYSES)
+$(ANALYSES): step-%: analysis-programs $(TOOLS)
 	$(STEP) $(MAKE) $*
+analysis-programs: asan-programs tsan-programs
+asan-programs:
+	@$(MAKE) FLAVOUR=asan build/asan/unit_tests fuzzers
+tsan-programs:
+	@$(MAKE) FLAVOUR=tsan build/tsan/unit_tests
+.PHONY: analysis $(ANALYSES) analysis-programs asan-programs tsan-programs
 
 # The rules for this code base (tests/tidy_test.cpp) are unit tests like the others.
 check: unit-tests
@@ -443,7 +451,7 @@ $(FUZZERS:%=run-%): run-%: $(B)/%
 fuzz-corpora:
 	@$(MAKE) FLAVOUR=asan $(FUZZERS:%=replay-%)
 $(FUZZERS:%=replay-%): replay-%: $(B)/%
-	$(Q)UBSAN_OPTIONS=print_stacktrace=1 $< -artifact_prefix=$<- tests/fuzz/corpus/$*/* \
+	$(Q)UBSAN_OPTIONS=print_stacktrace=1 $< -timeout=60 -artifact_prefix=$<- tests/fuzz/corpus/$*/* \
 	  > $<.log 2>&1 || { tail -n 60 $<.log; exit 1; }
 	@printf '%-5s %s: %s seeds, none failed\n' FUZZ $* "$$(grep -c '^Executed ' $<.log)"
 
@@ -604,12 +612,12 @@ define HELP
   make run        a pair on ports 1883 and 1884 with its data in ./run; NODES=1 runs a single
                   broker, RUN_PORT=n chooses other ports
   make test       the first tier: dev-deps, build, check, monitoring-test, e2e
-  .ci/run         the second: make test, analysis, packages-test
-  make analysis   asan, tsan, fuzz-corpora, model and lint, side by side
+  .ci/run         the second: make test, packages-test, analysis
+  make analysis   after ci-deps: asan, tsan, fuzz-corpora, model and lint, side by side
   make long       the third, as root: full durations, fuzzing, soak, hundreds of failovers
   make check      the rules for this code base and the unit tests; ARGS=-tc='pattern*' chooses
   make asan       the unit tests under AddressSanitizer and UndefinedBehaviorSanitizer
-  make tsan       the unit tests under ThreadSanitizer
+  make tsan       the unit tests of code with threads, under ThreadSanitizer
   make monitoring-test  the alerts, played by promtool
   make sim        two nodes in the simulator: RUNS=n seeds, or the story of SEED=n
   make model      spin proves the model of the takeover, and what bad orders end in
