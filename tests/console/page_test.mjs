@@ -103,7 +103,9 @@ test('a part of a name finds clients and topics, and headings sort them', async 
 
 test('what the doctor has found on both machines', async () => {
   const page = await browser.open(pair.link());
-  for (const node of pair.nodes) node.answers('doctor');
+  // As `doctor` does when root runs it.
+  const findings = JSON.stringify([{ state: 'warning', check: 'disk', finding: 'The disk is slow.' }]);
+  for (const node of pair.nodes) node.ctl('findings', 'take', findings);
   await page.getByRole('link', { name: 'Doctor' }).click();
   for (const { name } of pair.nodes) {
     await page.getByRole('cell', { name, exact: true }).first().waitFor();

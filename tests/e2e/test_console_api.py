@@ -9,6 +9,7 @@ import time
 
 import pytest
 
+from support.capabilities import STORING_DOCTOR, require
 from support.certificates import openssl
 from support.client import TIMEOUT_S
 from support.ctl import ctl_of
@@ -201,6 +202,7 @@ def test_the_status_comes_each_second_until_the_session_ends(consoles):
 
 
 def test_both_nodes_show_what_the_doctor_has_found_on_both(consoles):
+    require(STORING_DOCTOR)
     pair, browser_at = consoles
     browser = browser_at(pair.standby)
     browser.log_in(code_of(pair.primary, "--view"))

@@ -14,6 +14,8 @@ USER_MOUNTS = ("user and mount namespaces",
                "unshare --map-root-user --mount mount -t tmpfs tmpfs /tmp")
 OTHER_USER = ("the right to run as another user",
               "setpriv --reuid=65534 --regid=65534 --clear-groups true")
+# The one exception: here the product itself asks for the user id.
+STORING_DOCTOR = ("root, because only then does doctor store its findings", "test $(id -u) = 0")
 IPV6 = ("the address ::1", "grep -q '^0*1 ' /proc/net/if_inet6")
 PING = ("the right to ping", """/usr/bin/python3 -c 'from socket import *
 try: socket(AF_INET, SOCK_DGRAM, IPPROTO_ICMP)
