@@ -261,7 +261,9 @@ def test_both_nodes_of_a_pair_tell_of_the_replication(pair):
     assert "tandemq_replication_lag_seconds" not in standby
     assert "tandemq_retained_messages" in primary and "tandemq_retained_messages" not in standby
     for node in one.nodes:
-        assert shape(json.loads(ask(node, "/status")[1])) == shape(node.status())
+        # The status may gain a key such as "last_takeover" between the two calls.
+        one.until(lambda n=node: shape(json.loads(ask(n, "/status")[1])) == shape(n.status()),
+                  "/status to have the shape of 'tandemqctl status'")
         subprocess.run([TOOLS / "promtool", "check", "metrics"], input=ask(node, "/metrics")[1],
                        text=True, check=True)
 

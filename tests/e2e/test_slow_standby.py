@@ -117,14 +117,17 @@ def test_async_slows_publishers_down_to_what_the_standby_takes(pair, proxy, lag_
 
 def leave_behind(one, proxy):
     """The standby stands still until the primary goes on without it, and then cannot reach it."""
-    one.until(lambda: len(proxy.alive()) == 1, "the other calls to end")
     # Before the primary calls again. The link stays, so what is on its way still arrives.
     proxy.refusing = True
+    one.until(lambda: len(proxy.alive()) == 1, "the other calls to end")
+    link = proxy.alive()[0]
     one.standby.pause()
     with one.connected() as client:
         for number in range(5):
             client.publish(f"missed/{number}", b"alone", 1, retain=True)
     one.until(lambda: is_alone(one), "the primary to go on alone")
+    # The standby's timeout is over, so it reads only what is there when it wakes.
+    one.until(lambda: one.standby.name in link.drained, "the last words of the primary to pass")
     one.standby.go_on()
     one.until(lambda: one.standby.status()["replication"]["outdated"], "the standby to know")
 

@@ -85,6 +85,7 @@ class Link:
         self.ends = dict((dialler, acceptor))
         self.dialler = dialler[0]
         self.recorded = {name: b"" for name in self.ends}  # By receiver, from the beginning.
+        self.drained = set()  # The receivers that have been given everything up to the end.
         self.over = False
         self._directions = (to_dialler, to_acceptor)
         self._running = 2
@@ -104,6 +105,7 @@ class Link:
                 self.recorded[name] += data[:RECORDED_MAX - len(self.recorded[name])]
                 sink.sendall(data)
             sink.shutdown(socket.SHUT_WR)
+            self.drained.add(name)
         except OSError:
             self.cut()
         self._leave()
