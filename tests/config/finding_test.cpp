@@ -8,7 +8,7 @@ TEST_CASE("a report has a line for each finding, with its weight") {
   const std::vector<Finding> findings = {{Finding::Weight::warning, "a is odd"},
                                          {Finding::Weight::error, "b is wrong"}};
   CHECK(report_of(findings) == "warning: a is odd\nerror: b is wrong\n");
-  CHECK(report_of({}).empty());
+  CHECK(report_of(std::vector<Finding>{}).empty());
 }
 
 TEST_CASE("warnings alone are no error") {

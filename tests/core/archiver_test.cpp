@@ -17,7 +17,7 @@ using namespace tandemq::tests;
 TEST_CASE("what the log holds when an archiver is stopped is archived") {
   const TempFolder folder;
   MemoryStore store;
-  tests::History history(store);
+  tests::RecordedHistory history(store);
   history.begin();
   Archiver archiver(folder.path() + "/archive", store, history.position,
                     {[](const std::string&) {}, [](const std::string& text) { FAIL(text); }});

@@ -15,7 +15,7 @@ TEST_CASE("a snapshot that is whole stays when the primary goes on with it over 
   const tests::TempFolder folder;
   const std::string path = folder.path() + "/store.image";
   MemoryStore original;
-  tests::History history(original);
+  tests::RecordedHistory history(original);
   history.begin();
   auto source = SnapshotSource::open(1, original.snapshot());
   REQUIRE(source.has_value());

@@ -20,7 +20,7 @@ namespace {
 struct Lab {
   TempFolder folder;
   MemoryStore store;
-  History history{store};
+  RecordedHistory history{store};
   std::vector<std::string> news;
   std::vector<std::string> troubles;
   std::string path = folder.path() + "/archive";

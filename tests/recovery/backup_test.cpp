@@ -37,7 +37,7 @@ struct Lab {
   std::string backup = folder.path() + "/backup";
   std::unique_ptr<RocksStore> store =
       (fs::create_directory(data_dir), open_store(data_dir + "/store"));
-  History history{*store};
+  RecordedHistory history{*store};
 
   Result<Backup> create() {
     return create_backup(*store, backup, "a", Instant{9'000}, [](const std::string&) {});

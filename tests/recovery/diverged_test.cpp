@@ -30,7 +30,7 @@ struct Fork {
 
   TempFolder base;
   MemoryStore store;
-  History history{store};
+  RecordedHistory history{store};
 };
 
 struct Read {
@@ -171,7 +171,7 @@ TEST_CASE("all data of a node are kept whole, are a backup, and give their retai
   const TempFolder base;
   auto store = RocksStore::open({.folder = base.path() + "/store", .skipped = {}});
   REQUIRE(store);
-  History history(**store);
+  RecordedHistory history(**store);
   history.begin();
   const std::string folder = base.path() + "/diverged";
   const Position end = history.position;

@@ -31,7 +31,7 @@ Queued queued(SessionId session, std::uint64_t sequence, std::uint64_t message) 
 
 using namespace in_history;
 
-void History::record(const std::vector<Mutation>& mutations, std::int64_t at_ms) {
+void RecordedHistory::record(const std::vector<Mutation>& mutations, std::int64_t at_ms) {
   for (const Mutation& mutation : mutations) {
     state.apply(mutation);
     draft_.add(mutation);
@@ -43,13 +43,13 @@ void History::record(const std::vector<Mutation>& mutations, std::int64_t at_ms)
   store_.sync();
 }
 
-void History::write_tables() {
+void RecordedHistory::write_tables() {
   store_.write_tables(state.collect_changes(position));
   store_.sync();
   state.tables_written();
 }
 
-void History::begin() {
+void RecordedHistory::begin() {
   const auto open = [](SessionId id, const char* client) {
     return SessionOpened{id, client, "user", 600, Instant{1}, true};
   };
@@ -68,7 +68,7 @@ void History::begin() {
   write_tables();
 }
 
-void History::go_on() {
+void RecordedHistory::go_on() {
   record({stored(5, "a/b", "fourth"), queued(kAnn, 2, 5)}, 4'000);
   record({stored(6, "b/c", "fifth"), queued(kBob, 2, 6)}, 5'000);
   record({Sent{kAnn, 1}}, 6'000);

@@ -21,9 +21,9 @@ MessageStored stored(std::uint64_t id, const std::string& topic, std::string pay
 Queued queued(SessionId session, std::uint64_t sequence, std::uint64_t message);
 }  // namespace in_history
 
-class History {
+class RecordedHistory {
  public:
-  explicit History(Store& store) : store_(store) {}
+  explicit RecordedHistory(Store& store) : store_(store) {}
 
   // Applies them and appends them as one record, sealed at this time.
   void record(const std::vector<Mutation>& mutations, std::int64_t at_ms = 1'000);

@@ -50,7 +50,7 @@ struct Sample {
     history.go_on();
   }
   MemoryStore store;
-  History history{store};
+  RecordedHistory history{store};
 };
 
 }  // namespace
@@ -169,7 +169,7 @@ TEST_CASE("without the row of meta the log is replayed from its beginning, over 
 
 TEST_CASE("a damaged record in the middle takes along only what it said") {
   MemoryStore store;
-  History history(store);
+  RecordedHistory history(store);
   history.begin();
   history.replace_next_by = "no record at all";
   history.go_on();  // Ann's message is lost, and with it what was sent; Bob's is not.
@@ -184,11 +184,11 @@ TEST_CASE("a damaged record in the middle takes along only what it said") {
 
 TEST_CASE("a record that stands in the place of a missing one is taken, and the hole is named") {
   MemoryStore whole;
-  History original(whole);
+  RecordedHistory original(whole);
   original.begin();
   original.go_on();
   MemoryStore store;
-  History history(store);
+  RecordedHistory history(store);
   history.begin();
   const LogContent log = log_of(whole);
   append(store, 4, log[4].second);  // That is record 5.

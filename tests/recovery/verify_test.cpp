@@ -28,7 +28,7 @@ std::uint64_t rows_of(const Verification& result, Table table) {
 
 TEST_CASE("a sound store is told with all that it holds") {
   MemoryStore store;
-  History history(store);
+  RecordedHistory history(store);
   history.begin();
   history.go_on();
   const Verification result = verify(store);
@@ -53,7 +53,7 @@ TEST_CASE("a sound store is told with all that it holds") {
 
 TEST_CASE("a row whose checksum does not match is found") {
   MemoryStore store;
-  History history(store);
+  RecordedHistory history(store);
   history.begin();
   damage_row(store, Table::wills, "ann");
   const Verification result = verify(store);
@@ -63,7 +63,7 @@ TEST_CASE("a row whose checksum does not match is found") {
 
 TEST_CASE("damage is found in records that the tables hold already, and told once in others") {
   MemoryStore store;
-  History history(store);
+  RecordedHistory history(store);
   history.record({SessionOpened{kAnn, "ann", "", 60, Instant{1}, true}});
   history.replace_next_by = "no record";
   history.record({IncomingTaken{kAnn, 1}});
@@ -82,7 +82,7 @@ TEST_CASE("damage is found in records that the tables hold already, and told onc
 
 TEST_CASE("a record of another history is found by its chain") {
   MemoryStore store;
-  History history(store);
+  RecordedHistory history(store);
   history.record({SessionOpened{kAnn, "ann", "", 60, Instant{1}, true}});
   history.position.chain ^= 1U;
   history.record({IncomingTaken{kAnn, 1}});
@@ -104,7 +104,7 @@ TEST_CASE("a store on the disk is verified in its folder, and not made if there 
     options.folder = folder.path() + "/store";
     auto store = RocksStore::open(std::move(options));
     REQUIRE(store);
-    History history(**store);
+    RecordedHistory history(**store);
     history.begin();
     digest = history.state.digest();
     CHECK(tables_at_of(**store) == 3);
