@@ -123,29 +123,45 @@ DAEMON_SOURCES := $(wildcard src/daemon/main.cpp)
 CTL_SOURCES := $(wildcard src/ctl/main.cpp)
 SINK_SOURCES := $(wildcard src/sink/main.cpp)
 UNIT_SOURCES := $(filter-out tests/e2e/% tests/bench/% tests/fuzz/%,$(call sources_in,tests))
-# Where there is one thread only there is nothing for ThreadSanitizer to see.
-SINGLE_THREADED := broker config doctor journal mqtt session sim sink topic transfer
 ifeq ($(FLAVOUR),tsan)
-  UNIT_SOURCES := $(filter-out tests/%_test.cpp tests/sim/%,$(UNIT_SOURCES)) \
-                  $(filter-out $(SINGLE_THREADED:%=tests/%/%),$(filter tests/%_test.cpp,\
-                    $(wildcard tests/*/*_test.cpp)))
+  UNIT_SOURCES := $(filter-out %_test.cpp tests/sim/% tests/tidy/%,$(UNIT_SOURCES)) \
+                  $(shell tests/with_threads)
 endif
 BENCH_SOURCES := $(call sources_in,tests/bench)
 FUZZ_SOURCES := $(call sources_in,tests/fuzz)
 FUZZERS := $(patsubst tests/fuzz/%.cpp,%,$(filter %_fuzz.cpp,$(FUZZ_SOURCES)))
-# What tests share: linked by the fuzzers too, as far as they use it.
-SHARED_SOURCES := $(filter-out %_test.cpp %_fuzz.cpp tests/main.cpp tests/sim/%,\
-                    $(UNIT_SOURCES) $(FUZZ_SOURCES))
+# The support code of the tests that the fuzzers include.
+SHARED_SOURCES := $(sort $(wildcard $(shell sed -n 's|^.include "\(tests/.*\)\.hpp"|\1.cpp|p' \
+                    tests/fuzz/*.?pp)))
 
-# Most of the time goes into headers, so about 20 sources of a folder are compiled as one unit. What is
-# local to a source therefore has a name that no other source of its folder gives to something else.
-# A checksum of its name says which unit a source belongs to, so a new file changes one unit. Only each
-# 26th file of a folder brings a new unit, which divides the folder again.
+# Most of the time goes into headers, so many sources are compiled as one unit. What is local to a
+# source therefore has a name that no other source of its folder gives to something else.
+#
+# In the release build a unit has about 20 sources of a folder. A checksum of its name says which unit
+# a source belongs to, so a new file changes one unit. Only each 26th file of a folder brings a new
+# unit, which divides the folder again. The sanitizer builds, which are seldom made after a small
+# change, have one unit for a folder.
+#
+# Tests are quick to compile once their headers are read, so the folders of tests that need the same
+# headers form one unit, with their support code. A folder that is not listed has a unit of its own.
+TEST_GROUPS := broker+journal+mqtt+session+topic access+base+bridge+config+console+sink+tests+tidy \
+               admin+net+transport control+ctl+daemon+node+pair+recovery+transfer \
+               core+replication+store
 define UNIT_OF
-BEGIN { for (i = 32; i < 127; ++i) code[sprintf("%c", i)] = i }
+BEGIN {
+  for (i = 32; i < 127; ++i) code[sprintf("%c", i)] = i;
+  for (i = split("$(TEST_GROUPS)", groups); i > 0; --i)
+    for (j = split(groups[i], members, "+"); j > 0; --j) group[members[j]] = members[1];
+}
 {
-  folder = $$0; sub("/[^/]*$$", /_test.cpp$$/ ? "_test" : "", folder);
-  folders[NR] = folder; names[NR] = $$0; ++count[folder];
+  folder = $$0; sub("/[^/]*$$", "", folder);
+  if (/_test.cpp$$/ || (/^tests/ && !/^tests.(sim|bench)/)) {
+    sub(".*/", "", folder);
+    folder = "tests/" (folder in group ? group[folder] : folder) "_test";
+  } else if (!"$(SANITIZED)") {
+    ++count[folder];
+  }
+  folders[NR] = folder; names[NR] = $$0;
   for (i = 1; i <= length($$0); ++i) sum[NR] = (sum[NR] * 31 + code[substr($$0, i, 1)]) % 65521;
 }
 END {
@@ -155,9 +171,7 @@ END {
   }
 }
 endef
-SIM_SOURCES := $(filter-out %_test.cpp,$(filter tests/sim/%,$(UNIT_SOURCES)))
-UNITED := $(if $(filter 0,$(UNITY)),,\
-            $(LIB_SOURCES) $(SIM_SOURCES) $(filter tests/%_test.cpp,$(UNIT_SOURCES)))
+UNITED := $(if $(filter 0,$(UNITY)),,$(LIB_SOURCES) $(filter-out tests/main.cpp,$(UNIT_SOURCES)))
 # Words like src/net.2:src/net/hub.cpp.
 UNIT_MEMBERS := $(if $(UNITED),$(shell printf '%s\n' $(UNITED) | awk '$(UNIT_OF)'))
 unit_sources = $(patsubst $(1):%,%,$(filter $(1):%,$(UNIT_MEMBERS)))
@@ -229,7 +243,7 @@ $(CONSOLE_FILES): src/admin/console_files.S $(wildcard src/console/built/*) $(B)
 # The simulator and the benchmark do their own.
 is_test_code = $(or $(findstring _test,$(1)),$(filter-out tests/sim% tests/bench/%,\
                  $(if $(SANITIZED),,$(filter tests/%,$(1)))))
-TEST_FLAGS := -O0 -U_FORTIFY_SOURCE $(if $(SANITIZED),-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS)
+TEST_FLAGS := -O0 -U_FORTIFY_SOURCE -DDOCTEST_CONFIG_SUPER_FAST_ASSERTS
 
 # The tests of the sanitizer builds have a precompiled header. The library and g++ gain too little
 # from one.
@@ -259,20 +273,23 @@ $(B)/obj/%.o: %.cpp $(B)/compile.flags
 	$(COMPILE)
 
 # Tests are free in their names: each gets a namespace of its own around it, which sees ours. Their
-# headers come first and so stay outside.
+# headers come first and so stay outside. Their support code comes last, where they cannot see it.
 NAMESPACES := tandemq $(addprefix tandemq::,doctor failover mqtt sim tests tidy)
+define includes
+for source in $(1); do printf '#include "%s"\n' $$source; done
+endef
 define test_unit
-grep -h '^#include' $(1) | LC_ALL=C sort -u; \
+grep -h '^#include' $(filter %_test.cpp,$(1)) /dev/null | LC_ALL=C sort -u || true; \
 printf 'namespace %s {}\n' $(NAMESPACES); \
-number=0; for source in $(1); do \
+number=0; for source in $(filter %_test.cpp,$(1)); do \
   number=$$((number + 1)); \
   for space in $(NAMESPACES); do \
     echo "namespace test_$$number::$$space { using namespace ::$$space; }"; done; \
-  printf 'namespace test_%s {\n#include "%s"\n}\n' $$number $$source; done
+  printf 'namespace test_%s {\n#include "%s"\n}\n' $$number $$source; done; \
+$(call includes,$(filter-out %_test.cpp,$(1)))
 endef
 $(B)/unity/%.cpp: FORCE
-	$(call update,$(if $(findstring _test,$*),$(call test_unit,$(call unit_sources,$*)),\
-	                printf '#include "%s"\n' $(call unit_sources,$*)))
+	$(call update,$(call $(if $(findstring _test,$*),test_unit,includes),$(call unit_sources,$*)))
 $(B)/unity/%.o: $(B)/unity/%.cpp $(B)/compile.flags
 	$(call say,CXX,$(basename $*) $(suffix $*) $(LEFT))
 	$(COMPILE)
