@@ -397,7 +397,7 @@ Result<std::vector<std::string>> missed_topics(Runner& runner, const Question& q
                                                const Present& present,
                                                const std::vector<HistoryRow>& rows) {
   constexpr std::size_t kFew = 5;
-  const auto page = ask(runner, [&client_id = question.client_id](Primary& primary, Instant) {
+  const auto page = ask(runner, [client_id = question.client_id](Primary& primary, Instant) {
     SubscriptionCursor cursor;
     auto list = list_subscriptions_of(std::as_const(primary.broker()).context(), client_id, cursor);
     return std::pair(std::move(list), cursor.session.done);
