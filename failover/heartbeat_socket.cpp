@@ -5,6 +5,8 @@
 #include <chrono>
 #include <utility>
 
+#include <asio/post.hpp>
+
 namespace tandemq {
 
 using asio::ip::udp;
@@ -81,8 +83,18 @@ void HeartbeatSocket::resolve() {
   const auto address = parse_host_port(config_.peer);
   if (!address) return warn("heartbeat.peer = " + address.error().text);
   asio::error_code ignored;  // The socket is bound.
+  const udp protocol = socket_.local_endpoint(ignored).protocol();
+  // An address must not wait in the resolver's only thread, behind the lookup of another name.
+  asio::error_code not_numeric;
+  const udp::endpoint numeric(asio::ip::make_address(address->host, not_numeric), address->port);
+  if (!not_numeric && numeric.protocol() == protocol) {
+    peer_ = numeric;
+    return asio::post(socket_.get_executor(), [this] {
+      if (!stopped_) send();
+    });
+  }
   resolver_.async_resolve(
-      socket_.local_endpoint(ignored).protocol(), address->host, std::to_string(address->port),
+      protocol, address->host, std::to_string(address->port),
       [this](const asio::error_code& error, const udp::resolver::results_type& found) {
         if (stopped_) return;
         resolving_ = false;

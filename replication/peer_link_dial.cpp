@@ -71,6 +71,16 @@ void PeerDialler::Call::cancel() {
 }
 
 void PeerDialler::Call::resolve(const HostPort& parsed) {
+  // An io_context has one thread for all lookups. An address must not wait there behind a name
+  // that a silent name server holds up.
+  asio::error_code not_numeric;
+  if (const auto numeric = asio::ip::make_address(parsed.host, not_numeric); !not_numeric) {
+    known = {numeric};
+    endpoints = {tcp::endpoint(numeric, parsed.port)};
+    return asio::post(io, [self = shared_from_this(), begun = step] {
+      if (self->step == begun) self->connect();
+    });
+  }
   limit(deadline - std::chrono::steady_clock::now(), "no answer from the name server");
   resolver.async_resolve(
       parsed.host, std::to_string(parsed.port), tcp::resolver::numeric_service,

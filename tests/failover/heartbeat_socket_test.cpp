@@ -64,6 +64,17 @@ TEST_CASE("two nodes hear each other over UDP, and what changes is said at once"
   b.port->stop();
 }
 
+TEST_CASE("the first heartbeat to a numeric address does not wait for the resolver's thread") {
+  asio::io_context io;
+  asio::ip::udp::socket peer(io, asio::ip::udp::endpoint(asio::ip::address_v4::loopback(), 0));
+  Side a(io, 1, tests::free_port(), peer.local_endpoint().port(), 60'000);
+  REQUIRE(a.port->start());
+  CHECK(io.poll_one() == 1);
+  CHECK(a.ms > 0);  // The heartbeat has asked for the time.
+  run_until(io, [&] { return peer.available() > 0; });
+  a.port->stop();
+}
+
 TEST_CASE("a stranger on the second path is logged once, not for each datagram") {
   asio::io_context io;
   const std::uint16_t ports[] = {tests::free_port(), tests::free_port()};

@@ -106,6 +106,13 @@ TEST_CASE("an address that does not answer is given up in time") {
   CHECK(nodes.run_out());
 }
 
+TEST_CASE("a numeric address does not wait for the resolver's thread") {
+  TwoNodes nodes;
+  nodes.dialler_calls.dial("127.0.0.1:" + std::to_string(nodes.listener.port()), 20'000,
+                           [](Result<tcp::socket>) {});
+  CHECK(nodes.dialler_calls.has_found(asio::ip::address_v4::loopback()));
+}
+
 TEST_CASE("a dial that was cancelled or replaced is not heard of again") {
   TwoNodes nodes;
   const std::string address = "127.0.0.1:" + std::to_string(nodes.listener.port());
