@@ -210,7 +210,7 @@ class PairController {
     bool releases = false;
     bool complained = false;  // The last line in the log names a trouble.
     bool answered = false;    // The last request had a valid answer.
-    Instant again_at;         // What was refused is not asked for sooner.
+    Instant again_at;         // The earliest time to repeat a refused request.
     std::string refusal;      // See refusal().
   };
   // What the policy asks for.
@@ -226,7 +226,7 @@ class PairController {
   };
   // Of the lead, because clients do not reach this node.
   struct Offer {
-    Instant again_at;  // Not sooner, unless they reach it even less.
+    Instant again_at;  // The earliest next offer, unless the reach gets worse.
     std::int64_t pause_ms = 0;
     Reach reach{};
   };
