@@ -42,7 +42,9 @@ class Served {
     server.start(std::move(callbacks));
   }
   [[nodiscard]] httplib::Client client() const {
-    return httplib::Client("127.0.0.1", server.port());
+    httplib::Client one("127.0.0.1", server.port());
+    one.set_read_timeout(std::chrono::seconds(30));
+    return one;
   }
   [[nodiscard]] httplib::Response get(const char* path) const {
     auto answer = client().Get(path);
@@ -242,11 +244,13 @@ TEST_CASE("a body is not waited for") {
 }
 
 TEST_CASE("a client that says nothing is sent away when the patience is over") {
-  const Served served(std::chrono::milliseconds(50));
-  const RawClient silent(served.server);
-  CHECK(silent.answer().empty());
-  const RawClient half(served.server);
+  HttpServer server({kAnyPort, std::chrono::milliseconds(50)});
+  REQUIRE(server.open().has_value());
+  const RawClient silent(server);
+  const RawClient half(server);
   CHECK(half.say("GET /metrics HTTP/1.1\r\nHost: a\r\n"));
+  server.start(callbacks_saying({}));  // Only now does the patience begin.
+  CHECK(silent.answer().empty());
   CHECK(status_of(half.answer()) == 400);
 }
 
@@ -267,9 +271,7 @@ TEST_CASE("clients that hold every thread do not keep the others waiting") {
     CHECK(slow.back()->say("GET /metrics HTTP/1.1\r\nX-Slow: "));
   }
   // In the order of their coming, four at a time, they would take longer than that together.
-  auto client = served.client();
-  client.set_read_timeout(std::chrono::seconds(30));
-  const auto answer = client.Get("/health/live");
+  const auto answer = served.client().Get("/health/live");
   REQUIRE(answer);
   CHECK(answer->status == 200);
 }

@@ -174,7 +174,8 @@ TEST_CASE("while etcd is stopped all is unknown in time, and known again when it
   Lab lab;
   const auto witness = lab.connect(Urls{etcd.url()});
   const auto in_haste = lab.connect(hasty({etcd.url()}));
-  const WitnessEntry created = done(lab.swap(*in_haste, 0, record_of("a", 1)));
+  const WitnessEntry created = done(lab.swap(*witness, 0, record_of("a", 1)));
+  lab.read(*in_haste);  // Leaves it with an open connection, unless etcd is slow.
 
   etcd.pause();
   CHECK(contains(why_of(lab.swap(*in_haste, created.revision, record_of("a", 2))), "no answer"));
@@ -221,9 +222,14 @@ TEST_CASE("of several endpoints the one that answers is used, and remembered") {
   FakeHttpServer silent(lab.io, silence);
   EtcdWitnessConfig config = config_of({nobody(), silent.url(), etcd.url()});
   config.endpoint_timeout_ms = 200;
-  const auto witness = lab.connect(config);
-  for (int i = 0; i < 3; ++i) CHECK(done(lab.read(*witness)) == WitnessEntry{});
+  CHECK(done(lab.read(*lab.connect(config))) == WitnessEntry{});
   CHECK(silent.connections() == 1);
+
+  // A remembered endpoint is tried first, and so has only the endpoint timeout: use a long one.
+  FakeHttpServer hangs_up(lab.io, [](const std::string&) { return std::string(); });
+  const auto witness = lab.connect(Urls{nobody(), hangs_up.url(), etcd.url()});
+  for (int i = 0; i < 3; ++i) CHECK(done(lab.read(*witness)) == WitnessEntry{});
+  CHECK(hangs_up.connections() == 1);
 }
 
 TEST_CASE("a swap that one endpoint did without an answer is done, and no conflict") {

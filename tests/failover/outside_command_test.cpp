@@ -24,11 +24,11 @@ std::vector<std::string> shell(const std::string& script) {
   return {"/bin/sh", "-c", script};
 }
 
-CommandEnd end_of(const std::vector<std::string>& words, std::uint32_t timeout_ms = kPatience_ms) {
+CommandEnd end_of(const std::vector<std::string>& words) {
   asio::io_context io;
   OutsideCommand command(io);
   std::optional<CommandEnd> end;
-  command.run(words, timeout_ms, [&](const CommandEnd& told) { end = told; });
+  command.run(words, kPatience_ms, [&](const CommandEnd& told) { end = told; });
   CHECK(command.is_running());
   io.run();
   CHECK_FALSE(command.is_running());
@@ -62,10 +62,20 @@ TEST_CASE("a command that takes too long is killed, and what it has started too"
   const std::string pipe = folder.path() + "/pipe";
   REQUIRE(::mkfifo(pipe.c_str(), 0600) == 0);
   const int reader = ::open(pipe.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-  // The child of the command waits for ever, and holds the pipe open as long as it lives.
-  const CommandEnd end = end_of(shell("exec 3>" + pipe + "; (read x <" + pipe + ") & wait"), 200);
-  CHECK_FALSE(end.succeeded);
-  CHECK(end.what == "it did not end within 200 ms and was killed");
+  asio::io_context io;
+  OutsideCommand command(io);
+  std::optional<CommandEnd> end;
+  // The child of the command outlasts the test, and holds the pipe open as long as it lives.
+  command.run(shell("exec 3>" + pipe + "; (echo >&3; exec sleep 120) & wait"), 200,
+              [&](const CommandEnd& told) { end = told; });
+  // The timeout can only strike once the loop runs, so wait for the child first.
+  pollfd started{reader, POLLIN, 0};
+  REQUIRE(::poll(&started, 1, static_cast<int>(kPatience_ms)) == 1);
+  io.run();
+  CHECK_FALSE(command.is_running());
+  REQUIRE(end.has_value());
+  CHECK_FALSE(end->succeeded);
+  CHECK(end->what == "it did not end within 200 ms and was killed");
   pollfd hang_up{reader, 0, 0};
   CHECK(::poll(&hang_up, 1, static_cast<int>(kPatience_ms)) == 1);
   CHECK((hang_up.revents & POLLHUP) != 0);
@@ -86,10 +96,12 @@ TEST_CASE("a command that says more than is kept is not held up") {
 TEST_CASE("a command gets none of our descriptors, an empty input and its own process group") {
   const int ours = ::open("/dev/null", O_RDONLY);  // Without O_CLOEXEC, as a library may.
   REQUIRE(ours > 2);
+  const std::string leads_group =
+      "read pid name state parent group rest </proc/self/stat; [ $group = $pid ] && echo leader";
   const CommandEnd end = end_of(
-      shell("[ -e /dev/fd/" + std::to_string(ours) + " ] && echo leaked; cat; ps -o pgid= -p $$"));
+      shell("[ -e /dev/fd/" + std::to_string(ours) + " ] && echo leaked; cat; " + leads_group));
   CHECK(end.output.find("leaked") == std::string::npos);
-  CHECK(end.output.find(std::to_string(::getpgrp()) + "\n") == std::string::npos);
+  CHECK(end.output.find("leader") != std::string::npos);
   ::close(ours);
 }
 

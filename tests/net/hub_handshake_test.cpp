@@ -12,6 +12,7 @@
 
 #include <doctest/doctest.h>
 #include <openssl/ssl.h>
+#include <sys/socket.h>
 
 namespace tandemq {
 namespace {
@@ -181,11 +182,17 @@ TEST_CASE("the core hears nothing of a handshake that does not end") {
 
 TEST_CASE("while as many handshakes as may be are under way others wait, and go on then") {
   const TlsLab lab;
-  Loopback loop;
+  LimitsConfig limits;
+  limits.connect_timeout_ms = 60'000;
+  Loopback loop(limits);
   const Context context = lab.context();
   std::vector<std::unique_ptr<TlsPeer>> half;
-  for (std::size_t i = 0; i < ConnectionSetup::kHandshakesMax; ++i) {
-    half.push_back(dial(loop, context, lab.settings));
+  std::vector<int> descriptors;
+  for (std::size_t i = 1; i < ConnectionSetup::kHandshakesMax; ++i) {
+    const auto [accepted, client] = tests::make_connection();
+    loop.hub.offer(accepted, std::make_unique<Origin>(), {context});
+    descriptors.push_back(client);
+    half.push_back(std::make_unique<TlsPeer>(client, lab.settings, nullptr));
     half.back()->shake();
   }
   // The client's last word is all that is missing.
@@ -194,13 +201,22 @@ TEST_CASE("while as many handshakes as may be are under way others wait, and go 
     for (const auto& peer : half) answered += peer->has_answer() ? 1 : 0;
     return answered == half.size();
   }));
+  auto finishing = dial(loop, context, lab.settings);  // Takes the last place.
+  finishing->shake();
+  REQUIRE(loop.run_until([&] { return finishing->has_answer(); }));
+  // A client that has been silent for a second loses its place, and all this may have taken as
+  // long. So each of the others sends the first byte of its next record.
+  for (const int descriptor : descriptors)
+    REQUIRE(::send(descriptor, "\x14", 1, MSG_NOSIGNAL) == 1);
+  loop.io.restart();
+  loop.io.poll();
   auto last = dial(loop, context, lab.settings);
   REQUIRE_FALSE(last->shake());
   auto plain = loop.connect();  // Is served although it came later.
   plain->send(bytes_of(mqtt::Ping{}));
   REQUIRE(loop.run_until([&] { return loop.count<Received>() == 1; }));
   CHECK_FALSE(last->has_answer());
-  REQUIRE(loop.run_until([&] { return half.front()->shake(); }));
+  REQUIRE(loop.run_until([&] { return finishing->shake(); }));
   REQUIRE(loop.run_until([&] { return last->shake(); }));
   REQUIRE(loop.run_until([&] { return loop.count<Opened>() == 3; }));
 }

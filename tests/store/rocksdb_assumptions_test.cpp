@@ -65,6 +65,11 @@ class Database {
   void flush(rocksdb::ColumnFamilyHandle* family) {
     REQUIRE(db->Flush(rocksdb::FlushOptions(), family).ok());
   }
+  // Flush() may return before the flushing thread has deleted the old log.
+  void await_background_work() {
+    REQUIRE(db->PauseBackgroundWork().ok());
+    REQUIRE(db->ContinueBackgroundWork().ok());
+  }
   std::vector<rocksdb::LiveFileMetaData> files() {
     std::vector<rocksdb::LiveFileMetaData> files;
     db->GetLiveFilesMetaData(&files);
@@ -263,6 +268,7 @@ TEST_CASE("rocksdb: one flush of all column families ends the log of all") {
   database.put(database.b(), "key", "value");
   const fs::path before = only_log_of(folder.path());
   REQUIRE(database.db->Flush(rocksdb::FlushOptions(), {database.a(), database.b()}).ok());
+  database.await_background_work();
   database.put(database.a(), "key", "next");
   CHECK(only_log_of(folder.path()) != before);
 }
@@ -277,6 +283,7 @@ TEST_CASE("rocksdb: an idle column family pins no more log than max_total_wal_si
   database.put(database.b(), "idle", "value");
   for (std::uint32_t i = 0; i < 800; ++i) database.put(database.a(), key_of(i), noise(i, 10'000));
   REQUIRE(database.db->Flush(rocksdb::FlushOptions(), {database.a(), database.b()}).ok());
+  database.await_background_work();
   std::uint64_t bytes = 0;
   for (const fs::path& log : logs_of(folder.path())) bytes += fs::file_size(log);
   CHECK(bytes < 2 << 20);
@@ -288,6 +295,7 @@ TEST_CASE("rocksdb: a copy without a flush has what is only in the log") {
   REQUIRE(database.status.ok());
   database.put(database.a(), "in a file", "1");
   database.flush(database.a());
+  database.await_background_work();
   database.put(database.b(), "in the log", "2");
   rocksdb::Checkpoint* made = nullptr;
   REQUIRE(rocksdb::Checkpoint::Create(database.db.get(), &made).ok());
