@@ -1,7 +1,7 @@
 // What an operator sees in the web console, in Chromium, at a real pair.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Browser, Pair, debian, given, tool } from './pair.mjs';
+import { Browser, Pair, debian, given, tool, until } from './pair.mjs';
 
 const mqtt = debian('mqtt');
 const SHOTS = process.env.SHOTS;  // A folder; empty: no pictures.
@@ -37,6 +37,7 @@ test('what a client sends is text, and a click on it explains the client', async
   const away = await client(NASTY);
   await done(away, 'subscribe', 'hall/#', { qos: 1 });
   await done(away, 'end', true);
+  await until(() => pair.leader().status().connections === 0, 'the client to be away');
   const press = await client('press 4');
   const topic = `hall/${NASTY}`;
   await done(press, 'publish', topic, Buffer.from([0xff, 0xfe, 0]), { qos: 1 });
@@ -102,10 +103,10 @@ test('a part of a name finds clients and topics, and headings sort them', async 
 });
 
 test('what the doctor has found on both machines', async () => {
-  const page = await browser.open(pair.link());
   // As `doctor` does when root runs it.
   const findings = JSON.stringify([{ state: 'warning', check: 'disk', finding: 'The disk is slow.' }]);
   for (const node of pair.nodes) node.ctl('findings', 'take', findings);
+  const page = await browser.open(pair.link());  // Not before: ctl() blocks the page's address.
   await page.getByRole('link', { name: 'Doctor' }).click();
   for (const { name } of pair.nodes) {
     await page.getByRole('cell', { name, exact: true }).first().waitFor();
@@ -118,6 +119,9 @@ test('what the doctor has found on both machines', async () => {
 test('a page that is hidden asks for nothing', async () => {
   const page = await browser.open(pair.link());
   await page.getByRole('heading', { name: 'takes over if it fails' }).waitFor();
+  // The charts ask for the history and then for the status, also if the page is hidden in between.
+  await page.waitForFunction(() => performance.getEntriesByType('resource')
+    .some(({ name }) => name.endsWith('/v1/status')));
   const hide = (isHidden) => page.evaluate((value) => {
     Object.defineProperty(document, 'hidden', { configurable: true, get: () => value });
     document.dispatchEvent(new Event('visibilitychange'));
@@ -130,7 +134,7 @@ test('a page that is hidden asks for nothing', async () => {
   assert.equal(asked, 0);
   await hide(false);
   await page.waitForFunction(() => document.title.includes('takes over'));
-  assert.ok(asked > 0);
+  await until(() => asked > 0, 'a request');
   await page.close();
 });
 
@@ -143,12 +147,13 @@ test('a switchover by the button', async () => {
   await shoot(page, 'switchover');
   await page.getByRole('dialog').getByRole('button', { name: 'Switch over' }).click();
   await page.getByRole('heading', { name: 'b serves the clients, a takes over if it fails' }).waitFor();
-  assert.match(pair.nodes[0].audit(), /switchover/);
+  await until(() => /switchover/.test(pair.nodes[0].audit()), 'the command in the audit trail');
   assert.deepEqual(page.mistakes, []);
   await page.close();
 });
 
 test('the page goes on at the other node when the one that served it dies', async () => {
+  await pair.inSync();
   const page = await browser.open(pair.link());
   const dying = pair.leader();
   const other = pair.nodes.find((node) => node !== dying);
@@ -193,6 +198,9 @@ test('without a code there is nothing, and a viewer has no buttons', async () =>
 
 test('it is accessible, by keyboard alone too, on small screens and in the dark', async () => {
   const page = await browser.open(pair.link());
+  // After 3 s without a status the page fades and loses its button, so its clock stands still here.
+  await page.evaluate(() => { const now = Date.now(); Date.now = () => now; });
+  await page.getByRole('button', { name: 'Switch over' }).waitFor();
   for (const list of ['Clients', 'Queues', 'Problems']) {
     await page.getByRole('link', { name: list }).focus();
     await page.keyboard.press('Enter');

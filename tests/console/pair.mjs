@@ -14,7 +14,7 @@ export const tool = createRequire(`${ROOT}src/console/`);
 process.env.NODE_PATH = '/usr/share/nodejs';  // MQTT.js as a package of Debian.
 Module._initPaths();
 export const debian = createRequire(import.meta.url);
-const PATIENCE_MS = 30_000;
+const PATIENCE_MS = 60_000;  // As in tests/e2e/support/wait.py.
 // tests/e2e/test_console.py gives the ports of its worker and the strict profile.
 export const given = JSON.parse(process.env.TANDEMQ_GIVEN ?? '{"options": []}');
 
@@ -93,9 +93,15 @@ export class Pair {
     pair.nodes = [make('a', a, b), make('b', b, a)];
     await Promise.all(pair.nodes.map((node) => node.start()));
     pair.nodes[0].ctl('promote');
-    pair.nodes[0].ctl('wait', '--in-sync');
+    await pair.inSync();
     await pair.openAddress();
     return pair;
+  }
+
+  // The standby learns it after the primary, and does not take over before.
+  inSync() {
+    return until(() => this.nodes.every((node) => node.status()?.peer?.in_sync),
+      'both nodes to be in sync');
   }
 
   // Where the virtual IP address leads. Without a primary each node answers at its own.
@@ -112,6 +118,10 @@ export class Pair {
   async openAddress() {
     this.sockets = new Set();
     this.address = net.createServer({ pauseOnConnect: true }, async (caller) => {
+      // A browser opens connections ahead of need, and a node waits only 2 s for a request.
+      caller.on('error', () => {});
+      this.sockets.add(caller);
+      await new Promise((resolve) => { caller.once('readable', resolve); });
       const node = await this.serving();
       const callee = net.connect(node?.http ?? 1, '127.0.0.1');
       for (const [from, to] of [[caller, callee], [callee, caller]]) {

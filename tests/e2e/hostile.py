@@ -64,10 +64,10 @@ class Inside:
         except ConnectionError:
             return b""
 
-    def send(self, data, reads=True):
+    def send(self, data, reads=True, unread_s=UNREAD_S):
         """Sends, and discards the input so far if it `reads`. False: the broker has closed."""
         try:
-            self.socket.settimeout(UNREAD_S)
+            self.socket.settimeout(unread_s)
             self.socket.sendall(data)
             ready = reads and select.select([self.socket], [], [], 0)[0]
             self.open = not ready or bool(self.socket.recv(65_536))
@@ -257,7 +257,9 @@ def retained_flood(port, seconds):
         one = Inside(port)
         while one.open and goes_on():
             topics = (f"mallory/{found['sent']}/{at}" for at in range(100))
-            one.send(b"".join(wire.publish(topic, bytes(1_000), retain=True) for topic in topics))
+            # A send that gives up tears a packet, and all that follows it is lost.
+            one.send(b"".join(wire.publish(topic, bytes(1_000), retain=True) for topic in topics),
+                     unread_s=TIMEOUT_S)
             found["sent"] += 100
         one.close()
     return found

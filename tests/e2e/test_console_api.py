@@ -13,6 +13,7 @@ from support.capabilities import STORING_DOCTOR, require
 from support.certificates import openssl
 from support.client import TIMEOUT_S
 from support.ctl import ctl_of
+from support.monitoring import NO_ANSWER
 from support.ports import free_port
 from support.wait import wait_until
 
@@ -53,6 +54,14 @@ class Browser:
         if answer.headers["Content-Type"] == "application/x-ndjson":
             return answer.status, [json.loads(line) for line in text.splitlines()]
         return answer.status, json.loads(text)
+
+    def health(self, kind):
+        """The HTTP status of /health/KIND once it comes from the core thread."""
+        def status():
+            answer = self.open("GET", f"/health/{kind}")
+            return NO_ANSWER not in answer.read().decode() and answer.status
+
+        return wait_until(status, "the health of the core thread")
 
     def log_in(self, code):
         status, session = self.call("login", code=code)
@@ -165,13 +174,13 @@ def test_a_stream_lasts_and_machines_do_not_wait(consoles):
     hanging = [socket.create_connection(("127.0.0.1", browser.port)) for _ in range(100)]
     for one in hanging[:50]:
         one.sendall(b"POST /v1/status HTTP/1.1\r\nContent-Length: 9\r\n\r\n")
-    health = Browser(browser.port)  # Plain, as a load balancer asks.
-    assert health.open("GET", "/health/primary").status == 200
+    balancer = Browser(browser.port)  # Plain, as a load balancer asks.
+    assert balancer.health("primary") == 200
     with pair.connected(client_id="writer") as writer:
         for number in range(20):
             writer.publish("t", str(number), qos=1)
             assert json.loads(stream.readline())["payload"] == str(number)
-            assert health.open("GET", "/health/live").status == 200
+            assert balancer.health("live") == 200
     for one in hanging:
         one.close()
 

@@ -12,7 +12,8 @@ import pytest
 from hostile import ATTACKS
 from support import wire
 from support.client import unique
-from support.fortress import RETAINED_MAX, Fortress
+from support.daemon import hang_up
+from support.fortress import CONNECT_TIMEOUT_MS, RETAINED_MAX, Fortress
 from support.scale import scaled
 from support.wait import wait_until
 
@@ -22,10 +23,14 @@ HOSTILE = pathlib.Path(__file__).with_name("hostile.py")
 @pytest.mark.scaled
 @pytest.mark.parametrize("attack", ATTACKS)
 def test_the_broker_stands(daemon, tmp_path, attack):
-    fortress = Fortress(tmp_path)
+    config = tmp_path / "tandemq.conf"
+    config.write_text("limits.connect_timeout_ms = 30000\n")  # Until the good clients are in.
+    fortress = Fortress(tmp_path, config)
     one = daemon(*fortress.options)
     sender, receiver = one.connected(wire.V311), one.connected(wire.V311)
     receiver.subscribe(("good/1", 1))
+    config.write_text(f"limits.connect_timeout_ms = {CONNECT_TIMEOUT_MS}\n")
+    hang_up(one, "users and rights were read again")
 
     def exchange():
         payload = unique("good")

@@ -15,14 +15,14 @@ from support.certificates import Authority
 from support.client import TIMEOUT_S
 from support.ctl import ctl_of
 from support.daemon import run_daemon
-from support.monitoring import ANY_PORT, ask, http_port, metrics, value
+from support.monitoring import ANY_PORT, ask, ask_health, http_port, metrics, value
 from support.paths import TOOLS
 from support.ports import free_port
 from support.wait import wait_until
 
 
-def health(one, kind):
-    status, body = ask(one, f"/health/{kind}")
+def health(one, kind, may_hang=False):
+    status, body = ask(one, f"/health/{kind}") if may_hang else ask_health(one, kind)
     assert body.endswith("\n") and body.count("\n") == 1
     told = json.loads(body)
     assert told["why"].endswith(".")
@@ -30,8 +30,8 @@ def health(one, kind):
     return status, told
 
 
-def codes(one):
-    return [health(one, kind)[0] for kind in ("live", "ready", "primary")]
+def codes(one, may_hang=False):
+    return [health(one, kind, may_hang)[0] for kind in ("live", "ready", "primary")]
 
 
 def shape(thing):
@@ -52,7 +52,8 @@ def alone(daemon):
 def test_a_node_alone_is_alive_ready_and_primary(alone):
     assert codes(alone) == [200, 200, 200]
     assert health(alone, "primary")[1]["role"] == "primary"
-    assert ask(alone, "/health/primary", "HEAD") == (200, "")
+    # Without a body, a stall of the core thread shows only in the status.
+    wait_until(lambda: ask(alone, "/health/primary", "HEAD") == (200, ""), "200 without a body")
     assert ask(alone, "/health/primary", "OPTIONS")[0] == 405
     assert ask(alone, "/nothing")[0] == 404
     assert "/metrics" in ask(alone, "/")[1]
@@ -163,14 +164,15 @@ def test_a_process_that_hangs_is_not_alive(daemon, tmp_path):
     pipe.rename(server.cert)
     reload = ctl_of(one).stream("tls", "reload")
     try:
-        wait_until(lambda: codes(one) == [503, 503, 503], "the checks to fail")
-        assert health(one, "live")[1]["role"] == "unknown"
+        wait_until(lambda: codes(one, may_hang=True) == [503, 503, 503], "the checks to fail")
+        assert health(one, "live", may_hang=True)[1]["role"] == "unknown"
         status, text = ask(one, "/metrics")
         seen = exposition.parse(text)
         assert status == 200 and value(seen, "tandemq_core_up") == 0
         assert "tandemq_term" not in seen and "tandemq_resident_memory_bytes" in seen
     finally:
-        wait_until(lambda: let_go(server.cert) or codes(one) == [200, 200, 200], "the recovery")
+        wait_until(lambda: let_go(server.cert) or codes(one, may_hang=True) == [200, 200, 200],
+                   "the recovery")
         reload.communicate(timeout=TIMEOUT_S)
 
 

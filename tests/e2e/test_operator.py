@@ -9,6 +9,7 @@ import pytest
 
 from support.ctl import Ctl
 from support.fake_standby import FakeStandby
+from support.monitoring import run_health
 from support.pair import PATIENCE_S, events, role_of
 from support.paths import CTL
 from support.wait import wait_until
@@ -160,7 +161,7 @@ def test_health_is_an_exit_code(pair):
     one.await_sync()
 
     def health(node, *words):
-        return node.ctl("health", *words).returncode
+        return run_health(node, *words).returncode
 
     one.until(lambda: health(one.standby) == 0, "the standby to be ready")
     assert [health(one.primary, word) for word in ("--live", "--ready", "--serving")] == [0, 0, 0]
@@ -215,7 +216,7 @@ def test_events_of_a_broker_alone_and_its_settings_are_there_too(daemon):
     ctl = Ctl(one.folder / "admin.sock")
     wait_until(lambda: one.ask("status"), "the admin socket", one.text)
     assert [row["event"] for row in ctl.rows("events")] == ["started"]
-    assert ctl.run("health", "--serving").returncode == 0
+    assert run_health(one, "--serving").returncode == 0
     assert "Nothing was compared: no standby is connected" in ctl.refused("verify", code=2)
 
 

@@ -2,10 +2,12 @@
 the secret of the pair."""
 
 import contextlib
+import json
 import socket
 
 from support.doctor import ERROR, OK, WARNING, await_finding, has
 from support.logins import scram_line
+from support.monitoring import run_health
 from support.pair import SHORT_TIMEOUTS, write_secret
 
 
@@ -24,8 +26,8 @@ def test_a_standby_whose_port_is_taken_does_not_take_over(pair):
     one.await_sync()
     a, b = one.primary, one.standby
     with listening(b.port):
-        one.until(lambda: not b.ask("health")["ready"], "b to notice")
-        assert b.ctl("health").returncode == 1
+        one.until(lambda: not json.loads(run_health(b).stdout)["ready"], "b to notice")
+        assert run_health(b).returncode == 1
         a.await_text("b could not take over")
         await_finding(a, "pair", ERROR, "is in use by another process")
         assert has(b, "pair", ERROR, "is in use by another process")
@@ -40,7 +42,7 @@ def test_a_standby_whose_port_is_taken_does_not_take_over(pair):
         one.until(a.leads, "a to lead again")
         one.await_sync()
     one.until(lambda: b.ask("health")["ready"], "b to notice")
-    assert b.ctl("health").returncode == 0
+    assert run_health(b).returncode == 0
     a.kill()
     one.await_takeover()
 

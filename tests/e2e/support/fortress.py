@@ -14,12 +14,14 @@ user {USER}
 topic readwrite mallory/#
 topic readwrite $share/#
 """
+CONNECT_TIMEOUT_MS = 2000
 RETAINED_MAX = 10_000
 SUBSCRIPTIONS_MAX = 10_000
 
 
 class Fortress:
-    def __init__(self, folder):
+    def __init__(self, folder, config=None):
+        """With the file `config`, limits.connect_timeout_ms is left to it."""
         passwords, rules = folder / "passwords", folder / "rules"
         subprocess.run(["mosquitto_passwd", "-c", "-b", passwords, USER, PASSWORD], check=True,
                        timeout=60)
@@ -31,8 +33,8 @@ class Fortress:
             f"--listener=mqtts://0.0.0.0:{self.tls_port}?cert={server.cert}&key={server.key}",
             f"--listener=ws://0.0.0.0:{self.web_port}/mqtt",
             f"--auth.password_file={passwords}", f"--auth.acl_file={rules}",
-            "--limits.connect_timeout_ms=2000", "--limits.max_packet_size=1M",
-            "--limits.outbox_bytes=1M",
+            f"--config={config}" if config else f"--limits.connect_timeout_ms={CONNECT_TIMEOUT_MS}",
+            "--limits.max_packet_size=1M", "--limits.outbox_bytes=1M",
             f"--limits.retained_messages_max={RETAINED_MAX}",
             f"--limits.subscriptions_max={SUBSCRIPTIONS_MAX}",
         )

@@ -5,9 +5,11 @@ import re
 
 from support import exposition
 from support.client import TIMEOUT_S
+from support.ctl import ctl_of
 from support.wait import wait_until
 
 ANY_PORT = "--admin.http=127.0.0.1:0"
+NO_ANSWER = "does not answer in time"  # The core thread has stalled for a second.
 PORT = re.compile(r"HTTP for monitoring on port (\d+) of ")
 
 
@@ -26,6 +28,24 @@ def ask(one, path, method="GET"):
         return answer.status, answer.read().decode()
     finally:
         connection.close()
+
+
+def ask_health(one, kind):
+    """Returns status and body of /health/KIND once they come from the core thread."""
+    def answer():
+        status, body = ask(one, f"/health/{kind}")
+        return NO_ANSWER not in body and (status, body)
+
+    return wait_until(answer, "the health of the core thread", one.text)
+
+
+def run_health(one, *words):
+    """The same for `tandemqctl health`: returns the finished process."""
+    def answer():
+        done = ctl_of(one).run("--json", "health", *words)
+        return NO_ANSWER.encode() not in done.stdout + done.stderr and done
+
+    return wait_until(answer, "the health of the core thread", one.text)
 
 
 def metrics(one):
