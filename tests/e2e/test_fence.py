@@ -41,6 +41,7 @@ def fenced(node):
     return [row for row in events(node, "-n", "100") if row["event"] == "fence"]
 
 
+@pytest.mark.also_without_net_threads
 def test_the_operator_ends_the_other_node(pair, fence):
     one = pair(f"--failover.fence_command={fence.path} peer")
     one.await_sync()

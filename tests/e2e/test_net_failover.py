@@ -10,17 +10,20 @@ import pytest
 from support import wire
 from support.net_failover import fail_over
 from support.netns import address
+from support.pair import long_timeouts
 from support.paths import CTL
 from support.scale import scaled
 
 pytestmark = pytest.mark.also_without_net_threads
 
 ROUNDS = scaled(2, 5)
+# A standby takes over from a silent primary only between the two, so no stall may span them.
+EARLY_TAKEOVER = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=60000")
 
 
 @pytest.mark.scaled
 def test_the_address_follows_when_a_process_dies(net_pair):
-    pair = net_pair(policy="heartbeat")
+    pair = net_pair(policy="heartbeat", timing=long_timeouts)
     for number in range(ROUNDS):
         lost = pair.primary
         fail_over(pair, lambda node: node.kill(), b"%d" % number)
@@ -30,7 +33,7 @@ def test_the_address_follows_when_a_process_dies(net_pair):
 
 @pytest.mark.scaled
 def test_the_address_follows_when_a_host_is_lost(net_pair):
-    pair = net_pair(policy="heartbeat")
+    pair = net_pair(*EARLY_TAKEOVER, policy="heartbeat")
     for number in range(ROUNDS):
         lost = pair.primary
         fail_over(pair, pair.lose_host, b"%d" % number)
@@ -39,7 +42,7 @@ def test_the_address_follows_when_a_host_is_lost(net_pair):
 
 
 def test_a_primary_that_hangs_is_outbid_and_gives_the_address_up_when_it_wakes(net_pair):
-    pair = net_pair(policy="heartbeat")
+    pair = net_pair(*EARLY_TAKEOVER, policy="heartbeat")
     hung = pair.primary
     fail_over(pair, lambda node: node.pause(), b"hung")
     # One advertisement that is late gives the address to the other node, whose role file still says

@@ -1,10 +1,13 @@
 """Failover with a witness: the rows of the failure matrix (docs/FAILURES.md) about paths,
-processes and the witness itself. See witnessed_pair for what each has to keep."""
+processes and the witness itself. See witnessed_pair for what each has to keep.
+A test in which no node has to notice silence has long timeouts, so that no stall moves the lead."""
 
 import time
 
 import pytest
 
+from support.netns import tolerant
+from support.pair import long_timeouts
 from support.scale import scaled
 from support.witnessed_pair import Watch
 
@@ -24,8 +27,9 @@ def switch_over(pair, asked, blocker):
 
 
 @pytest.mark.scaled
+@pytest.mark.also_without_net_threads
 def test_row_1_the_primary_s_process_is_killed(witnessed):
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     for _ in range(ROUNDS):
         lost = pair.primary
         pair.fail_over(lambda node: node.kill())
@@ -34,6 +38,7 @@ def test_row_1_the_primary_s_process_is_killed(witnessed):
 
 
 @pytest.mark.scaled
+@pytest.mark.also_without_net_threads
 def test_row_2_the_primary_s_host_is_lost(witnessed):
     pair = witnessed()
     for _ in range(ROUNDS):
@@ -43,8 +48,9 @@ def test_row_2_the_primary_s_host_is_lost(witnessed):
         pair.await_rest()
 
 
+@pytest.mark.also_without_net_threads
 def test_row_3_the_standby_dies_and_comes_back(witnessed):
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     b.kill()
     pair.write()
@@ -53,6 +59,7 @@ def test_row_3_the_standby_dies_and_comes_back(witnessed):
     pair.await_rest(a)
 
 
+@pytest.mark.also_without_net_threads
 def test_row_6_both_paths_are_cut_and_both_see_the_witness(witnessed):
     """The primary lives, so it goes on alone, and the standby does not lead."""
     pair = witnessed()
@@ -83,8 +90,9 @@ def test_row_8_a_primary_that_only_clients_see_stops_before_the_standby_leads(wi
     assert not a.ctl("diverged", "list").stdout.strip()
 
 
+@pytest.mark.also_without_net_threads
 def test_row_10_without_the_witness_a_healthy_pair_goes_on_and_nobody_takes_over(witnessed):
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     pair.await_ready_standby()
     pair.etcd.kill()
@@ -118,7 +126,7 @@ def test_row_11_without_the_witness_a_pair_that_is_cut_stops_until_it_is_back(wi
 
 
 def test_row_12_a_witness_that_has_lost_its_data_is_told_anew_by_command(witnessed):
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     pair.etcd.lose_data()
     pair.until(lambda: "witness repair" in a.status()["witness"].get("trouble", ""),
@@ -129,8 +137,9 @@ def test_row_12_a_witness_that_has_lost_its_data_is_told_anew_by_command(witness
     pair.await_rest(a)
 
 
+@pytest.mark.also_without_net_threads
 def test_row_13_a_witness_that_stalls_for_two_seconds_stops_no_client(witnessed):
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     a = pair.primary
     with Watch(pair):
         pair.etcd.pause()
@@ -154,7 +163,7 @@ def test_row_15_a_primary_that_hangs_finds_that_it_leads_no_more(witnessed):
 
 def test_row_24_the_one_that_comes_back_alone_leads_only_if_it_has_all(witnessed):
     """Both die after the standby was left behind; it is the first to come back."""
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     b.kill()
     pair.until(lambda: pair.lists() == ["a"], "the witness to list a alone")
@@ -189,7 +198,7 @@ def test_row_30_a_link_that_flaps_loses_nothing(witnessed):
 
 def test_a_forced_promotion_ends_the_old_term_and_keeps_what_it_had_alone(witnessed):
     """Row 33: the old primary's tail is exported and can be replayed."""
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     b.kill()
     pair.until(lambda: pair.lists() == ["a"], "the witness to list a alone")
@@ -206,8 +215,9 @@ def test_a_forced_promotion_ends_the_old_term_and_keeps_what_it_had_alone(witnes
     assert a.ctl("diverged", "list").stdout, "what the old primary had alone is gone"
 
 
+@pytest.mark.also_without_net_threads
 def test_a_planned_stop_of_the_primary_has_the_standby_lead_at_once(witnessed):
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     pair.write()
     a.stop()
@@ -216,8 +226,9 @@ def test_a_planned_stop_of_the_primary_has_the_standby_lead_at_once(witnessed):
     pair.await_rest()
 
 
+@pytest.mark.also_without_net_threads
 def test_a_switchover_moves_the_lead_at_the_witness_too(witnessed):
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     for turn in range(4):
         old, heir = pair.primary, pair.standby
         pair.write()
@@ -229,8 +240,9 @@ def test_a_switchover_moves_the_lead_at_the_witness_too(witnessed):
         pair.await_rest()
 
 
+@pytest.mark.also_without_net_threads
 def test_without_the_witness_a_switchover_is_refused_and_the_primary_goes_on(witnessed):
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     pair.network.cut("b", "witness", network="witness")
     with pair.connect("client") as client:
@@ -250,7 +262,7 @@ def test_without_the_witness_a_switchover_is_refused_and_the_primary_goes_on(wit
 
 
 def test_after_a_demotion_the_standby_leads(witnessed):
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     pair.write()
     assert a.ask("demote") == {"role": "standby"}
@@ -274,7 +286,7 @@ def test_an_idle_pair_does_not_fill_its_witness(witnessed):
 
 def test_row_40_a_witness_that_is_restored_from_a_backup_is_told_what_is_true(witnessed):
     """The backup lists a standby that was left behind since."""
-    pair = witnessed()
+    pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     pair.etcd.back_up()
     b.kill()
@@ -294,7 +306,7 @@ def test_row_40_a_witness_that_is_restored_from_a_backup_is_told_what_is_true(wi
 
 @pytest.mark.parametrize("harm", ["primary", "standby", "primary's host", "standby's host"])
 def test_row_41_a_full_witness_is_enough_for_the_loss_of_a_node(witnessed, harm):
-    pair = witnessed(quota_bytes=SMALL_BYTES)
+    pair = witnessed(quota_bytes=SMALL_BYTES, timing=tolerant if "host" in harm else long_timeouts)
     pair.etcd.fill()
     for node in pair.nodes:
         pair.until(lambda node=node: not node.status()["witness"]["takes_writes"],

@@ -12,6 +12,9 @@ from support.scale import scaled
 
 pytestmark = pytest.mark.also_without_net_threads
 
+# A standby takes over from a silent primary only between the two, so no stall may span them.
+EARLY_TAKEOVER = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=60000")
+
 
 async def kill_and_wait(load, rounds):
     for _ in range(rounds):
@@ -34,7 +37,7 @@ def test_nothing_acknowledged_is_lost_when_the_standby_takes_over_by_itself(pair
 
 
 def test_a_primary_that_hangs_is_replaced_and_follows_when_it_comes_back(pair):
-    one = pair(*SHORT_TIMEOUTS, policy="heartbeat")
+    one = pair(*EARLY_TAKEOVER, policy="heartbeat")
     one.await_sync()
     with Flow(one, retain=True) as flow:
         one.until(lambda: flow.acknowledged >= 20, "traffic")
@@ -91,7 +94,7 @@ def test_with_fencing_a_primary_cut_off_is_ended_before_its_standby_leads(pair, 
 [ -s {target} ] && kill -9 $(cat {target}) && echo "$1" >> {tmp_path}/fenced
 """)
     script.chmod(script.stat().st_mode | stat.S_IXUSR)
-    one = pair(*SHORT_TIMEOUTS, f"--failover.fence_command={script} peer",
+    one = pair(*EARLY_TAKEOVER, f"--failover.fence_command={script} peer",
                policy="fence", peer_ports=proxy.between)
     one.await_sync()
     with one.connected() as client:

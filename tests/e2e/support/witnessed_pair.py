@@ -17,7 +17,6 @@ from support.netns import MQTT_PORT, NetPair, address
 
 LEASE_LAPSED = "neither the witness nor the standby answers"
 LEASE_SLACK_S = 0.5  # A lease lasts 0.8 s and is renewed every 0.25 s.
-HEARTBEAT_S = 0.1
 STALL_POLL_S = 0.1
 WATCH_POLL_S = 0.02
 
@@ -71,8 +70,9 @@ class WitnessedPair(NetPair):
             assert self.stall_ended_lease(node), self.text()
             node.ctl("switchover")
             return False
-        time.sleep(2 * HEARTBEAT_S)  # Until a ping is answered, only the lease keeps it leading.
-        return node.leads() and self.in_sync()
+        # Until a ping is answered, only the lease keeps it leading. The standby has answered the
+        # ping that told it that it is in sync, and its digest follows that answer on the link.
+        return node.ask("verify") and node.leads() and self.in_sync()
 
     def remove(self):
         if self.stalls:
