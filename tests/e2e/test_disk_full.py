@@ -6,8 +6,10 @@ import shutil
 
 import pytest
 
+from support import wire
 from support.bridges import act, await_connected, pause, show, write_bridge
 from support.capabilities import USER_MOUNTS, require
+from support.client import unique
 from support.daemon import Daemon, stop_and_remove
 from support.pair import Node, meeting, write_secret
 from support.ports import free_port
@@ -48,6 +50,13 @@ def take_room(one, size):
     return filler
 
 
+def refuses_a_new_session(one, version):
+    with one.client(version) as client:
+        client.send(wire.connect(unique("new"), version, login=one.login, clean=False,
+                                 props={"session_expiry": 1000}))
+        return client.expect(wire.CONNACK).reason == QUOTA_EXCEEDED
+
+
 @rule("a full disk refuses what is new, loses nothing, and serves again when there is room", NEW)
 def test_full_and_back(small_disk, version, symptoms):
     one = small_disk(260 * MEGABYTE)
@@ -63,14 +72,12 @@ def test_full_and_back(small_disk, version, symptoms):
             assert puback.reason == 0 and count < 30_000, f"never full, after {count} messages"
             count += 1
         assert count > 1_000
-        # The store may free its log at any moment. With this file the payloads alone are too much.
-        filler = take_room(one, max(61 * MEGABYTE - count * len(PAYLOAD), 1))
-        wait_until(lambda: one.ask("store info")["disk_low"], "the disk to be low")
+        # The store may free its log at any moment. This file alone keeps the disk low.
+        filler = take_room(one, 61 * MEGABYTE)
+        wait_until(lambda: refuses_a_new_session(one, version), "the disk to be low", one.text)
         symptoms.expect(one, [(39, "disk full", PROBLEMS,
                                "Its disk is nearly full, so no new messages are stored. Make room")])
-        # What needs no room goes on, and what would be new is refused.
-        sender.publish("nobody/listens", b"", 1, 1)
-        one.client(version).connect("new", QUOTA_EXCEEDED, clean=False, props={"session_expiry": 1000})
+        assert sender.publish("nobody/listens", b"", 1, 1).reason != QUOTA_EXCEEDED  # Needs no room.
     filler.unlink()
     with one.connected(version, **AWAY) as away:
         assert [int(away.take().payload[:8]) for _ in range(count)] == list(range(count))
