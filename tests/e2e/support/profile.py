@@ -21,6 +21,8 @@ topic deny restricted/#
 pattern write $SYS/broker/connection/%c/state
 """
 OPEN = "--auth.anonymous=true"  # No logins and no access rules.
+# The reserve file has half this size. To fill the usual 64 MB on a tmpfs is a third of a start.
+SMALL_RESERVE = "--store.floor_bytes=2M"
 ACCESS_SETTINGS = ("auth.anonymous", "auth.password_file", "auth.acl_file", "auth.jwt_keys",
                    "auth.http_url")
 
@@ -40,6 +42,8 @@ def strict_options(folder, options):
     if not wire.logs_in:
         return [] if own.intersection(ACCESS_SETTINGS) else [OPEN], None
     added = [] if "threads.net" in own else [f"--threads.net={net_threads}"]
+    if "store.floor_bytes" not in own:
+        added.append(SMALL_RESERVE)
     if own.intersection(ACCESS_SETTINGS):
         return added, None
     added.append("--auth.anonymous=false")
