@@ -125,7 +125,7 @@ SINK_SOURCES := $(wildcard src/sink/main.cpp)
 UNIT_SOURCES := $(filter-out tests/e2e/% tests/bench/% tests/fuzz/%,$(call sources_in,tests))
 ifeq ($(FLAVOUR),tsan)
   UNIT_SOURCES := $(filter-out %_test.cpp tests/sim/% tests/tidy/%,$(UNIT_SOURCES)) \
-                  $(shell tests/with_threads)
+                  $(or $(shell tests/with_threads),$(error tests/with_threads lists no test))
 endif
 BENCH_SOURCES := $(call sources_in,tests/bench)
 FUZZ_SOURCES := $(call sources_in,tests/fuzz)
@@ -143,7 +143,8 @@ SHARED_SOURCES := $(sort $(wildcard $(shell sed -n 's|^.include "\(tests/.*\)\.h
 # change, have one unit for a folder.
 #
 # Tests are quick to compile once their headers are read, so the folders of tests that need the same
-# headers form one unit, with their support code. A folder that is not listed has a unit of its own.
+# headers form one unit, with their support code, whose local names are therefore unique in the group.
+# A folder that is not listed has a unit of its own.
 TEST_GROUPS := broker+journal+mqtt+session+topic access+base+bridge+config+console+sink+tests+tidy \
                admin+net+transport control+ctl+daemon+node+pair+recovery+transfer \
                core+replication+store
