@@ -77,7 +77,8 @@ def test_full_and_back(small_disk, version, symptoms):
         wait_until(lambda: refuses_a_new_session(one, version), "the disk to be low", one.text)
         symptoms.expect(one, [(39, "disk full", PROBLEMS,
                                "Its disk is nearly full, so no new messages are stored. Make room")])
-        assert sender.publish("nobody/listens", b"", 1, 1).reason != QUOTA_EXCEEDED  # Needs no room.
+        # A message that needs no room is still accepted.
+        assert sender.publish("nobody/listens", b"", 1, 1).reason != QUOTA_EXCEEDED
     filler.unlink()
     with one.connected(version, **AWAY) as away:
         assert [int(away.take().payload[:8]) for _ in range(count)] == list(range(count))

@@ -9,6 +9,7 @@ PARTS = scaled(4, 1)  # Each pair plays its share of the kinds, one after the ot
 
 
 @pytest.mark.scaled
+@pytest.mark.also_without_net_threads
 @pytest.mark.parametrize("part", range(PARTS))
 def test_nothing_is_lost_or_doubled_in_a_failover_of_every_kind(net_pair, part):
     kinds = tuple(KINDS)[part::PARTS]

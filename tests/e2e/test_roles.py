@@ -105,6 +105,7 @@ def in_order(one, first):
     return nodes if first == "primary" else nodes[::-1]
 
 
+@pytest.mark.also_without_net_threads
 @pytest.mark.parametrize("ended_first", ["primary", "standby"])
 @pytest.mark.parametrize("back_first", ["primary", "standby"])
 @pytest.mark.parametrize("mode", ["written", "flushed"])
