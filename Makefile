@@ -124,7 +124,7 @@ CTL_SOURCES := $(wildcard src/ctl/main.cpp)
 SINK_SOURCES := $(wildcard src/sink/main.cpp)
 UNIT_SOURCES := $(filter-out tests/e2e/% tests/bench/% tests/fuzz/%,$(call sources_in,tests))
 ifeq ($(FLAVOUR),tsan)
-  UNIT_SOURCES := $(filter-out %_test.cpp tests/sim/% tests/tidy/%,$(UNIT_SOURCES)) \
+  UNIT_SOURCES := $(filter-out %_test.cpp tests/sim/%,$(UNIT_SOURCES)) \
                   $(or $(shell tests/with_threads),$(error tests/with_threads lists no test))
 endif
 BENCH_SOURCES := $(call sources_in,tests/bench)
