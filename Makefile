@@ -72,6 +72,9 @@ CXX := $(if $(shell command -v ccache),ccache )$(COMPILER)
 export CCACHE_BASEDIR := $(CURDIR)
 export CCACHE_SLOPPINESS := pch_defines,time_macros
 export CCACHE_PCH_EXTSUM := true
+# On a miss ccache reads the compiler's list of headers instead of preprocessing the source once more.
+# That list must name the system's headers too, hence -MD.
+export CCACHE_DEPEND := true
 # The macros of spdlog and cpp-httplib are those with which Debian compiled them.
 CPPFLAGS := -Isrc -I. -DASIO_STANDALONE -DASIO_SEPARATE_COMPILATION \
             -DSPDLOG_SHARED_LIB -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
@@ -267,7 +270,7 @@ $(B)/precompiled.h.gch: $(B)/precompiled.h $(B)/compile.flags $(wildcard /var/li
 COMPILE = $(Q)GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(CXX) $(CPPFLAGS) $(CXXFLAGS) $(PCH) \
             $(if $(SANITIZED),,--param=ggc-min-heapsize=524288) \
             $(if $(call is_test_code,$*),$(TEST_FLAGS)) $(if $(filter $(OPTIMISED),$*),-O1) \
-            $(if $(filter $(MESSAGE_PATH),$*),$(INLINING)) -MMD -MP -c $< -o $@
+            $(if $(filter $(MESSAGE_PATH),$*),$(INLINING)) -MD -MP -c $< -o $@
 $(B)/obj/%.o: %.cpp $(B)/compile.flags
 	@mkdir -p $(@D)
 	$(call say,CXX,$< $(LEFT))
