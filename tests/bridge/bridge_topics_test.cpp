@@ -21,6 +21,14 @@ TEST_CASE("a topic has the name that the first matching row gives it") {
   CHECK(topic_there(rows, "plant/line1/t")->row == &rows[0]);
 }
 
+// Mosquitto 2.0.11 sends "hall" as "plant1/hall": findings/mosquitto_bridge_prefixes.sh.
+TEST_CASE("the parent of a prefix does not get the name of another topic") {
+  const std::vector<BridgeTopic> rows = {{"#", BridgeDirection::both, 1, "hall/", "plant1/"}};
+  CHECK(topic_there(rows, "hall/hall")->topic == "plant1/hall");
+  CHECK_FALSE(topic_there(rows, "hall"));
+  CHECK_FALSE(topic_here(rows, "plant1"));
+}
+
 TEST_CASE("an operator reads what becomes of a topic, and by which line") {
   const std::vector<BridgeTopic> rows = {{"", BridgeDirection::out, 1, "state", "plant7/state"}};
   const std::vector<std::string> lines = explain_topic(rows, "state");
