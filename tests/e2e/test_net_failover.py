@@ -10,15 +10,13 @@ import pytest
 from support import wire
 from support.net_failover import fail_over
 from support.netns import address
-from support.pair import long_timeouts
+from support.pair import EARLY_TAKEOVER, long_timeouts
 from support.paths import CTL
 from support.scale import scaled
 
 pytestmark = pytest.mark.also_without_net_threads
 
 ROUNDS = scaled(2, 5)
-# A standby takes over from a silent primary only between the two, so no stall may span them.
-EARLY_TAKEOVER = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=60000")
 
 
 @pytest.mark.scaled

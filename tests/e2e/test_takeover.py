@@ -7,13 +7,10 @@ import pytest
 
 from support.crash_load import busy_moment, run_load
 from support.flow import Flow
-from support.pair import PATIENCE_S, SHORT_TIMEOUTS, role_of
+from support.pair import EARLY_TAKEOVER, PATIENCE_S, SHORT_TIMEOUTS, role_of
 from support.scale import scaled
 
 pytestmark = pytest.mark.also_without_net_threads
-
-# A standby takes over from a silent primary only between the two, so no stall may span them.
-EARLY_TAKEOVER = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=60000")
 
 
 async def kill_and_wait(load, rounds):

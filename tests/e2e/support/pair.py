@@ -18,6 +18,8 @@ PATIENCE_S = 30
 MODES = ("async", "received", "written", "flushed")
 # For tests that wait for a timeout. A stall of two seconds does not reach either of them.
 SHORT_TIMEOUTS = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=6000")
+# A standby replaces a silent primary only between these timeouts, so no stall may span both.
+EARLY_TAKEOVER = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=60000")
 
 
 def _unless_given(options, heartbeat_ms, replication_ms):
