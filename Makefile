@@ -311,13 +311,24 @@ $(P)/libdebian.a: packaging/static_libs $(P)/debian.sources | $(SYSROOT)
 
 link = $(Q)$(COMPILER) $(LDFLAGS) $(filter %.o,$^) $(filter %.a,$^) $(LDLIBS)
 
-$(P)/tandemqd: $(call objects_of,$(DAEMON_SOURCES)) $(LIB) $(STATIC) $(P)/daemon.sources
+# The libraries in the daemon, ctl or sink. An upgrade of a package changes their versions.
+COMPONENTS = LINK=$(LINK) COMPILER=$(COMPILER) SYSROOT=$(SYSROOT) VERSION=$(VERSION) \
+             packaging/components
+$(P)/%.components.o: packaging/components packaging/components.tsv src/console/package-lock.json \
+                     $(wildcard /var/lib/dpkg/status) | $(SYSROOT)
+	@mkdir -p $(@D)
+	$(Q)$(COMPONENTS) cpp $* | $(COMPILER) -Isrc -x c++ -c - -o $@
+
+$(P)/tandemqd: $(call objects_of,$(DAEMON_SOURCES)) $(P)/daemon.components.o $(LIB) $(STATIC) \
+               $(P)/daemon.sources
 	$(call say,LINK,$@)
 	$(link) $(ALLOCATOR) -o $@
-$(P)/tandemqctl: $(call objects_of,$(CTL_SOURCES)) $(LIB) $(STATIC) $(P)/ctl.sources
+$(P)/tandemqctl: $(call objects_of,$(CTL_SOURCES)) $(P)/ctl.components.o $(LIB) $(STATIC) \
+                 $(P)/ctl.sources
 	$(call say,LINK,$@)
 	$(link) -o $@
-$(P)/tandemq-sink-postgresql: $(call objects_of,$(SINK_SOURCES)) $(LIB) $(STATIC) $(P)/sink.sources
+$(P)/tandemq-sink-postgresql: $(call objects_of,$(SINK_SOURCES)) $(P)/sink.components.o $(LIB) \
+                              $(STATIC) $(P)/sink.sources
 	$(call say,LINK,$@)
 	$(link) -lpq -o $@
 # What the programs are made of, without their main().
@@ -556,7 +567,15 @@ console: $(NODE_MODULES)
 DOCDIR := $(PREFIX)/share/doc/tandemq
 GUIDES := AUDIT BRIDGES CONSOLE DURABILITY FAILURES INSTALL JWT LISTENERS METRICS MIGRATION MQTT OPERATIONS REPLICATION SECURITY SINKS
 PLACES := s|@PREFIX@|$(PREFIX)|g; s|@SYSCONFDIR@|$(SYSCONFDIR)|g; s|docs/\([A-Z]*\.md\)|$(DOCDIR)/\1|g
+# The bill of materials and the licence notices of program $(1), for the package $(2). They are not
+# below doc/, which minimal installations leave out.
+define install_components
+install -d $(DESTDIR)$(PREFIX)/share/$(2)
+umask 022; $(COMPONENTS) sbom $(1) > $(DESTDIR)$(PREFIX)/share/$(2)/sbom.cdx.json
+umask 022; $(COMPONENTS) notices $(1) > $(DESTDIR)$(PREFIX)/share/$(2)/third-party-notices.txt
+endef
 install: all
+	$(if $(STATIC),$(call install_components,daemon,tandemq))
 	$(INSTALL_PROGRAM) -Dm755 $(P)/tandemqd $(DESTDIR)$(PREFIX)/sbin/tandemqd
 	$(INSTALL_PROGRAM) -Dm755 $(P)/tandemqctl $(DESTDIR)$(PREFIX)/bin/tandemqctl
 	test -e $(DESTDIR)$(SYSCONFDIR)/tandemq/tandemq.conf || \
@@ -579,6 +598,7 @@ install: all
 
 # The package tandemq-sink-postgresql.
 install-sink-postgresql: $(SINK)
+	$(if $(STATIC),$(call install_components,sink,tandemq-sink-postgresql))
 	$(INSTALL_PROGRAM) -Dm755 $< $(DESTDIR)$(PREFIX)/sbin/tandemq-sink-postgresql
 	test -e $(DESTDIR)$(SYSCONFDIR)/tandemq/sink-postgresql.conf || \
 	  install -Dm644 packaging/sink-postgresql.conf -t $(DESTDIR)$(SYSCONFDIR)/tandemq

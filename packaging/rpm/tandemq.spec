@@ -3,7 +3,7 @@ Name: tandemq
 Version: %{version}
 Release: 1
 Summary: MQTT broker that runs as a pair
-License: Apache-2.0 AND MIT
+%(packaging/components rpm daemon)
 Recommends: keepalived
 Requires: systemd
 
@@ -26,6 +26,7 @@ to make a pair.
 
 %package -n tandemq-sink-postgresql
 Summary: Writes messages of the MQTT broker tandemq to PostgreSQL
+%(packaging/components rpm sink)
 Requires: tandemq
 
 %description -n tandemq-sink-postgresql
@@ -64,6 +65,7 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 %files -n tandemq-sink-postgresql
 %config(noreplace) /etc/tandemq/sink-postgresql.conf
 /usr/sbin/tandemq-sink-postgresql
+/usr/share/tandemq-sink-postgresql
 /usr/lib/systemd/system/tandemq-sink-postgresql.service
 /usr/share/man/man8/tandemq-sink-postgresql.8.gz
 

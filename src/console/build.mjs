@@ -12,11 +12,12 @@ const sources = readdirSync(here('.'), { withFileTypes: true })
 const checksum = createHash('sha256');
 for (const name of sources) checksum.update(readFileSync(here(name)));
 
-// Their licence wants to be in each copy.
+// The licences require these notices in each copy. packaging/components ships them too.
 const licences = ['preact', '@preact/signals', 'uplot']
   .map((name) => readFileSync(here(`node_modules/${name}/LICENSE`), 'utf8'));
 const notice = [...licences.map((text) => /Copyright.*/.exec(text)[0]), '',
-  /Permission[^]*/.exec(licences[0])[0]].join('\n');
+  /Permission[^]*/.exec(licences[0])[0],
+  'htm: Copyright 2018 Google Inc., under the Apache License 2.0.\n'].join('\n');
 
 await build({
   entryPoints: [here('page.js').pathname], outfile: here('built/app.js').pathname,

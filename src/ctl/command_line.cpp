@@ -233,7 +233,10 @@ Result<Request> parse_words(const std::vector<std::string>& words) {
   std::vector<std::string>& plain = sorted->plain;
   Request request = take_common(sorted->options);
   const bool asks_help = request.action == Request::Action::help;
-  if (request.action == Request::Action::version) return request;
+  if (request.action == Request::Action::version) {
+    for (const Option& option : sorted->options) request.verbose |= option.name == "verbose";
+    return request;
+  }
   if (asks_help || (!plain.empty() && plain.front() == "help")) {
     if (!asks_help) plain.erase(plain.begin());
     request.action = Request::Action::help;

@@ -19,9 +19,10 @@ struct Request {
   };
 
   Action action = Action::run;
-  std::string socket;  // --socket; empty: not given.
-  bool json = false;   // --json
-  std::string topic;   // Of help.
+  std::string socket;    // --socket; empty: not given.
+  bool json = false;     // --json
+  bool verbose = false;  // --verbose, with --version: list the libraries too.
+  std::string topic;     // Of help.
   const Command* command = nullptr;
   Json arguments = Json::object();  // As check_arguments() wants them.
   std::string file;                 // --file; empty: not given.

@@ -1,6 +1,7 @@
 // tandemqctl: looks at a running tandemqd and operates it, or at the data of one that does not run.
 // Exit status 0: done, 1: the broker says no, the data are damaged, or it was not possible, 2: the
 // command line is wrong or no broker answers.
+#include "base/components.hpp"
 #include "base/version.hpp"
 #include "config/text_files.hpp"
 #include "ctl/client.hpp"
@@ -169,6 +170,7 @@ int run(const std::vector<std::string>& words) {
   if (request->action == Request::Action::help) return help(*request);
   if (request->action == Request::Action::version) {
     print("tandemqctl " + std::string(kVersion) + "\n");
+    if (request->verbose) print(kComponents);
     return kDone;
   }
   if (request->command->name == "wait") return run_wait(socket_of(*request), *request, now());

@@ -21,7 +21,7 @@ constexpr std::string_view kOptions =
     "                 /run/tandemq/admin.sock\n"
     "  --json         print JSON: one object, or one object a line for lists\n"
     "  --help         this text, or that of a command: tandemqctl COMMAND --help\n"
-    "  --version      the version of tandemqctl\n"
+    "  --version      the version of tandemqctl; with --verbose, also its libraries\n"
     "\nExit status: 0 done, 1 the broker says no, 2 wrong usage or no broker.\n"
     "Offline, with --data-dir: 1 the data are damaged, or it was not possible.\n";
 
@@ -57,7 +57,7 @@ constexpr std::string_view kManHead =
     ".TP\n.B \\-\\-help\n"
     "Print all commands, or with a COMMAND what it takes.\n"
     ".TP\n.B \\-\\-version\n"
-    "Print the version.\n"
+    "Print the version. With \\-\\-verbose, also list the libraries and their licences.\n"
     ".SH COMMANDS\n";
 constexpr std::string_view kManTail =
     ".SH EXIT STATUS\n"

@@ -30,7 +30,8 @@ constexpr std::array kSwitches = {
     Switch{"help", Asked::help, "show this text"},
     Switch{"repair", Asked::repair,
            "start although a part of the data cannot be read: it goes to data.dir/quarantine"},
-    Switch{"version", Asked::version, "show the version"},
+    Switch{"version", Asked::version,
+           "show the version; with --verbose, also the libraries and their licences"},
     Switch{"check-config", Asked::check_config,
            "say all that is wrong with the configuration; exit 1 on an error"},
     Switch{"print-config-sample", Asked::print_config_sample,
@@ -39,11 +40,12 @@ constexpr std::array kSwitches = {
            "print the manual page of the configuration file"},
 };
 constexpr std::string_view kConfigSwitch = "config";
+constexpr std::string_view kVerboseSwitch = "verbose";
 constexpr std::size_t kNameWidth = 24;
 constexpr std::size_t kHelpWidth = 80;
 
 std::vector<CommandSwitch> command_switches() {
-  std::vector<CommandSwitch> all = {{kConfigSwitch, true}};
+  std::vector<CommandSwitch> all = {{kConfigSwitch, true}, {kVerboseSwitch, false}};
   for (const Switch& row : kSwitches) all.push_back({row.name, false});
   return all;
 }
@@ -105,6 +107,10 @@ void take_switch(const Setting& used, Arguments& arguments) {
     arguments.command_line.findings.push_back(
         {Finding::Weight::error, used.place + ": --" + used.key + text});
   };
+  if (used.key == kVerboseSwitch) {
+    arguments.verbose = true;
+    return;
+  }
   const auto row = std::find_if(kSwitches.begin(), kSwitches.end(),
                                 [&](const Switch& each) { return each.name == used.key; });
   if (row == kSwitches.end()) {  // --config
@@ -124,6 +130,10 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv) {
   arguments.command_line = parse_command_line(words, command_switches());
   std::vector<Finding>& findings = arguments.command_line.findings;
   for (const Setting& used : arguments.command_line.switches_used) take_switch(used, arguments);
+  if (arguments.verbose && arguments.action != Asked::version)
+    findings.push_back({Finding::Weight::error,
+                        "command line: --verbose needs --version; for a more detailed log, use "
+                        "--log.level=debug"});
   // A configuration that is to be checked is judged as a whole, with what its file says.
   if (!any_error(findings) || arguments.action == Asked::check_config) return arguments;
   return failure(report_of(findings) + "Try: tandemqd --help\n");

@@ -23,6 +23,7 @@ struct Arguments {
   };
 
   Action action = Action::run;
+  bool verbose = false;      // --verbose, only with --version: main adds the libraries.
   std::string config_path;   // --config; empty: no file.
   SettingList command_line;  // For load_config(), at start and on SIGHUP.
 };

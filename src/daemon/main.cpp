@@ -1,6 +1,7 @@
 // tandemqd: reads the configuration, builds a node, runs it. Exit codes: 0 after a stop that was
 // asked for, 1 if it could not start or the answer is an error.
 #include "base/checksum.hpp"
+#include "base/components.hpp"
 #include "config/files.hpp"
 #include "core/process_limits.hpp"
 #include "daemon/arguments.hpp"
@@ -140,6 +141,7 @@ int run(int argc, char** argv) {
   if (!arguments) return fail(arguments.error().text);
   if (const auto reply = answer(*arguments)) {
     std::fputs(reply->output.c_str(), stdout);
+    if (arguments->verbose && reply->exit_code == 0) std::fputs(kComponents, stdout);
     std::fputs(reply->errors.c_str(), stderr);
     return reply->exit_code;
   }

@@ -1,5 +1,6 @@
 // tandemq-sink-postgresql: writes the messages of a tandemq on this machine to a table. Exit codes:
 // 0 after a signal or an answer, 1 if the configuration is wrong.
+#include "base/components.hpp"
 #include "base/version.hpp"
 #include "config/text_files.hpp"
 #include "sink/sink_columns.hpp"
@@ -28,7 +29,7 @@ constexpr std::string_view kHelp =
     "  --config=FILE   read the settings from FILE, not from /etc/tandemq/sink-postgresql.conf\n"
     "  --check-config  say all that is wrong with the settings; exit 1 on an error\n"
     "  --print-schema  print the SQL that creates the table\n"
-    "  --version       show the version\n"
+    "  --version       show the version; with --verbose, also the libraries and their licences\n"
     "  --help          show this text\n";
 
 int fail(const std::string& text) {
@@ -69,11 +70,14 @@ int serve(const SinkSettings& settings) {
 int run(int argc, char** argv) {
   std::string path(kConfig);
   std::string_view action;
+  bool verbose = false;
   for (int i = 1; i < argc; ++i) {
     const std::string_view word = argv[i];
     constexpr std::string_view kPath = "--config=";
     if (word.starts_with(kPath)) {
       path = word.substr(kPath.size());
+    } else if (word == "--verbose") {
+      verbose = true;
     } else if (action.empty() && (word == "--check-config" || word == "--print-schema" ||
                                   word == "--version" || word == "--help")) {
       action = word;
@@ -81,9 +85,12 @@ int run(int argc, char** argv) {
       return fail("'" + std::string(word) + "' is not expected; try --help");
     }
   }
+  if (verbose && action != "--version") return fail("--verbose needs --version");
   if (action == "--help") return std::fputs(kHelp.data(), stdout) < 0 ? 1 : 0;
-  if (action == "--version")
-    return std::printf("tandemq-sink-postgresql %s\n", kVersion.data()) < 0 ? 1 : 0;
+  if (action == "--version") {
+    const char* const components = verbose ? kComponents : "";
+    return std::printf("tandemq-sink-postgresql %s\n%s", kVersion.data(), components) < 0 ? 1 : 0;
+  }
   const auto text = read_text_file(path);
   if (!text) return fail(text.error().text);
   const auto settings = parse_sink_settings(*text, path);

@@ -91,6 +91,14 @@ TEST_CASE("the version is the program's name and three numbers") {
   CHECK(answer_to({"--version"}).output.starts_with("tandemqd "));
 }
 
+TEST_CASE("--verbose belongs to --version") {
+  CHECK(parse({"--verbose", "--version"}).value().verbose);
+  CHECK_FALSE(parse({"--version"}).value().verbose);
+  const auto alone = parse({"--verbose"});
+  REQUIRE_FALSE(alone.has_value());
+  CHECK(alone.error().text.find("--log.level=debug") != std::string::npos);
+}
+
 TEST_CASE("the sample and the manual page are printed as they are") {
   CHECK(answer_to({"--print-config-sample"}).output == sample_config());
   CHECK(answer_to({"--print-config-man"}).output == config_man_page());

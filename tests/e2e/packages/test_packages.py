@@ -59,6 +59,12 @@ def test_a_package_is_installed_upgraded_removed_and_purged(machines, tmp_path):
     machine.run("systemd-analyze", "security", "--threshold=19", "tandemq")  # 1.9, of 10.
     manual = machine.run("zcat", "/usr/share/man/man5/tandemq.conf.5.gz")
     machine.run("ls", *re.findall(r"/usr/share/doc/tandemq/\w+\.\w+", manual))
+    libraries = machine.run("dpkg-query", "--show", "--showformat=${Static-Built-Using}", "tandemq")
+    [rocksdb] = re.findall(r"rocksdb \(= (.*?)\)", libraries)
+    assert rocksdb in machine.run("tandemqd", "--version", "--verbose")
+    assert rocksdb in machine.run("cat", "/usr/share/tandemq/sbom.cdx.json")
+    notices = machine.run("cat", "/usr/share/tandemq/third-party-notices.txt")
+    assert f"RocksDB {rocksdb}" in notices and "Leon Sorokin" in notices
     keep_message(machine)
 
     # Changed files are no reason for a question, which would leave the upgrade half done.

@@ -1,5 +1,7 @@
 """The programs of `make LINK=static`, which packages contain, run on all supported systems."""
 
+import json
+import os
 import re
 import subprocess
 
@@ -48,3 +50,40 @@ def test_libraries_of_the_system_find_nothing_of_ours_but_the_allocator(program)
     symbols = [line.split() for line in readelf("--dyn-syms", program).splitlines()]
     functions = {words[7] for words in symbols if words[3:4] == ["FUNC"] and words[6] != "UND"}
     assert functions <= ALLOCATOR
+
+
+def output(*command, **options):
+    return subprocess.run(command, capture_output=True, check=True, text=True, **options).stdout
+
+
+def bill_of_materials(program):
+    """Maps the name of each library to its version; shared libraries have none."""
+    text = output(ROOT / "packaging/components", "sbom", program,
+                  env={**os.environ, "VERSION": "1"})
+    return {one["name"]: one.get("version") for one in json.loads(text)["components"]}
+
+
+def test_the_bill_of_materials_has_each_archive_and_each_import_of_the_console():
+    make("LINK=static")
+    listed = bill_of_materials("daemon")
+    archives = re.findall(r"-l:(\S+)", (ROOT / "build/static/daemon.sources").read_text())
+    assert "librocksdb.a" in archives
+    for archive in archives:
+        path = os.path.normpath(output("g++", f"-print-file-name={archive}").strip())
+        package = output("dpkg-query", "--search", path).split(": ")[0]
+        source, version = output("dpkg-query", "--show", "--showformat",
+                                 "${source:Package} ${source:Version}", package).split()
+        assert listed.get(source) == version, archive
+    scripts = "".join(file.read_text() for file in (ROOT / "src/console").glob("*.js"))
+    imported = set(re.findall(r"from '(@[\w-]+/[\w-]+|[\w-]+)", scripts))
+    assert "preact" in imported and all(listed.get(name) for name in imported)
+
+
+def test_the_verbose_version_lists_the_libraries_that_the_program_contains(program):
+    listed = output(program, "--version", "--verbose")
+    symbols = output("nm", "--defined-only", program)
+    for name, symbol in [("RocksDB", "rocksdb"), ("SQLite", "sqlite3_open"), ("Asio", "4asio"),
+                         ("cpp-httplib", "httplib"), ("spdlog", "spdlog"), ("xxHash", "XXH"),
+                         ("Argon2", "argon2_ctx"), ("jemalloc", "je_arena_new")]:
+        assert (f"  {name} " in listed) == (symbol in symbols), name
+    assert "unknown" not in listed
