@@ -67,6 +67,8 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 /usr/sbin/tandemq-sink-postgresql
 /usr/share/tandemq-sink-postgresql
 /usr/lib/systemd/system/tandemq-sink-postgresql.service
+/usr/lib/sysusers.d/tandemq-sink-postgresql.conf
+/usr/share/tandemq-sink-postgresql
 /usr/share/man/man8/tandemq-sink-postgresql.8.gz
 
 # Debian, where this is built, has none of the macros that Fedora has for this.
@@ -91,6 +93,10 @@ if systemctl --quiet is-active tandemq.service; then
 elif systemctl --quiet is-enabled tandemq.service; then
   systemctl start tandemq.service || :
 fi
+
+%post -n tandemq-sink-postgresql
+if [ "$1" -gt 1 ]; then /usr/share/tandemq-sink-postgresql/upgrade-sink-user || :; fi
+systemd-sysusers tandemq-sink-postgresql.conf
 
 %preun -n tandemq-sink-postgresql
 if [ "$1" -eq 0 ]; then

@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include <fcntl.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -28,6 +29,11 @@ std::string take_line(std::string_view& text) {
   text.remove_prefix(std::min(size + 1, text.size()));
   if (line.ends_with('\r')) line.pop_back();
   return line;
+}
+
+std::string chown_remedy(const std::string& path, const ServiceUser& user) {
+  return std::string("; give it to the user of ") + user.program + ": chown " + user.name + " " +
+         shell_argument(path);
 }
 
 }  // namespace
@@ -53,19 +59,22 @@ Result<std::string> read_text_file(const std::string& path) {
 }
 
 std::string secret_remedy(const std::string& path, bool denied) {
-  return denied ? "; give it to the user of tandemqd: chown tandemq " + shell_argument(path)
+  return denied ? chown_remedy(path, {})
                 : "; make it with 'openssl rand -hex 32 > " + path + "' and copy it to both nodes";
 }
 
-std::string denied_remedy(const std::string& path) {
-  if (::access(path.c_str(), R_OK) == 0 || errno != EACCES) return {};
-  if (::access(path.c_str(), F_OK) != 0) return "; let the user of tandemqd enter its folder";
-  return secret_remedy(path, true);
+std::string denied_remedy(const std::string& path, const ServiceUser& user) {
+  const auto may = [&](int what) {
+    return ::faccessat(AT_FDCWD, path.c_str(), what, AT_EACCESS) == 0;
+  };
+  if (may(R_OK) || errno != EACCES) return {};
+  if (!may(F_OK)) return std::string("; let the user of ") + user.program + " enter its folder";
+  return chown_remedy(path, user);
 }
 
-Result<std::string> read_service_file(const std::string& path) {
+Result<std::string> read_service_file(const std::string& path, const ServiceUser& user) {
   auto text = read_text_file(path);
-  if (!text) return failure(text.error().text + denied_remedy(path));
+  if (!text) return failure(text.error().text + denied_remedy(path, user));
   return text;
 }
 
@@ -92,8 +101,8 @@ Result<std::string> read_secret(const std::string& path) {
   return secrets->front();
 }
 
-Result<std::string> read_first_line(const std::string& path) {
-  const auto text = read_service_file(path);
+Result<std::string> read_first_line(const std::string& path, const ServiceUser& user) {
+  const auto text = read_service_file(path, user);
   if (!text) return tl::unexpected(text.error());
   std::string_view rest = *text;
   return take_line(rest);

@@ -9,11 +9,18 @@
 
 namespace tandemq {
 
+// The service that needs a file, for the advice in an error.
+struct ServiceUser {
+  const char* program = "tandemqd";
+  const char* name = "tandemq";
+};
+inline constexpr ServiceUser kSinkUser{"the sink", "tandemq-sink"};
+
 Result<std::string> read_text_file(const std::string& path);
 // A file that the settings of the service name. The error ends with denied_remedy().
-Result<std::string> read_service_file(const std::string& path);
+Result<std::string> read_service_file(const std::string& path, const ServiceUser& user = {});
 // "; give it to the user ..." if this user has no right to read the file, else empty.
-std::string denied_remedy(const std::string& path);
+std::string denied_remedy(const std::string& path, const ServiceUser& user = {});
 
 // The first line of replication.secret_file, without its end. The error names the file and says how
 // to make one.
@@ -24,6 +31,6 @@ Result<std::vector<std::string>> read_secrets(const std::string& path);
 // What the error proposes; `denied`: the file is there, but this user must not read it.
 std::string secret_remedy(const std::string& path, bool denied);
 // The first line, of any length.
-Result<std::string> read_first_line(const std::string& path);
+Result<std::string> read_first_line(const std::string& path, const ServiceUser& user = {});
 
 }  // namespace tandemq

@@ -150,6 +150,34 @@ def fetched(machine, folder, *packages):
     return folder
 
 
+OLD_SINK = """
+systemctl stop tandemq-sink-postgresql
+userdel tandemq-sink
+su postgres -c "psql -c 'ALTER ROLE \\"tandemq-sink\\" RENAME TO tandemq'"
+cd /etc/tandemq
+echo unused > database.password && chown tandemq database.password && chmod 600 database.password
+echo "database.password_file = $PWD/database.password" >> sink-postgresql.conf
+chgrp tandemq sink-postgresql.conf && chmod 640 sink-postgresql.conf
+cd /etc/systemd/system
+mkdir tandemq-sink-postgresql.service.d && cd tandemq-sink-postgresql.service.d
+printf '[Service]\\nUser=tandemq\\nGroup=tandemq\\n' > old.conf
+systemctl daemon-reload
+systemctl start tandemq-sink-postgresql
+"""
+
+
+def sink_user(machine):
+    [process] = machine.unit("MainPID", of="tandemq-sink-postgresql")
+    return machine.call("ps", "-o", "user:32=", "-p", process).stdout.strip()
+
+
+def expect_own_user(machine):
+    assert sink_user(machine) == "tandemq-sink"
+    for path in ("/var/lib/tandemq", "/run/tandemq/admin.sock"):
+        assert machine.call("runuser", "-u", "tandemq-sink", "--", "test", "-r",
+                            path).returncode == 1
+
+
 def test_three_commands_lead_from_a_broker_to_rows_in_postgresql(machines, tmp_path):
     """Those of docs/SINKS.md."""
     [machine] = machines("a")
@@ -172,5 +200,20 @@ def test_three_commands_lead_from_a_broker_to_rows_in_postgresql(machines, tmp_p
                "the row", lambda: machine.run("journalctl", "--unit=tandemq-sink-postgresql"))
     assert machine.unit("StatusText", of="tandemq-sink-postgresql")[:3] == ["Writes", "to", "mqtt:"]
     machine.run("systemd-analyze", "security", "--threshold=19", "tandemq-sink-postgresql")
+    expect_own_user(machine)
+
+    # An upgrade from the time when the sink ran as the broker's user.
+    machine.run("sh", "-euc", OLD_SINK)
+    wait_until(lambda: sink_user(machine) == "tandemq", "the old sink", machine.text)
+    machine.run("rm", "-r", "/etc/systemd/system/tandemq-sink-postgresql.service.d")
+    said = machine.install(with_epoch(built_package("tandemq-sink-postgresql"), 1, tmp_path))
+    assert "Created the PostgreSQL role" in said
+    assert machine.run("stat", "--format=%U:%G %a", "/etc/tandemq/sink-postgresql.conf",
+                       "/etc/tandemq/database.password").splitlines() == [
+                           "root:tandemq-sink 640", "tandemq-sink:tandemq-sink 600"]
+    keep_message(machine)
+    wait_until(lambda: machine.call("su", "postgres", "-c", query).stdout.count(row) >= 2,
+               "a second row", machine.text)
+    expect_own_user(machine)
     machine.run("apt-get", "purge", "--yes", "tandemq-sink-postgresql")
     assert machine.unit("LoadState", of="tandemq-sink-postgresql") == ["not-found"]
