@@ -3,6 +3,7 @@
 #include "config/admin_address.hpp"
 #include "config/config.hpp"
 #include "config/listener_tls.hpp"
+#include "config/path_owner.hpp"
 
 #include <algorithm>
 #include <array>
@@ -87,6 +88,7 @@ LoadedConfig load_config(const std::string& path, const SettingList& command_lin
   const SettingList file = read_settings_file(path);
   LoadedConfig own = make_config(file, command_line);
   if (pushed.empty() || any_error(own.findings)) return own;
+  const ActingAs daemon_user(owner_of(own.config.data_dir));
   const std::string folder = own.config.data_dir + "/" + pushed;
   auto kept = read_pushed(folder);
   if (!kept) return make_config(file, command_line, unread(kept.error()));
@@ -135,6 +137,7 @@ void check_listeners(const Config& config, std::vector<Finding>& findings) {
 }  // namespace
 
 std::vector<Finding> check_files(const Config& config) {
+  const ActingAs daemon_user(owner_of(config.data_dir));
   std::vector<Finding> findings;
   const auto complain = [&](std::string_view key, const std::string& why) {
     findings.push_back({Finding::Weight::error, std::string(key) + ": " + why});

@@ -22,11 +22,13 @@ inline constexpr const char* kPushedFolder = "shared/now";
 
 // The whole way, at start and again on SIGHUP. An empty path: there is no file. `pushed`: a folder
 // of data.dir, see pushed_settings; empty: only what the administrator of this node has set.
+// Root reads that directory as the owner of data.dir.
 LoadedConfig load_config(const std::string& path, const SettingList& command_line,
                          const std::string& pushed = kPushedFolder);
 // What that folder has of kPushedSettings and kPushedReplaced; nothing if it does not exist.
 Result<PushedFiles> read_pushed(const std::string& folder);
 
+// Root opens the files as the owner of data.dir, since pushed settings may name any file.
 std::vector<Finding> check_files(const Config& config);
 
 }  // namespace tandemq

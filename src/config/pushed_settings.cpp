@@ -211,6 +211,10 @@ SettingList settings_of(const PushedFiles& kept, const std::string& folder) {
   const auto found = kept.find(kPushedSettings);
   if (found == kept.end()) return list;
   list.settings = parse_config_text(found->second, folder + "/" + kPushedSettings).settings;
+  // The daemon's user can write this file, and must not choose data.dir for root.
+  std::erase_if(list.settings, [](const Setting& one) {
+    return one.key != kListener && !is_shared(*find_option(one.key));
+  });
   for (Setting& setting : list.settings)
     setting.value = with_files(*find_option(setting.key), setting.value,
                                [&](std::string_view, const std::string& path) {

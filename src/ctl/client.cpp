@@ -122,4 +122,10 @@ tl::expected<Json, CommandFailure> AdminClient::ask(std::string_view command,
   return answer;
 }
 
+// The owner of the directory can replace the socket at any time.
+UnixUser AdminClient::broker_user() const {
+  UnixUser user = owner_of(socket_path_);
+  return user.uid != 0 ? user : owner_of(parent_directory(socket_path_));
+}
+
 }  // namespace tandemq

@@ -4,6 +4,7 @@
 
 #include "admin/json.hpp"
 #include "base/result.hpp"
+#include "config/path_owner.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -39,6 +40,8 @@ class AdminClient {
   // Of a command that is answered by one object.
   [[nodiscard]] tl::expected<Json, CommandFailure> ask(std::string_view command,
                                                        const Json& arguments) const;
+  // Returns the user that controls the socket. Root opens the paths in a response as this user.
+  [[nodiscard]] UnixUser broker_user() const;
 
  private:
   std::string socket_path_;

@@ -40,7 +40,10 @@ Result<void> write_beside(const ConfigFile& file) {
   if (user == nullptr)
     return failure(std::string("The user ") + kBrokerUser +
                    " is missing: the package of tandemq creates it.");
-  return ::chown(beside.c_str(), user->pw_uid, user->pw_gid) == 0 ? Result<void>() : fail();
+  const bool is_settings = file.path.ends_with(".conf");
+  if (is_settings && ::chmod(beside.c_str(), 0640) != 0) return fail();
+  const uid_t owner = is_settings ? ::geteuid() : user->pw_uid;
+  return ::chown(beside.c_str(), owner, user->pw_gid) == 0 ? Result<void>() : fail();
 }
 
 }  // namespace
@@ -59,13 +62,13 @@ Result<void> ConfigFiles::make_folder_of(const std::string& path) {
   return {};
 }
 
-Result<void> ConfigFiles::set_aside(const std::string& path) {
+Result<void> ConfigFiles::set_aside(const std::string& path, const UnixUser& user) {
   std::error_code error;
   const bool was_there = fs::exists(path, error);
   const std::string aside = was_there ? path + kAside : std::string();
   if (was_there) fs::rename(path, aside, error);
   if (error) return tl::unexpected(cannot("replaced", path, error.message()));
-  changes_.push_back({path, aside});
+  changes_.push_back({path, aside, user});
   return {};
 }
 
@@ -86,15 +89,17 @@ Result<void> ConfigFiles::put(const std::vector<ConfigFile>& files) {
   return {};
 }
 
-Result<void> ConfigFiles::remove(const std::string& path) {
+Result<void> ConfigFiles::remove(const std::string& path, const UnixUser& user) {
+  const ActingAs acting(user);
   std::error_code error;
-  return fs::exists(path, error) ? set_aside(path) : Result<void>();
+  return fs::exists(path, error) ? set_aside(path, user) : Result<void>();
 }
 
 void ConfigFiles::undo() {
   std::error_code ignored;  // Each is tried, whatever became of the others.
   for (; !changes_.empty(); changes_.pop_back()) {
     const Change& change = changes_.back();
+    const ActingAs acting(change.user);
     fs::remove(change.path, ignored);  // A folder too, when it is empty.
     if (!change.aside.empty()) fs::rename(change.aside, change.path, ignored);
   }
@@ -102,8 +107,10 @@ void ConfigFiles::undo() {
 
 void ConfigFiles::keep() {
   std::error_code ignored;
-  for (const Change& change : std::exchange(changes_, {}))
+  for (const Change& change : std::exchange(changes_, {})) {
+    const ActingAs acting(change.user);
     if (!change.aside.empty()) fs::remove(change.aside, ignored);
+  }
 }
 
 }  // namespace tandemq

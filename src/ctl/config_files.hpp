@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "config/path_owner.hpp"
 
 #include <cstdint>
 #include <string>
@@ -14,7 +15,8 @@ struct ConfigFile {
   enum class Readers : std::uint8_t { broker, owner, all };
   std::string path;
   std::string content;
-  // Files of the broker belong to its user, the others to the user that writes them.
+  // Files of the broker belong to its user, the others to the user that writes them. Root
+  // trusts settings (*.conf), so these are never the broker's: its group may read them.
   Readers readers = Readers::broker;
 };
 
@@ -27,7 +29,8 @@ class ConfigFiles {
 
   // Each is written beside its place first.
   Result<void> put(const std::vector<ConfigFile>& files);
-  Result<void> remove(const std::string& path);
+  // `user` does it, and undoes it.
+  Result<void> remove(const std::string& path, const UnixUser& user = {});
   // Puts back what was there before.
   void undo();
   // Everything stays; what was there before is deleted.
@@ -37,9 +40,10 @@ class ConfigFiles {
   struct Change {
     std::string path;
     std::string aside;  // The file that was there; empty: there was none.
+    UnixUser user = {};
   };
   Result<void> make_folder_of(const std::string& path);
-  Result<void> set_aside(const std::string& path);
+  Result<void> set_aside(const std::string& path, const UnixUser& user = {});
 
   std::vector<Change> changes_;
 };

@@ -7,6 +7,7 @@
 #include "config/files.hpp"
 #include "config/listener_tls.hpp"
 #include "config/listener_url.hpp"
+#include "config/path_owner.hpp"
 #include "ctl/network.hpp"
 #include "ctl/printer.hpp"
 #include "ctl/settings_source.hpp"
@@ -190,7 +191,8 @@ bool may_all_read(const std::string& path) {
 }
 
 // Those that the broker shows.
-void take_certificates(const AdminClient& client, Instant now, doctor::Facts& facts) {
+void take_certificates(const AdminClient& client, const UnixUser& user, Instant now,
+                       doctor::Facts& facts) {
   const auto take = [&](std::string_view line) {
     const Result<Json> row = parse_json(line);
     if (!row || !row->is_object()) return true;
@@ -198,11 +200,13 @@ void take_certificates(const AdminClient& client, Instant now, doctor::Facts& fa
     one.listener = text_of(*row, "listener");
     one.expires_in_s = (row->value("expires_at", std::int64_t{0}) - now.ms) / kMsPerSecond;
     one.key = text_of(*row, "key");
-    one.key_readable_by_all = may_all_read(one.key);
     return true;
   };
   // An older broker does not know them.
   static_cast<void>(client.run("tls list", Json::object(), false, take));
+  const ActingAs acting(user);
+  for (doctor::CertificateFacts& one : facts.certificates)
+    one.key_readable_by_all = may_all_read(one.key);
 }
 
 void take_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
@@ -245,7 +249,9 @@ void take_problems(const AdminClient& client, const Json& status, doctor::Facts&
 }
 
 // Those that it would show.
-std::vector<doctor::CertificateFacts> look_at_certificates(const Config& config, Instant now) {
+std::vector<doctor::CertificateFacts> look_at_certificates(const Config& config,
+                                                           const UnixUser& user, Instant now) {
+  const ActingAs acting(user);
   std::vector<doctor::CertificateFacts> all;
   for (const ListenerConfig& listener : tls_listeners(config)) {
     doctor::CertificateFacts& facts = all.emplace_back();
@@ -267,22 +273,25 @@ std::optional<std::uint64_t> kernel_setting(const std::string& name) {
   return file >> value ? std::optional(value) : std::nullopt;
 }
 
-// Those in force if the broker answers, otherwise those of bridge.file.
-Result<std::string> bridges_text(const AdminClient& client, const Config& config, bool asks) {
+// Returns the bridges in force, or nothing if the broker does not respond.
+std::optional<std::string> ask_bridges(const AdminClient& client) {
   std::string text;
   const auto take = [&](std::string_view line) {
     if (const Result<Json> row = parse_json(line); row && row->is_object())
       text += text_of(*row, "sentence") + "\n";
     return true;
   };
-  if (asks && client.run("bridge settings", Json::object(), false, take)) return text;
-  return config.bridge_file.empty() ? "" : read_text_file(config.bridge_file);
+  if (client.run("bridge settings", Json::object(), false, take)) return text;
+  return std::nullopt;
 }
 
 // Of this node. Each node has its own certificates and passwords.
-std::vector<doctor::BridgeFacts> look_at_bridges(const Result<std::string>& text,
+std::vector<doctor::BridgeFacts> look_at_bridges(const std::optional<std::string>& in_force,
                                                  const Config& config, Instant now) {
   std::vector<doctor::BridgeFacts> all;
+  const Result<std::string> text = in_force || config.bridge_file.empty()
+                                       ? in_force.value_or("")
+                                       : read_text_file(config.bridge_file);
   const auto bridges = text ? parse_bridges(*text, config.bridge_file, config.cluster_id)
                             : tl::unexpected(text.error());
   if (!bridges) return {{"?", config.bridge_file, bridges.error().text}};
@@ -300,20 +309,26 @@ std::vector<doctor::BridgeFacts> look_at_bridges(const Result<std::string>& text
   return all;
 }
 
-void take_machine(const std::string& keepalived_file, doctor::Facts& facts) {
+// Inspects the files and addresses that the settings name.
+void take_named_files(doctor::Facts& facts) {
   const Config& config = *facts.config;
   std::error_code error;
   facts.data_dir_exists = fs::is_directory(config.data_dir, error);
   const fs::space_info space = fs::space(config.data_dir, error);
   if (!error) facts.disk_free_bytes = space.available;
-  facts.kernel = {kernel_setting("core/somaxconn"), kernel_setting("netfilter/nf_conntrack_count"),
-                  kernel_setting("netfilter/nf_conntrack_max"),
-                  kernel_setting("netfilter/nf_conntrack_tcp_loose")};
   facts.secret = look_at(config.replication.secret_file);
   facts.key = look_at(config.replication.tls_key);
   facts.role_folder = look_at_folder_of(config.failover.vip_role_file);
   facts.claim_folder = look_at_folder_of(config.failover.vip_claim_file);
   if (!config.replication.peer.empty()) facts.peer_is_self = is_self(config.replication);
+}
+
+void take_machine(const std::string& keepalived_file, doctor::Facts& facts) {
+  const Config& config = *facts.config;
+  std::error_code error;
+  facts.kernel = {kernel_setting("core/somaxconn"), kernel_setting("netfilter/nf_conntrack_count"),
+                  kernel_setting("netfilter/nf_conntrack_max"),
+                  kernel_setting("netfilter/nf_conntrack_tcp_loose")};
   facts.proxy = running_one({"haproxy", "nginx", "stunnel4", "stunnel", "envoy", "traefik"});
   if (config.failover.vip_role_file.empty()) return;
   facts.keepalived_runs = !running_one({"keepalived"}).empty();
@@ -351,14 +366,21 @@ std::vector<doctor::Verdict> diagnose(const std::string& socket, const Json& arg
   take_settings(client, text_of(arguments, "config"), facts);
   if (facts.config) take_machine(text_of(arguments, "keepalived_conf"), facts);
   const bool asks = status && text_of(arguments, "config").empty();
-  if (facts.config)
-    facts.bridges = look_at_bridges(bridges_text(client, *facts.config, asks), *facts.config, now);
+  // The broker has named the files, in its response or in the pushed settings.
+  const UnixUser user =
+      asks || !facts.config ? client.broker_user() : owner_of(facts.config->data_dir);
+  if (facts.config) {
+    const std::optional<std::string> in_force = asks ? ask_bridges(client) : std::nullopt;
+    const ActingAs acting(user);
+    take_named_files(facts);
+    facts.bridges = look_at_bridges(in_force, *facts.config, now);
+  }
   if (asks) {
-    take_certificates(client, now, facts);
+    take_certificates(client, user, now, facts);
     if (facts.leads) take_idle_sessions(client, facts);
     take_problems(client, *status, facts);
   } else if (facts.config) {
-    facts.certificates = look_at_certificates(*facts.config, now);
+    facts.certificates = look_at_certificates(*facts.config, user, now);
   }
   return doctor::examine(facts);
 }

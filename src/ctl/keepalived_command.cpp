@@ -6,14 +6,30 @@
 
 #include <iostream>
 
+#include <unistd.h>
+
 namespace tandemq {
 namespace {
+
+// keepalived runs as root and creates the directories of these files, so the word of a broker with
+// fewer rights is not enough.
+bool are_files_confirmed(const AdminClient& client, const FailoverConfig& named) {
+  if (::geteuid() != 0 || client.broker_user().uid == 0) return true;
+  const FailoverConfig own = load_config(kConfigFile, {}, "").config.failover;
+  return own.vip_role_file == named.vip_role_file && own.vip_claim_file == named.vip_claim_file;
+}
 
 tl::expected<Config, CommandFailure> settings_of(const std::string& socket,
                                                  const std::string& file) {
   if (file.empty()) {
-    auto asked = ask_settings(AdminClient(socket));
+    const AdminClient client(socket);
+    auto asked = ask_settings(client);
     if (!asked) return tl::unexpected(asked.error());
+    if (!are_files_confirmed(client, asked->config.failover))
+      return tl::unexpected(CommandFailure{
+          CommandFailure::Kind::refused,
+          std::string("The broker's vip.role_file or vip.claim_file is not the one in ") +
+              kConfigFile + ". Restart the broker, or name its configuration with --config=FILE."});
     return std::move(asked->config);
   }
   LoadedConfig read = read_settings(file);

@@ -3,6 +3,7 @@
 // command line is wrong or no broker answers.
 #include "base/components.hpp"
 #include "base/version.hpp"
+#include "config/path_owner.hpp"
 #include "config/text_files.hpp"
 #include "ctl/client.hpp"
 #include "ctl/command_line.hpp"
@@ -71,9 +72,8 @@ Result<void> take_payload_file(Request& request) {
   if (request.file.empty() && !request.payload_stdin) return {};
   const bool standard = request.payload_stdin || request.file == "-";
   std::ifstream file;
-  if (!standard) file.open(request.file, std::ios::binary);
+  if (auto opened = open_input(standard ? "-" : request.file, file); !opened) return opened;
   std::istream& input = standard ? std::cin : file;
-  if (!input) return failure("'" + request.file + "' cannot be read.");
   const std::string bytes((std::istreambuf_iterator<char>(input)),
                           std::istreambuf_iterator<char>());
   if (input.bad()) return failure("'" + request.file + "' cannot be read.");
@@ -84,8 +84,9 @@ Result<void> take_payload_file(Request& request) {
 // The broker may have no access to the folder of the operator.
 Result<void> take_bridge_file(Request& request) {
   if (request.command->name != "bridge apply" || request.arguments.contains("text")) return {};
-  const auto text = read_text_file(text_of(request.arguments, "file"));
-  if (!text) return tl::unexpected(text.error());
+  const OwnedPath file(text_of(request.arguments, "file"));
+  const auto text = file.for_root().and_then(read_text_file);
+  if (!text) return failure(file.shown(text.error().text));
   request.arguments["text"] = *text;
   return {};
 }

@@ -1,6 +1,7 @@
 #include "ctl/mosquitto_import.hpp"
 
 #include "config/finding.hpp"
+#include "config/path_owner.hpp"
 #include "ctl/import_sender.hpp"
 #include "ctl/offline_broker.hpp"
 #include "ctl/settings_source.hpp"
@@ -102,6 +103,7 @@ class ImportTarget {
       const auto settings = ask_settings(client);
       if (!settings) return failure(settings.error().text);
       target.data_dir_ = settings->config.data_dir;
+      target.user_ = client.broker_user();
       return target;
     }
     const LoadedConfig read = read_settings(config.empty() ? kConfigFile : config);
@@ -109,6 +111,7 @@ class ImportTarget {
     auto opened = OfflineBroker::open(read.config);
     if (!opened) return tl::unexpected(std::move(opened.error()));
     target.data_dir_ = read.config.data_dir;
+    target.user_ = owner_of(read.config.data_dir);
     target.offline_ = std::move(*opened);
     target.send_ = [broker = target.offline_.get()](
                        const Json& arguments) -> tl::expected<Json, CommandFailure> {
@@ -121,6 +124,10 @@ class ImportTarget {
 
   [[nodiscard]] const ImportSender::Send& send() const { return send_; }
   [[nodiscard]] std::string bridges_path() const { return data_dir_ + "/mosquitto-bridges.jsonl"; }
+  void open_bridges(std::ofstream& file) const {
+    const ActingAs acting(user_);
+    file.open(bridges_path(), std::ios::trunc);
+  }
   [[nodiscard]] bool is_offline() const { return offline_ != nullptr; }
   Result<void> keep() { return offline_ ? offline_->keep() : Result<void>(); }
 
@@ -128,6 +135,7 @@ class ImportTarget {
   std::unique_ptr<OfflineBroker> offline_;
   ImportSender::Send send_;
   std::string data_dir_;
+  UnixUser user_;  // The broker's.
 };
 
 // Prints the first refusals in full, and counts the others.
@@ -176,14 +184,14 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
   };
   std::ofstream bridges;
   const auto to_file = [&](Line&& line) {
-    if (!bridges.is_open()) bridges.open(target->bridges_path(), std::ios::trunc);
+    if (!bridges.is_open() && bridges.good()) target->open_bridges(bridges);
     bridges << line_text(line) << "\n";
   };
   const auto report = read_db(path, about, {to_broker, to_file});
   if (!report) return complain(kRefused, report.error().text);
   if (sent) sent = sender.finish();
   if (!sent) return complain(sent.error());
-  if (bridges.is_open() && !bridges.flush())
+  if (bridges.is_open() ? !bridges.flush() : bridges.fail())
     return complain(kRefused, "'" + target->bridges_path() + "' cannot be written.");
   if (const auto kept = target->keep(); !kept) return complain(kRefused, kept.error().text);
   print_report(*report);

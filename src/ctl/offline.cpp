@@ -2,6 +2,8 @@
 
 #include "admin/time_format.hpp"
 #include "base/ensure.hpp"
+#include "config/path_owner.hpp"
+#include "recovery/files.hpp"
 #include "recovery/reports.hpp"
 
 #include <filesystem>
@@ -13,25 +15,21 @@ namespace {
 
 using Say = std::function<void(const std::string&)>;
 
-std::string store_of(const Json& arguments) {
-  return text_of(arguments, "data_dir") + "/store";
-}
-
-Result<OfflineAnswer> show_store(const Json& arguments) {
+Result<OfflineAnswer> show_store(const std::string& folder) {
   RocksOptions options;
-  options.folder = store_of(arguments);
+  options.folder = folder;
   options.create_if_missing = false;
   const auto store = RocksStore::open(std::move(options));
   if (!store) return tl::unexpected(store.error());
   OfflineAnswer answer{to_json((*store)->info(), tables_at_of(**store)), {}};
   std::error_code error;
-  const auto space = std::filesystem::space(store_of(arguments), error);
+  const auto space = std::filesystem::space(folder, error);
   if (!error) answer.record["disk_free_bytes"] = space.available;
   return answer;
 }
 
-Result<OfflineAnswer> verify(const Json& arguments, const Say& progress) {
-  const auto verified = verify_folder(store_of(arguments), progress);
+Result<OfflineAnswer> verify(const std::string& folder, const Say& progress) {
+  const auto verified = verify_folder(folder, progress);
   if (!verified) return tl::unexpected(verified.error());
   OfflineAnswer answer{to_json(*verified), {}};
   for (const Damage& damage : verified->damage)
@@ -63,10 +61,18 @@ Result<OfflineAnswer> restore(const Json& arguments, Instant now, const Say& pro
 
 Result<OfflineAnswer> answer_offline(const Command& command, const Json& arguments, Instant now,
                                      const Say& progress) {
-  if (command.name == "store info") return show_store(arguments);
-  if (command.name == "store verify") return verify(arguments, progress);
-  ENSURE(command.name == "backup restore", "every command that is done offline stands here");
-  return restore(arguments, now, progress);
+  if (command.name == "backup restore") return restore(arguments, now, progress);
+  const bool shows = command.name == "store info";
+  ENSURE(shows || command.name == "store verify", "every command that is done offline stands here");
+  // RocksDB writes to a store when it opens it.
+  const OwnedPath store(text_of(arguments, "data_dir") + "/store");
+  const std::string folder = store.for_owner();
+  become(store.owner());
+  auto answer = check_no_links(folder).and_then(
+      [&] { return shows ? show_store(folder) : verify(folder, progress); });
+  if (!answer) return failure(store.shown(answer.error().text));
+  for (std::string& finding : answer->findings) finding = store.shown(finding);
+  return answer;
 }
 
 }  // namespace tandemq

@@ -19,7 +19,7 @@ struct OfflineAnswer {
 };
 
 // The command is one that can be done offline, the arguments are checked. `progress` is called now
-// and then.
+// and then. If root runs `store info` or `store verify`, the process becomes the store's owner.
 Result<OfflineAnswer> answer_offline(const Command& command, const Json& arguments, Instant now,
                                      const std::function<void(const std::string&)>& progress);
 

@@ -42,10 +42,12 @@ Config without_bodies(Config config) {
 
 OfflineBroker::OfflineBroker(const Config& config)
     : config_(without_bodies(config)),
+      owner_(owner_of(config.data_dir)),
       store_folder_(config.data_dir + "/store"),
       copy_folder_(config.data_dir + "/import.tmp") {}
 
 OfflineBroker::~OfflineBroker() {
+  const ActingAs acting(owner_);
   primary_.reset();
   store_.reset();
   std::error_code ignored;
@@ -53,6 +55,7 @@ OfflineBroker::~OfflineBroker() {
 }
 
 Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config) {
+  const ActingAs acting(owner_of(config.data_dir));
   std::error_code error;
   fs::create_directories(config.data_dir, error);
   if (error) return failure(config.data_dir + " cannot be made: " + error.message() + ".");
@@ -119,6 +122,7 @@ void OfflineBroker::commit() {
 }
 
 Result<Json> OfflineBroker::import_lines(const Json& arguments) {
+  const ActingAs acting(owner_);
   const auto page = read_import_page(arguments, ahead_ms_);
   if (!page) return tl::unexpected(page.error());
   std::error_code error;
@@ -133,10 +137,10 @@ Result<Json> OfflineBroker::import_lines(const Json& arguments) {
 
 // A node that starts finishes the last step if this process could not.
 Result<void> OfflineBroker::keep() {
+  const ActingAs acting(owner_);
   store_->sync();
   primary_.reset();
   store_.reset();
-  if (auto given = give_to_owner_of(config_.data_dir, copy_folder_); !given) return given;
   const std::string fresh = store_folder_ + ".new";
   const std::string old = copy_folder_ + ".old";
   std::error_code error;

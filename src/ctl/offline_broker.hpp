@@ -1,12 +1,13 @@
 // OfflineBroker: takes an import into the store of a data.dir that no broker serves, by the rules
 // of a running one: the same Primary and ImportDesk, without clients. It works on a copy in
 // data.dir/import.tmp, which shares its files with the store; keep() puts it in place. Without
-// keep() nothing has changed.
+// keep() nothing has changed. Root does all of it as the owner of data.dir.
 // Owned by main, its thread, which waits.
 #pragma once
 
 #include "base/result.hpp"
 #include "config/config.hpp"
+#include "config/path_owner.hpp"
 #include "core/primary.hpp"
 #include "store/rocks_store.hpp"
 #include "transfer/import_desk.hpp"
@@ -37,6 +38,7 @@ class OfflineBroker {
   void commit();
 
   Config config_;
+  const UnixUser owner_;
   const std::string store_folder_;
   const std::string copy_folder_;
   std::int64_t ahead_ms_ = 0;  // The time of the log before the wall clock.

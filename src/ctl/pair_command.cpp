@@ -207,7 +207,7 @@ int run_join(const std::string& socket, const Request& request) {
   PairNode node(socket);
   const auto files = files_of(*answer);
   Result<void> done = files ? node.put(*files) : tl::unexpected(files.error());
-  if (done) done = node.remove(config.data_dir + "/" + kPushedFolder);  // Of an earlier pair.
+  if (done) done = node.remove_pushed(config.data_dir);
   if (done) done = node.restart(true);
   // After "ready" the other side may keep its changes without asking again.
   if (done && is_interrupted()) done = failure("Interrupted.");

@@ -1,6 +1,7 @@
 #include "ctl/pair_node.hpp"
 
 #include "config/finding.hpp"
+#include "config/path_owner.hpp"
 #include "ctl/client.hpp"
 #include "ctl/pair_plan.hpp"
 #include "ctl/pair_wire.hpp"
@@ -41,6 +42,10 @@ PairNode::~PairNode() {
   static_cast<void>(systemctl({"restart", kVipUnit}));
 }
 
+Result<void> PairNode::remove_pushed(const std::string& data_dir) {
+  return files_.remove(data_dir + "/" + kPushedFolder, owner_of(data_dir));
+}
+
 Result<void> PairNode::restart(bool empty) {
   const LoadedConfig read = read_settings(kConfigFile);
   if (any_error(read.findings))
@@ -59,6 +64,7 @@ Result<void> PairNode::restart(bool empty) {
 }
 
 Result<void> PairNode::set_data_aside() {
+  const ActingAs acting(owner_of(data_dir_));
   const std::string aside = data_dir_ + kDataAside;
   std::error_code error;
   fs::create_directory(aside, error);
@@ -71,6 +77,7 @@ Result<void> PairNode::set_data_aside() {
 
 void PairNode::put_data_back() {
   if (data_dir_.empty()) return;
+  const ActingAs acting(owner_of(data_dir_));
   std::error_code ignored;  // Each is tried.
   for (const char* const name : kData) {
     if (restarted_) fs::remove_all(data_dir_ + "/" + name, ignored);  // Of the pair.
@@ -103,7 +110,10 @@ Result<void> PairNode::await_pair(std::chrono::milliseconds patience,
 void PairNode::keep() {
   files_.keep();
   std::error_code ignored;
-  if (!data_dir_.empty()) fs::remove_all(data_dir_ + kDataAside, ignored);
+  if (!data_dir_.empty()) {
+    const ActingAs acting(owner_of(data_dir_));
+    fs::remove_all(data_dir_ + kDataAside, ignored);
+  }
   restarted_ = false;
   data_dir_.clear();
 }

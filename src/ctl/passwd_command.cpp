@@ -3,6 +3,7 @@
 #include "access/password_edit.hpp"
 #include "access/password_file.hpp"
 #include "config/listener_auth.hpp"
+#include "config/path_owner.hpp"
 #include "ctl/client.hpp"
 #include "ctl/printer.hpp"
 #include "ctl/service.hpp"
@@ -10,11 +11,12 @@
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
+#include <filesystem>
 #include <iostream>
-#include <iterator>
 #include <string>
 
 #include <fcntl.h>
@@ -78,10 +80,19 @@ Result<std::string> read_password() {
 
 // A file that is not there is an empty one if one may be made.
 Result<std::string> read_file(const std::string& path, bool may_be_missing) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file && errno == ENOENT && may_be_missing) return std::string();
-  if (!file) return tl::unexpected(failed_to("read", path));
-  return std::string((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+  if (file < 0 && errno == ENOENT && may_be_missing) return std::string();
+  if (file < 0 && errno == ELOOP)
+    return failure("'" + path + "' is a symbolic link. Name its target with --password-file.");
+  if (file < 0) return tl::unexpected(failed_to("read", path));
+  Result<std::string> text = std::string();
+  std::array<char, 4'096> part{};
+  ssize_t size = 0;
+  while ((size = ::read(file, part.data(), part.size())) > 0)
+    text->append(part.data(), static_cast<std::size_t>(size));
+  if (size < 0) text = tl::unexpected(failed_to("read", path));
+  ::close(file);
+  return text;
 }
 
 Result<void> write_all(int file, const std::string& text, const std::string& path) {
@@ -109,11 +120,11 @@ bool take_owner(int file, const struct stat* before) {
 // Beside it first, with its owner and mode, then in its place.
 Result<void> replace_file(const std::string& path, const std::string& text) {
   const std::string beside = path + ".new";
-  const int file =
-      ::open(beside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, kNewFileMode);
+  ::unlink(beside.c_str());
+  const int file = ::open(beside.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kNewFileMode);
   if (file < 0) return tl::unexpected(failed_to("written", beside));
   struct stat before = {};
-  const bool existed = ::stat(path.c_str(), &before) == 0;
+  const bool existed = ::lstat(path.c_str(), &before) == 0 && S_ISREG(before.st_mode);
   Result<void> done = take_owner(file, existed ? &before : nullptr)
                           ? write_all(file, text, beside)
                           : tl::unexpected(failed_to("given its owner", beside));
@@ -158,9 +169,18 @@ Result<Json> delete_user(const std::string& path, const std::string& user) {
   return Json{{"user", user}, {"done", "deleted"}};
 }
 
-// Of the broker that runs, otherwise of the configuration file.
-Result<std::string> file_in_force(const AdminClient& client) {
+struct EditedFile {
+  std::string path;
+  UnixUser editor;
+};
+
+// Returns the file of the running broker, otherwise that of the configuration. Root edits it with
+// its own rights only if /etc/tandemq names it. The broker may name any file, in its response or in
+// the pushed settings, so others are edited as the broker's user.
+Result<EditedFile> file_in_force(const AdminClient& client) {
+  const Config own = load_config(kConfigFile, {}, "").config;
   auto settings = ask_settings(client);
+  const UnixUser broker = settings ? client.broker_user() : owner_of(own.data_dir);
   if (!settings) {
     if (settings.error().kind != CommandFailure::Kind::no_broker)
       return failure(settings.error().text);
@@ -168,7 +188,11 @@ Result<std::string> file_in_force(const AdminClient& client) {
     if (any_error(settings->findings)) return failure("\n" + report_of(settings->findings));
   }
   const std::vector<std::string> files = password_files(settings->config);
-  if (files.size() == 1) return files.front();
+  if (files.size() == 1) {
+    const std::vector<std::string> configured = password_files(own);
+    const bool is_configured = std::ranges::find(configured, files.front()) != configured.end();
+    return EditedFile{files.front(), is_configured ? UnixUser() : broker};
+  }
   if (files.empty())
     return failure(std::string("auth.password_file is not set. Set it in ") + kConfigFile +
                    ", or name a file with --password-file.");
@@ -211,14 +235,29 @@ Result<std::vector<Json>> rows_of(const Request& request, const std::string& pat
   return std::vector<Json>{*std::move(row)};
 }
 
+Result<std::vector<Json>> edit_file(const Request& request, const EditedFile& file) {
+  const ActingAs acting(file.editor);
+  const OwnedPath directory(parent_directory(file.path));
+  const auto safe = directory.for_root();
+  if (!safe) return tl::unexpected(safe.error());
+  auto rows = rows_of(request, *safe + "/" + std::filesystem::path(file.path).filename().string());
+  if (rows) return rows;
+  std::string text = directory.shown(rows.error().text);
+  if (file.editor.uid != ::getuid())
+    text += std::string(" The broker names this file, but ") + kConfigFile +
+            " does not, so only the rights of the broker's user apply. If the file is the right "
+            "one, name it with --password-file.";
+  return failure(std::move(text));
+}
+
 }  // namespace
 
 int run_passwd(const std::string& socket, const Request& request, Instant now) {
   const AdminClient client(socket);
   const std::string named = text_of(request.arguments, "password_file");
-  const auto path = named.empty() ? file_in_force(client) : named;
-  if (!path) return complain(kRefused, path.error().text);
-  const auto rows = rows_of(request, *path);
+  const auto file = named.empty() ? file_in_force(client) : EditedFile{named, {}};
+  if (!file) return complain(kRefused, file.error().text);
+  const auto rows = edit_file(request, *file);
   if (!rows) return complain(kRefused, rows.error().text);
   Printer printer(*request.command, request.json, false, screen_of_output());
   for (const Json& row : *rows) std::cout << printer.take(json_text(row), now);

@@ -18,10 +18,11 @@ Result<void> run_program(std::vector<std::string> words) {
   std::vector<char*> arguments;
   for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
-  // Ctrl-C is for us: a service is not left half restarted.
+  // Ctrl-C is for us: a service is not left half restarted. Without our terminal, a program
+  // that runs as the broker's user cannot type commands into root's shell.
   posix_spawnattr_t attributes{};
   ::posix_spawnattr_init(&attributes);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
   pid_t process = 0;
   const int error =
       ::posix_spawnp(&process, arguments[0], nullptr, &attributes, arguments.data(), ::environ);

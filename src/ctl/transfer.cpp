@@ -1,5 +1,6 @@
 #include "ctl/transfer.hpp"
 
+#include "config/path_owner.hpp"
 #include "ctl/printer.hpp"
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
@@ -94,12 +95,26 @@ void Progress::show(std::uint64_t count) {
   report(std::to_string(count) + " " + what_);
 }
 
+Result<void> open_input(const std::string& path, std::ifstream& file) {
+  if (path == "-") return {};
+  const OwnedPath named(path);
+  const auto safe = named.for_root();
+  if (!safe) return tl::unexpected(safe.error());
+  file.open(*safe, std::ios::binary);
+  return file ? Result<void>() : failure("'" + path + "' cannot be read.");
+}
+
 int run_export(const AdminClient& client, const Request& request) {
   // It takes its name when it is whole, so that no half export stands in the place of another.
-  const std::string half = request.file + ".part";
   const bool to_file = !request.file.empty() && request.file != "-";
-  std::FILE* out = to_file ? std::fopen(half.c_str(), "we") : stdout;
-  if (out == nullptr) return complain(kRefused, "'" + half + "' cannot be written.");
+  const OwnedPath directory(parent_directory(request.file));
+  const auto safe = to_file ? directory.for_root() : std::string();
+  if (!safe) return complain(kRefused, safe.error().text);
+  const std::string target = *safe + "/" + std::filesystem::path(request.file).filename().string();
+  const std::string half = target + ".part";
+  if (to_file) std::remove(half.c_str());  // It may be a link.
+  std::FILE* out = to_file ? std::fopen(half.c_str(), "wxe") : stdout;
+  if (out == nullptr) return complain(kRefused, "'" + request.file + ".part' cannot be written.");
   ExportCount count;
   Progress progress("lines exported");
   std::string error;
@@ -115,7 +130,7 @@ int run_export(const AdminClient& client, const Request& request) {
   const bool written = (!to_file || std::fclose(out) == 0) && flushed;
   const bool whole = done && error.empty() && written;
   std::error_code renamed;
-  if (to_file && whole) std::filesystem::rename(half, request.file, renamed);
+  if (to_file && whole) std::filesystem::rename(half, target, renamed);
   if (to_file && !whole) std::remove(half.c_str());
   if (!done) return complain(done.error());
   if (!error.empty()) return complain(kRefused, error);
@@ -147,9 +162,9 @@ std::string summary_of(const Request& request, const ImportSender& sender, Insta
 int run_import(const AdminClient& client, const Request& request, Instant now) {
   const std::string path = request.arguments.value("file", std::string());
   std::ifstream file;
-  if (path != "-") file.open(path, std::ios::binary);
+  if (const auto opened = open_input(path, file); !opened)
+    return complain(kRefused, opened.error().text);
   std::istream& input = path == "-" ? std::cin : file;
-  if (!input) return complain(kRefused, "'" + path + "' cannot be read.");
   if (request.arguments.value("dry_run", false)) return check_lines(input);
   const bool replace = request.arguments.value("replace", false);
   ImportSender sender(send_to(client), replace ? SessionHere::replace : SessionHere::keep,

@@ -10,9 +10,14 @@
 #include "ctl/import_sender.hpp"
 
 #include <chrono>
+#include <iosfwd>
 #include <string>
 
 namespace tandemq {
+
+// Opens a file that the operator has named; "-" leaves `file` closed. The content goes to the
+// broker, so root follows no link of another user.
+Result<void> open_input(const std::string& path, std::ifstream& file);
 
 int run_export(const AdminClient& client, const Request& request);
 int run_import(const AdminClient& client, const Request& request, Instant now);

@@ -6,6 +6,7 @@
 #include "bridge/bridge_settings.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"
+#include "config/path_owner.hpp"
 #include "config/sample_config.hpp"
 #include "config/service_url.hpp"
 #include "failover/outside_command.hpp"
@@ -94,6 +95,7 @@ void check_parts(const Config& config, std::vector<Finding>& findings) {
 
 Answer check_everything(const Arguments& arguments) {
   LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line);
+  const ActingAs daemon_user(owner_of(loaded.config.data_dir));
   const std::vector<Finding> of_files = check_files(loaded.config);
   loaded.findings.insert(loaded.findings.end(), of_files.begin(), of_files.end());
   check_parts(loaded.config, loaded.findings);

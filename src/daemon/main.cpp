@@ -3,6 +3,7 @@
 #include "base/checksum.hpp"
 #include "base/components.hpp"
 #include "config/files.hpp"
+#include "config/path_owner.hpp"
 #include "core/process_limits.hpp"
 #include "daemon/arguments.hpp"
 #include "failover/vip.hpp"
@@ -100,6 +101,10 @@ int serve(const Arguments& arguments) {
   const LoadedConfig loaded = load(kPushedFolder);
   std::fputs(report_of(loaded.findings).c_str(), stderr);
   if (any_error(loaded.findings)) return 1;
+  if (const UnixUser owner = owner_of(loaded.config.data_dir); owner.uid != ::geteuid()) {
+    std::fprintf(stderr, "tandemqd: running as user %u, the owner of data.dir\n", owner.uid);
+    become(owner);
+  }
 
   if (const auto made = make_data_dir(loaded.config.data_dir); !made)
     return fail(made.error().text);

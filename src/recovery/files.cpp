@@ -49,11 +49,12 @@ int write_all(int file, std::string_view bytes) {
   return 0;
 }
 
-Result<void> copy_file(const std::string& from, const std::string& to,
+Result<void> copy_file(const std::string& from, const std::string& to, const UnixUser& writer,
                        const std::function<void(std::uint64_t)>& copied) {
   constexpr std::size_t kChunk = 1U << 20U;
-  const Descriptor source(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
+  const Descriptor source(::open(from.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
   if (source.number() < 0) return failed(from, "read", errno);
+  const ActingAs acting(writer);
   const Descriptor target(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kFileMode));
   if (target.number() < 0) return failed(to, "made", errno);
   std::vector<char> chunk(kChunk);
@@ -104,7 +105,7 @@ Result<void> sync_folder(const std::string& path) {
   return {};
 }
 
-Result<void> copy_folder(const std::string& from, const std::string& to,
+Result<void> copy_folder(const std::string& from, const std::string& to, const UnixUser& writer,
                          const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
   std::error_code error;
   std::vector<fs::path> files;
@@ -116,17 +117,16 @@ Result<void> copy_folder(const std::string& from, const std::string& to,
     total += entry->file_size(error);
   }
   if (error) return failure(from + " cannot be copied to " + to + ": " + error.message());
-  if (auto made = make_private_folder(to); !made) return made;
   std::uint64_t done = 0;
   for (const fs::path& file : files) {
     const std::string target = (fs::path(to) / file.filename()).string();
-    const auto copied = copy_file(file.string(), target, [&](std::uint64_t bytes) {
+    const auto copied = copy_file(file.string(), target, writer, [&](std::uint64_t bytes) {
       done += bytes;
       progress(done, total);
     });
     if (!copied) return copied;
   }
-  return sync_folder(to);
+  return {};
 }
 
 Result<void> make_private_folder(const std::string& path) {
@@ -147,19 +147,12 @@ Result<void> make_empty_folder(const std::string& path) {
   return {};
 }
 
-Result<void> give_to_owner_of(const std::string& like, const std::string& path) {
-  struct stat owner = {};
-  if (::geteuid() != 0) return {};
-  if (::stat(like.c_str(), &owner) != 0) return failed(like, "read", errno);
-  std::error_code error;
-  std::vector<std::string> all{path};
-  for (fs::recursive_directory_iterator entry(path, error), end; !error && entry != end;
+Result<void> check_no_links(const std::string& folder) {
+  std::error_code error;  // Opening the store reports a directory that cannot be read.
+  for (fs::directory_iterator entry(folder, error), end; !error && entry != end;
        entry.increment(error))
-    all.push_back(entry->path().string());
-  if (error) return failure(path + " cannot be read: " + error.message());
-  for (const std::string& one : all)
-    if (::lchown(one.c_str(), owner.st_uid, owner.st_gid) != 0)
-      return failed(one, "given to the owner of the folder", errno);
+    if (entry->is_symlink(error))
+      return failure(entry->path().string() + " is a symbolic link, and a store has none");
   return {};
 }
 

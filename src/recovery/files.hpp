@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "config/path_owner.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -17,15 +18,16 @@ Result<std::string> read_file(const std::string& path);
 Result<void> write_file(const std::string& path, std::string_view bytes);
 // The entries of the folder, not their content.
 Result<void> sync_folder(const std::string& path);
-// The plain files of a folder to a new one. `progress` gets the bytes so far, and how many all are.
-Result<void> copy_folder(const std::string& from, const std::string& to,
+// Copies the regular files of a directory into another one, and creates them as `writer`. Does not
+// sync `to` itself. `progress` gets the bytes so far, and the total.
+Result<void> copy_folder(const std::string& from, const std::string& to, const UnixUser& writer,
                          const std::function<void(std::uint64_t, std::uint64_t)>& progress);
 // Also creates the parents. A new folder is accessible only to its owner: it will hold messages.
 Result<void> make_private_folder(const std::string& path);
 // Also that it is there already, with nothing in it.
 Result<void> make_empty_folder(const std::string& path);
-// Gives it and all in it to the owner of `like`. Nothing happens if this process is not root.
-Result<void> give_to_owner_of(const std::string& like, const std::string& path);
+// Fails if an entry of the directory is a symbolic link, which RocksDB would follow.
+Result<void> check_no_links(const std::string& folder);
 
 // A file that grows at its end. Owned by one thread.
 class GrowingFile {

@@ -1,5 +1,6 @@
 #include "recovery/restore.hpp"
 
+#include "config/path_owner.hpp"
 #include "recovery/archive.hpp"
 #include "recovery/files.hpp"
 #include "recovery/segment.hpp"
@@ -45,10 +46,35 @@ bool is_in_use(const std::string& store) {
 class Restorer {
  public:
   Restorer(const RestoreOrder& order, const std::function<void(const std::string&)>& progress)
-      : order_(order), progress_(progress), fresh_(order.data_dir + "/restore.tmp") {}
+      : order_(order),
+        progress_(progress),
+        target_(order.data_dir),
+        backup_(order.backup),
+        backup_store_(order.backup + "/store"),
+        archive_(order.archive),
+        data_dir_(target_.for_owner()),
+        fresh_(path("restore.tmp")) {}
 
   Result<Restored> run() {
-    auto backup = read_backup(order_.backup);
+    // A copy that root has made of a backup keeps its links, and these then belong to root.
+    std::error_code ignored;
+    if (fs::is_symlink(order_.backup + "/store", ignored))
+      return failure(order_.backup + "/store is a symbolic link, and a backup has none");
+    auto restored = restore();
+    if (restored) return restored;
+    std::string text = restored.error().text;
+    for (const OwnedPath* one : {&target_, &backup_, &backup_store_, &archive_})
+      text = one->shown(std::move(text));
+    return failure(std::move(text));
+  }
+
+ private:
+  Result<Restored> restore() {
+    const ActingAs writer(target_.owner());
+    auto backup = [&] {
+      const ActingAs reader(backup_.owner());
+      return read_backup(backup_.for_owner());
+    }();
     if (!backup) return tl::unexpected(backup.error());
     result_.backup = std::move(*backup);
     Result<void> done = check_place();
@@ -63,12 +89,11 @@ class Restorer {
     return result_;
   }
 
- private:
-  [[nodiscard]] std::string path(const char* name) const { return order_.data_dir + "/" + name; }
+  [[nodiscard]] std::string path(const char* name) const { return data_dir_ + "/" + name; }
 
   [[nodiscard]] Result<void> check_place() const {
     std::error_code error;
-    fs::create_directories(order_.data_dir, error);
+    fs::create_directories(data_dir_, error);
     if (error) return failure(order_.data_dir + " cannot be made: " + error.message());
     if (is_in_use(path("store")))
       return failure("a node runs on " + order_.data_dir + ": stop it first");
@@ -83,8 +108,12 @@ class Restorer {
     std::error_code error;
     fs::remove_all(fresh_, error);  // Of a restore that was interrupted.
     if (error) return failure(fresh_ + " cannot be removed: " + error.message());
+    if (auto made = make_private_folder(fresh_); !made) return made;
+    const ActingAs reader(backup_store_.owner());
+    const std::string source = backup_store_.for_owner();
+    if (auto plain = check_no_links(source); !plain) return plain;
     std::uint64_t reported = 0;
-    return copy_folder(order_.backup + "/store", fresh_,
+    return copy_folder(source, fresh_, target_.owner(),
                        [&](std::uint64_t done, std::uint64_t total) {
                          if (done < reported + kTellEveryBytes) return;
                          reported = done;
@@ -104,34 +133,39 @@ class Restorer {
     std::vector<Record> records;
     std::size_t bytes = 0;
     const auto append = [&] {
+      const ActingAs writer(target_.owner());
       (*store)->append(records);
       records.clear();
       bytes = 0;
     };
     result_.archive_ended = order_.until.has_value();
-    const std::string archive =
-        order_.until ? archive_at(order_.archive, *order_.until, result_.backup.position.lsn)
-                     : order_.archive;
-    if (archive != order_.archive)
-      progress_("the log of that time was replaced later: reading it from " + archive);
-    const auto read = read_archive(
-        archive, result_.backup.position, [&](const OpenedRecord& record, ByteView sealed) {
-          if (order_.until && record.at > *order_.until) {
-            result_.archive_ended = false;
-            return false;
-          }
-          records.push_back({record.position, std::string(sealed)});
-          bytes += sealed.size();
-          if (bytes >= kAppendBytes) append();
-          if (++result_.archived % kTellEveryRecords == 0)
-            progress_("appending from the archive: " + std::to_string(result_.archived) +
-                      " records");
-          return true;
-        });
+    const auto read = replay_archive([&](const OpenedRecord& record, ByteView sealed) {
+      if (order_.until && record.at > *order_.until) {
+        result_.archive_ended = false;
+        return false;
+      }
+      records.push_back({record.position, std::string(sealed)});
+      bytes += sealed.size();
+      if (bytes >= kAppendBytes) append();
+      if (++result_.archived % kTellEveryRecords == 0)
+        progress_("appending from the archive: " + std::to_string(result_.archived) + " records");
+      return true;
+    });
     if (!read) return failure(read.error().text + "; an earlier --until may be within reach");
     append();
     (*store)->sync();
     return {};
+  }
+
+  Result<void> replay_archive(const std::function<bool(const OpenedRecord&, ByteView)>& visit) {
+    const ActingAs reader(archive_.owner());
+    const std::string current = archive_.for_owner();
+    const std::string archive =
+        order_.until ? archive_at(current, *order_.until, result_.backup.position.lsn) : current;
+    if (archive != current)
+      progress_("the log of that time was replaced later: reading it from " +
+                archive_.shown(archive));
+    return read_archive(archive, result_.backup.position, visit);
   }
 
   // A backup cannot be taken back to a time before it.
@@ -167,7 +201,6 @@ class Restorer {
   // store.new takes the place of store when there is none, here or at the next start of a node.
   Result<void> put_in_place() {
     Result<void> done = write_file(fresh_ + "/" + kMark, "");
-    if (done) done = give_to_owner_of(order_.data_dir, fresh_);
     if (done) done = sync_folder(fresh_);
     if (!done) return done;
     std::error_code error;
@@ -180,15 +213,17 @@ class Restorer {
     if (!error && old) fs::rename(path("store"), aside + "/store", error);
     if (!error) fs::rename(path("store.new"), path("store"), error);
     if (error) return failure("the restored store cannot be put in place: " + error.message());
-    if (old || old_new) {
-      result_.moved_to = aside;
-      done = give_to_owner_of(order_.data_dir, path("quarantine"));
-    }
-    return done ? sync_folder(order_.data_dir) : done;
+    if (old || old_new) result_.moved_to = target_.shown(aside);
+    return sync_folder(data_dir_);
   }
 
   const RestoreOrder& order_;
   const std::function<void(const std::string&)>& progress_;
+  const OwnedPath target_;
+  const OwnedPath backup_;
+  const OwnedPath backup_store_;
+  const OwnedPath archive_;
+  const std::string data_dir_;
   const std::string fresh_;
   Restored result_;
 };

@@ -2,6 +2,7 @@
 // in time. The new store is prepared and verified in data.dir/restore.tmp. Only then does it
 // replace the old one, which is kept in data.dir/quarantine. If the process ends midway, either the
 // old store or the new one is served (core/data finishes the last step).
+// Root accesses each of data.dir, backup and archive with the rights of its owner.
 // Blocks the calling thread. No node may be running on the data.dir.
 #pragma once
 

@@ -174,6 +174,8 @@ TEST_CASE("what cannot be copied is an error, and what only a newer version know
   const SettingList list = settings_of(kept, "/data");
   REQUIRE(list.settings.size() == 1);
   CHECK(list.settings[0].key == "limits.max_inflight");
+  // The daemon's user can write the file that is kept.
+  CHECK(settings_of(newer, "/data").settings.size() == 1);
 }
 
 }  // namespace tandemq

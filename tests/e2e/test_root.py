@@ -1,0 +1,192 @@
+"""Root runs tandemqctl beside a broker of another user, and does not lend that user its rights."""
+
+import os
+import shutil
+import subprocess
+
+import pytest
+
+from support.capabilities import ROOT_BESIDE_BROKER, require
+from support.ctl import TIMEOUT_S
+from support.daemon import Daemon, run_daemon
+from support.logins import lets_in
+from support.paths import CTL, ROOT
+from support.profile import OPEN
+
+USER = 65534
+WITH_OWN_ETC = ("unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc && exec "$@"')
+
+
+def give(*paths):
+    for path in paths:
+        os.chown(path, USER, USER, follow_symlinks=False)
+
+
+def plant_link(link, target):
+    """Makes a link as the broker's user could."""
+    link.symlink_to(target)
+    give(link)
+
+
+def owners(directory):
+    return {path.lstat().st_uid for path in directory.rglob("*")}
+
+
+class Site:
+    """A machine with its own /etc, a directory `private` as /root is, and a broker of USER."""
+
+    def __init__(self, top):
+        top.chmod(0o755)
+        self.top = top
+        self.etc, self.private, self.broker = top / "etc/tandemq", top / "private", None
+        self.etc.mkdir(parents=True)
+        self.private.mkdir(0o700)
+
+    def start(self, *options):
+        """Root starts tandemqd, which becomes the owner of the directory above data.dir."""
+        self.broker = Daemon((OPEN, *options), lambda folder: give(folder) or [])
+        self.data = self.broker.folder / "data"
+        return self.broker
+
+    def ctl(self, *words, status=0, text=""):
+        """Returns all that tandemqctl has printed."""
+        done = subprocess.run(
+            [*WITH_OWN_ETC, self.etc.parent, CTL, f"--socket={self.broker.folder}/admin.sock",
+             *words], input=text, capture_output=True, text=True, timeout=TIMEOUT_S)
+        assert status in (None, done.returncode), done.stdout + done.stderr
+        return done.stdout + done.stderr
+
+    def own_directory(self, name):
+        """Returns a new directory of the broker's user."""
+        (self.top / name).mkdir()
+        give(self.top / name)
+        return self.top / name
+
+    def configure(self, *lines):
+        (self.etc / "tandemq.conf").write_text("\n".join((f"data.dir = {self.data}", *lines, "")))
+
+
+@pytest.fixture
+def site(tmp_path):
+    require(ROOT_BESIDE_BROKER)
+    one = Site(tmp_path)
+    yield one
+    if one.broker:
+        one.broker.remove()
+
+
+def test_offline_commands_leave_a_store_that_the_broker_can_use(site):
+    broker = site.start()
+    broker.stop()
+    site.configure("mqtt.queue_qos0 = true")  # The database has such a message.
+    database = shutil.copy(ROOT / "tests/data/mosquitto-2.0.11.db", site.private)
+    data = f"--data-dir={site.data}"
+    for words in (("store", "info", data), ("store", "verify", data),
+                  ("import", "mosquitto", f"--db={database}")):
+        site.ctl(*words)
+        assert owners(site.data) == {USER}, words
+    broker.start()
+    assert broker.ask("status")["sessions"] > 0
+
+
+@pytest.mark.parametrize("copy", ["-r", "-a"])  # The copy belongs to root, or to the user.
+def test_a_backup_and_an_archive_that_only_root_can_reach_are_restored(site, copy):
+    saved = site.own_directory("saved")
+    broker = site.start(f"--store.archive_dir={saved}/archive")
+    site.ctl("backup", "create", saved / "backup")
+    site.ctl("publish", "hall", "later", "--retain", "--qos=1")
+    broker.stop()
+    subprocess.run(["cp", copy, saved / "backup", saved / "archive", site.private], check=True)
+    site.ctl("store", "verify", f"--data-dir={site.private}/backup")
+    site.ctl("backup", "restore", site.private / "backup", f"--data-dir={site.data}", "--replace",
+             f"--archive={site.private}/archive")
+    assert owners(site.data) == {USER}
+    broker.start()
+    assert "later" in site.ctl("retained", "get", "hall")
+
+
+def test_a_restore_follows_no_link_with_the_rights_of_root(site):
+    broker = site.start()
+    backup = site.data / "backup"
+    site.ctl("backup", "create", backup)
+    broker.stop()
+    (site.private / "secret").write_text("for root")
+    restore = ("backup", "restore", backup, f"--data-dir={site.data}", "--replace")
+
+    plant_link(site.data / "quarantine", site.private)
+    assert "Permission denied" in site.ctl(*restore, status=1)
+    assert [path.name for path in site.private.iterdir()] == ["secret"]
+    assert owners(site.private) == {0}
+    (site.data / "quarantine").unlink()
+
+    plant_link(backup / "store/extra", site.private / "secret")
+    assert "symbolic link" in site.ctl(*restore, status=1)
+    assert not (site.data / "store/extra").exists()
+
+
+def test_root_edits_only_the_password_file_that_etc_names(site):
+    users = site.etc / "passwd"
+    users.touch(0o600)
+    give(users)
+    broker = site.start(f"--auth.password_file={users}")
+    site.configure()
+    assert "--password-file" in site.ctl("passwd", "set", "anna", text="secret", status=1)
+    assert users.read_text() == ""
+    site.configure(f"auth.password_file = {users}")
+    site.ctl("passwd", "set", "anna", "--kind=scram", text="secret")
+    assert lets_in(broker, "anna", "secret") and users.stat().st_uid == USER
+
+
+def test_pushed_settings_name_files_with_the_rights_of_the_broker(site):
+    site.start().stop()
+    site.configure()
+    pushed = site.data / "shared/now"
+    pushed.mkdir(parents=True)
+    (pushed / "replaced").touch()
+    plant_link(pushed / "settings", site.private / "secret")
+    (site.private / "secret").write_text("auth.acl_file = for-root\n")
+    checked = run_daemon("--check-config", f"--config={site.etc}/tandemq.conf")
+    assert "Permission denied" in checked.stderr
+    assert "Permission denied" in site.ctl("doctor", status=1)
+    assert "Permission denied" in site.ctl("passwd", "list", status=1)
+
+
+def test_doctor_and_keepalived_config_distrust_the_names_that_the_broker_gives(site):
+    run = site.own_directory("run")
+    site.start("--vip.address=192.0.2.10/24", f"--vip.role_file={run}/role",
+               f"--vip.claim_file={run}/claim")
+    (site.private / "secret").write_text("for root\n")
+    bridges = site.private / "bridges"
+    bridges.write_text("[hub]\naddress = mqtt://127.0.0.1:1\ntopic = a out 1\nuser = u\n"
+                       f"password_file = {run}/password\n")
+    (run / "password").write_text("harmless\n")
+    site.ctl("bridge", "apply", bridges)
+    (run / "password").unlink()
+    plant_link(run / "password", site.private / "secret")
+    findings = site.ctl("--json", "doctor", status=None).splitlines()
+    assert any('"check":"bridge' in line and "Permission denied" in line for line in findings)
+
+    words = ("keepalived-config", "--interface=eth0", "--own-ip=192.0.2.1", "--peer-ip=192.0.2.2")
+    assert "--config=FILE" in site.ctl(*words, status=1)
+    site.configure(f"vip.role_file = {run}/role", f"vip.claim_file = {run}/claim")
+    assert f"{run}/role" in site.ctl(*words)
+
+
+def test_files_that_root_names_are_used_without_the_links_of_the_broker(site):
+    site.start()
+    secret = site.private / "secret"
+    secret.write_text("for root")
+    plant_link(site.data / "export.part", secret)
+    for directory in (site.data, site.private):
+        site.ctl("export", f"--file={directory}/export")
+        site.ctl("import", directory / "export")
+    plant_link(site.data / "file", secret)
+    plant_link(site.data / "directory", site.private)
+    for words in (("import", site.data / "file"), ("bridge", "apply", site.data / "file"),
+                  ("publish", "hall", f"--file={site.data}/file"),
+                  ("export", f"--file={site.data}/directory/secret"),
+                  ("passwd", "set", "anna", f"--password-file={site.data}/file"),
+                  ("passwd", "set", "anna", f"--password-file={site.data}/directory/new")):
+        assert "symbolic link" in site.ctl(*words, text="secret", status=None), words
+    assert secret.read_text() == "for root"
+    assert sorted(path.name for path in site.private.iterdir()) == ["export", "secret"]
