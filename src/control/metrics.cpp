@@ -404,6 +404,8 @@ std::string metrics_text(const NodeFigures& node, const CommitTimings& timings) 
                  timings.fsync_ns, kNs);
   page.histogram("fsync_records", "Records that were forced to the disk at once.",
                  timings.group_records, 1);
+  page.histogram("core_long_step_seconds", "CPU time of long steps of the core thread.",
+                 timings.long_step_ns, kNs);
   if (node.audit_lines) {
     page.counter("audit_lines_total", "Lines that were written to the audit trail.",
                  *node.audit_lines);

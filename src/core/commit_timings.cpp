@@ -1,5 +1,6 @@
 #include "core/commit_timings.hpp"
 
+#include <span>
 #include <vector>
 
 namespace tandemq {
@@ -9,19 +10,22 @@ namespace {
 constexpr std::uint64_t kDurations_us[] = {
     50,     100,    250,     500,     1'000,   2'500,     5'000,     10'000,
     25'000, 50'000, 100'000, 250'000, 500'000, 1'000'000, 2'500'000, 10'000'000};
+constexpr std::uint64_t kLongSteps_us[] = {3'000,  5'000,   7'000,   10'000,  15'000,    25'000,
+                                           50'000, 100'000, 250'000, 500'000, 1'000'000, 2'500'000};
 
-std::vector<std::uint64_t> durations_ns() {
+std::vector<std::uint64_t> in_ns(std::span<const std::uint64_t> bounds_us) {
   std::vector<std::uint64_t> bounds;
-  for (const std::uint64_t us : kDurations_us) bounds.push_back(us * 1'000);
+  for (const std::uint64_t us : bounds_us) bounds.push_back(us * 1'000);
   return bounds;
 }
 
 }  // namespace
 
 CommitTimings::CommitTimings()
-    : commit_ns(durations_ns()),
-      fsync_ns(durations_ns()),
-      group_records({1, 2, 4, 8, 16, 32, 64, 128, 256, 1'024, 4'096}) {}
+    : commit_ns(in_ns(kDurations_us)),
+      fsync_ns(in_ns(kDurations_us)),
+      group_records({1, 2, 4, 8, 16, 32, 64, 128, 256, 1'024, 4'096}),
+      long_step_ns(in_ns(kLongSteps_us)) {}
 
 std::uint64_t ns_since(std::chrono::steady_clock::time_point began) {
   const auto passed = std::chrono::steady_clock::now() - began;

@@ -20,6 +20,7 @@ struct CommitTimings {
   Histogram commit_ns;
   Histogram fsync_ns;
   Histogram group_records;  // That one fsync forced to the disk.
+  Histogram long_step_ns;   // CPU time of the long steps of the core thread.
 };
 
 std::uint64_t ns_since(std::chrono::steady_clock::time_point began);

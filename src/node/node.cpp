@@ -2,6 +2,7 @@
 
 #include "config/files.hpp"
 #include "config/reload.hpp"
+#include "core/step_timer.hpp"
 #include "net/entropy.hpp"
 
 #include <array>
@@ -104,7 +105,7 @@ Result<void> Node::start() {
 }
 
 bool Node::run() {
-  io_.run();
+  for (StepTimer timer(runner_.timings().long_step_ns); io_.run_one() > 0;) timer.end_step();
   control_->stop_accepting();
   if (pair_) pair_->stop();
   runner_.finish();

@@ -1,0 +1,45 @@
+// StepTimer: measures the long steps of the core thread for the metrics. A step is the work between
+// two chances of the event loop to serve something else. Owned by that loop; core thread.
+#pragma once
+
+#include "base/histogram.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <ctime>
+#include <utility>
+
+namespace tandemq {
+
+class StepTimer {
+ public:
+  explicit StepTimer(Histogram& long_step_ns) : long_step_ns_(long_step_ns) {}
+
+  // Call after each step. Records the CPU time of the step if that is 2 ms or more. The value may
+  // include up to 1 ms of the steps before it.
+  void end_step() {
+    const auto now = std::chrono::steady_clock::now();
+    if (now - read_at_ < kReadInterval) return;
+    read_at_ = now;
+    const auto before = std::exchange(used_, cpu_time());
+    if (used_ - before >= kLongStep)
+      long_step_ns_.observe(static_cast<std::uint64_t>((used_ - before).count()));
+  }
+
+  // Returns the CPU time that the calling thread has used.
+  static std::chrono::nanoseconds cpu_time() {
+    timespec used{};
+    ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+  }
+
+ private:
+  static constexpr std::chrono::milliseconds kReadInterval{1};  // cpu_time() is a system call.
+  static constexpr std::chrono::milliseconds kLongStep{2};
+
+  Histogram& long_step_ns_;
+  std::chrono::steady_clock::time_point read_at_ = std::chrono::steady_clock::now();
+  std::chrono::nanoseconds used_ = cpu_time();
+};
+
+}  // namespace tandemq
