@@ -1,5 +1,6 @@
 #include "broker/audit.hpp"
 
+#include "base/excerpt.hpp"
 #include "broker/denied_subscriptions.hpp"
 #include "broker/step.hpp"
 
@@ -35,7 +36,7 @@ void Audit::report(AuditEvent&& event) const {
 bool Audit::is_due(AuditEvent::What what, const std::string& client_id, Instant now,
                    std::uint64_t& count) {
   if (!everything_ && !is_warning(what)) return false;
-  const std::pair key{what, client_id};
+  const std::pair key{what, excerpt(client_id)};
   if (quiet_.size() >= kQuietMax && !quiet_.contains(key)) quiet_.clear();
   Quiet& quiet = quiet_[key];
   ++quiet.count;
@@ -49,10 +50,10 @@ AuditEvent audit_event(const Step& step, const Connection& connection, AuditEven
   AuditEvent event;
   event.what = what;
   event.at = step.now;
-  event.client_id = connection.client_id;
-  event.user_name = connection.user_name;
+  event.client_id = excerpt(connection.client_id);
+  event.user_name = excerpt(connection.user_name);
   if (connection.user_name.empty() && connection.connect && connection.connect->user_name)
-    event.user_name = *connection.connect->user_name;
+    event.user_name = excerpt(*connection.connect->user_name);
   event.address = connection.origin->address;
   event.listener = connection.origin->listener.text();
   return event;
@@ -67,9 +68,9 @@ AuditEvent denied_event(const Step& step, const Session& session, Action action,
   event.what = action == Action::receive ? AuditEvent::What::receive_denied
                                          : AuditEvent::What::subscribe_denied;
   event.at = step.now;
-  event.client_id = session.client_id;
-  event.user_name = session.user_name;
-  event.topic = topic;
+  event.client_id = excerpt(session.client_id);
+  event.user_name = excerpt(session.user_name);
+  event.topic = excerpt(topic);
   const Connection* connection = step.context.clients.connections.of(session.id);
   if (connection != nullptr) {
     event.address = connection->origin->address;
@@ -99,8 +100,8 @@ void audit_unknown_roles(const Step& step, const Connection& connection) {
   event.roles =
       step.context.policy.access->unknown_roles(roles, connection.origin->listener_number);
   if (event.roles.empty()) return;
-  event.why = "client '" + connection.client_id +
-              "' brings a role that auth.acl_file does not have: '" + event.roles.front() + "'";
+  event.why = "client '" + event.client_id + "' brings a role that auth.acl_file does not have: '" +
+              event.roles.front() + "'";
   step.context.telemetry.audit.report(std::move(event));
 }
 
@@ -116,7 +117,7 @@ void audit_end(const Step& step, const Connection& connection, std::optional<Rea
                   was_connected ? AuditEvent::What::disconnected : AuditEvent::What::login_refused);
   if (!was_connected) event.version = connection.version;
   event.reason = reason;
-  event.why = why;
+  event.why = excerpt(why);
   step.context.telemetry.audit.report(std::move(event));
 }
 
@@ -127,7 +128,7 @@ bool may(const Step& step, const Connection& connection, Action action, std::str
   AuditEvent event = audit_event(step, connection,
                                  action == Action::publish ? AuditEvent::What::publish_denied
                                                            : AuditEvent::What::subscribe_denied);
-  event.topic = topic;
+  event.topic = excerpt(topic);
   event.rule = verdict.line;
   step.context.telemetry.audit.report(std::move(event));
   return false;
@@ -140,10 +141,10 @@ void audit_refused(Step& step, const Connection& connection, std::string_view to
                                            step.now, count))
     return;
   AuditEvent event = audit_event(step, connection, AuditEvent::What::publish_refused);
-  event.topic = topic;
+  event.topic = excerpt(topic);
   event.reason = reason;
   event.count = count;
-  event.why = "client '" + connection.client_id + "' from " + event.address +
+  event.why = "client '" + event.client_id + "' from " + event.address +
               (is_will ? " left a will for '" : " published to '") + event.topic +
               "': " + std::string(why) +
               (is_will ? ". The will was dropped" : ". The message was acknowledged and dropped") +
@@ -174,9 +175,9 @@ void audit_will_denied(const Step& step, const WillSet& will) {
   AuditEvent event;
   event.what = AuditEvent::What::publish_denied;
   event.at = step.now;
-  event.client_id = will.client_id;
-  event.user_name = will.user_name;
-  event.topic = will.message->topic;
+  event.client_id = excerpt(will.client_id);
+  event.user_name = excerpt(will.user_name);
+  event.topic = excerpt(will.message->topic);
   event.why = "a will";
   event.rule = step.context.policy.access
                    ->check({will.client_id, will.user_name}, Action::publish, will.message->topic)

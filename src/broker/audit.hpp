@@ -24,6 +24,7 @@ struct Connection;
 struct Session;
 struct WillSet;
 
+// Has excerpts of the client id, the user name and the topic.
 struct AuditEvent {
   enum class What : std::uint8_t {
     connected,         // CONNACK with success.

@@ -1,7 +1,8 @@
-// Drops: messages that were not delivered, counted by reason. The latest are kept with client,
-// topic and time. Owned by the broker's BrokerContext; core thread.
+// Drops: messages that were not delivered, counted by reason. The latest are kept with their time
+// and excerpts of client id and topic. Owned by the broker's BrokerContext; core thread.
 #pragma once
 
+#include "base/ids.hpp"
 #include "base/time.hpp"
 
 #include <array>
@@ -41,6 +42,9 @@ struct Drop {
   std::uint32_t count = 1;  // Messages that this record stands for.
   std::string client_id;  // The client that did not get it; the publisher if there was no receiver.
   std::string topic;
+  // Facts that the excerpts may no longer show.
+  SessionId session = SessionId::none;  // Of the client at that time; none: it had no session.
+  bool invalid_topic = false;
 };
 
 class Drops {

@@ -1,5 +1,7 @@
 #include "broker/history.hpp"
 
+#include "base/excerpt.hpp"
+
 #include <algorithm>
 #include <bit>
 #include <cstring>
@@ -120,7 +122,7 @@ std::vector<History::TopicRow> History::page_topic(std::uint64_t& before, std::s
                           event.what == HistoryKind::publish_out ||
                           event.what == HistoryKind::dropped;
     if (is_asked && text_at(event.text) == topic.substr(0, kTextMax))
-      rows.push_back({row_of(event, 0, topic), event.session});
+      rows.push_back({row_of(event, 0, excerpt(topic)), event.session});
   }
   if (before <= oldest) before = 0;
   return rows;

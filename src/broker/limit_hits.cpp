@@ -1,5 +1,7 @@
 #include "broker/limit_hits.hpp"
 
+#include "base/excerpt.hpp"
+
 #include <iterator>
 
 namespace tandemq {
@@ -42,13 +44,15 @@ std::string_view key(Limit limit) {
   return kLimitRows[static_cast<std::size_t>(limit)].key;
 }
 
-void LimitHits::note(Limit limit, std::string_view subject) {
+void LimitHits::add(Limit limit, std::string_view subject) {
+  ++counts_[static_cast<std::size_t>(limit)];
+  const std::string& kept = subjects_[static_cast<std::size_t>(limit)] = excerpt(subject);
   for (Hit& hit : recent_)
-    if (hit.limit == limit && hit.subject == subject) {
+    if (hit.limit == limit && hit.subject == kept) {
       ++hit.count;
       return;
     }
-  if (recent_.size() < kRecentMax) recent_.push_back({limit, std::string(subject), 1});
+  if (recent_.size() < kRecentMax) recent_.push_back({limit, kept, 1});
 }
 
 }  // namespace tandemq

@@ -48,11 +48,7 @@ class LimitHits {
   };
   static constexpr std::size_t kRecentMax = 32;
 
-  void add(Limit limit, std::string_view subject) {
-    ++counts_[static_cast<std::size_t>(limit)];
-    subjects_[static_cast<std::size_t>(limit)] = subject;
-    note(limit, subject);
-  }
+  void add(Limit limit, std::string_view subject);  // Keeps an excerpt of `subject`.
   // Since the last call, the first kRecentMax that differ.
   [[nodiscard]] std::vector<Hit> take_recent() { return std::exchange(recent_, {}); }
   [[nodiscard]] const std::array<std::uint64_t, kLimits>& counts() const { return counts_; }
@@ -64,8 +60,6 @@ class LimitHits {
   }
 
  private:
-  void note(Limit limit, std::string_view subject);
-
   std::array<std::uint64_t, kLimits> counts_{};
   std::array<std::string, kLimits> subjects_;
   std::vector<Hit> recent_;

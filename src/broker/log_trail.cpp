@@ -13,7 +13,8 @@ namespace {
 std::string topic_before(const OpenedRecord& record, std::size_t i, MessageId id) {
   while (i-- > 0) {
     const auto* stored = std::get_if<MessageStored>(&record.mutations[i]);
-    if (stored != nullptr && stored->message->id == id) return stored->message->topic;
+    if (stored != nullptr && stored->message->id == id)
+      return stored->message->topic.substr(0, History::kTextMax);
   }
   return {};
 }
@@ -48,10 +49,12 @@ struct LogTrail::OnMutation {
     trail.session_ = SessionId::none;
   }
   void operator()(const Subscribed& m) const {
-    if (is_ours(m.session)) trail.add(record, HistoryKind::subscribed).text = m.filter;
+    if (is_ours(m.session))
+      trail.add(record, HistoryKind::subscribed).text = m.filter.substr(0, History::kTextMax);
   }
   void operator()(const Unsubscribed& m) const {
-    if (is_ours(m.session)) trail.add(record, HistoryKind::unsubscribed).text = m.filter;
+    if (is_ours(m.session))
+      trail.add(record, HistoryKind::unsubscribed).text = m.filter.substr(0, History::kTextMax);
   }
   void operator()(const Queued& m) const {
     if (!is_ours(m.session)) return;

@@ -1,8 +1,10 @@
 #include "broker/step.hpp"
 
+#include "base/excerpt.hpp"
 #include "broker/message_identity.hpp"
 #include "broker/site.hpp"
 #include "mqtt/encode.hpp"
+#include "topic/name.hpp"
 
 #include <type_traits>
 #include <utility>
@@ -119,16 +121,17 @@ void Step::watch(Instant at, const Due& due) {
 }
 
 void Step::drop(DropReason reason, std::string_view client_id, const MessageRef& message) {
-  note_drop({0, now, reason, 1, std::string(client_id), message ? message->topic : std::string()});
+  note_drop(reason, 1, client_id, message ? std::string_view(message->topic) : std::string_view());
   if (!message) return;
   const std::string& prefix = context.policy.config.mqtt.dead_letter_topic;
   if (!prefix.empty() && !message->topic.starts_with(prefix + "/"))
     context.routing.dead_letters.emplace_back(reason, message);
 }
 
-void Step::trace(const Connection& connection, std::string_view topic, std::string text) const {
-  context.telemetry.trace.report(
-      {now, connection.client_id, connection.origin->address, std::string(topic), std::move(text)});
+void Step::trace(const Connection& connection, std::string_view topic,
+                 std::string_view text) const {
+  context.telemetry.trace.report(now, connection.client_id, connection.origin->address, topic,
+                                 text);
 }
 
 HistoryText Step::topic_of(const Message& message) const {
@@ -177,20 +180,23 @@ void Step::begin_routing(const Message& message, SessionId publisher, std::uint1
        HistoryKind::publish_in, dup, message.qos);
 }
 
-void Step::note_drop(Drop drop) {
-  const Session* session = state.find_session(drop.client_id);
-  const auto detail = static_cast<std::uint8_t>(drop.reason);
+void Step::note_drop(DropReason reason, std::uint32_t count, std::string_view client_id,
+                     std::string_view topic) {
+  const Session* session = state.find_session(client_id);
+  const auto detail = static_cast<std::uint8_t>(reason);
   HistoryEvent& last = context.telemetry.history.last();
   if (session != nullptr && last.what == HistoryKind::dropped && last.session == session->id &&
       last.at == now && last.detail == detail) {
     // Of many in a row, as when a queue is purged, one event: they would drive out all others.
-    last.number += drop.count;
+    last.number += count;
   } else if (session != nullptr) {
-    const HistoryText topic = context.telemetry.history.put_text(drop.topic);
-    fill(context.telemetry.history.append(), now, {}, topic, lsn(), session->id, drop.count - 1,
+    const HistoryText text = context.telemetry.history.put_text(topic);
+    fill(context.telemetry.history.append(), now, {}, text, lsn(), session->id, count - 1,
          HistoryKind::dropped, detail, {});
   }
-  context.telemetry.drops.add(std::move(drop));
+  context.telemetry.drops.add({0, now, reason, count, excerpt(client_id), excerpt(topic),
+                               session == nullptr ? SessionId::none : session->id,
+                               reason == DropReason::refused && !is_valid_name(topic)});
 }
 
 }  // namespace tandemq

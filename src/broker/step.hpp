@@ -54,8 +54,13 @@ class Step {
   // Counts and remembers a message that is not delivered, and publishes it as a dead letter if that
   // is configured. Null: it is on disk only, and not read back for its topic.
   void drop(DropReason reason, std::string_view client_id, const MessageRef& message);
-  void note_drop(Drop drop);  // Counts and remembers, no more.
-  void trace(const Connection& connection, std::string_view topic, std::string text) const;
+  // Counts and remembers, no more.
+  void note_drop(DropReason reason, std::uint32_t count, std::string_view client_id,
+                 std::string_view topic);
+  void note_drop(const Drop& drop) {
+    note_drop(drop.reason, drop.count, drop.client_id, drop.topic);
+  }
+  void trace(const Connection& connection, std::string_view topic, std::string_view text) const;
 
   // Adds to the history of a session, for `tandemqctl explain`. That a client connects or
   // disconnects is also kept apart from messages, which cannot push it out.

@@ -1,7 +1,10 @@
 // TopicMeter: messages and bytes by topic, counted while an operator looks and for a minute longer;
-// otherwise a message costs two comparisons. Owned by the broker's BrokerContext; core thread.
+// otherwise a message costs two comparisons. Long topics are counted under their excerpt.
+// Owned by the broker's BrokerContext; core thread.
 #pragma once
 
+#include "base/checksum.hpp"
+#include "base/excerpt.hpp"
 #include "base/time.hpp"
 
 #include <cstddef>
@@ -22,6 +25,10 @@ class TopicMeter {
     std::uint64_t payload_in = 0;  // The same, in alone.
     Instant last;
   };
+  struct Hash {  // Keyed, so that a client cannot choose topics that share a bucket.
+    std::size_t operator()(const std::string& topic) const { return table_hash(topic); }
+  };
+  using Counts = std::unordered_map<std::string, Count, Hash>;
 
   void begin() { ++viewers_; }
   void end(Instant now) {
@@ -36,22 +43,26 @@ class TopicMeter {
   // `bytes` are the payloads of all `messages`.
   void add(const std::string& topic, std::uint64_t bytes, std::size_t receivers, Instant now,
            std::uint64_t messages = 1) {
-    const bool has_room = counts_.size() < kTopicsMax || counts_.contains(topic);
-    Count& count = counts_[has_room ? topic : std::string()];
+    Count& count = topic.size() <= kExcerptMax ? count_of(topic) : count_of(excerpt(topic));
     count.messages_in += messages;
     count.messages_out += messages * receivers;
     count.bytes += bytes * (1 + receivers);
     count.payload_in += bytes;
     count.last = now;
   }
-  [[nodiscard]] const std::unordered_map<std::string, Count>& counts() const { return counts_; }
+  [[nodiscard]] const Counts& counts() const { return counts_; }
 
  private:
   static constexpr std::int64_t kKept_s = 60;
 
+  Count& count_of(const std::string& topic) {
+    if (const auto found = counts_.find(topic); found != counts_.end()) return found->second;
+    return counts_[counts_.size() < kTopicsMax ? topic : std::string()];
+  }
+
   std::size_t viewers_ = 0;
   Instant until_;
-  std::unordered_map<std::string, Count> counts_;
+  Counts counts_;
 };
 
 }  // namespace tandemq

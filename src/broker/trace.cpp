@@ -1,26 +1,12 @@
 #include "broker/trace.hpp"
 
+#include "base/excerpt.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace tandemq {
-namespace {
-
-bool fits_subject(const TraceEvent& event, Trace::Subject subject, const std::string& value) {
-  switch (subject) {
-    case Trace::Subject::client:
-      return event.client_id == value;
-    case Trace::Subject::address:
-      return event.address.starts_with(value);
-    case Trace::Subject::topic:
-      return !event.topic.empty() && matches(value, event.topic);
-  }
-  return false;
-}
-
-}  // namespace
 
 std::uint64_t Trace::start(Subject subject, std::string value, Listener listener) {
   watches_.push_back({next_number_, subject, std::move(value), std::move(listener)});
@@ -31,10 +17,14 @@ void Trace::stop(std::uint64_t watch) {
   std::erase_if(watches_, [watch](const Watch& w) { return w.number == watch; });
 }
 
-void Trace::report(const TraceEvent& event) const {
+void Trace::report(Instant at, std::string_view client_id, std::string_view address,
+                   std::string_view topic, std::string_view text) const {
   for (const Watch& watch : watches_) {
-    const bool fits = fits_subject(event, watch.subject, watch.value);
-    if (fits) watch.listener(event);
+    const bool fits = watch.subject == Subject::client    ? client_id == watch.value
+                      : watch.subject == Subject::address ? address.starts_with(watch.value)
+                                                          : matches(watch.value, topic);
+    if (fits)
+      watch.listener({at, excerpt(client_id), std::string(address), excerpt(topic), excerpt(text)});
   }
 }
 

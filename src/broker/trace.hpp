@@ -30,7 +30,9 @@ class Trace {
   std::uint64_t start(Subject subject, std::string value, Listener listener);
   void stop(std::uint64_t watch);
   [[nodiscard]] bool active() const { return !watches_.empty(); }
-  void report(const TraceEvent& event) const;
+  // The listeners get excerpts of the texts.
+  void report(Instant at, std::string_view client_id, std::string_view address,
+              std::string_view topic, std::string_view text) const;
 
  private:
   struct Watch {

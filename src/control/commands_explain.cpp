@@ -2,6 +2,7 @@
 // log is read and decoded here, on the thread of the admin server.
 #include "admin/table.hpp"
 #include "admin/time_format.hpp"
+#include "base/excerpt.hpp"
 #include "broker/explain.hpp"
 #include "broker/problem_notes.hpp"
 #include "broker/problem_watch.hpp"
@@ -167,7 +168,8 @@ Result<void> find_topics(const CommandCallbacks& callbacks, std::vector<HistoryR
     std::map<MessageId, std::string> known = topics;
     for (auto& [id, topic] : known) {
       const StoredMessage* stored = primary.broker().state().stored(id);
-      if (stored != nullptr && stored->body) topic = stored->body->topic;
+      if (stored != nullptr && stored->body)
+        topic = stored->body->topic.substr(0, History::kTextMax);
     }
     return known;
   });
@@ -176,7 +178,7 @@ Result<void> find_topics(const CommandCallbacks& callbacks, std::vector<HistoryR
   for (const auto& [id, topic] : *found)
     if (topic.empty()) on_disk.push_back(id);
   for (const MessageRef& message : read_bodies(*callbacks.store, on_disk).bodies)
-    (*found)[message->id] = message->topic;
+    (*found)[message->id] = message->topic.substr(0, History::kTextMax);
   for (HistoryRow& row : rows)
     if (row.message != MessageId::none && row.text.empty()) row.text = (*found)[row.message];
   return {};
@@ -239,7 +241,7 @@ Result<std::vector<TopicEvent>> topic_events(Runner& runner, const std::string& 
         const Session* session = context.state.session(one.session);
         // The number of a session is used again for another client.
         const bool same = session != nullptr && session->opened_at <= one.row.at;
-        found.push_back({std::move(one.row), same ? session->client_id : std::string()});
+        found.push_back({std::move(one.row), same ? excerpt(session->client_id) : std::string()});
       }
       return std::pair(std::move(found), next);
     });
@@ -281,10 +283,11 @@ Result<TopicSubscriptions> subscriptions_of(Runner& runner, const std::string& t
       const std::string_view filter = inner_filter(one.filter);
       const NearMiss miss = near_miss(filter, topic);
       if (miss != NearMiss::none)
-        found.near.push_back("'" + one.client_id + "': '" + one.filter + "' " +
+        found.near.push_back("'" + excerpt(one.client_id) + "': '" + excerpt(one.filter) + "' " +
                              std::string(sentence_of(miss)));
       else if (one.granted && matches(filter, topic))
-        found.getting.push_back("'" + one.client_id + "' by '" + one.filter + "'");
+        found.getting.push_back("'" + excerpt(one.client_id) + "' by '" + excerpt(one.filter) +
+                                "'");
     }
   }
   found.whole = cursor.session.done;

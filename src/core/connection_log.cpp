@@ -1,5 +1,7 @@
 #include "core/connection_log.hpp"
 
+#include "base/excerpt.hpp"
+
 #include <string_view>
 #include <utility>
 
@@ -30,17 +32,18 @@ std::string_view address_of(const Connection& connection) {
 void ConnectionLog::connected(const Connection& connection, Instant now) {
   if (!log_->should_log(spdlog::level::info) || !may_write(now)) return;
   log_->info("client '{}' connected from {} (MQTT {}, user '{}', keep alive {} s)",
-             connection.client_id, address_of(connection), name_of(connection.version),
-             connection.user_name, connection.keep_alive_s);
+             excerpt(connection.client_id), address_of(connection), name_of(connection.version),
+             excerpt(connection.user_name), connection.keep_alive_s);
 }
 
 void ConnectionLog::closed(const Connection& connection, const std::string& why, Instant now) {
   if (!log_->should_log(spdlog::level::info) || !may_write(now)) return;
   if (connection.client_id.empty()) {
-    log_->info("connection from {} closed before it was accepted: {}", address_of(connection), why);
+    log_->info("connection from {} closed before it was accepted: {}", address_of(connection),
+               excerpt(why));
   } else {
-    log_->info("client '{}' from {} disconnected: {}", connection.client_id, address_of(connection),
-               why);
+    log_->info("client '{}' from {} disconnected: {}", excerpt(connection.client_id),
+               address_of(connection), excerpt(why));
   }
 }
 

@@ -16,7 +16,7 @@ const std::string* InboundAliases::find(std::uint16_t alias) const {
 }
 
 OutboundAliases::Choice OutboundAliases::choose(std::string_view topic) {
-  if (maximum_ == 0) return {};
+  if (maximum_ == 0 || topic.size() > kTopicBytesMax) return {};
   if (const auto found = aliases_.find(topic); found != aliases_.end()) {
     return {found->second, true};
   }

@@ -27,6 +27,8 @@ class InboundAliases {
 // that is surely sent, or the client would never learn the alias.
 class OutboundAliases {
  public:
+  static constexpr std::size_t kTopicBytesMax = 512;  // A longer topic gets no alias.
+
   struct Choice {
     std::uint16_t alias = 0;  // 0: none left, send the topic.
     bool known = false;       // True: the topic may be left out.

@@ -13,11 +13,11 @@ TEST_CASE("a watch sees what fits its client, topic filter or address, until it 
   trace.start(Trace::Subject::client, "ann", note("c"));
   const auto topic = trace.start(Trace::Subject::topic, "a/#", note("t"));
   trace.start(Trace::Subject::address, "192.0.2.", note("a"));
-  trace.report({{}, "ann", "192.0.2.7:1", "a/b", "x"});
+  trace.report({}, "ann", "192.0.2.7:1", "a/b", "x");
   CHECK(seen == "cta");
   trace.stop(topic);
-  trace.report({{}, "bob", "198.51.100.1:1", "a/b", "x"});
-  trace.report({{}, "ann", "", "", "x"});
+  trace.report({}, "bob", "198.51.100.1:1", "a/b", "x");
+  trace.report({}, "ann", "", "", "x");
   CHECK(seen == "ctac");
 }
 
