@@ -141,10 +141,12 @@ std::vector<StoppedTopic> stopped_topics(const BrokerContext& context, const Ses
       topics.insert(one.detail);
   }
   std::vector<StoppedTopic> all;
+  SearchBudget budget;
   for (const std::string& one : topics) {
-    std::vector<std::string> clients = full_receivers(context, one);
-    if (!clients.empty() && subscribes_to(session, one)) all.push_back({one, std::move(clients)});
-    if (all.size() == kShown) break;
+    if (all.size() == kShown || budget.is_spent()) break;
+    if (full_sessions(context, one, budget).empty()) continue;
+    budget.spend(session.filters.size() * SearchBudget::kItem + session.filter_bytes);
+    if (subscribes_to(session, one)) all.push_back({one, full_receivers(context, one)});
   }
   return all;
 }

@@ -1,5 +1,6 @@
 #include "broker/problem_watch.hpp"
 
+#include "base/excerpt.hpp"
 #include "broker/deliver.hpp"
 #include "broker/inspect.hpp"
 #include "config/options.hpp"
@@ -7,6 +8,7 @@
 #include "topic/near_miss.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <variant>
 
@@ -16,9 +18,8 @@ namespace {
 constexpr std::size_t kQueuesMax = 100;  // Full ones, of a look.
 constexpr std::size_t kBlockedMax = 50;  // Publishers, of a look.
 constexpr std::size_t kSessionsMax = 1'000;
-constexpr std::size_t kComparedMax = 5'000;  // Filters with topics, of a look.
 constexpr std::size_t kFrontsMax = 1'000;
-constexpr std::size_t kFillingLevel = 2;  // 80 %, see QueueLevels::kPercent.
+constexpr std::size_t kSightingCost = 20 * SearchBudget::kItem;  // Of Problems::see().
 constexpr std::int64_t kMsPerS = 1'000;
 
 // "12 days": the largest unit.
@@ -50,10 +51,10 @@ std::string_view loss_of(const QueueReport& report) {
 }
 
 // "; plc-b and 2 more cannot publish"
-std::string sentence_of(const std::set<std::string>& publishers) {
+std::string sentence_of(const std::set<std::string_view>& publishers) {
   if (publishers.empty()) return {};
   const std::size_t others = publishers.size() - 1;
-  return "; " + *publishers.begin() +
+  return "; " + std::string(*publishers.begin()) +
          (others == 0 ? "" : " and " + std::to_string(others) + " more") + " cannot publish";
 }
 
@@ -121,6 +122,60 @@ void look_at_solved(BrokerContext& context, Instant now) {
   }
 }
 
+// The session of the client of a drop; null: it has none.
+const Session* session_of_drop(const State& state, const Drop& drop) {
+  const Session* then = state.session(drop.session);
+  const bool is_same = then != nullptr && excerpt(then->client_id) == drop.client_id;
+  return is_same ? then : state.find_session(drop.client_id);
+}
+
+std::string_view without_share(std::string_view filter) {
+  const auto shared = split_shared(filter);
+  return shared ? shared->filter : filter;
+}
+
+// Reports each of the topics that the session does not get although a filter nearly matches.
+// Returns the work. A session with more filters than one budget allows is not reported, because a
+// later filter may match; `tandemqctl explain` searches all of them.
+std::size_t note_near_misses(Problems& problems, const Session& session,
+                             const std::vector<std::string>& topics, Instant now) {
+  // '+' matches an empty level, so a filter may be twice as long as its topic.
+  constexpr std::size_t kFilterBytesMax = 2 * Unmatched::kTopicBytesMax + 64;
+  constexpr std::size_t kMisspellingCost = 20;  // For each byte.
+  struct Found {
+    bool matched = false;
+    NearMiss miss = NearMiss::none;
+    std::string_view filter;
+  };
+  std::array<Found, Unmatched::kPendingMax> found{};
+  SearchBudget budget;
+  for (const std::string& filter : session.filters) {
+    if (budget.is_spent()) return budget.spent();
+    budget.spend(SearchBudget::kItem + filter.size() / 8);
+    const std::string_view inner = without_share(filter);
+    if (inner.size() > kFilterBytesMax) continue;
+    for (std::size_t i = 0; i < topics.size(); ++i) {
+      if (found[i].matched) continue;
+      const std::size_t bytes = inner.size() + topics[i].size();
+      budget.spend(bytes);
+      if (!may_be_misspelled(inner, topics[i])) continue;
+      budget.spend(SearchBudget::kItem + 2 * bytes);
+      found[i].matched = matches(inner, topics[i]);
+      if (found[i].matched || found[i].miss != NearMiss::none) continue;
+      budget.spend(kMisspellingCost * bytes);
+      found[i] = {false, misspelling(inner, topics[i]), filter};  // Levels may differ on purpose.
+    }
+  }
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    if (found[i].matched || found[i].miss == NearMiss::none) continue;
+    budget.spend(kSightingCost);
+    const std::string text =
+        excerpt(found[i].filter) + "' " + std::string(sentence_of(found[i].miss));
+    problems.see({ProblemKind::near_miss, session.client_id, {}, topics[i], text}, now);
+  }
+  return budget.spent();
+}
+
 }  // namespace
 
 std::string_view blocked_topic(const Connection& connection) {
@@ -129,52 +184,73 @@ std::string_view blocked_topic(const Connection& connection) {
   return publish == nullptr ? std::string_view() : std::string_view(publish->topic);
 }
 
-std::vector<std::string> full_receivers(const BrokerContext& context, std::string_view topic) {
-  std::vector<std::string> clients;
-  if (topic.empty() || !is_valid_name(topic)) return clients;
+std::vector<const Session*> full_sessions(const BrokerContext& context, std::string_view topic,
+                                          SearchBudget& budget) {
+  std::vector<const Session*> full;
+  budget.spend(topic.size());
+  if (topic.empty() || !is_valid_name(topic)) return full;
   const QueueFull policy = context.policy.queue_full.of_topic(topic);
-  if (policy != QueueFull::block && policy != QueueFull::reject) return clients;
+  if (policy != QueueFull::block && policy != QueueFull::reject) return full;
   Matches matches;
   context.state.subscriptions().match(topic, matches);
+  budget.spend(matches.visited * (SearchBudget::kItem + topic.size() / 8) +
+               (matches.direct.size() + matches.groups.size()) * SearchBudget::kItem);
   for (const Subscription& one : matches.direct) {
     const Session* session = context.state.session(one.session);
     if (!session->bridge && session->outgoing.queued_count() > 0 && is_full(context, *session, 1))
-      clients.push_back(session->client_id);
+      full.push_back(session);
   }
+  return full;
+}
+
+std::vector<std::string> full_receivers(const BrokerContext& context, std::string_view topic) {
+  SearchBudget budget;
+  std::vector<std::string> clients;
+  for (const Session* one : full_sessions(context, topic, budget))
+    clients.push_back(clients.empty() ? one->client_id : excerpt(one->client_id));
   return clients;
 }
 
-void ProblemWatch::look(BrokerContext& context, Instant now) {
+std::size_t ProblemWatch::look(BrokerContext& context, Instant now) {
   look_at_limits(context, now);
   look_at_connections(context, now);
   HeldUp held_up;
-  look_at_drops(context, held_up, now);
-  look_at_queues(context, held_up, now);
+  std::size_t work = look_at_drops(context, held_up, now);
+  work += look_at_queues(context, held_up, now);
   look_at_sessions(context, now);
-  look_at_topics(context, now);
+  work += look_at_topics(context, now);
   look_at_solved(context, now);
+  return work;
 }
 
-void ProblemWatch::hold_up(BrokerContext& context, HeldUp& held_up, const std::string& publisher,
-                           std::string_view topic, Instant now) {
-  for (const std::string& receiver : full_receivers(context, topic)) {
-    if (receiver == publisher) continue;
-    held_up[receiver].insert(publisher);
-    context.telemetry.notes.problems.see({ProblemKind::held_up, publisher, {}, topic, receiver},
-                                         now);
+void ProblemWatch::hold_up(BrokerContext& context, HeldUp& held_up, std::string_view publisher,
+                           std::string_view topic, SearchBudget& budget, Instant now) {
+  if (budget.is_spent()) return;
+  publisher = Problems::cut(publisher);
+  const Session* named = nullptr;
+  std::size_t count = 0;
+  for (const Session* receiver : full_sessions(context, topic, budget)) {
+    if (Problems::cut(receiver->client_id) == publisher) continue;
+    if (++count > kQueuesMax) break;
+    budget.spend(SearchBudget::kItem);
+    held_up[receiver->id].insert(publisher);
+    named = receiver;
   }
+  if (named != nullptr)
+    context.telemetry.notes.problems.see(
+        {ProblemKind::held_up, publisher, {}, topic, named->client_id}, now);
 }
 
-void ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up, Instant now) {
+std::size_t ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up, Instant now) {
+  SearchBudget budget;
   for (std::size_t i = 0; i < std::min(context.backpressure.blocked.size(), kBlockedMax); ++i) {
     const Connection* publisher = context.clients.connections.find(context.backpressure.blocked[i]);
     if (publisher == nullptr) continue;
-    hold_up(context, held_up, publisher->client_id, blocked_topic(*publisher), now);
+    hold_up(context, held_up, publisher->client_id, blocked_topic(*publisher), budget, now);
   }
   std::size_t count = 0;
-  for (const auto& [id, level] : context.telemetry.queue_levels.sessions()) {
-    if (level < kFillingLevel) continue;
-    if (++count > kQueuesMax) return;
+  for (const SessionId id : context.telemetry.queue_levels.filling()) {
+    if (++count > kQueuesMax) break;
     const QueueReport report = inspect_queue(context, *context.state.session(id), now);
     std::string text = report.away_since.is_never()
                            ? "connected, but too slow"
@@ -182,7 +258,7 @@ void ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up, Insta
     text += ", " + std::to_string(report.messages) + " messages wait";
     if (report.percent < QueueReport::kFullPercent)
       text += " (" + std::to_string(report.percent) + " %)";
-    const std::string harm = sentence_of(held_up[report.client_id]);
+    const std::string harm = sentence_of(held_up[id]);
     const bool full = report.percent >= QueueReport::kFullPercent;
     if (full) text += harm.empty() ? std::string(loss_of(report)) : harm;
     Problems& problems = context.telemetry.notes.problems;
@@ -192,16 +268,18 @@ void ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up, Insta
     const ProblemKind kind = full ? ProblemKind::queue_full : ProblemKind::queue_filling;
     problems.see({kind, report.client_id, {}, text, {}, 0}, now);
   }
+  return budget.spent();
 }
 
 // Drops has the single messages. Here the problem is reported for the client that can solve it.
-void ProblemWatch::look_at_drops(BrokerContext& context, HeldUp& held_up, Instant now) {
+std::size_t ProblemWatch::look_at_drops(BrokerContext& context, HeldUp& held_up, Instant now) {
   const std::deque<Drop>& drops = context.telemetry.drops.latest();
   const auto first = std::lower_bound(
       drops.begin(), drops.end(), next_drop_,
       [](const Drop& drop, std::uint64_t sequence) { return drop.sequence < sequence; });
   Problems& problems = context.telemetry.notes.problems;
   std::size_t asked = 0;
+  SearchBudget budget;
   for (auto drop = first; drop != drops.end(); ++drop) {
     next_drop_ = drop->sequence + 1;
     if (drop->reason == DropReason::outbox_full)
@@ -210,14 +288,14 @@ void ProblemWatch::look_at_drops(BrokerContext& context, HeldUp& held_up, Instan
     if (drop->reason == DropReason::packet_too_large)
       problems.see({ProblemKind::too_large, drop->client_id, {}, drop->topic, {}, drop->count},
                    now);
-    if (drop->reason == DropReason::refused && !is_valid_name(drop->topic))
+    if (drop->invalid_topic)
       problems.see({ProblemKind::bad_topic, drop->client_id, {}, drop->topic, {}, drop->count},
                    now);
-    const Session* session = context.state.find_session(drop->client_id);
+    const Session* session = session_of_drop(context.state, *drop);
     // Of a publisher that was refused; a receiver that is full has no other one.
     if (drop->reason == DropReason::queue_full && asked++ < kBlockedMax)
       if (session == nullptr || !is_full(context, *session, 1))
-        hold_up(context, held_up, drop->client_id, drop->topic, now);
+        hold_up(context, held_up, drop->client_id, drop->topic, budget, now);
     if (drop->reason != DropReason::not_authorized) continue;
     const bool sent = session != nullptr &&
                       !is_granted(context, *session, context.clients.connections.of(session->id),
@@ -230,6 +308,7 @@ void ProblemWatch::look_at_drops(BrokerContext& context, HeldUp& held_up, Instan
                   drop->count},
                  now);
   }
+  return budget.spent();
 }
 
 // A client that is connected and has not confirmed its oldest message for a while.
@@ -261,38 +340,27 @@ void ProblemWatch::look_at_sessions(BrokerContext& context, Instant now) {
 
 bool subscribes_to(const Session& session, std::string_view topic) {
   return std::any_of(session.filters.begin(), session.filters.end(), [&](const std::string& one) {
-    const auto shared = split_shared(one);
-    return matches(shared ? shared->filter : std::string_view(one), topic);
+    const std::string_view filter = without_share(one);
+    // Spares the search of a long filter. The longest one that matches "/" is "+/+/#".
+    return filter.size() <= 2 * topic.size() + 3 && matches(filter, topic);
   });
 }
 
-void ProblemWatch::look_at_topics(BrokerContext& context, Instant now) {
+std::size_t ProblemWatch::look_at_topics(BrokerContext& context, Instant now) {
   if (topics_.empty()) {
     topics_ = context.telemetry.unmatched.take(now);
     topic_session_ = 0;
   }
   const std::size_t end = context.state.session_slots();
-  for (std::size_t compared = 0; !topics_.empty() && compared < kComparedMax;) {
-    if (topic_session_ >= end) return topics_.clear();
+  SearchBudget budget;
+  while (!topics_.empty() && topic_session_ < end && !budget.is_spent()) {
     const Session* session = context.state.session(static_cast<SessionId>(topic_session_++));
-    ++compared;
-    if (session == nullptr) continue;
-    for (const std::string& filter : session->filters) {
-      compared += topics_.size();
-      if (compared > 2 * kComparedMax) break;  // The rest of a session with very many.
-      const auto shared = split_shared(filter);
-      const std::string_view inner = shared ? shared->filter : std::string_view(filter);
-      for (const std::string& topic : topics_) {
-        if (!may_be_misspelled(inner, topic)) continue;
-        const NearMiss miss = near_miss(inner, topic);
-        if (miss == NearMiss::none || miss == NearMiss::level) continue;  // Levels may be meant.
-        if (subscribes_to(*session, topic)) continue;
-        const std::string text = filter + "' " + std::string(sentence_of(miss));
-        context.telemetry.notes.problems.see(
-            {ProblemKind::near_miss, session->client_id, {}, topic, text}, now);
-      }
-    }
+    budget.spend(SearchBudget::kItem);
+    if (session != nullptr)
+      budget.spend(note_near_misses(context.telemetry.notes.problems, *session, topics_, now));
   }
+  if (topic_session_ >= end) topics_.clear();
+  return budget.spent();
 }
 
 }  // namespace tandemq

@@ -1,7 +1,8 @@
 // ProblemWatch: the problems that no single packet shows: full queues and the publishers that wait
 // for them, messages that were dropped, limits, clients that confirm nothing, topics that nearly
 // match a subscription. It looks at the BrokerContext about every half a second, a bounded part of
-// it each time, so that messages pay nothing. Owned by the node; core thread.
+// it each time, so that messages pay nothing. The bounds count bytes as well as items, because
+// clients choose the size of their names. Owned by the node; core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -13,25 +14,44 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
+
+// The work that a search may still do in one step of the core thread. The unit is the time to
+// compare one byte, about a nanosecond.
+class SearchBudget {
+ public:
+  static constexpr std::size_t kFull = 1'000'000;
+  static constexpr std::size_t kItem = 100;  // To visit a session, a filter or a node of an index.
+
+  void spend(std::size_t work) { spent_ += work; }
+  [[nodiscard]] bool is_spent() const { return spent_ >= kFull; }
+  [[nodiscard]] std::size_t spent() const { return spent_; }
+
+ private:
+  std::size_t spent_ = 0;
+};
 
 class ProblemWatch {
  public:
   static constexpr std::int64_t kUnconfirmedS = 60;
 
-  void look(BrokerContext& context, Instant now);
+  // Returns the work of its searches, in the unit of SearchBudget.
+  std::size_t look(BrokerContext& context, Instant now);
 
  private:
-  using HeldUp = std::map<std::string, std::set<std::string>>;  // Publishers, by full receiver.
+  // Publishers, by full receiver. The names are valid during one look().
+  using HeldUp = std::map<SessionId, std::set<std::string_view>>;
   // The publisher cannot publish to the topic now, because of full receivers.
-  static void hold_up(BrokerContext& context, HeldUp& held_up, const std::string& publisher,
-                      std::string_view topic, Instant now);
-  void look_at_queues(BrokerContext& context, HeldUp& held_up, Instant now);
-  void look_at_drops(BrokerContext& context, HeldUp& held_up, Instant now);
+  static void hold_up(BrokerContext& context, HeldUp& held_up, std::string_view publisher,
+                      std::string_view topic, SearchBudget& budget, Instant now);
+  // Those with a result return their work.
+  std::size_t look_at_queues(BrokerContext& context, HeldUp& held_up, Instant now);
+  std::size_t look_at_drops(BrokerContext& context, HeldUp& held_up, Instant now);
   void look_at_sessions(BrokerContext& context, Instant now);
-  void look_at_topics(BrokerContext& context, Instant now);
+  std::size_t look_at_topics(BrokerContext& context, Instant now);
 
   std::uint64_t next_drop_ = 1;  // Its sequence.
   struct Front {
@@ -44,8 +64,12 @@ class ProblemWatch {
   std::size_t topic_session_ = 0;    // from this session on.
 };
 
-// The clients whose full queues stop the publishers of this topic, by `block` or `reject`.
+// The clients whose full queues stop the publishers of this topic, by `block` or `reject`. The
+// first client id is whole, the others are excerpts.
 std::vector<std::string> full_receivers(const BrokerContext& context, std::string_view topic);
+// The same as sessions. Adds the work to `budget`; the result is complete even if that is spent.
+std::vector<const Session*> full_sessions(const BrokerContext& context, std::string_view topic,
+                                          SearchBudget& budget);
 // Whether one of its subscriptions matches the topic.
 bool subscribes_to(const Session& session, std::string_view topic);
 // The topic of the message with which a publisher waits; empty: it does not.

@@ -1,7 +1,7 @@
 // Problems: what is wrong with clients, addresses and topics, one row for each kind and culprit.
 // broker/problem_rules.hpp says what is a problem and in which words. Each kind has its own space,
 // and a new row replaces the one that was seen least recently, so messages push out no row. The
-// standby gets copies, since a failover is when people look. At most about 5 MB, usually some
+// standby gets copies, since a failover is when people look. At most about 10 MB, usually some
 // kilobytes. Owned by the broker's BrokerContext, before that by the node; core thread.
 #pragma once
 

@@ -1,5 +1,6 @@
 #include "broker/queue_levels.hpp"
 
+#include "base/excerpt.hpp"
 #include "broker/context.hpp"
 #include "config/queue_full_rule.hpp"
 
@@ -10,8 +11,9 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kVisits = 10'000;  // Sessions that are looked at in one go.
-constexpr unsigned kFallen = 5;          // Percent below a level, so that a queue does not flap.
+constexpr std::size_t kVisits = 10'000;   // Sessions that are looked at in one go.
+constexpr std::size_t kFillingLevel = 2;  // 80 %.
+constexpr unsigned kFallen = 5;           // Percent below a level, so that a queue does not flap.
 constexpr std::int64_t kIdleMs =
     10'000;  // Without a new message, a queue may have stopped growing.
 constexpr std::int64_t kHourMs = 3'600'000;
@@ -83,11 +85,13 @@ void QueueLevels::rise(const Session& session, QueueLimits most, std::size_t mes
   std::size_t& reached = levels_[session.id];
   if (level <= reached) return;
   for (; reached < level; ++reached) ++counts_[reached];
-  risen_.push_back(session.id);
+  if (level >= kFillingLevel) filling_.insert(session.id);
+  if (risen_.size() < kRisenMax) risen_.push_back(session.id);
 }
 
 void QueueLevels::lower(std::map<SessionId, std::size_t>::iterator entry, std::size_t level) {
   while (entry->second > level) --counts_[--entry->second];
+  if (level < kFillingLevel) filling_.erase(entry->first);
   if (level == 0) levels_.erase(entry);
 }
 
@@ -125,8 +129,8 @@ QueueReport inspect_queue(const BrokerContext& context, const Session& session, 
   if (report.messages == 0) return report;
   const MessageRef& newest = queue[queue.size() - 1].message();
   if (report.has_rules && !report.bridge && newest) {
-    report.topic = newest->topic;
-    report.topic_policy = context.policy.queue_full.of_topic(report.topic);
+    report.topic = excerpt(newest->topic);
+    report.topic_policy = context.policy.queue_full.of_topic(newest->topic);
   }
   // The queue has grown since its oldest message was published.
   const MessageRef& oldest = queue[queue.inflight_count()].message();
@@ -160,9 +164,10 @@ std::vector<QueueReport> list_fullest_queues(const BrokerContext& context, Insta
 
 std::string sentence_of(const QueueReport& report, std::string (*show)(std::int64_t ms)) {
   constexpr std::uint64_t kSecondsAnHour = 3'600;
-  std::string text =
-      "the queue of '" + report.client_id + "' is " + std::to_string(report.percent) + " % full (" +
-      std::to_string(report.messages) + " messages, " + std::to_string(report.bytes) + " bytes)";
+  std::string text = "the queue of '" + excerpt(report.client_id) + "' is " +
+                     std::to_string(report.percent) + " % full (" +
+                     std::to_string(report.messages) + " messages, " +
+                     std::to_string(report.bytes) + " bytes)";
   text += report.away_since.is_never()
               ? "; the client is connected and takes them too slowly"
               : "; the client has been offline since " + show(report.away_since.ms);

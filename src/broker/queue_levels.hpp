@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@ QueueLimits queue_limits(const BrokerContext& context, const Session& session);
 class QueueLevels {
  public:
   static constexpr std::array<unsigned, 3> kPercent = {50, 80, 95};
+  static constexpr std::size_t kRisenMax = 10'000;  // Rises that look() reports at a time.
 
   // One more message of this size is about to be queued.
   void note(const Session& session, QueueLimits most, std::size_t message_size) {
@@ -48,12 +50,15 @@ class QueueLevels {
   [[nodiscard]] const std::array<std::size_t, kPercent.size()>& counts() const { return counts_; }
   // At least half full, in the order of their ids; the value counts the levels that were reached.
   [[nodiscard]] const std::map<SessionId, std::size_t>& sessions() const { return levels_; }
+  // The sessions that have reached 80 %.
+  [[nodiscard]] const std::set<SessionId>& filling() const { return filling_; }
 
  private:
   void rise(const Session& session, QueueLimits most, std::size_t message_size);
   void lower(std::map<SessionId, std::size_t>::iterator entry, std::size_t level);
 
   std::map<SessionId, std::size_t> levels_;
+  std::set<SessionId> filling_;
   std::array<std::size_t, kPercent.size()> counts_{};
   std::vector<SessionId> risen_;
   SessionId next_{};  // Where look() continues.

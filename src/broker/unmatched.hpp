@@ -21,12 +21,14 @@ class Unmatched {
  public:
   static constexpr std::size_t kPendingMax = 16;
   static constexpr std::size_t kMatchedMax = 8;  // The rest is for topics without a subscriber.
+  static constexpr std::size_t kTopicBytesMax = 256;  // Longer topics are not noted.
   static constexpr std::int64_t kRoundMs = 60'000;
   // A round goes on while topics wait for their turn, but ends before a problem would be over.
   static constexpr std::int64_t kRoundMaxMs = 300'000;
 
   void note(std::string_view topic, bool matched) {
-    if (pending_.size() >= (matched ? kMatchedMax : kPendingMax)) return;
+    if (pending_.size() >= (matched ? kMatchedMax : kPendingMax) || topic.size() > kTopicBytesMax)
+      return;
     const std::uint32_t place = (table_hash(topic) * factor_) >> (32 - kPlaceBits);
     if (seen_[place]) return;
     seen_[place] = true;

@@ -18,8 +18,11 @@ void log_queues(BrokerContext& context, Instant now,
   const std::vector<SessionId> risen = context.telemetry.queue_levels.look(context);
   for (std::size_t i = 0; i < std::min(risen.size(), kNamedMax); ++i)
     warn(sentence_of(inspect_queue(context, *context.state.session(risen[i]), now), show_log_time));
+  const bool may_be_more = context.telemetry.queue_levels.counts()[0] > risen.size() &&
+                           risen.size() >= QueueLevels::kRisenMax / QueueLevels::kPercent.size();
   if (risen.size() > kNamedMax)
-    warn("the queues of " + std::to_string(risen.size() - kNamedMax) +
+    warn((may_be_more ? "the queues of at least " : "the queues of ") +
+         std::to_string(risen.size() - kNamedMax) +
          " more sessions fill up: see 'tandemqctl doctor' and 'tandemqctl sessions list'");
 }
 

@@ -103,7 +103,7 @@ bool may_be_misspelled(std::string_view filter, std::string_view topic) {
          begin_alike(filter.begin(), filter.end(), topic.begin(), topic.end());
 }
 
-NearMiss near_miss(std::string_view filter, std::string_view topic) {
+NearMiss misspelling(std::string_view filter, std::string_view topic) {
   if (filter.empty() || topic.empty() || matches(filter, topic)) return NearMiss::none;
   std::string wanted = in_lower_case(filter);
   std::string named = in_lower_case(topic);
@@ -115,7 +115,13 @@ NearMiss near_miss(std::string_view filter, std::string_view topic) {
   named = without_slashes(named);
   if (wanted.empty() || named.empty()) return NearMiss::none;
   if (matches(wanted, named)) return NearMiss::slash;
-  if (matches(without_hyphens(wanted), without_hyphens(named))) return NearMiss::hyphen;
+  return matches(without_hyphens(wanted), without_hyphens(named)) ? NearMiss::hyphen
+                                                                  : NearMiss::none;
+}
+
+NearMiss near_miss(std::string_view filter, std::string_view topic) {
+  if (filter.empty() || topic.empty() || matches(filter, topic)) return NearMiss::none;
+  if (const NearMiss miss = misspelling(filter, topic); miss != NearMiss::none) return miss;
   return matches_but_for_a_level(filter, topic) ? NearMiss::level : NearMiss::none;
 }
 

@@ -19,6 +19,9 @@ enum class NearMiss : std::uint8_t {
 // `filter` is valid and not shared, `topic` is a valid name.
 NearMiss near_miss(std::string_view filter, std::string_view topic);
 
+// The same, but `none` in place of `level`. Takes time in proportion to the size of the texts.
+NearMiss misspelling(std::string_view filter, std::string_view topic);
+
 // "differs in upper case"; empty for none.
 std::string_view sentence_of(NearMiss miss);
 

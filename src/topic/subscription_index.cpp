@@ -34,6 +34,7 @@ auto member_place(Members& members, SessionId session) {
 }  // namespace
 
 void Matches::clear() {
+  visited = 0;
   direct.clear();
   groups.clear();
   steps.clear();
@@ -84,6 +85,7 @@ void SubscriptionIndex::match(std::string_view topic, Matches& out) const {
   while (!out.steps.empty()) {
     const Matches::Step step = out.steps.back();
     out.steps.pop_back();
+    ++out.visited;
     const Node& node = nodes_[step.node];
     const bool wildcards_apply = step.node != 0 || topic.front() != '$';  // [MQTT-4.7.2-1]
     if (node.below != 0 && wildcards_apply) report(node.below, out);

@@ -35,6 +35,7 @@ struct Matches {
   std::vector<Subscription> direct;  // A session appears once for each of its matching filters.
   std::vector<Group> groups;
   std::vector<Step> steps;  // Working memory of SubscriptionIndex::match; empty outside of it.
+  std::size_t visited = 0;  // Wildcard nodes; a measure of the work of the search.
 
   void clear();
 };
