@@ -1,5 +1,6 @@
 #include "broker/inspect.hpp"
 
+#include "base/excerpt.hpp"
 #include "config/queue_full_rule.hpp"
 
 #include <algorithm>
@@ -68,7 +69,16 @@ SessionReport report_session(const Session& session) {
   return report;
 }
 
-// Calls visit(session) -> rows that it added, for one page.
+// Includes the filters, because the caller may search them (control/client_filter.hpp).
+std::size_t weight_of_session(const Session& session, std::size_t more_bytes) {
+  constexpr std::size_t kBytesPerFilter = 64;
+  constexpr std::size_t kSearchSpeed = 8;  // Times faster than a copy.
+  return page_weight(session.client_id.size() + session.user_name.size() + more_bytes +
+                     session.filters.size() * kBytesPerFilter +
+                     session.filter_bytes / kSearchSpeed);
+}
+
+// Calls visit(session) -> the page_weight() of the rows that it added, for one page.
 template <class Visit>
 void walk_sessions(const BrokerContext& context, SessionCursor& cursor, Visit visit) {
   const std::size_t end = context.state.session_slots();
@@ -81,13 +91,14 @@ void walk_sessions(const BrokerContext& context, SessionCursor& cursor, Visit vi
   cursor.done = cursor.next >= end;
 }
 
-// True if all filters of the session fitted into the page.
+// True if all filters of the session fitted into the page. `weight` is that of `out`.
 bool append_filters(const BrokerContext& context, const Session& session, std::string& after,
-                    std::vector<SubscriptionReport>& out) {
+                    std::vector<SubscriptionReport>& out, std::size_t& weight) {
   const Connection* connection = context.clients.connections.of(session.id);
   for (auto filter = session.filters.upper_bound(after); filter != session.filters.end();
        ++filter) {
-    if (out.size() >= kPageRows) return false;
+    if (weight >= kPageRows) return false;
+    weight += page_weight(session.client_id.size() + filter->size());
     const Subscription* subscription = context.state.subscriptions().find(*filter, session.id);
     out.push_back({session.client_id, *filter, subscription->identifier, subscription->options,
                    is_granted(context, session, connection, Action::subscribe, *filter)});
@@ -152,7 +163,7 @@ std::vector<ClientReport> list_clients(const BrokerContext& context, SessionCurs
     const Connection* connection = context.clients.connections.of(session.id);
     if (connection == nullptr) return 0;
     clients.push_back(report_client(context, session, *connection));
-    return 1;
+    return weight_of_session(session, clients.back().will_topic.size());
   });
   return clients;
 }
@@ -161,7 +172,7 @@ std::vector<SessionReport> list_sessions(const BrokerContext& context, SessionCu
   std::vector<SessionReport> sessions;
   walk_sessions(context, cursor, [&](const Session& session) -> std::size_t {
     sessions.push_back(report_session(session));
-    return 1;
+    return weight_of_session(session, 0);
   });
   return sessions;
 }
@@ -185,11 +196,12 @@ std::optional<SessionReport> inspect_session(const BrokerContext& context,
 std::vector<SubscriptionReport> list_subscriptions(const BrokerContext& context,
                                                    SubscriptionCursor& cursor) {
   std::vector<SubscriptionReport> subscriptions;
+  std::size_t weight = 0;
   walk_sessions(context, cursor.session, [&](const Session& session) {
-    const std::size_t before = subscriptions.size();
-    const bool whole = append_filters(context, session, cursor.after, subscriptions);
+    const std::size_t before = weight;
+    const bool whole = append_filters(context, session, cursor.after, subscriptions, weight);
     if (!whole) --cursor.session.next;  // The next page begins within it.
-    return subscriptions.size() - before + (whole ? 0 : kPageRows);
+    return weight - before;
   });
   return subscriptions;
 }
@@ -199,8 +211,9 @@ std::vector<SubscriptionReport> list_subscriptions_of(const BrokerContext& conte
                                                       SubscriptionCursor& cursor) {
   std::vector<SubscriptionReport> subscriptions;
   const Session* session = context.state.find_session(client_id);
+  std::size_t weight = 0;
   cursor.session.done =
-      session == nullptr || append_filters(context, *session, cursor.after, subscriptions);
+      session == nullptr || append_filters(context, *session, cursor.after, subscriptions, weight);
   return subscriptions;
 }
 
@@ -232,12 +245,13 @@ std::vector<DeliveryReport> peek_queue(const Session& session, std::size_t skip,
 std::vector<Drop> list_drops(const BrokerContext& context, std::string_view client_id,
                              std::uint64_t& since) {
   const std::deque<Drop>& latest = context.telemetry.drops.latest();
+  const std::string kept_id = excerpt(client_id);
   std::vector<Drop> drops;
   auto drop = std::partition_point(latest.begin(), latest.end(),
                                    [&](const Drop& d) { return d.sequence < since; });
   for (std::size_t visits = 0; drop != latest.end() && visits < kPageRows; ++drop, ++visits) {
     since = drop->sequence + 1;
-    if (client_id.empty() || drop->client_id == client_id) drops.push_back(*drop);
+    if (client_id.empty() || drop->client_id == kept_id) drops.push_back(*drop);
   }
   return drops;
 }

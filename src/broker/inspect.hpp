@@ -20,6 +20,12 @@ namespace tandemq {
 inline constexpr std::size_t kPageRows = 1'000;     // The most that a page holds.
 inline constexpr std::size_t kPageVisits = 10'000;  // The most that it looks at.
 
+// Returns the number of rows that a row with texts of this size counts for, so that a page holds
+// about 1 MB at most.
+constexpr std::size_t page_weight(std::size_t bytes) {
+  return 1 + bytes / 1'024;
+}
+
 struct StatusReport {
   std::string node_id;
   std::int64_t uptime_ms = 0;

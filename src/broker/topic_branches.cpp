@@ -1,6 +1,9 @@
 #include "broker/topic_branches.hpp"
 
+#include "base/excerpt.hpp"
+
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -24,23 +27,31 @@ TopicBranch& obtain(Branches& branches, std::string_view level, std::string_view
   return found->second;
 }
 
-// The tree has a topic beside all below it, so one look is enough for each branch.
+// Adds the first `limit` branches. The tree has a topic beside all below it, so one search is
+// enough for each branch. Long names with the same excerpt are one branch.
 void add_retained(const TopicTree& tree, std::string_view start, std::size_t limit,
                   Branches& branches) {
+  constexpr std::size_t kLevelBytesMin = 64;  // Kept of a name, however long `start` is.
+  const std::size_t bytes_max = std::max(kExcerptMax, start.size() + kLevelBytesMin);
   const std::string filter = std::string(start) + "#";
   std::vector<TopicTree::Found> found;
-  TopicCursor cursor;
-  while (branches.size() < limit && !cursor.done) {
+  std::string previous;
+  for (TopicCursor cursor; !cursor.done;) {
     found.clear();
     tree.match(filter, cursor, 1, found);
     // "a/#" matches "a", too.
     if (found.empty() || found.front().topic.size() < start.size()) continue;
     const std::string_view topic = found.front().topic;
-    const std::string level(next_level(topic, start.size()));
-    TopicBranch& branch = obtain(branches, level, topic);
-    branch.retained = branch.retained || topic == level;
+    const std::string_view whole = next_level(topic, start.size());
+    const std::string level = excerpt(whole, bytes_max);
+    if (std::exchange(previous, level) != level && limit-- == 0) return;
+    const bool is_cut = whole.size() > bytes_max;
+    TopicBranch& branch = obtain(branches, level, is_cut ? std::string_view(level) : topic);
+    branch.retained = branch.retained || topic == whole;
     if (topic == level) continue;  // The next one may be below it.
-    cursor.from = level + '\x01';  // Behind all below it: '/' is the first of all characters.
+    // Behind all below it: '/' is the first of all characters, and UTF-8 has no byte 0xFF.
+    cursor.from =
+        is_cut ? level.substr(0, level.size() - kExcerptEnd.size()) + '\xFF' : level + '\x01';
     cursor.done = false;
   }
 }
@@ -53,12 +64,15 @@ std::vector<TopicBranch> list_branches(const BrokerContext& context, std::string
   Branches branches;
   for (const auto& [topic, count] : context.telemetry.topic_meter.counts()) {
     if (topic.empty() || !topic.starts_with(start)) continue;
-    TopicBranch& one = obtain(branches, next_level(topic, start.size()), topic);
+    const std::string_view level = next_level(topic, start.size());
+    if (branches.size() > limit && level > branches.rbegin()->first) continue;
+    TopicBranch& one = obtain(branches, level, topic);
     one.messages += count.messages_in;
     one.bytes += count.payload_in;
     one.last = std::max(one.last, count.last);
+    if (branches.size() > limit + 1) branches.erase(std::prev(branches.end()));
   }
-  add_retained(context.state.retained_topics(), start, branches.size() + limit, branches);
+  add_retained(context.state.retained_topics(), start, limit, branches);
   std::vector<TopicBranch> list;
   for (auto& [level, one] : branches) {
     if (list.size() == limit) break;

@@ -7,12 +7,14 @@
 namespace tandemq {
 
 std::vector<TrafficReport> list_traffic(const BrokerContext& context, SessionCursor& cursor) {
+  constexpr std::size_t kCopyCost = kPageVisits / kPageRows;  // A row is worth so many visits.
   std::vector<TrafficReport> reports;
   const std::size_t end = context.state.session_slots();
   for (std::size_t visits = 0; visits < kPageVisits && cursor.next < end; ++visits) {
     const auto id = static_cast<SessionId>(cursor.next++);
     const Connection* connection = context.clients.connections.of(id);
     if (connection == nullptr || connection->origin->admin) continue;
+    visits += page_weight(kCopyCost * connection->client_id.size()) - 1;
     reports.push_back({connection->client_id, connection->origin->address,
                        connection->origin->opened_at, connection->received_count,
                        connection->sent_count, connection->received_bytes + connection->sent_bytes,

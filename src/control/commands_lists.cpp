@@ -57,11 +57,18 @@ std::uint64_t limit_of(const Json& arguments) {
   return arguments.value("limit", std::uint64_t{UINT64_MAX});
 }
 
+struct KeepsAll {
+  template <class Item>
+  bool operator()(const Item&) const {
+    return true;
+  }
+};
+
 // The rows of a list: each call asks the core for the next page. `list` is called there with the
-// BrokerContext and the cursor, and moves it.
-template <class Cursor, class List>
-RowSource pages(Runner& runner, std::uint64_t limit, List list) {
-  return [&runner, left = limit, cursor = Cursor{}, list](std::vector<Json>& rows) mutable {
+// BrokerContext and the cursor, and moves it. `keeps` chooses items, outside the core thread.
+template <class Cursor, class List, class Keeps = KeepsAll>
+RowSource pages(Runner& runner, std::uint64_t limit, List list, Keeps keeps = {}) {
+  return [&runner, left = limit, cursor = Cursor{}, list, keeps](std::vector<Json>& rows) mutable {
     if (left == 0) return false;
     using Items = std::invoke_result_t<List, const BrokerContext&, Cursor&>;
     using Item = typename Items::value_type;
@@ -77,6 +84,7 @@ RowSource pages(Runner& runner, std::uint64_t limit, List list) {
     cursor = std::move(page->cursor);
     for (const Item& item : page->items) {
       if (left == 0) return false;
+      if (!keeps(item)) continue;
       rows.push_back(row_of(item));
       --left;
     }
@@ -207,53 +215,63 @@ bool has_text(std::string_view name, const std::string& text) {
   return std::search(name.begin(), name.end(), text.begin(), text.end(), same) != name.end();
 }
 
-// Topics without a retained message that clients have published to, as far as they are counted.
-Result<std::vector<Json>> find_live_topics(Runner& runner, const std::string& text) {
-  return ask(runner, [text](Primary& primary, Instant) {
-    const BrokerContext& context = std::as_const(primary.broker()).context();
-    std::vector<Json> rows;
-    for (const auto& [topic, count] : context.telemetry.topic_meter.counts())
-      if (has_text(topic, text) && !topic.empty() && !context.state.find_retained(topic))
-        rows.push_back(Json{{"topic", topic}});
-    return rows;
+// Returns a row for each name that contains `text` and is not in the State. The names are searched
+// outside the core thread; `names_of` and `is_stored` are called in it.
+template <class NamesOf, class IsStored>
+Result<std::vector<Json>> find_noted(Runner& runner, const std::string& text, const char* column,
+                                     NamesOf names_of, IsStored is_stored) {
+  auto names = ask(runner, [names_of](Primary& primary, Instant) {
+    return names_of(primary.broker().context().telemetry);
   });
+  if (!names) return tl::unexpected(names.error());
+  std::erase_if(*names,
+                [&](const std::string& one) { return one.empty() || !has_text(one, text); });
+  const auto found = std::make_shared<std::vector<std::string>>(std::move(*names));
+  const auto checked = ask(runner, [found, is_stored](Primary& primary, Instant) {
+    return std::erase_if(
+        *found, [&](const std::string& one) { return is_stored(primary.broker().state(), one); });
+  });
+  if (!checked) return tl::unexpected(checked.error());
+  std::vector<Json> rows;
+  for (const std::string& one : *found) rows.push_back(Json{{column, one}});
+  return rows;
 }
 
-// Clients that were refused, or whose session has ended.
-Result<std::vector<Json>> find_past_clients(Runner& runner, const std::string& text) {
-  return ask(runner, [text](Primary& primary, Instant) {
-    const BrokerContext& context = std::as_const(primary.broker()).context();
-    std::vector<Json> rows;
-    for (const std::string& id : context.telemetry.notes.visits.client_ids())
-      if (has_text(id, text) && context.state.find_session(id) == nullptr)
-        rows.push_back(Json{{"client", id}});
-    return rows;
-  });
+std::vector<std::string> counted_topics(const Telemetry& telemetry) {
+  std::vector<std::string> topics;
+  for (const auto& [topic, count] : telemetry.topic_meter.counts()) topics.push_back(topic);
+  return topics;
 }
 
 // Clients, connected or not, then topics.
 Result<RowSource> find_names(const CommandCallbacks& callbacks, const Json& arguments) {
   const std::string text = text_of(arguments, "text");
-  const auto live = find_live_topics(callbacks.runner, text);
+  // Topics without a retained message that clients have published to, as far as they are counted.
+  const auto live = find_noted(callbacks.runner, text, "topic", counted_topics,
+                               [](const State& state, const std::string& topic) {
+                                 return state.find_retained(topic) != nullptr;
+                               });
   if (!live) return tl::unexpected(live.error());
-  const auto past = find_past_clients(callbacks.runner, text);
+  // Clients that were refused, or whose session has ended.
+  const auto past = find_noted(
+      callbacks.runner, text, "client",
+      [](const Telemetry& telemetry) { return telemetry.notes.visits.client_ids(); },
+      [](const State& state, const std::string& id) { return state.find_session(id) != nullptr; });
   if (!past) return tl::unexpected(past.error());
   std::vector<RowSource> sources = {
-      pages<SessionCursor>(callbacks.runner, UINT64_MAX,
-                           [text](const BrokerContext& context, SessionCursor& cursor) {
-                             auto sessions = tandemq::list_sessions(context, cursor);
-                             std::erase_if(sessions, [&](const auto& one) {
-                               return !has_text(one.client_id, text);
-                             });
-                             return sessions;
-                           }),
+      pages<SessionCursor>(
+          callbacks.runner, UINT64_MAX,
+          [](const BrokerContext& context, SessionCursor& cursor) {
+            return tandemq::list_sessions(context, cursor);
+          },
+          [text](const SessionReport& one) { return has_text(one.client_id, text); }),
       at_once(*past), at_once(*live),
       pages<TopicCursor>(
-          callbacks.runner, UINT64_MAX, [text](const BrokerContext& context, TopicCursor& cursor) {
-            auto messages = tandemq::list_retained(context, "#", cursor);
-            std::erase_if(messages, [&](const auto& one) { return !has_text(one->topic, text); });
-            return messages;
-          })};
+          callbacks.runner, UINT64_MAX,
+          [](const BrokerContext& context, TopicCursor& cursor) {
+            return tandemq::list_retained(context, "#", cursor);
+          },
+          [text](const MessageRef& one) { return has_text(one->topic, text); })};
   return RowSource([sources = std::move(sources), at = std::size_t{0},
                     left = limit_of(arguments)](std::vector<Json>& rows) mutable {
     const bool more = sources[at](rows);

@@ -87,7 +87,12 @@ Verdict judge(std::string_view filter, std::string_view topic, std::string& seek
 
 bool LevelOrder::operator()(std::string_view left, std::string_view right) const {
   const std::size_t size = std::min(left.size(), right.size());
-  const auto [a, b] = std::mismatch(left.begin(), left.begin() + size, right.begin());
+  // Long names may have thousands of bytes in common, and memcmp is faster than a loop.
+  constexpr std::size_t kBlock = 256;
+  std::size_t same = 0;
+  while (size - same >= kBlock && left.substr(same, kBlock) == right.substr(same, kBlock))
+    same += kBlock;
+  const auto [a, b] = std::mismatch(left.begin() + same, left.begin() + size, right.begin() + same);
   if (a == left.begin() + size) return left.size() < right.size();
   if (*a == '/' || *b == '/') return *a == '/';
   return static_cast<unsigned char>(*a) < static_cast<unsigned char>(*b);
