@@ -1,6 +1,7 @@
-// Timers: what is due when, as a heap of values. A timer is never cancelled: its handler checks
+// Timers: what is due when, as a heap of values. A timer is not cancelled: its handler checks
 // whether it still holds, and sets it again if it was postponed. So the heap has one entry a
-// subject however often a deadline moves. Ties come in the order in which they were set.
+// subject however often a deadline moves, and sweep() removes those whose subject is gone. Ties
+// come in the order in which they were set.
 // No clock: the owner says what time it is.
 #pragma once
 
@@ -22,7 +23,25 @@ class Timers {
     if (at.is_never()) return;
     heap_.push_back({at, next_order_++, std::move(what)});
     std::push_heap(heap_.begin(), heap_.end(), later);
+    if (heap_.size() > kUnsweptMax) checks_owed_ = std::min(checks_owed_ + kChecksPerSet, kOwedMax);
   }
+
+  // Checks the next few timers, and removes those for which `is_obsolete(at, what)` is true. If the
+  // owner calls this as often as set(), obsolete timers stay a minority of a growing heap.
+  template <class IsObsolete>
+  void sweep(IsObsolete is_obsolete) {
+    for (std::size_t i = 0; i < kChecksPerSweep && checks_owed_ > 0; ++i, --checks_owed_) {
+      if (heap_.empty()) continue;
+      if (++swept_ >= heap_.size()) swept_ = 0;
+      Entry& entry = heap_[swept_];
+      if (!is_obsolete(entry.at, entry.what)) continue;
+      entry.at.ms = INT64_MIN;  // Moves it to the top, where the heap can remove it.
+      std::push_heap(heap_.begin(), heap_.begin() + static_cast<std::ptrdiff_t>(swept_ + 1), later);
+      std::pop_heap(heap_.begin(), heap_.end(), later);
+      heap_.pop_back();
+    }
+  }
+  [[nodiscard]] bool needs_sweep() const { return checks_owed_ > 0; }
 
   // Takes the earliest that is due at `now`.
   std::optional<T> take_due(Instant now) {
@@ -37,6 +56,11 @@ class Timers {
   [[nodiscard]] std::size_t size() const { return heap_.size(); }
 
  private:
+  static constexpr std::size_t kUnsweptMax = 64;  // Timers; so few are not worth a sweep.
+  static constexpr std::size_t kChecksPerSet = 4;
+  static constexpr std::size_t kChecksPerSweep = 6;
+  static constexpr std::size_t kOwedMax = 16'384;
+
   struct Entry {
     Instant at;
     std::uint64_t order;
@@ -48,6 +72,8 @@ class Timers {
 
   std::vector<Entry> heap_;
   std::uint64_t next_order_ = 0;
+  std::size_t checks_owed_ = 0;
+  std::size_t swept_ = 0;  // Index of the timer that was checked last.
 };
 
 }  // namespace tandemq

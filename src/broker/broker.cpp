@@ -142,6 +142,7 @@ void Broker::start(Instant now, Effects& effects) {
 }
 
 void Broker::step(Event&& event, Instant now, Effects& effects) {
+  if (context_.deadlines.timers.needs_sweep()) sweep_timers(context_);
   Step step(context_, now, effects);
   if (auto* opened = std::get_if<Opened>(&event)) {
     Connection& connection = context_.clients.connections.open(opened->connection);

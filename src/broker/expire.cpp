@@ -86,7 +86,37 @@ void check_will(Step& step, const Due& due) {
   publish_will(step, due.name.text());
 }
 
+bool is_subject_gone(const BrokerContext& context, const Due& due) {
+  switch (due.kind) {
+    case Due::Kind::connect_timeout:
+    case Due::Kind::keep_alive:
+    case Due::Kind::login:
+    case Due::Kind::blocked:
+    case Due::Kind::refusal:
+      return context.clients.connections.find(static_cast<ConnectionId>(due.subject)) == nullptr;
+    case Due::Kind::session:
+      return context.state.session(static_cast<SessionId>(due.subject)) == nullptr;
+    case Due::Kind::will:
+      return !context.state.wills().contains(due.name.text());
+    case Due::Kind::retained:
+      return !context.state.retained_topics().find(due.name.text());
+    default:
+      return false;
+  }
+}
+
 }  // namespace
+
+void sweep_timers(BrokerContext& context) {
+  context.deadlines.timers.sweep([&context](Instant at, const Due& due) {
+    auto& watched = context.deadlines.watched;
+    const auto found = watched.find(due);
+    if (found != watched.end() && found->second != at) return true;  // Another one has replaced it.
+    if (!is_subject_gone(context, due)) return false;
+    if (found != watched.end()) watched.erase(found);
+    return true;
+  });
+}
 
 void watch_login(Step& step, const Connection& connection) {
   const Instant ends_at = connection.login_details().ends_at;

@@ -8,6 +8,10 @@ namespace tandemq {
 
 void expire(Step& step, const Due& due);
 
+// Removes a few timers that have no purpose any more. A deadline may be years away, and its timer
+// holds a topic or a client id that no limit counts once the message or the will is gone.
+void sweep_timers(BrokerContext& context);
+
 // Sets the timer that closes a connection when its login ends, if it ends at all.
 void watch_login(Step& step, const Connection& connection);
 

@@ -133,7 +133,13 @@ void give(Step& step, const SharedChoice& heir, const Move& move) {
 SharedChoice choose_member(Step& step, std::uint64_t share,
                            const std::vector<Subscription>& members, const SharedOffer& offer,
                            SessionId except) {
-  std::uint32_t& cursor = step.context.routing.share_cursors[share];
+  auto& cursors = step.context.routing.share_cursors;
+  // Forgets the groups that have ended. The others start again with their first member.
+  constexpr std::size_t kSpareCursors = 1'000;
+  if (cursors.size() > kSpareCursors &&
+      cursors.size() > 2 * step.state.subscriptions().counts().groups)
+    cursors.clear();
+  std::uint32_t& cursor = cursors[share];
   const std::size_t begin = cursor;
   SharedChoice best;
   for (std::size_t tried = 0; tried < members.size(); ++tried) {
