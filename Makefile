@@ -517,6 +517,7 @@ long:
 	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
 	$(STEP) /usr/bin/python3 tests/bench/upgrades.py
 	$(STEP) /usr/bin/python3 tests/bench/stop.py
+	$(STEP) /usr/bin/python3 tests/bench/bookkeeping.py
 	$(STEP) $(MAKE) bench ARGS=--hostile
 	$(STEP) $(MAKE) bench ARGS=--replicated
 	$(STEP) $(PYTEST) -n0 -s --full tests/e2e/long

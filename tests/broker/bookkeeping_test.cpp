@@ -1,0 +1,165 @@
+// The bounds of docs/SECURITY.md, "Bookkeeping", in bytes and in work.
+#include "base/excerpt.hpp"
+#include "broker/inspect.hpp"
+#include "broker/problem_watch.hpp"
+#include "broker/topic_branches.hpp"
+#include "broker/traffic.hpp"
+#include "mqtt/alias.hpp"
+#include "tests/broker/lab.hpp"
+
+namespace tandemq {
+namespace {
+
+std::string long_name(const std::string& beginning, int number = 0) {
+  return beginning + std::string(65'000, 'x') + std::to_string(number);
+}
+
+void subscribe_to_many(Client& client, const std::string& beginning, int count) {
+  mqtt::Subscribe packet;
+  packet.packet_id = 1;
+  for (int i = 0; i < count; ++i)
+    packet.entries.push_back(
+        {beginning + std::to_string(i) + "/#", mqtt::QoS::at_most_once, false, false, 0});
+  client.send(std::move(packet));
+  client.drain();
+}
+
+}  // namespace
+
+TEST_CASE("the search for near misses has a budget, and goes on behind a session that exceeds it") {
+  Lab lab;
+  ProblemWatch watch;
+  Client& device = lab.join(v5("device"));
+  subscribe_to_many(device, "+/", 620);
+  lab.advance_ms(1);  // So many filters take several ticks.
+  lab.join(v5("hmi")).subscribe("Hall/temp");
+  device.publish("hall/temp", "21");
+  for (int i = 0; i < 16; ++i) device.publish(long_name("own/", i), "x");
+  for (int i = 0; i < 15; ++i)
+    device.publish("own/" + std::string(240, 'x') + std::to_string(i), "x");
+  const Problems& problems = lab.context().telemetry.notes.problems;
+  const std::size_t work = watch.look(lab.context(), lab.now);
+  CHECK(work >= SearchBudget::kFull);
+  CHECK(work < 2 * SearchBudget::kFull);
+  CHECK_FALSE(problems.goes_on(ProblemKind::near_miss, "hmi"));
+  watch.look(lab.context(), lab.now);
+  CHECK(problems.goes_on(ProblemKind::near_miss, "hmi"));
+}
+
+TEST_CASE("a near miss is no problem if a later filter of the session matches") {
+  Lab lab;
+  Client& hmi = lab.join(v5("hmi"));
+  hmi.subscribe("Hall/temp");
+  hmi.subscribe("hall/#");
+  lab.join(v5("p")).publish("hall/temp", "21");
+  ProblemWatch().look(lab.context(), lab.now);
+  CHECK(lab.context().telemetry.notes.problems.list().empty());
+}
+
+TEST_CASE("the search for full receivers stops when its budget is spent") {
+  Config config = quiet();
+  config.limits.max_queued_messages = 1;
+  config.limits.queue_full = QueueFull::block;
+  Lab lab(config);
+  Client& laptop = lab.join(v5("laptop", 1'000));
+  laptop.subscribe("#", 1);
+  laptop.lose();
+  lab.join(v5("first")).publish("t", "x", 1);
+  for (int i = 0; i < 20; ++i)
+    lab.join(v5("p" + std::to_string(i))).send(message(long_name("t"), "x", 1, 1));
+  REQUIRE(lab.context().backpressure.blocked.size() == 20);
+  CHECK(ProblemWatch().look(lab.context(), lab.now) < 2 * SearchBudget::kFull);
+  const auto held_up = lab.context().telemetry.notes.problems.open(ProblemKind::held_up);
+  CHECK(held_up.size() > 1);
+  CHECK(held_up.size() < 20);
+}
+
+TEST_CASE("tables of diagnostics keep excerpts of long names, and still name the problem") {
+  Lab lab;
+  Telemetry& telemetry = lab.context().telemetry;
+  std::vector<std::string> kept;
+  telemetry.audit.listen([&](AuditEvent&& event) { kept.push_back(event.client_id); }, true);
+  telemetry.trace.start(Trace::Subject::topic, "+/end", [&](const TraceEvent& event) {
+    kept.push_back(event.client_id);
+    kept.push_back(event.topic);
+  });
+  telemetry.topic_meter.begin();
+  const std::string id = long_name("client");
+  Client& client = lab.join(v5(id));
+  client.publish(long_name("a") + "/end", "x");
+  REQUIRE(kept.size() == 3);
+  client.publish(long_name("a") + "/#", "x", 1);
+  telemetry.limit_hits.add(Limit::message_rate, id);
+  kept.push_back(telemetry.limit_hits.last(Limit::message_rate));
+  REQUIRE(telemetry.topic_meter.counts().size() == 1);
+  kept.push_back(telemetry.topic_meter.counts().begin()->first);
+  std::uint64_t since = 0;
+  const Drop drop = list_drops(lab.context(), id, since).at(0);
+  kept.push_back(drop.client_id);
+  kept.push_back(drop.topic);
+  for (const std::string& text : kept) CHECK(text.size() == kExcerptMax);
+  ProblemWatch().look(lab.context(), lab.now);
+  CHECK(telemetry.notes.problems.goes_on(ProblemKind::bad_topic, id));
+  CHECK(mqtt::OutboundAliases(10).choose(long_name("a")).alias == 0);
+}
+
+TEST_CASE("a page of a list ends early when its names are long, and the next one goes on") {
+  constexpr std::size_t kCount = 20;
+  Lab lab;
+  for (int i = 1; i < static_cast<int>(kCount); ++i) lab.join(v5(long_name("c", i)));
+  subscribe_to_many(lab.join(v5(long_name("c"))), "t", kCount);
+  const auto check = [&](auto cursor, auto list) {
+    const std::size_t first = list(lab.context(), cursor).size();
+    CHECK(first < kCount);
+    CHECK(first + list(lab.context(), cursor).size() == kCount);
+  };
+  check(SessionCursor{}, list_clients);
+  check(SessionCursor{}, list_sessions);
+  check(SessionCursor{}, list_traffic);
+  check(SubscriptionCursor{}, list_subscriptions);
+}
+
+TEST_CASE("long retained topics with the same excerpt are one branch, and hide no other") {
+  Lab lab;
+  Client& client = lab.join(v5("p"));
+  for (int i = 0; i < 3; ++i) client.publish(retained(long_name("a", i), "x"));
+  client.publish(retained("b", "x"));
+  const auto branches = list_branches(lab.context(), "", 2);
+  REQUIRE(branches.size() == 2);
+  CHECK(branches[0].topic == excerpt(long_name("a")));
+  CHECK(branches[1].topic == "b");
+}
+
+TEST_CASE("timers of deleted messages, wills and connections do not pile up") {
+  constexpr std::uint32_t kYearS = 31'536'000;
+  using mqtt::PropertyId;
+  Lab lab;
+  Client& client = lab.join(v5("p"));
+  client.publish(with(retained("kept", "x"), PropertyId::message_expiry_interval, 100U));
+  for (std::uint32_t i = 0; i < 200; ++i) {
+    const std::string name = std::to_string(i);
+    client.publish(with(retained(name, "x"), PropertyId::message_expiry_interval, kYearS));
+    client.publish(retained(name, ""));
+    client.publish(with(retained("sooner", "x"), PropertyId::message_expiry_interval, kYearS - i));
+    lab.join(with_will(v5(name, kYearS), will("will", "x", kYearS))).lose();
+    lab.join(v5(name, 0, true)).lose();
+  }
+  CHECK(lab.context().deadlines.timers.size() < 100);
+  CHECK(lab.context().deadlines.watched.size() < 100);
+  lab.advance_s(100);
+  CHECK(lab.state().retained_topics().size() == 1);
+  lab.advance_s(kYearS - 200);
+  CHECK(lab.state().retained_topics().size() == 0);
+}
+
+TEST_CASE("the turns of shared groups that have ended are forgotten") {
+  Lab lab;
+  auto& cursors = lab.context().routing.share_cursors;
+  for (std::uint64_t key = 0; key < 2'000; ++key) cursors[key] = 1;
+  Client& client = lab.join(v5("c"));
+  client.subscribe("$share/g/t");
+  client.publish("t", "x");
+  CHECK(cursors.size() == 1);
+}
+
+}  // namespace tandemq
