@@ -218,7 +218,8 @@ class RuleTree::Overlap {
 };
 
 bool is_unsafe_name(std::string_view name) {
-  return name.find_first_of("+#") != std::string_view::npos;
+  // Not find_first_of(), which calls memchr for each byte of a name that may be very long.
+  return name.find('+') != std::string_view::npos || name.find('#') != std::string_view::npos;
 }
 
 RuleTree::RuleTree() : nodes_(1) {}
