@@ -44,8 +44,8 @@ def joined(port, client_id, **options):
 
 
 def subscribe(client, filters):
-    for first in range(0, len(filters), 200):
-        client.subscribe(*filters[first:first + 200])
+    for first in range(0, len(filters), 20):
+        client.subscribe(*filters[first:first + 20])
 
 
 def long_topics(port):
