@@ -7,6 +7,7 @@ wait of another client, and the growth of the primary's memory. Fails if the sta
 import argparse
 import itertools
 import multiprocessing
+import os
 import pathlib
 import subprocess
 import sys
@@ -133,6 +134,12 @@ INPUTS = [long_topics, many_filters, counted_topics, dropped_messages, refused_c
 # ---- The measurement.
 
 
+def run_nicely(job, *arguments):
+    """The loads share the machine with the pair, and must not take its processors."""
+    os.nice(10)
+    job(*arguments)
+
+
 def ask(node, questions):
     for command, arguments in itertools.cycle(questions):
         assert node.ask_rows(command, **arguments) is not None, f"no response to '{command}'"
@@ -164,9 +171,9 @@ def measure(pair, http_port, inputs, seconds):
     probe = joined(leader.port, "probe")
     before = after = long_steps(http_port)
     start_mb = most_mb = leader.rss_mb()
-    jobs = [(one, (leader.port,)) for one in inputs]
-    jobs += [(ask, (leader, QUESTIONS)), (ask, (leader, MEASUREMENTS))]
-    workers = [multiprocessing.Process(target=job, args=words, daemon=True) for job, words in jobs]
+    jobs = [(one, leader.port) for one in inputs]
+    jobs += [(ask, leader, QUESTIONS), (ask, leader, MEASUREMENTS)]
+    workers = [multiprocessing.Process(target=run_nicely, args=job, daemon=True) for job in jobs]
     for worker in workers:
         worker.start()
     trace = subprocess.Popen([CTL, f"--socket={leader.folder / 'admin.sock'}", "trace", "start",
@@ -200,6 +207,8 @@ def run(title, inputs, seconds):
         try:
             pair.await_sync()
             cells = measure(pair, ports[pair.primary.name], inputs, seconds)
+            if cells[-1] != "no":
+                print(pair.text(), file=sys.stderr)
         finally:
             pair.remove()
     print("|", " | ".join([title, *cells]), "|", flush=True)
