@@ -2,7 +2,7 @@
 """Feeds a pair the worst known input for each kind of bookkeeping (docs/SECURITY.md), while an
 operator asks for problems, topics, lists and metrics. Each input gets a new pair; then one pair
 gets all inputs together. Prints the longest step of the core thread (wanted: 10 ms), the longest
-wait of another client, and the growth of the primary's memory. Fails if the standby takes over."""
+wait for a PUBACK and the metrics, and the primary's growth. Fails if the standby takes over."""
 
 import argparse
 import itertools
@@ -182,8 +182,8 @@ def measure(pair, http_port, inputs, seconds):
     try:
         while (begin := time.monotonic()) < end:
             probe.publish("probe", qos=1)
-            wait_s = max(wait_s, time.monotonic() - begin)
             after, most_mb = long_steps(http_port), max(most_mb, leader.rss_mb())
+            wait_s = max(wait_s, time.monotonic() - begin)
             time.sleep(0.05)
         assert trace.poll() is None and all(one.is_alive() for one in workers), "a load has failed"
     except (AssertionError, OSError):
