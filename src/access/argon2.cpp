@@ -35,7 +35,7 @@ thread_local WorkingMemory working_memory;
 
 int take_memory(std::uint8_t** memory, std::size_t size) {
   if (size > working_memory.size) {
-    release_argon2_memory();
+    working_memory = {};
     working_memory.bytes.reset(new (std::nothrow) std::uint8_t[size]);
     if (working_memory.bytes) working_memory.size = size;
   }
@@ -67,10 +67,6 @@ Result<Argon2Cost> parse_argon2_cost(std::string_view text) {
 std::string text_of(const Argon2Cost& cost) {
   return "m=" + std::to_string(cost.memory_kib) + ",t=" + std::to_string(cost.passes) +
          ",p=" + std::to_string(cost.lanes);
-}
-
-void release_argon2_memory() {
-  working_memory = {};
 }
 
 std::string argon2id(std::string_view password, std::string_view salt, const Argon2Cost& cost,

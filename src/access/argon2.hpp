@@ -26,10 +26,9 @@ inline constexpr Argon2Cost kArgon2Max{262'144, 50, 16};
 Result<Argon2Cost> parse_argon2_cost(std::string_view text);
 std::string text_of(const Argon2Cost& cost);
 // The cost is within the bounds, the salt has at least 8 bytes. Empty: there was no memory for it.
+// A thread keeps the memory of its largest hash until it exits, because fresh pages cost more than
+// the hash: measured with jemalloc, 77 ms instead of 21.
 std::string argon2id(std::string_view password, std::string_view salt, const Argon2Cost& cost,
                      std::size_t hash_size);
-// A thread keeps the memory of its largest hash for the next one, because fresh pages cost more
-// than the hash: measured with jemalloc, 77 ms instead of 21. Frees that of the calling thread.
-void release_argon2_memory();
 
 }  // namespace tandemq

@@ -1,14 +1,12 @@
 #include "net/password_workers.hpp"
 
-#include "access/argon2.hpp"
 #include "base/thread_name.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <memory>
+#include <thread>
 #include <utility>
 
-#include <asio/post.hpp>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -16,35 +14,24 @@ namespace tandemq {
 namespace {
 
 constexpr int kNice = 10;  // A tenth of a processor that others want, all of one that is idle.
-constexpr std::chrono::seconds kIdle{1};  // After this a thread needs no memory any more.
+
+void prepare_password_worker() {
+  name_thread("passwords");
+  // Linux has a priority for each thread. If this fails, hashes only delay others a little.
+  static_cast<void>(::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), kNice));
+}
 
 }  // namespace
 
 PasswordWorkers::PasswordWorkers(std::function<void(PasswordChecked)> answer)
-    : answer_(std::move(answer)), work_(io_.get_executor()) {
-  const unsigned processors = std::max(1U, std::thread::hardware_concurrency());
-  for (unsigned i = 0; i < processors; ++i)
-    threads_.emplace_back([this] {
-      name_thread("passwords");
-      // Linux knows a priority of each thread. Without it hashes only delay others a little.
-      static_cast<void>(::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), kNice));
-      while (!io_.stopped()) {
-        if (io_.run_one_for(kIdle) > 0) continue;
-        release_argon2_memory();
-        io_.run_one();
-      }
-    });
-}
-
-PasswordWorkers::~PasswordWorkers() {
-  io_.stop();
-  for (std::thread& thread : threads_) thread.join();
-}
+    : answer_(std::move(answer)),
+      pool_(std::max(1U, std::thread::hardware_concurrency()), prepare_password_worker) {}
 
 void PasswordWorkers::check(LoginToCheck&& login) {
-  asio::post(io_, [this, connection = login.first, password = std::move(login.second)] {
-    answer_({connection, password->run()});
-  });
+  const auto job = [this, shared = std::make_shared<LoginToCheck>(std::move(login))] {
+    answer_({shared->first, shared->second->run()});
+  };
+  if (!pool_.run(job)) job();  // The system has no thread left, and the login needs its result.
 }
 
 }  // namespace tandemq
