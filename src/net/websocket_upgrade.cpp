@@ -2,6 +2,7 @@
 
 #include "base/base64.hpp"
 #include "config/ip_network.hpp"
+#include "transport/http_message.hpp"
 
 #include <algorithm>
 #include <array>
@@ -13,27 +14,9 @@ namespace tandemq {
 namespace {
 
 constexpr ByteView kEndOfHead = "\r\n\r\n";
-constexpr ByteView kEndOfLine = "\r\n";
 // RFC 6455 section 1.3: shows that we have understood what we were asked for.
 constexpr ByteView kWebSocketGuid = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 constexpr std::size_t kWebSocketKeyBytes = 16;
-
-char lowered(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
-
-bool same_word(ByteView one, ByteView other) {
-  return std::equal(one.begin(), one.end(), other.begin(), other.end(),
-                    [](char a, char b) { return lowered(a) == lowered(b); });
-}
-
-bool is_name(ByteView text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) {
-    const char l = lowered(c);
-    return (l >= 'a' && l <= 'z') || (l >= '0' && l <= '9') ||
-           ByteView("!#$%&'*+-.^_`|~").find(c) != ByteView::npos;
-  });
-}
 
 ByteView without_blanks(ByteView text) {
   const std::size_t begin = std::min(text.find_first_not_of(" \t"), text.size());
@@ -86,18 +69,19 @@ void take_field(ByteView name, ByteView value, UpgradeRequest& request) {
     field = value;
   };
   const auto if_listed = [&](ByteView wanted, bool& found) {
-    for_each_word(value, [&](ByteView word) { found = found || same_word(word, wanted); });
+    for_each_word(value, [&](ByteView word) { found = found || same_http_word(word, wanted); });
   };
-  if (same_word(name, "Host")) return once(request.host);
-  if (same_word(name, "Sec-WebSocket-Key")) return once(request.key);
-  if (same_word(name, "Sec-WebSocket-Version")) return once(request.key_version);
-  if (same_word(name, "Origin")) return once(request.origin);
-  if (same_word(name, "Upgrade")) return if_listed("websocket", request.upgrades);
-  if (same_word(name, "Connection")) return if_listed("upgrade", request.is_upgrade);
-  if (same_word(name, "Forwarded") || same_word(name, "X-Forwarded-For")) request.forwarded = true;
-  if (same_word(name, "Transfer-Encoding")) request.has_body = true;
-  if (same_word(name, "Content-Length")) request.has_body = request.has_body || value != "0";
-  if (!same_word(name, "Sec-WebSocket-Protocol")) return;
+  if (same_http_word(name, "Host")) return once(request.host);
+  if (same_http_word(name, "Sec-WebSocket-Key")) return once(request.key);
+  if (same_http_word(name, "Sec-WebSocket-Version")) return once(request.key_version);
+  if (same_http_word(name, "Origin")) return once(request.origin);
+  if (same_http_word(name, "Upgrade")) return if_listed("websocket", request.upgrades);
+  if (same_http_word(name, "Connection")) return if_listed("upgrade", request.is_upgrade);
+  if (same_http_word(name, "Forwarded") || same_http_word(name, "X-Forwarded-For"))
+    request.forwarded = true;
+  if (same_http_word(name, "Transfer-Encoding")) request.has_body = true;
+  if (same_http_word(name, "Content-Length")) request.has_body = request.has_body || value != "0";
+  if (!same_http_word(name, "Sec-WebSocket-Protocol")) return;
   for_each_word(value, [&](ByteView word) {
     // Compared as they are: names of protocols are case-sensitive.
     if (request.protocol.empty() && (word == "mqtt" || word == "mqttv3.1")) request.protocol = word;
@@ -106,31 +90,18 @@ void take_field(ByteView name, ByteView value, UpgradeRequest& request) {
 
 // False: it has not the form of a request.
 bool read_request(ByteView text, UpgradeRequest& request) {
-  const std::size_t end = text.find(kEndOfLine);
-  const ByteView first = text.substr(0, end);
-  const std::size_t target = first.find(' ');
-  const std::size_t version = first.rfind(' ');
-  if (target == ByteView::npos || version == target) return false;
-  request.method = first.substr(0, target);
-  request.target = first.substr(target + 1, version - target - 1);
-  request.version = first.substr(version + 1);
-  if (!is_name(request.method) || request.target.find(' ') != ByteView::npos) return false;
-  text.remove_prefix(end + kEndOfLine.size());
-  while (!text.starts_with(kEndOfLine)) {
-    const ByteView line = text.substr(0, text.find(kEndOfLine));
-    const std::size_t colon = std::min(line.find(':'), line.size());
-    // A line that begins with a blank went on with the one before, once; no client does it now.
-    if (colon == line.size() || !is_name(line.substr(0, colon))) return false;
-    if (line.find_first_of(kEndOfLine) != ByteView::npos) return false;
-    take_field(line.substr(0, colon), without_blanks(line.substr(colon + 1)), request);
-    text.remove_prefix(line.size() + kEndOfLine.size());
-  }
-  return first.find_first_of(kEndOfLine) == ByteView::npos;
+  const auto head = split_request_head(text);
+  if (!head) return false;
+  request.method = head->method;
+  request.target = head->target;
+  request.version = head->version;
+  for (const auto& [name, value] : head->fields) take_field(name, value, request);
+  return true;
 }
 
 bool is_allowed(ByteView origin, const std::vector<std::string>& origins) {
   return origins.empty() || std::any_of(origins.begin(), origins.end(),
-                                        [&](ByteView one) { return same_word(one, origin); });
+                                        [&](ByteView one) { return same_http_word(one, origin); });
 }
 
 // Without its port.
@@ -147,7 +118,8 @@ bool is_of_host(ByteView origin, ByteView host, bool is_local) {
   if (scheme == ByteView::npos) return false;  // "null", or a file.
   const ByteView page = host_of(origin.substr(scheme + 3));
   const bool is_number = page.starts_with('[') || parse_ip_address(std::string(page)).has_value();
-  return same_word(page, host_of(host)) && (!is_local || is_number || same_word(page, "localhost"));
+  return same_http_word(page, host_of(host)) &&
+         (!is_local || is_number || same_http_word(page, "localhost"));
 }
 
 std::string accept_value(ByteView key) {
@@ -166,9 +138,7 @@ std::size_t upgrade_size(ByteView received, std::size_t seen) {
 }
 
 bool may_become_upgrade(ByteView received) {
-  return std::all_of(received.begin(), received.end(), [](char c) {
-    return (c >= ' ' && c != '\x7f') || c == '\r' || c == '\n' || c == '\t' || (c & '\x80') != 0;
-  });
+  return is_http_text(received);
 }
 
 UpgradeAnswer answer_upgrade(ByteView text, const ListenerWebSocket& rules, bool is_local) {
@@ -176,7 +146,7 @@ UpgradeAnswer answer_upgrade(ByteView text, const ListenerWebSocket& rules, bool
   for (std::size_t at = 0; (at = text.find('\n', at)) != ByteView::npos; ++at) ++lines;
   if (text.size() > kUpgradeSizeMax || lines > kUpgradeLinesMax + 1) return answer_too_large();
   UpgradeRequest request;
-  if (!may_become_upgrade(text) || !read_request(text, request)) return answer_no_upgrade();
+  if (!read_request(text, request)) return answer_no_upgrade();
   if (request.version != "HTTP/1.1") return refuse_form("this port needs HTTP/1.1");
   if (request.doubled) return refuse_form("a header field stands twice");
   if (request.method != "GET")

@@ -34,6 +34,13 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(begin, text.find_last_not_of(kBlank) - begin + 1);
 }
 
+bool is_http_token(std::string_view text) {
+  return !text.empty() && std::all_of(text.begin(), text.end(), [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("!#$%&'*+-.^_`|~").find(static_cast<char>(c)) != std::string_view::npos;
+  });
+}
+
 std::optional<std::size_t> number_of(std::string_view digits, int base) {
   std::size_t number = 0;
   const char* end = digits.data() + digits.size();
@@ -150,6 +157,49 @@ Result<std::optional<HttpAnswer>> parse_http_answer(std::string_view bytes, bool
   if (rest.size() < *head->body_size) return more_unless(ended);
   return answer_of(*head, std::string(rest.substr(0, *head->body_size)),
                    rest.size() > *head->body_size);
+}
+
+std::optional<HttpRequestHead> split_request_head(std::string_view text) {
+  constexpr std::size_t kNone = std::string_view::npos;
+  const std::size_t head_end = text.find(kHeadEnd);
+  if (head_end == kNone || !is_http_text(text)) return std::nullopt;
+  text = text.substr(0, head_end + kLineEnd.size());
+  const auto take_line = [&text] {
+    const std::string_view line = text.substr(0, text.find(kLineEnd));
+    text.remove_prefix(line.size() + kLineEnd.size());
+    return line;
+  };
+  const std::string_view first = take_line();
+  const std::size_t target = first.find(' ');
+  const std::size_t version = first.rfind(' ');
+  if (version == target || first.find_first_of(kLineEnd) != kNone) return std::nullopt;
+  HttpRequestHead head;
+  head.method = first.substr(0, target);
+  head.target = first.substr(target + 1, version - target - 1);
+  head.version = first.substr(version + 1);
+  if (!is_http_token(head.method) || head.target.find(' ') != kNone) return std::nullopt;
+  while (!text.empty()) {
+    const std::string_view line = take_line();
+    const std::size_t colon = line.find(':');
+    // This also refuses the obsolete folding of a field over several lines.
+    if (colon == kNone || !is_http_token(line.substr(0, colon)) ||
+        line.find_first_of(kLineEnd) != kNone)
+      return std::nullopt;
+    head.fields.emplace_back(line.substr(0, colon), trimmed(line.substr(colon + 1)));
+  }
+  return head;
+}
+
+bool is_http_text(std::string_view bytes) {
+  return std::all_of(bytes.begin(), bytes.end(), [](unsigned char c) {
+    return (c >= ' ' && c != 0x7F) || c == '\r' || c == '\n' || c == '\t';
+  });
+}
+
+bool same_http_word(std::string_view one, std::string_view other) {
+  return std::equal(
+      one.begin(), one.end(), other.begin(), other.end(),
+      [](unsigned char a, unsigned char b) { return std::tolower(a) == std::tolower(b); });
 }
 
 }  // namespace tandemq

@@ -1,6 +1,7 @@
 // http_message: a POST of HTTP/1.1, and its answer from the bytes that have come so far. Of RFC
 // 9112 it knows what such answers use: a body by Content-Length, in chunks, or up to the end of the
 // connection. The bytes are not trusted, and the reader bounds them by kHttpAnswerMax.
+// Also splits the head of a request, for the servers.
 // Pure values; any thread.
 #pragma once
 
@@ -10,6 +11,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace tandemq {
 
@@ -32,5 +35,20 @@ struct HttpAnswer {
 
 // Nothing: more is to come. `ended`: the server has closed, there is no more.
 Result<std::optional<HttpAnswer>> parse_http_answer(std::string_view bytes, bool ended);
+
+// Views into the text of a request.
+struct HttpRequestHead {
+  std::string_view method;
+  std::string_view target;
+  std::string_view version;
+  std::vector<std::pair<std::string_view, std::string_view>> fields;  // Names and trimmed values.
+};
+
+// Splits a request line and its header fields. Returns nothing if they are malformed, or if the
+// empty line is missing. The caller bounds the size of `text`.
+std::optional<HttpRequestHead> split_request_head(std::string_view text);
+// Returns whether a request head may contain all these bytes.
+bool is_http_text(std::string_view bytes);
+bool same_http_word(std::string_view one, std::string_view other);  // Ignores ASCII case.
 
 }  // namespace tandemq
