@@ -58,9 +58,9 @@ CommandCalls::CommandCalls(CommandHandlers handlers, CallReport report_call, con
   }
 }
 
-void CommandCalls::answer(const httplib::Request& request, httplib::Response& response,
-                          AdminCall call, const CallerRights& rights) {
-  call.error = carry_out(request, call, response, rights);
+void CommandCalls::answer(HttpConnection& connection, httplib::Response& response, AdminCall call,
+                          const CallerRights& rights) {
+  call.error = carry_out(connection, call, response, rights);
   report(std::move(call));
 }
 
@@ -74,14 +74,20 @@ std::string CommandCalls::refuse(httplib::Response& response, int status,
   return why;
 }
 
-std::string CommandCalls::carry_out(const httplib::Request& request, AdminCall& call,
+std::string CommandCalls::carry_out(HttpConnection& connection, AdminCall& call,
                                     httplib::Response& response, const CallerRights& rights) {
+  const IncomingRequest& request = connection.request();
   const Command* command = command_at(request.path);
   call.command = command == nullptr ? request.path : std::string(command->name);
   if (command == nullptr || !is_for_broker(*command))
     return refuse(response, 404, "Unknown command '" + request.path + "'.");
   if (const Result<void> allowed = rights.may ? rights.may(*command) : Result<void>(); !allowed)
     return refuse(response, 403, allowed.error().text);
+  if (request.content_length > rights.body_max)
+    return refuse(response, 413,
+                  "The body is longer than " + std::to_string(rights.body_max) + " bytes.");
+  if (!connection.read_body())
+    return refuse(response, 400, "The body is shorter than its Content-Length.");
   const Result<Json> arguments = request.body.empty() ? Json::object() : parse_json(request.body);
   if (!arguments) return refuse(response, 400, arguments.error().text);
   const Result<void> checked = check_arguments(*command, *arguments);

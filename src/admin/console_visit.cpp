@@ -4,15 +4,15 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <chrono>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kCommandBytesMax = 16U << 20U;  // Of a request with a token.
-constexpr std::size_t kLoginBytesMax = 4U << 10U;
+constexpr std::size_t kOperatorBodyMax = 16U << 20U;  // Bytes, as the next one.
+constexpr std::size_t kViewerBodyMax = 16U << 10U;
+constexpr std::chrono::seconds kStalledSessionTimeout{60};
 constexpr std::string_view kApi = "/v1/";
 constexpr const char* kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' "
@@ -22,24 +22,18 @@ struct ConsoleError {
   int status;
   const char* code;
 };
-constexpr std::array<ConsoleError, 9> kConsoleErrors = {{{400, "wrong_request"},
-                                                         {401, "no_session"},
-                                                         {403, "not_allowed"},
-                                                         {404, "not_found"},
-                                                         {405, "wrong_method"},
-                                                         {409, "failed"},
-                                                         {429, "slow_down"},
-                                                         {500, "internal"},
-                                                         {503, "busy"}}};
-
-std::string bearer_of(const std::string& authorization) {
-  constexpr std::string_view kScheme = "bearer ";
-  const bool is_bearer =
-      authorization.size() > kScheme.size() &&
-      std::equal(kScheme.begin(), kScheme.end(), authorization.begin(),
-                 [](char a, char b) { return a == std::tolower(static_cast<unsigned char>(b)); });
-  return is_bearer ? authorization.substr(kScheme.size()) : "";
-}
+constexpr std::array<ConsoleError, 12> kConsoleErrors = {{{400, "wrong_request"},
+                                                          {401, "no_session"},
+                                                          {403, "not_allowed"},
+                                                          {404, "not_found"},
+                                                          {405, "wrong_method"},
+                                                          {409, "failed"},
+                                                          {411, "wrong_request"},
+                                                          {413, "wrong_request"},
+                                                          {415, "wrong_request"},
+                                                          {429, "slow_down"},
+                                                          {500, "internal"},
+                                                          {503, "busy"}}};
 
 void refuse_entry(httplib::Response& response, const ConsoleRefusal& refusal) {
   using Why = ConsoleRefusal::Why;
@@ -92,12 +86,9 @@ bool is_on_console(const Command& command) {
 
 }  // namespace
 
-bool is_for_console(std::string_view head) {
-  const std::string_view line = head.substr(0, head.find('\r'));
-  std::string_view path = line.substr(std::min(line.find(' ') + 1, line.size()));
-  path = path.substr(0, path.find_first_of(" ?"));
-  return path.starts_with(kApi) || path.starts_with("/console/") ||
-         (path == "/" && head.find("text/html") != std::string_view::npos);
+bool is_for_console(const IncomingRequest& request) {
+  return request.path.starts_with(kApi) || request.path.starts_with("/console/") ||
+         (request.path == "/" && request.accepts_html);
 }
 
 void refuse_console(httplib::Response& response, int status, const std::string& why) {
@@ -115,88 +106,53 @@ Json commands_json() {
   return all;
 }
 
-ConsoleVisit::ConsoleVisit(HttpConnection& connection, const Parts& parts)
-    : connection_(connection), parts_(parts) {
-  set_listening(parts.listening);
-  set_payload_max_length(kCommandBytesMax);
-  set_default_headers({{"X-Content-Type-Options", "nosniff"}, {"Referrer-Policy", "no-referrer"}});
-  std::string ip;
-  int port = 0;
-  connection.get_remote_ip_and_port(ip, port);
-  const bool is_v6 = ip.find(':') != std::string::npos;
-  address_ = (is_v6 ? "[" + ip + "]" : ip) + ":" + std::to_string(port);
+void ConsoleVisit::serve() {
+  connection_.respond([this](httplib::Response& response) { route(response); }, refuse_console);
 }
 
-void ConsoleVisit::serve(const std::string& refusal) {
-  refusal_ = refusal;
-  set_pre_routing_handler([this](const httplib::Request& request, httplib::Response& response) {
-    return answer_without_body(request, response) ? httplib::Server::HandlerResponse::Handled
-                                                  : httplib::Server::HandlerResponse::Unhandled;
-  });
-  Post("/v1/.*", [this](const httplib::Request& request, httplib::Response& response) {
-    session_ ? run_command(request, response) : log_in(request, response);
-  });
-  set_exception_handler(
-      [](const httplib::Request&, httplib::Response& response, std::exception_ptr) {
-        refuse_console(response, 500, "The command failed: out of memory, or a bug in the broker.");
-      });
-  set_error_handler([](const httplib::Request&, httplib::Response& response) {
-    if (response.body.empty())
-      refuse_console(response, response.status, "The request is not valid HTTP, or too long.");
-  });
-  answer_request(connection_, [](httplib::Request& request) { request.ranges.clear(); });
-}
-
-bool ConsoleVisit::answer_without_body(const httplib::Request& request,
-                                       httplib::Response& response) {
-  const bool reads = request.method == "GET" || request.method == "HEAD";
-  if (!refusal_.empty()) {
-    const bool moves = parts_.has_tls && reads && !request.path.starts_with(kApi);
-    refuse_console(response, moves ? 308 : 403, refusal_);
-    if (moves)
-      response.set_header("Location", "https://" + request.get_header_value("Host") + request.path);
-    return true;
+void ConsoleVisit::route(httplib::Response& response) {
+  response.set_header("X-Content-Type-Options", "nosniff");
+  response.set_header("Referrer-Policy", "no-referrer");
+  const bool reads = request_.is_read_only();
+  const bool is_api = request_.path.starts_with(kApi);
+  if (!connection_.is_secure() && (!parts_.is_local || parts_.has_tls)) {
+    const bool moves = parts_.has_tls && reads && !is_api;
+    if (moves) response.set_header("Location", "https://" + request_.host + request_.path);
+    return refuse_console(response, moves ? 308 : 403,
+                          "The web console needs TLS: open it with https://, or set admin.http to "
+                          "https://HOST:PORT?cert=FILE&key=FILE.");
   }
-  if (!request.path.starts_with(kApi)) {
-    answer_file(request, response);
-    return true;
-  }
+  if (!is_api) return answer_file(response);
   response.set_header("Cache-Control", "no-store");
-  const bool lists = request.path == "/v1/commands";
-  if (lists ? !reads : request.method != "POST") {
+  const bool lists = request_.path == "/v1/commands";
+  if (lists ? !reads : request_.method != "POST") {
     response.set_header("Allow", lists ? "GET, HEAD" : "POST");
-    refuse_console(response, 405,
-                   lists ? "Use GET here." : "Commands are sent as POST /v1/COMMAND.");
-    return true;
+    return refuse_console(response, 405,
+                          lists ? "Use GET here." : "Commands are sent as POST /v1/COMMAND.");
   }
-  if (lists) {
-    answer_json(response, 200, commands_json());
-    return true;
-  }
-  if (request.path == "/v1/login") return false;
-  auto found =
-      parts_.callbacks.find(bearer_of(request.get_header_value("Authorization")), address_);
+  if (lists) return answer_json(response, 200, commands_json());
+  if (request_.path == "/v1/login") return log_in(response);
+  auto found = parts_.callbacks.find(request_.bearer, connection_.address());
   if (!found) {
     response.set_header("WWW-Authenticate", "Bearer");
-    refuse_entry(response, found.error());
-    return true;
+    return refuse_entry(response, found.error());
   }
   session_ = std::move(*found);
-  connection_.grant(std::chrono::hours(24 * 365), kCommandBytesMax);
-  // Without a length there is no body (RFC 9112, section 6.3), but the library would wait for one.
-  if (request.has_header("Content-Length") || request.has_header("Transfer-Encoding")) return false;
-  run_command(request, response);
-  return true;
+  auto admitted = parts_.limits.admit(session_);
+  if (!admitted) return refuse_console(response, 503, admitted.error().text);
+  admission_ = std::move(*admitted);
+  connection_.trust(kStalledSessionTimeout);
+  run_command(response);
 }
 
-void ConsoleVisit::answer_file(const httplib::Request& request, httplib::Response& response) {
-  const ConsoleFile* const file = find_console_file(request.path);
+void ConsoleVisit::answer_file(httplib::Response& response) {
+  const ConsoleFile* const file = find_console_file(request_.path);
   if (file == nullptr) return refuse_console(response, 404, "There is no such file.");
   const std::string tag = tag_of(*file);
   response.set_header("Content-Security-Policy", kPolicy);
   response.set_header("Cache-Control", "no-cache");
   response.set_header("ETag", tag);
-  if (request.get_header_value("If-None-Match") == tag) {
+  if (request_.if_none_match == tag) {
     response.status = 304;
     return;
   }
@@ -204,15 +160,19 @@ void ConsoleVisit::answer_file(const httplib::Request& request, httplib::Respons
   response.set_content(file->bytes.data(), file->bytes.size(), file->type);
 }
 
-void ConsoleVisit::log_in(const httplib::Request& request, httplib::Response& response) {
-  const Result<Json> body = parse_json(request.body);
-  if (request.body.size() > kLoginBytesMax || !body || text_of(*body, "code").empty())
+void ConsoleVisit::log_in(httplib::Response& response) {
+  if (request_.content_length > kSmallBodyMax)
+    return refuse_console(response, 413,
+                          "A login has at most " + std::to_string(kSmallBodyMax) + " bytes.");
+  const Result<Json> body = parse_json(request_.body);
+  if (!body || !body->contains("code") || !body->at("code").is_string() ||
+      text_of(*body, "code").empty())
     return refuse_console(response, 400,
                           "Send {\"code\": \"CODE\"}, as 'tandemqctl console' shows it.");
-  const auto session = parts_.callbacks.log_in(text_of(*body, "code"), address_);
+  const auto session = parts_.callbacks.log_in(text_of(*body, "code"), connection_.address());
   AdminCall call;
   call.command = "login";
-  call.console = address_;
+  call.console = connection_.address();
   if (session) {
     call.user = session->user;
     answer_json(response, 200,
@@ -223,28 +183,31 @@ void ConsoleVisit::log_in(const httplib::Request& request, httplib::Response& re
   } else {
     call.error = session.error().text;
     refuse_entry(response, session.error());
+    call.count = parts_.limits.count_refused_login(std::chrono::steady_clock::now());
+    if (call.count == 0) return;
   }
   parts_.calls.report(std::move(call));
 }
 
-void ConsoleVisit::run_command(const httplib::Request& request, httplib::Response& response) {
+void ConsoleVisit::run_command(httplib::Response& response) {
   AdminCall call;
-  call.user = session_->user;
-  call.console = address_;
+  call.user = session_.user;
+  call.console = connection_.address();
   CallerRights rights;
+  rights.body_max = session_.may_change ? kOperatorBodyMax : kViewerBodyMax;
   rights.may = [this](const Command& command) -> Result<void> {
     const std::string name(command.name);
     if (!is_on_console(command))
       return failure("Run 'tandemqctl " + name + "' on the node instead.");
-    if (!session_->may_change && command.effect != Command::Effect::shows)
+    if (!session_.may_change && command.effect != Command::Effect::shows)
       return failure("This session may only look, and '" + name + "' needs an operator.");
     return {};
   };
   rights.lasts = [this] {
-    const auto found = parts_.callbacks.find(session_->token, address_);
+    const auto found = parts_.callbacks.find(session_.token, connection_.address());
     return found || found.error().why == ConsoleRefusal::Why::no_answer;
   };
-  parts_.calls.answer(request, response, std::move(call), rights);
+  parts_.calls.answer(connection_, response, std::move(call), rights);
 }
 
 }  // namespace tandemq

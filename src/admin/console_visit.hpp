@@ -6,48 +6,47 @@
 
 #include "admin/command_calls.hpp"
 #include "admin/console_callbacks.hpp"
+#include "admin/console_limits.hpp"
 #include "admin/http_connection.hpp"
 
-#include <optional>
+#include <memory>
 #include <string>
-#include <string_view>
 
 #include <httplib.h>
 
 namespace tandemq {
 
-// Whether a request with this head is for the console.
-bool is_for_console(std::string_view head);
+bool is_for_console(const IncomingRequest& request);
 // As the console says it.
 void refuse_console(httplib::Response& response, int status, const std::string& why);
 // The commands as GET /v1/commands shows them.
 Json commands_json();
 
-class ConsoleVisit : HttpEngine {
+class ConsoleVisit {
  public:
   struct Parts {
     const ConsoleCallbacks& callbacks;
     CommandCalls& calls;
-    int listening;  // The socket of the server.
+    ConsoleLimits& limits;
     bool has_tls;   // The server has, and wants it here.
+    bool is_local;  // The server listens on loopback.
   };
 
-  ConsoleVisit(HttpConnection& connection, const Parts& parts);
-  // `refusal` is the answer to everything if it is not empty.
-  void serve(const std::string& refusal);
+  ConsoleVisit(HttpConnection& connection, const Parts& parts)
+      : connection_(connection), request_(connection.request()), parts_(parts) {}
+  void serve();
 
  private:
-  // False: the body is needed.
-  bool answer_without_body(const httplib::Request& request, httplib::Response& response);
-  void answer_file(const httplib::Request& request, httplib::Response& response);
-  void log_in(const httplib::Request& request, httplib::Response& response);
-  void run_command(const httplib::Request& request, httplib::Response& response);
+  void route(httplib::Response& response);
+  void answer_file(httplib::Response& response);
+  void log_in(httplib::Response& response);
+  void run_command(httplib::Response& response);
 
   HttpConnection& connection_;
+  const IncomingRequest& request_;
   const Parts parts_;
-  std::string address_;
-  std::string refusal_;
-  std::optional<ConsoleSession> session_;
+  ConsoleSession session_;
+  std::shared_ptr<void> admission_;  // See ConsoleLimits::admit().
 };
 
 }  // namespace tandemq

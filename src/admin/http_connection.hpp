@@ -1,97 +1,94 @@
-// HttpConnection: the bytes of one request and of its answer, as cpp-httplib reads and writes them,
-// with or without TLS. It bounds what a client may send, and how long all of it may take: the less,
-// the more connections wait for a thread, so that slow clients do not delay others.
-// One thread at a time; closes the socket.
+// HttpConnection: one HTTP request and its response on a socket, with or without TLS. This class
+// reads the request. cpp-httplib only formats the response, and never sees a byte from the client.
+// No call waits for the client before trust(). One thread at a time: first that of HttpLoop, then a
+// worker. Closes the socket.
 #pragma once
+
+#include "admin/incoming_request.hpp"
 
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
-#include <string_view>
 
 #include <httplib.h>
 #include <openssl/types.h>
 
 namespace tandemq {
 
-class HttpConnection : public httplib::Stream {
- public:
-  // What all connections of a server share.
-  struct Terms {
-    std::size_t request_bytes_max;
-    std::chrono::milliseconds patience;       // For the whole request and its answer.
-    const std::atomic<std::size_t>& waiting;  // Connections that no thread serves yet.
-    const std::atomic<bool>& stopping;
-  };
+// Fills in an error response in the format of one server.
+using RefuseRequest = void (*)(httplib::Response& response, int status, const std::string& why);
 
-  HttpConnection(int socket, const Terms& terms);
-  ~HttpConnection() override;
+class HttpConnection {
+ public:
+  enum class Progress : std::uint8_t { waiting, done, closed };
+
+  // `socket` is non-blocking. With a `context`, the client may use TLS.
+  HttpConnection(int socket, std::shared_ptr<SSL_CTX> context, const std::atomic<bool>& stopping);
+  ~HttpConnection();
   HttpConnection(const HttpConnection&) = delete;
   HttpConnection& operator=(const HttpConnection&) = delete;
 
-  // Does the client begin with TLS? Waits for its first byte.
-  bool begins_with_tls();
-  // As a server with this context. False: no connection came of it.
-  bool shake_hands(SSL_CTX* context);
+  // ---- For the event loop. After `waiting`, call again when the socket has awaited_events().
+  // Reads the head, and a body of up to kSmallBodyMax bytes.
+  Progress read_request();
+  // Gives up reading: the request gets an error, or `closed` if the client has sent nothing.
+  Progress abandon_request();
+  Progress flush();                                                // Sends the buffered response.
+  [[nodiscard]] short awaited_events() const { return awaited_; }  // For poll().
+  // Returns the most bytes that the client can make this connection hold in its current state.
+  [[nodiscard]] std::size_t memory_max() const;
+  void on_trust(std::function<void()> callback) { on_trust_ = std::move(callback); }
+
+  // ---- For the worker.
+  // Declares the client authenticated. Reads and writes now block, until the client has made no
+  // progress for `timeout` or the server stops. Call it at most once.
+  void trust(std::chrono::milliseconds timeout);
+  // Completes the body of the request. Returns false if the client does not send it.
+  [[nodiscard]] bool read_body();
+  // Writes the response that `handler` fills in. An invalid request, or an exception in `handler`,
+  // gets a response from `refuse` instead. A stream needs trust().
+  void respond(const std::function<void(httplib::Response&)>& handler, RefuseRequest refuse);
+
+  [[nodiscard]] const IncomingRequest& request() const { return request_; }
+  // "192.0.2.7:50123" or "[2001:db8::1]:50123"; empty for a unix socket.
+  [[nodiscard]] const std::string& address() const { return address_; }
+  [[nodiscard]] int socket() const { return socket_; }
   [[nodiscard]] bool is_secure() const { return tls_ != nullptr; }
-  // The request up to its body, or as much of it as came; it is still to be read().
-  std::string_view head();
-
-  // From now on it has this long, however many others wait, and may send so much more.
-  void grant(std::chrono::milliseconds patience, std::size_t bytes);
-  // From now on it may take as long as it likes, until the server stops.
-  void lift_patience() { grant(std::chrono::hours(24 * 365), 0); }
-
-  // 0: the client has ended, sent too much or run out of time.
-  ssize_t read(char* to, std::size_t size) override;
-  // All of it, or -1.
-  ssize_t write(const char* from, std::size_t size) override;
-  bool is_readable() const override;
-  // False also if the client has closed the connection.
-  bool is_writable() const override;
-  void get_remote_ip_and_port(std::string& ip, int& port) const override;
-  // For requests: the address is kSecure if they come through TLS.
-  void get_local_ip_and_port(std::string& ip, int& port) const override;
-  socket_t socket() const override { return socket_; }
-
-  static constexpr const char* kSecure = "tls";
+  [[nodiscard]] bool is_trusted() const { return timeout_.count() > 0; }
 
  private:
+  class ResponseStream;
   struct Free {
     void operator()(SSL* connection) const;
   };
 
-  bool fill();
-  // As recv() and send(); `wants` is what to wait for if nothing moved, 0 if it never will.
-  ssize_t receive(char* to, std::size_t size, short& wants);
-  ssize_t transmit(const char* from, std::size_t size, short& wants);
-  [[nodiscard]] short wanted_by_tls(int result) const;
-  [[nodiscard]] bool has_left() const;
-  bool await(short events) const;
-  [[nodiscard]] std::chrono::milliseconds time_left() const;
+  Progress detect_tls();
+  Progress read_head();
+  Progress read_rest_of_body();
+  Progress receive(std::size_t size_max);  // Appends at least one byte to `input_` if `done`.
+  // Interprets a failed read or write. `event` is the one that a plain socket has to wait for.
+  Progress after_failure(short event);
+  // Repeats `step` until it is done. Returns false after a timeout or an error.
+  [[nodiscard]] bool complete(Progress (HttpConnection::*step)());
 
   const int socket_;
-  Terms terms_;
-  std::chrono::steady_clock::time_point began_;
-  bool hurried_ = true;             // By those that wait.
-  std::unique_ptr<SSL, Free> tls_;  // Null: without.
-  std::string buffer_;
-  std::size_t begin_ = 0;  // Of what is in the buffer and not read.
-  std::size_t received_ = 0;
-};
-
-// HttpEngine: the server of cpp-httplib without its sockets. Hides how the versions 0.11 and 0.18
-// of Debian 12 and 13 differ.
-class HttpEngine : public httplib::Server {
- protected:
-  // Reads the request of a connection and answers it; `prepare` sees it ahead of its body.
-  void answer_request(HttpConnection& connection,
-                      const std::function<void(httplib::Request&)>& prepare);
-  // The library ends answers without end at once if it has no socket that listens.
-  void set_listening(int socket) { svr_sock_ = socket; }
+  const std::string address_;
+  const std::shared_ptr<SSL_CTX> context_;
+  const std::atomic<bool>& stopping_;
+  std::unique_ptr<SSL, Free> tls_;  // Null without TLS.
+  bool has_begun_ = false;          // The first byte has arrived.
+  bool has_head_ = false;
+  short awaited_;
+  std::chrono::milliseconds timeout_{0};
+  std::function<void()> on_trust_;
+  std::string input_;  // The head so far, then the body so far.
+  IncomingRequest request_;
+  std::string output_;
+  std::size_t sent_ = 0;  // Bytes of `output_`.
 };
 
 }  // namespace tandemq

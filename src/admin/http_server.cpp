@@ -2,41 +2,31 @@
 
 #include "admin/command_calls.hpp"
 #include "admin/console_visit.hpp"
-#include "admin/http_connection.hpp"
+#include "admin/http_loop.hpp"
 #include "base/ensure.hpp"
 #include "config/host_port.hpp"
 #include "config/ip_network.hpp"
 
-#include <algorithm>
-#include <atomic>
-#include <cctype>
 #include <cerrno>
-#include <csignal>
 #include <cstring>
 #include <string_view>
-#include <thread>
 #include <utility>
 
 #include <arpa/inet.h>
 #include <httplib.h>
 #include <netinet/in.h>
 #include <openssl/crypto.h>
-#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kHttpThreads = 4;
-constexpr std::size_t kConsoleThreads = 40;  // A stream holds one as long as it runs,
-constexpr int kConsoleStreamsMax = 32;       // so that some are left for the others.
-constexpr std::chrono::milliseconds kConsolePatience{10'000};
-constexpr std::size_t kWaitingMax = 256;  // Connections; one more is closed unheard.
-constexpr std::size_t kHttpRequestMax = 16U
-                                        << 10U;  // Bytes: a request here has nothing but headers.
-constexpr int kHttpBacklog = 128;
-constexpr int kPause_ms = 10;  // When the process has no file descriptor left.
+// More than the viewers can have, and fewer than all requests of the console.
+constexpr int kConsoleStreamsMax = 48;
+constexpr std::size_t kHttpThreads =
+    HttpLoop::kQueues * HttpLoop::kWorkersPerQueue + ConsoleLimits::kInTotal;
+constexpr int kHttpBacklog = 4'096;  // A client that finds it full tries again only after a second.
 constexpr const char* kTextType = "text/plain; charset=utf-8";
 constexpr const char* kJsonPage = "application/json";
 constexpr const char* kMetricsType = "text/plain; version=0.0.4; charset=utf-8";
@@ -77,7 +67,8 @@ Result<Address> resolve(const std::string& text) {
 
 // A socket that listens, or -1 with errno.
 int listen_on(Address& address) {
-  const int listening = socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int listening =
+      socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (listening < 0) return -1;
   const int on = 1;  // A node that restarts does not wait for old connections.
   setsockopt(listening, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
@@ -87,13 +78,6 @@ int listen_on(Address& address) {
   close(listening);
   errno = error;
   return -1;
-}
-
-// The signals of the process are for the core thread; here one would only interrupt a call.
-void block_signals() {
-  sigset_t all;
-  sigfillset(&all);
-  pthread_sigmask(SIG_BLOCK, &all, nullptr);
 }
 
 void answer(httplib::Response& response, int status, const std::string& body, const char* type) {
@@ -116,14 +100,7 @@ bool is_name_of_page(const std::string& authority) {
 }
 
 // Takes the same time wherever the two differ.
-bool has_token(std::string_view authorization, std::string_view token) {
-  constexpr std::string_view kBearer = "bearer ";
-  const std::string_view scheme = authorization.substr(0, kBearer.size());
-  const bool is_bearer =
-      std::equal(scheme.begin(), scheme.end(), kBearer.begin(), kBearer.end(),
-                 [](char a, char b) { return std::tolower(static_cast<unsigned char>(a)) == b; });
-  if (!is_bearer) return false;
-  const std::string_view shown = authorization.substr(kBearer.size());
+bool is_token(std::string_view shown, std::string_view token) {
   return shown.size() == token.size() &&
          CRYPTO_memcmp(shown.data(), token.data(), token.size()) == 0;
 }
@@ -147,71 +124,47 @@ Json to_json(const HealthReport& health) {
           {"why", health.why}};
 }
 
-// The library parses requests and writes answers; the sockets are ours, because its own loop gives
-// up at the first error of accept(), and a client may take as long as it likes.
-struct HttpServer::Http : HttpEngine {
-  Http(int listening_, const HttpConfig& config);
+struct HttpServer::Http {
+  Http(int listening_, const HttpConfig& config)
+      : listening(listening_),
+        token(config.token),
+        is_local(is_loopback(parse_host_port(config.address).value().host)),
+        loop({"http", listening_, config.timeout, kHttpThreads}) {
+    loop.set_tls(config.tls);
+  }
 
-  void run();
-  void serve(int socket, httplib::ThreadPool& console_pool);
-  void serve_console(HttpConnection& connection);
-  // Why the console does not answer; empty: it does.
-  [[nodiscard]] std::string console_refusal(const HttpConnection& connection) const;
-  void route(const httplib::Request& request, httplib::Response& response) const;
+  void serve(HttpConnection& connection);
+  void route(const IncomingRequest& request, httplib::Response& response) const;
+  [[nodiscard]] bool goes_to_console(const IncomingRequest& request) const {
+    return calls != nullptr && is_for_console(request);
+  }
 
   const int listening;
-  const std::chrono::milliseconds patience;
   const std::string token;
   const bool is_local;  // Only this machine reaches it.
-  std::atomic<std::shared_ptr<SSL_CTX>> tls;
+  bool is_started = false;
   Callbacks callbacks;
-  std::unique_ptr<CommandCalls> calls;
-  std::atomic<std::size_t> waiting{0};
-  std::atomic<std::size_t> waiting_at_console{0};
-  std::atomic<bool> stopping{false};
-  std::thread thread;
+  std::unique_ptr<CommandCalls> calls;  // Null: there is no console.
+  ConsoleLimits limits;
+  HttpLoop loop;  // The last member, because its threads use the others.
 };
 
-HttpServer::Http::Http(int listening_, const HttpConfig& config)
-    : listening(listening_),
-      patience(config.patience),
-      token(config.token),
-      is_local(is_loopback(parse_host_port(config.address).value().host)),
-      tls(config.tls) {
-  set_default_headers({{"Cache-Control", "no-store"}});
-  // Ahead of the library's routes, which are regular expressions and read bodies.
-  set_pre_routing_handler([this](const httplib::Request& request, httplib::Response& response) {
-    route(request, response);
-    return httplib::Server::HandlerResponse::Handled;
-  });
-  set_exception_handler(
-      [](const httplib::Request&, httplib::Response& response, std::exception_ptr) {
-        refuse(response, 500, "The request failed: out of memory, or a bug in the broker.");
-      });
-  set_error_handler([](const httplib::Request&, httplib::Response& response) {
-    if (!response.body.empty()) return;
-    refuse(response, response.status,
-           "This is not a valid HTTP request, or it is longer than " +
-               std::to_string(kHttpRequestMax) + " bytes, or it took too long.");
-  });
-}
-
-void HttpServer::Http::route(const httplib::Request& request, httplib::Response& response) const {
+void HttpServer::Http::route(const IncomingRequest& request, httplib::Response& response) const {
   const std::string& path = request.path;
-  const std::string host = request.get_header_value("Host");
+  const std::string& host = request.host;
+  response.set_header("Cache-Control", "no-store");
   if (is_local && token.empty() && !path.starts_with("/health/") && is_name_of_page(host))
     return refuse(response, 403,
                   "Without admin.http_token_file this is for 'localhost' or an address, not for '" +
                       host + "'.");
-  if (!token.empty() && !path.starts_with("/health/") &&
-      !has_token(request.get_header_value("Authorization"), token)) {
+  if (!token.empty() && !path.starts_with("/health/") && !is_token(request.bearer, token)) {
     response.set_header("WWW-Authenticate", "Bearer");
     return refuse(response, 401, "Send the token of admin.http_token_file as a Bearer token.");
   }
   const bool known = path == "/" || path == "/metrics" || path == "/status" ||
                      path == "/health/live" || path == "/health/ready" || path == "/health/primary";
   if (!known) return refuse(response, 404, "There is no such page. / lists the routes.");
-  if (request.method != "GET" && request.method != "HEAD") {
+  if (!request.is_read_only()) {
     response.set_header("Allow", "GET, HEAD");
     return refuse(response, 405, "Only GET is allowed here.");
   }
@@ -225,55 +178,12 @@ void HttpServer::Http::route(const httplib::Request& request, httplib::Response&
   answer_health(response, health, good);
 }
 
-void HttpServer::Http::run() {
-  block_signals();
-  httplib::ThreadPool pool(kHttpThreads);
-  httplib::ThreadPool console_pool(kConsoleThreads);
-  while (!stopping) {
-    const int client = accept4(listening, nullptr, nullptr, SOCK_CLOEXEC);
-    if (client < 0) {
-      if (!stopping) poll(nullptr, 0, kPause_ms);
-    } else if (waiting >= kWaitingMax) {
-      close(client);
-    } else {
-      ++waiting;
-      pool.enqueue([this, client, &console_pool] {
-        --waiting;
-        serve(client, console_pool);
-      });
-    }
-  }
-  pool.shutdown();
-  console_pool.shutdown();
-}
-
-void HttpServer::Http::serve(int socket, httplib::ThreadPool& console_pool) {
-  const auto connection = std::make_shared<HttpConnection>(
-      socket, HttpConnection::Terms{kHttpRequestMax, patience, waiting, stopping});
-  const std::shared_ptr<SSL_CTX> context = tls.load();
-  if (context && connection->begins_with_tls() && !connection->shake_hands(context.get())) return;
-  if (!calls || !is_for_console(connection->head())) {
-    // One request with many small ranges would get an answer of many megabytes.
-    return answer_request(*connection, [](httplib::Request& request) { request.ranges.clear(); });
-  }
-  if (waiting_at_console >= kWaitingMax) return;
-  ++waiting_at_console;
-  console_pool.enqueue([this, connection] {
-    --waiting_at_console;
-    serve_console(*connection);
-  });
-}
-
-void HttpServer::Http::serve_console(HttpConnection& connection) {
-  connection.grant(kConsolePatience, 0);
-  ConsoleVisit visit(connection, {callbacks.console, *calls, listening, tls.load() != nullptr});
-  visit.serve(console_refusal(connection));
-}
-
-std::string HttpServer::Http::console_refusal(const HttpConnection& connection) const {
-  if (connection.is_secure() || (is_local && tls.load() == nullptr)) return {};
-  return "The web console needs TLS: open it with https://, or set admin.http to "
-         "https://HOST:PORT?cert=FILE&key=FILE.";
+void HttpServer::Http::serve(HttpConnection& connection) {
+  if (goes_to_console(connection.request()))
+    return ConsoleVisit(connection, {callbacks.console, *calls, limits, loop.has_tls(), is_local})
+        .serve();
+  connection.respond([&](httplib::Response& response) { route(connection.request(), response); },
+                     refuse);
 }
 
 HttpServer::HttpServer(HttpConfig config) : config_(std::move(config)) {}
@@ -295,30 +205,35 @@ Result<void> HttpServer::open() {
                    " choose another port in 'admin.http', or none at all");
   }
   http_ = std::make_unique<Http>(listening, config_);
+  if (!http_->loop.is_open()) return failure(std::string("admin.http: ") + std::strerror(errno));
   return {};
 }
 
 void HttpServer::start(Callbacks callbacks) {
-  ENSURE(http_ != nullptr && !http_->thread.joinable(), "a server is started once, and open");
+  ENSURE(http_ != nullptr && !http_->is_started, "a server is started once, and open");
+  http_->is_started = true;
   http_->callbacks = std::move(callbacks);
   if (http_->callbacks.console.find)
     http_->calls = std::make_unique<CommandCalls>(
         std::move(http_->callbacks.commands), std::move(http_->callbacks.report),
-        CommandCalls::Terms{kConsoleStreamsMax, http_->stopping, refuse_console});
-  http_->thread = std::thread([http = http_.get()] { http->run(); });
+        CommandCalls::Terms{kConsoleStreamsMax, http_->loop.stopping(), refuse_console});
+  Http* const http = http_.get();
+  http->loop.start({[http](HttpConnection& connection) { http->serve(connection); },
+                    [http](const IncomingRequest& request) -> std::size_t {
+                      return http->goes_to_console(request) ? 1 : 0;
+                    },
+                    http->callbacks.report_evicted});
 }
 
 void HttpServer::set_tls(std::shared_ptr<SSL_CTX> tls) {
-  http_->tls = std::move(tls);
+  http_->loop.set_tls(std::move(tls));
 }
 
 void HttpServer::stop() {
   if (http_ == nullptr) return;
-  http_->stopping = true;
-  shutdown(http_->listening, SHUT_RDWR);  // Wakes accept().
-  if (http_->thread.joinable()) http_->thread.join();
-  close(http_->listening);
+  const int listening = http_->listening;
   http_.reset();
+  close(listening);
 }
 
 std::uint16_t HttpServer::port() const {

@@ -1,8 +1,8 @@
 // HttpServer: what a node answers over HTTP, with or without TLS. For machines: /metrics for
 // Prometheus, /health/live, /health/ready and /health/primary for load balancers and keepalived,
-// /status; one request a connection, on a few threads. If a token is set (RFC 6750), requests
+// /status; one request a connection (http_loop.hpp). If a token is set (RFC 6750), requests
 // without it get 401, except for /health, which load balancers use. For people: the web
-// console (console_visit.hpp), on threads of its own, so that machines never wait for a browser. It
+// console (console_visit.hpp), in a queue of its own, so that machines never wait for a browser. It
 // knows nothing of brokers: the answers come in as callbacks. Owned by ControlService. They are
 // called on the server's own threads, several at a time.
 #pragma once
@@ -35,7 +35,7 @@ Json to_json(const HealthReport& health);
 
 struct HttpConfig {
   std::string address;                        // HOST:PORT
-  std::chrono::milliseconds patience{2'000};  // With a client, from first byte to last.
+  std::chrono::milliseconds timeout{10'000};  // For a request, from the connect to its end.
   std::string token{};                        // Empty: none is needed.
   std::shared_ptr<SSL_CTX> tls{};             // Null: without TLS.
 };
@@ -49,6 +49,8 @@ class HttpServer {
     ConsoleCallbacks console{};
     CommandHandlers commands{};
     CallReport report{};  // Of what the console has done.
+    // Reports connections that were closed to make room, see HttpLoop. May be null.
+    std::function<void(const std::string& network, std::uint64_t count)> report_evicted{};
   };
 
   explicit HttpServer(HttpConfig config);

@@ -7,12 +7,12 @@
 #include "admin/command_handlers.hpp"
 #include "base/result.hpp"
 
-#include <atomic>
 #include <memory>
 
 namespace tandemq {
 
 class CommandCalls;
+class HttpLoop;
 
 class AdminServer {
  public:
@@ -28,12 +28,11 @@ class AdminServer {
   void stop();
 
  private:
-  struct Http;
-
   AdminSocket& socket_;
-  std::atomic<bool> stopping_{false};
-  const std::unique_ptr<CommandCalls> calls_;
-  std::unique_ptr<Http> http_;  // Null while it does not run.
+  CommandHandlers handlers_;  // Until start(), as the next one.
+  CallReport report_;
+  std::unique_ptr<CommandCalls> calls_;
+  std::unique_ptr<HttpLoop> loop_;  // Null while it does not run.
 };
 
 }  // namespace tandemq

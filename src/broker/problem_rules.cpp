@@ -89,6 +89,13 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::mqtt_on_http_port, "mqtt_on_http_port", 1, kMinute, 10 * kMinute,
      "Speaks plain MQTT on port {detail}, which takes WebSocket.",
      "Switch WebSocket on in the client, or set it to {other}."},
+    {Kind::http_flood, "http_flood", 1, kMinute, 5 * kMinute,
+     "Opens too many connections to admin.http, so the broker closes the oldest ones.",
+     "Stop the program at this address, or block it in the firewall."},
+    {Kind::console_login, "console_login", 1, kMinute, 10 * kMinute,
+     "Tried to log in to the web console with a code that is wrong, used or expired.",
+     "Run 'tandemqctl console' for a new code. If the address is unknown, block it in the "
+     "firewall."},
     {Kind::distrusted, "distrusted", 1, kMinute, 10 * kMinute,
      "Does not accept the certificate of port {detail} ({other}).",
      "Install the CA certificate in the device. 'tandemqctl doctor' checks chain and names."},

@@ -34,6 +34,8 @@ enum class ProblemKind : std::uint8_t {
   plain_on_tls_port,
   http_on_mqtt_port,
   mqtt_on_http_port,
+  http_flood,  // Its connections to admin.http were closed to make room.
+  console_login,
   distrusted,  // The client does not accept the certificate of the broker.
   client_certificate,
   tls_mismatch,

@@ -83,6 +83,7 @@ Json audit_fields(const AdminCall& call, std::string_view node_id) {
   fields["command"] = call.command;
   fields["arguments"] = call.arguments;
   fields["result"] = call.error.empty() ? "ok" : "failed";
+  if (call.count > 0) fields["count"] = call.count;
   put_text(fields, "why", call.error);
   return fields;
 }

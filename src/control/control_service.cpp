@@ -111,11 +111,31 @@ void ControlService::start_http(const CommandHandlers& handlers, const CallRepor
   callbacks.status = [status = handlers.records.at("status")] { return status(Json::object()); };
   callbacks.health = [this] { return health(); };
   callbacks.console = console_.callbacks();
+  callbacks.console.log_in = [this, log_in = callbacks.console.log_in](const std::string& code,
+                                                                       const std::string& address) {
+    auto session = log_in(code, address);
+    if (!session && session.error().why != ConsoleRefusal::Why::no_answer)
+      report_problem(ProblemKind::console_login, network_of(address), 1);
+    return session;
+  };
+  callbacks.report_evicted = [this](const std::string& network, std::uint64_t count) {
+    report_problem(ProblemKind::http_flood, network, count);
+  };
   callbacks.commands = handlers;
   callbacks.report = report;
   parts_.log->info("HTTP for monitoring on port {} of {}", http_server_->port(),
                    config_.admin_http.substr(0, config_.admin_http.find('?')));
   http_server_->start(std::move(callbacks));
+}
+
+void ControlService::report_problem(ProblemKind kind, const std::string& network,
+                                    std::uint64_t count) {
+  const auto see = [kind, network, count](ClientNotes& notes, Instant now) {
+    notes.problems.see({kind, network, {}, {}, {}, count}, now);
+  };
+  parts_.runner.post([see](Primary& primary,
+                           Instant now) { see(primary.broker().context().telemetry.notes, now); },
+                     [see, this] { see(parts_.data.notes, parts_.clock.now()); });
 }
 
 std::string ControlService::metrics(NodeFigures figures, const std::string& folder) {

@@ -41,7 +41,7 @@ class ControlService {
     const Config& config;
     const Certificates& certificates;
     AdminSocket& admin_socket;
-    const Data& data;
+    Data& data;
     const Archiver* archiver = nullptr;  // Null: the log is not archived.
     const failover::RoleHistory& history;
     Runner& runner;
@@ -82,6 +82,8 @@ class ControlService {
 
   Result<void> open_http();
   void start_http(const CommandHandlers& handlers, const CallReport& report);
+  // Counts a problem of an address at admin.http. Any thread.
+  void report_problem(ProblemKind kind, const std::string& network, std::uint64_t count);
   // Any thread. `folder`: data.dir.
   std::string metrics(NodeFigures figures, const std::string& folder);
   HealthReport health();                        // Any thread.

@@ -189,6 +189,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
       problems.end(ProblemKind::disk_full, config_.node_id);
     }
     if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
+    expire_http_problems(problems, now);
     pass_bridge_file_over();
   });
 }

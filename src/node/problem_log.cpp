@@ -98,6 +98,12 @@ void note_nodes(Problems& problems, const PairStatus& pair, Instant now) {
   if (!pair.is_follower) note_standby(problems, pair.peer, now);
 }
 
+void expire_http_problems(Problems& problems, Instant now) {
+  for (const ProblemKind kind : {ProblemKind::http_flood, ProblemKind::console_login})
+    for (const Problem& one : problems.open(kind))
+      if (one.last.plus_s(rule_of(kind).over_after_s) <= now) problems.end(kind, one.subject);
+}
+
 void ProblemLog::look(BrokerContext& context, const CommitTimings& timings, Instant now) {
   limits_.look(context.telemetry.limit_hits, now);
   log_queues(context, now, warn_);

@@ -58,6 +58,8 @@ void note_certificates(Problems& problems, const std::vector<CertificateFigures>
 void note_bridge_file(Problems& problems, const Config& config, bool differs, Instant now);
 // Whether the other node and the followers are there.
 void note_nodes(Problems& problems, const PairStatus& pair, Instant now);
+// Ends the problems of admin.http on a node that does not lead, where look() is not called.
+void expire_http_problems(Problems& problems, Instant now);
 // "old-laptop: Its queue is full: ... Connect it again, ..."
 std::string line_of(const Problem& problem);
 

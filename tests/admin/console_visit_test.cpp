@@ -2,12 +2,13 @@
 #include "admin/console_visit.hpp"
 
 #include "admin/console_files.hpp"
+#include "admin/http_loop.hpp"
 #include "admin/http_server.hpp"
 #include "ctl/pair_certificate.hpp"
 
-#include <atomic>
 #include <chrono>
 #include <future>
+#include <latch>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -267,27 +268,85 @@ TEST_CASE("a stream lasts until its reader goes, and then its source is destroye
   CHECK(destroyed.get_future().wait_for(std::chrono::seconds(30)) == std::future_status::ready);
 }
 
-TEST_CASE("machines do not wait while the console has no thread left") {
-  std::atomic<int> inside{0};
-  std::promise<void> go_on;
-  const std::shared_future<void> gate = go_on.get_future().share();
+TEST_CASE("a valid login is refused unread if it is too long, or claims to be encoded") {
+  ConsoleServed served;
+  const std::string login = R"({"code":"viewer"})";
+  const std::string longest = login + std::string(kSmallBodyMax - login.size(), ' ');
+  CHECK(served.post("/v1/login", {}, longest + " ").status == 413);
+  CHECK(served.post("/v1/login", {{"Content-Encoding", "gzip"}}, login).status == 415);
+  CHECK(served.post("/v1/login", {{"Transfer-Encoding", "chunked"}}, login).status == 411);
+  CHECK(served.post("/v1/login", {}, R"({"code":7})").status == 400);
+  CHECK(served.post("/v1/login", {}, longest).status == 200);
+  CHECK(served.calls().size() == 1);
+}
+
+TEST_CASE("a viewer may send less than an operator") {
+  const ConsoleServed served;
+  const std::string padded = "{}" + std::string(20'000, ' ');
+  CHECK(served.post("/v1/status", kViewer, padded).status == 413);
+  CHECK(served.post("/v1/status", kOperator, padded).status == 200);
+}
+
+TEST_CASE("refused logins take few lines of the audit trail, and a valid one always has its line") {
+  ConsoleServed served;
+  for (int i = 0; i < 40; ++i)
+    CHECK(served.post("/v1/login", {}, R"({"code":"wrong"})").status == 401);
+  CHECK(served.post("/v1/login", {}, R"({"code":"viewer"})").status == 200);
+  const std::vector<AdminCall> calls = served.calls();
+  REQUIRE(calls.size() > ConsoleLimits::kAuditLinesPerMinute);
+  CHECK(calls.size() < 40);
+  CHECK(calls.front().count == 1);
+  CHECK(calls.back().error.empty());
+}
+
+TEST_CASE("a viewer with all its streams open locks out neither an operator nor a machine") {
+  std::latch open(ConsoleLimits::kPerSession);
+  std::latch released(1);
   CommandHandlers handlers = console_echoes();
-  handlers.records["switchover"] = [&](const Json&) -> Result<Json> {
-    ++inside;
-    gate.wait();
-    return Json::object();
+  handlers.rows["watch"] = [&](const Json&) -> Result<RowSource> {
+    return RowSource([&](std::vector<Json>&) {
+      open.count_down();
+      released.wait();
+      return false;
+    });
   };
   const ConsoleServed served(std::move(handlers));
-  constexpr int kThreads = 40;
-  std::vector<std::thread> operators;
-  for (int i = 0; i < kThreads + 5; ++i)
-    operators.emplace_back([&] {
-      const auto answer = served.client().Post("/v1/switchover", kOperator, "{}", kJsonBody);
-      CHECK((answer && answer->status == 200));
-    });
-  while (inside < kThreads) std::this_thread::yield();
+  std::vector<std::thread> tabs;
+  for (std::size_t i = 0; i < ConsoleLimits::kPerSession; ++i)
+    tabs.emplace_back([&] { CHECK(served.post("/v1/watch", kViewer, "{}").status == 200); });
+  open.wait();
+  CHECK(code_of(served.post("/v1/clients/list", kViewer, "{}")) == "busy");
+  CHECK(served.post("/v1/clients/list", kOperator, "{}").status == 200);
   CHECK(served.get("/health/live", {}).status == 200);
-  CHECK(served.get("/metrics", {}).status == 200);
-  go_on.set_value();
-  for (std::thread& one : operators) one.join();
+  released.count_down();
+  for (std::thread& one : tabs) one.join();
+}
+
+TEST_CASE("machines do not wait while all workers of the console check logins") {
+  std::latch waiting(HttpLoop::kWorkersPerQueue);
+  std::latch released(1);
+  HttpServer server({"127.0.0.1:0"});
+  REQUIRE(server.open().has_value());
+  HttpServer::Callbacks callbacks{[] { return std::string("tandemq_term 7\n"); }, nullptr, nullptr};
+  callbacks.console = {[&](const std::string& code, const std::string& address) {
+                         waiting.count_down();
+                         released.wait();
+                         return enter(code, address);
+                       },
+                       enter};
+  callbacks.commands = console_echoes();
+  server.start(std::move(callbacks));
+  const auto client = [&] {
+    httplib::Client one("127.0.0.1", server.port());
+    one.set_read_timeout(std::chrono::seconds(60));
+    return one;
+  };
+  std::vector<std::thread> browsers;
+  for (std::size_t i = 0; i < HttpLoop::kWorkersPerQueue; ++i)
+    browsers.emplace_back(
+        [&] { CHECK(client().Post("/v1/login", R"({"code":"viewer"})", kJsonBody)); });
+  waiting.wait();
+  CHECK(client().Get("/metrics"));
+  released.count_down();
+  for (std::thread& one : browsers) one.join();
 }

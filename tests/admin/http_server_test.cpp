@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include <arpa/inet.h>
@@ -34,10 +35,10 @@ HttpServer::Callbacks callbacks_saying(const HealthReport& health) {
 // A server that answers what it was told, as a node does that serves.
 class Served {
  public:
-  explicit Served(std::chrono::milliseconds patience = kLong,
+  explicit Served(std::chrono::milliseconds timeout = kLong,
                   HttpServer::Callbacks callbacks = callbacks_saying({true, true, true, "primary",
                                                                       "It is."}))
-      : server({kAnyPort, patience}) {
+      : server({kAnyPort, timeout}) {
     REQUIRE(server.open().has_value());
     server.start(std::move(callbacks));
   }
@@ -58,9 +59,12 @@ class Served {
 // A connection of TCP on which a test says what it likes.
 class RawClient {
  public:
-  explicit RawClient(const HttpServer& server) : socket_(socket(AF_INET, SOCK_STREAM, 0)) {
+  explicit RawClient(const HttpServer& server, const char* from = "127.0.0.1")
+      : socket_(socket(AF_INET, SOCK_STREAM, 0)) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
+    REQUIRE(inet_pton(AF_INET, from, &address.sin_addr) == 1);
+    REQUIRE(bind(socket_, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     address.sin_port = htons(server.port());
     REQUIRE(connect(socket_, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
@@ -236,20 +240,21 @@ TEST_CASE("one header of more than 16 KB is refused") {
   CHECK(status_of(client.answer()) == 400);
 }
 
-TEST_CASE("a body is not waited for") {
+TEST_CASE("a long body is not waited for") {
   const Served served;
   const RawClient client(served.server);
   CHECK(client.say("POST /metrics HTTP/1.1\r\nContent-Length: 99999999999\r\n\r\nsome of it"));
   CHECK(status_of(client.answer()) == 405);
 }
 
-TEST_CASE("a client that says nothing is sent away when the patience is over") {
+TEST_CASE("a client that says nothing is disconnected after the timeout") {
   HttpServer server({kAnyPort, std::chrono::milliseconds(50)});
   REQUIRE(server.open().has_value());
   const RawClient silent(server);
   const RawClient half(server);
   CHECK(half.say("GET /metrics HTTP/1.1\r\nHost: a\r\n"));
-  server.start(callbacks_saying({}));  // Only now does the patience begin.
+  // The timeout runs from the accept, so the bytes above arrive in time even on a busy machine.
+  server.start(callbacks_saying({}));
   CHECK(silent.answer().empty());
   CHECK(status_of(half.answer()) == 400);
 }
@@ -258,35 +263,60 @@ TEST_CASE("a byte now and then does not win more time") {
   const Served served(std::chrono::milliseconds(100));
   const RawClient client(served.server);
   CHECK(client.say("GET / HTTP/1.1\r\n"));
-  int bytes = 0;  // With new patience for each byte all of them would be taken.
+  int bytes = 0;  // If each byte restarted the timeout, all of them would be taken.
   while (bytes < 2'000 && !client.hears_within(5) && client.say("x")) ++bytes;
   CHECK(bytes < 2'000);
 }
 
-TEST_CASE("clients that hold every thread do not keep the others waiting") {
-  const Served served(std::chrono::milliseconds(4'000));
-  std::vector<std::unique_ptr<RawClient>> slow;
-  for (int i = 0; i < 100; ++i) {
-    slow.push_back(std::make_unique<RawClient>(served.server));
-    CHECK(slow.back()->say("GET /metrics HTTP/1.1\r\nX-Slow: "));
-  }
-  // In the order of their coming, four at a time, they would take longer than that together.
-  const auto answer = served.client().Get("/health/live");
-  REQUIRE(answer);
-  CHECK(answer->status == 200);
-}
-
-TEST_CASE("clients that connect and go, or do not read, keep nobody waiting") {
+TEST_CASE("a flood of unfinished requests displaces its own oldest ones, and is reported") {
+  std::promise<std::string> reported;
   auto callbacks = callbacks_saying({true, true, true, "primary", "It is."});
-  callbacks.metrics = [] { return std::string(16U << 20U, 'x'); };  // More than a socket holds.
-  const Served served(std::chrono::milliseconds(1'000), callbacks);
-  std::vector<std::unique_ptr<RawClient>> deaf;
-  for (int i = 0; i < 8; ++i) {
-    deaf.push_back(std::make_unique<RawClient>(served.server));
-    CHECK(deaf.back()->say("GET /metrics HTTP/1.1\r\nConnection: keep-alive\r\n\r\n"));
-    const RawClient gone(served.server);
+  callbacks.report_evicted = [&, first = true](const std::string& network, std::uint64_t) mutable {
+    if (std::exchange(first, false)) reported.set_value(network);
+  };
+  const Served served(std::chrono::hours(1), callbacks);
+  const RawClient early(served.server);
+  CHECK(early.say("GET /health/live HTTP/1.1\r\n"));
+  std::vector<std::unique_ptr<RawClient>> flood;
+  for (int i = 0; i < 300; ++i) {
+    flood.push_back(std::make_unique<RawClient>(served.server, "127.0.0.2"));
+    flood.back()->say("POST /metrics HTTP/1.1\r\nContent-Length: 2\r\n\r\n{");
   }
   CHECK(served.get("/health/live").status == 200);
+  CHECK(reported.get_future().get() == "127.0.0.2");
+  CHECK(flood.front()->answer().empty());
+  CHECK(early.say("\r\n"));
+  CHECK(status_of(early.answer()) == 200);
+  CHECK(flood.back()->say("}"));
+  CHECK(status_of(flood.back()->answer()) == 405);
+}
+
+TEST_CASE("clients that do not read hold no thread, and a late reader gets the whole response") {
+  constexpr std::size_t kSize = 5U << 20U;  // More than a socket holds.
+  auto callbacks = callbacks_saying({true, true, true, "primary", "It is."});
+  callbacks.metrics = [] { return std::string(kSize, 'x'); };
+  const Served served(std::chrono::hours(1), callbacks);
+  const RawClient late(served.server);
+  CHECK(late.say("GET /metrics HTTP/1.1\r\n\r\n"));
+  CHECK(served.get("/health/live").status == 200);
+  CHECK(late.answer().size() > kSize);
+  std::vector<std::unique_ptr<RawClient>> deaf;
+  for (int i = 0; i < 8; ++i) {
+    deaf.push_back(std::make_unique<RawClient>(served.server, "127.0.0.2"));
+    deaf.back()->say("GET /metrics HTTP/1.1\r\nConnection: keep-alive\r\n\r\n");
+    const RawClient gone(served.server, "127.0.0.2");
+  }
+  for (const auto& one : deaf) CHECK(one->hears_within(60'000));
+  CHECK(served.get("/health/live").status == 200);
+}
+
+TEST_CASE("a client that expects 100 Continue gets it before it sends a small body") {
+  const Served served;
+  const RawClient client(served.server);
+  CHECK(client.say("GET / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n"));
+  CHECK(client.hears_within(60'000));
+  CHECK(client.say("{}"));
+  CHECK(client.answer().starts_with("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\n"));
 }
 
 TEST_CASE("a port that waits holds one thread only") {

@@ -133,7 +133,7 @@ def test_dropped_messages_are_counted_by_their_reason(alone):
 
 
 def test_slow_and_rude_clients_keep_neither_machines_nor_clients_waiting(alone):
-    """If each rude client got its full two seconds, codes() would run into its timeout."""
+    """If each rude client held a thread until its timeout, codes() would time out."""
     port = http_port(alone)
     rude = [socket.create_connection(("127.0.0.1", port)) for _ in range(100)]
     try:

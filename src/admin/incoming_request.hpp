@@ -1,0 +1,38 @@
+// IncomingRequest: the fields of an HTTP request that the admin servers use, and their parser.
+// Other header fields are ignored, and nothing is decoded: neither the path nor the body.
+// Pure values; any thread.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace tandemq {
+
+inline constexpr std::size_t kRequestHeadMax = 16U << 10U;  // Bytes.
+// Bytes. A longer body is read only after the client has been authenticated.
+inline constexpr std::size_t kSmallBodyMax = 4U << 10U;
+
+struct IncomingRequest {
+  std::string method;
+  std::string path;  // Without the query.
+  std::string host;
+  std::string bearer;  // The token of "Authorization: Bearer TOKEN".
+  std::string if_none_match;
+  bool accepts_html = false;
+  bool accepts_gzip = false;
+  bool expects_continue = false;
+  std::size_t content_length = 0;
+  std::string body;  // Empty until all `content_length` bytes have been read.
+  // If not 0, the server must refuse the request with this HTTP status and `error`.
+  int error_status = 0;
+  std::string error;
+
+  [[nodiscard]] bool is_read_only() const { return method == "GET" || method == "HEAD"; }
+};
+
+// Parses a request line and its header fields, including the empty line. Any other input, such as
+// an incomplete head, yields a request with an error.
+IncomingRequest parse_request_head(std::string_view text);
+
+}  // namespace tandemq
