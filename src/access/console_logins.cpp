@@ -5,7 +5,9 @@
 
 namespace tandemq {
 
-std::string ConsoleLogins::make_code(const Asked& asked, std::uint64_t number, Instant wall) const {
+std::string ConsoleLogins::make_code(const Asked& asked, std::uint64_t number, Instant wall) {
+  std::erase_if(issued_, [&](const auto& one) { return one.second <= wall.ms; });
+  issued_.emplace(number, wall.ms + kCodeMs);
   return sign({ConsolePass::Kind::code, asked.role, wall.ms, wall.ms + kCodeMs, asked.session_ms,
                number, asked.user},
               keys_.front());
@@ -32,10 +34,13 @@ ConsoleLogins::Answer<ConsolePass> ConsoleLogins::read(std::string_view text,
 ConsoleLogins::Answer<ConsoleLogins::Session> ConsoleLogins::log_in(std::string_view code,
                                                                     std::string_view address,
                                                                     const LoginBrake::Rules& rules,
-                                                                    Instant wall) {
+                                                                    Instant wall,
+                                                                    Instant informed_since) {
   auto pass = read(code, ConsolePass::Kind::code, address, rules, wall);
   if (!pass) return tl::unexpected(pass.error());
   if (used_.contains(pass->number)) return tl::unexpected(Refusal::used);
+  if (issued_.erase(pass->number) == 0 && pass->made_at_ms < informed_since.ms)
+    return tl::unexpected(Refusal::unsure);
   std::erase_if(used_, [&](const auto& one) { return one.second <= wall.ms; });
   use(pass->number, pass->ends_at_ms);
   pass->kind = ConsolePass::Kind::token;

@@ -1,7 +1,9 @@
 // ConsoleLogins: decides which codes and tokens (console_pass.hpp) may use the web console. A used
 // code is remembered until it expires. A LoginBrake throttles invalid codes and tokens, but never
 // delays valid ones.
-// Pure: the caller supplies time and randomness. Owned by ConsoleService; core thread.
+// That memory is lost in a restart, and the peer's copy may be stale. So a code that this object
+// did not issue is valid only while the caller knows that no use of it can have been missed. Pure:
+// the caller supplies time and randomness. Owned by ConsoleService; core thread.
 #pragma once
 
 #include "access/console_pass.hpp"
@@ -26,6 +28,7 @@ class ConsoleLogins {
   enum class Refusal : std::uint8_t {
     unknown,  // Not issued by a node of this pair.
     used,     // A code is valid only once.
+    unsure,   // The code may have been used before a restart, or on a peer that is not connected.
     over,     // Expired, or all sessions have been ended since.
     paused,   // Too many wrong ones came from this address.
   };
@@ -40,15 +43,16 @@ class ConsoleLogins {
     std::string user;
     std::int64_t session_ms = kSessionMs;
   };
-  [[nodiscard]] std::string make_code(const Asked& asked, std::uint64_t number, Instant wall) const;
+  [[nodiscard]] std::string make_code(const Asked& asked, std::uint64_t number, Instant wall);
 
   struct Session {
     std::string token;
     ConsolePass pass;
   };
-  // `address`: see network_of().
+  // `address`: see network_of(). `informed_since`: the wall time since which this object has
+  // learned of every code that the peer has used; never() without a connected peer.
   Answer<Session> log_in(std::string_view code, std::string_view address, const LoginBrake::Rules&,
-                         Instant wall);
+                         Instant wall, Instant informed_since = Instant::never());
   // The pass of a token.
   Answer<ConsolePass> find(std::string_view token, std::string_view address,
                            const LoginBrake::Rules&, Instant wall);
@@ -65,7 +69,8 @@ class ConsoleLogins {
 
   const std::vector<std::string> keys_;
   std::int64_t ended_ms_ = 0;
-  std::map<std::uint64_t, std::int64_t> used_;  // Codes, and when they end.
+  std::map<std::uint64_t, std::int64_t> used_;    // Codes, and when they end.
+  std::map<std::uint64_t, std::int64_t> issued_;  // The same, for the codes of make_code().
   LoginBrake brake_;
 };
 

@@ -1,6 +1,6 @@
 // ConsolePass: a credential for the web console. `tandemqctl console` issues a one-time code that
 // is valid for a few minutes. The browser exchanges it for a token. Both are signed strings. The
-// nodes share the key, so each accepts the other's passes, even after a failover or a restart.
+// nodes share the key, so each accepts the other's tokens, even after a failover or a restart.
 // Pure: the caller supplies time, key and randomness. Plain values.
 #pragma once
 

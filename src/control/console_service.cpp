@@ -19,6 +19,7 @@ namespace {
 
 constexpr const char* kConsoleFile = "/console";
 constexpr std::int64_t kDayMs = 86'400'000;
+constexpr std::chrono::seconds kNewsLifetime{25};  // The peer sends its news every ten seconds.
 
 ConsoleRefusal refusal_of(ConsoleLogins::Refusal refusal) {
   using Why = ConsoleRefusal::Why;
@@ -28,6 +29,10 @@ ConsoleRefusal refusal_of(ConsoleLogins::Refusal refusal) {
       return {Why::denied, std::string("This code or session is not valid here.") + kAgain};
     case ConsoleLogins::Refusal::used:
       return {Why::denied, std::string("This code was used already.") + kAgain};
+    case ConsoleLogins::Refusal::unsure:
+      return {Why::denied,
+              "This code is from before a restart, or from a node that is not connected. Run "
+              "'tandemqctl console' on this node for a new one."};
     case ConsoleLogins::Refusal::over:
       return {Why::denied, std::string("This code or session has ended.") + kAgain};
     case ConsoleLogins::Refusal::paused:
@@ -61,8 +66,13 @@ std::string random_text(Entropy& entropy) {
 }  // namespace
 
 ConsoleService::ConsoleService(asio::io_context& io, const Clock& clock, const Config& config,
-                               std::function<void()> changed)
-    : io_(io), clock_(clock), config_(config), changed_(std::move(changed)) {}
+                               std::function<void()> changed,
+                               std::function<bool()> is_peer_connected)
+    : io_(io),
+      clock_(clock),
+      config_(config),
+      changed_(std::move(changed)),
+      is_peer_connected_(std::move(is_peer_connected)) {}
 
 Result<void> ConsoleService::open(std::uint16_t port) {
   port_ = port;
@@ -112,11 +122,19 @@ LoginBrake::Rules ConsoleService::brake_rules() const {
   return {config_.auth.failures_max, config_.auth.failure_pause_max_s};
 }
 
+// Counts back from now, because the wall clock may have been set since the start.
+Instant ConsoleService::informed_since() const {
+  const auto now = std::chrono::steady_clock::now();
+  if (now >= news_fresh_until_ || !is_peer_connected_()) return Instant::never();
+  return clock_.wall().plus_ms(
+      std::chrono::duration_cast<std::chrono::milliseconds>(started_at_ - now).count());
+}
+
 ConsoleCallbacks ConsoleService::callbacks() {
   ConsoleCallbacks callbacks;
   callbacks.log_in = [this](const std::string& code, const std::string& address) {
     return ask_console(io_, [this, code, address]() -> ConsoleCallbacks::Answer {
-      auto session = logins_->log_in(code, address, brake_rules(), clock_.wall());
+      auto session = logins_->log_in(code, address, brake_rules(), clock_.wall(), informed_since());
       if (!session) return tl::unexpected(refusal_of(session.error()));
       changed_();
       return session_of(session->pass, std::move(session->token));
@@ -175,6 +193,8 @@ void ConsoleService::take(const DoctorFindings& theirs) {
 void ConsoleService::take(const ConsoleNews& news) {
   if (!logins_) return;
   const std::int64_t now_ms = clock_.wall().ms;
+  // News with samples comes without the list of used codes.
+  if (news.samples.empty()) news_fresh_until_ = std::chrono::steady_clock::now() + kNewsLifetime;
   for (const std::uint64_t code : news.used) logins_->use(code, now_ms + ConsoleLogins::kCodeMs);
   // A clock that is ahead must not end sessions of the future. What is not written is in force.
   const auto ended_ms = static_cast<std::int64_t>(news.ended_ms);

@@ -15,6 +15,7 @@
 #include "net/entropy.hpp"
 #include "replication/protocol.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -29,7 +30,7 @@ class ConsoleService {
  public:
   // The settings outlive it. `changed`: the other node has to get the news().
   ConsoleService(asio::io_context& io, const Clock& clock, const Config& config,
-                 std::function<void()> changed);
+                 std::function<void()> changed, std::function<bool()> is_peer_connected);
 
   // `port`: where the HTTP server listens. The error is for the operator.
   Result<void> open(std::uint16_t port);
@@ -45,6 +46,7 @@ class ConsoleService {
  private:
   Result<void> end_sessions(Instant until);
   Result<void> write_file(std::int64_t ended_ms) const;
+  [[nodiscard]] Instant informed_since() const;  // See ConsoleLogins::log_in().
   [[nodiscard]] std::string origin() const;
   [[nodiscard]] LoginBrake::Rules brake_rules() const;
 
@@ -52,6 +54,9 @@ class ConsoleService {
   const Clock& clock_;
   const Config& config_;
   const std::function<void()> changed_;
+  const std::function<bool()> is_peer_connected_;
+  const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point news_fresh_until_{};
   Entropy entropy_;
   std::string own_secret_;  // Of the file; a pair has one already.
   std::optional<ConsoleLogins> logins_;

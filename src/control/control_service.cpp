@@ -29,9 +29,12 @@ ControlService::ControlService(Parts parts, Callbacks callbacks)
       audit_log_(config_.audit, config_.node_id,
                  {[this] { return parts_.clock.now(); },
                   [log = parts_.log](const std::string& text) { log->error("{}", text); }}),
-      console_(parts_.io, parts_.clock, config_, [this] {
-        if (parts_.pair != nullptr) parts_.pair->renew_about();
-      }) {}
+      console_(
+          parts_.io, parts_.clock, config_,
+          [this] {
+            if (parts_.pair != nullptr) parts_.pair->renew_about();
+          },
+          [this] { return parts_.pair != nullptr && parts_.pair->status().peer.connected; }) {}
 
 Result<void> ControlService::open() {
   if (auto opened = audit_log_.open(); !opened) return opened;

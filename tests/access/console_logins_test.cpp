@@ -18,7 +18,7 @@ ConsoleLogins logins_of(const std::string& secret) {
   return ConsoleLogins({console_key(secret)});
 }
 
-std::string code_of(const ConsoleLogins& logins, std::uint64_t number,
+std::string code_of(ConsoleLogins& logins, std::uint64_t number,
                     ConsolePass::Role role = ConsolePass::Role::operator_) {
   return logins.make_code({role, "root"}, number, kNoon);
 }
@@ -33,10 +33,10 @@ std::optional<Refusal> refusal_of(const Answer& answer) {
 }  // namespace
 
 TEST_CASE("a code of one node opens a session on the other one, once and for five minutes") {
-  const ConsoleLogins first = logins_of("pair");
+  ConsoleLogins first = logins_of("pair");
   ConsoleLogins second = logins_of("pair");
   const std::string code = code_of(first, 1, ConsolePass::Role::viewer);
-  const auto session = second.log_in(code, kBrowser, kBrakeRules, kNoon.plus_ms(1));
+  const auto session = second.log_in(code, kBrowser, kBrakeRules, kNoon.plus_ms(1), kNoon);
   REQUIRE(session);
   CHECK(session->pass.user == "root");
   CHECK(session->pass.role == ConsolePass::Role::viewer);
@@ -44,6 +44,21 @@ TEST_CASE("a code of one node opens a session on the other one, once and for fiv
   CHECK(refusal_of(second.log_in(code, kBrowser, kBrakeRules, kNoon.plus_ms(2))) == Refusal::used);
   const Instant late = kNoon.plus_ms(ConsoleLogins::kCodeMs);
   CHECK(refusal_of(second.log_in(code_of(first, 2), kBrowser, kBrakeRules, late)) == Refusal::over);
+}
+
+TEST_CASE("a code is refused where an earlier use of it could have gone unnoticed") {
+  ConsoleLogins first = logins_of("pair");
+  const std::string code = code_of(first, 1);
+  const Instant later = kNoon.plus_ms(10);
+  CHECK(first.log_in(code, kBrowser, kBrakeRules, kNoon.plus_ms(1)));
+  ConsoleLogins alone = logins_of("pair");  // After a restart, or cut off from its peer.
+  CHECK(refusal_of(alone.log_in(code, kBrowser, kBrakeRules, later)) == Refusal::unsure);
+  ConsoleLogins restarted = logins_of("pair");  // Its peer has restarted too.
+  CHECK(refusal_of(restarted.log_in(code, kBrowser, kBrakeRules, later, kNoon.plus_ms(5))) ==
+        Refusal::unsure);
+  const std::string used_by_peer = code_of(first, 2);
+  first.use(2, kNoon.ms + ConsoleLogins::kCodeMs);
+  CHECK(refusal_of(first.log_in(used_by_peer, kBrowser, kBrakeRules, later)) == Refusal::used);
 }
 
 TEST_CASE("a token is good on both nodes until it ends, and is not a code") {

@@ -3,6 +3,7 @@ machines never wait for a browser."""
 
 import http.client
 import json
+import os
 import socket
 import ssl
 import time
@@ -101,7 +102,12 @@ def test_a_code_opens_one_session_and_its_token_outlives_the_node(consoles, tmp_
     assert status == 200 and session["role"] == "operator" and session["user"]
     assert 11 < (session["ends_at"] / 1000 - time.time()) / 3600 < 13
     assert browser_at(first).log_in(code)[0] == 401
-    pair.until(lambda: browser_at(second).log_in(code)[0] == 401, "the other node to know the code")
+    # The news of the login shares the link with the log, and precedes the second record from now.
+    with pair.connected() as client:
+        for _ in range(2):
+            client.publish("t", "x", qos=1, retain=True)
+    status, refusal = browser_at(second).log_in(code)
+    assert status == 401 and "used already" in refusal["error"]["text"]
 
     assert browser.call("status")[1]["role"] == "primary"
     commands = {one["name"] for one in json.loads(browser.open("GET", "/v1/commands").read())}
@@ -129,6 +135,42 @@ def test_a_code_opens_one_session_and_its_token_outlives_the_node(consoles, tmp_
     assert [row["unserved_ms"] for row in with_token.call("events")[1] if "unserved_ms" in row] == [
         gap["unserved_ms"]]
     first.launch()
+
+
+def test_a_used_code_stays_used_after_a_restart(daemon):
+    port = free_port()
+    node = daemon(f"--admin.http=127.0.0.1:{port}")
+    browser = Browser(port)
+    code = code_of(node)
+    assert browser.log_in(code)[0] == 200
+    node.restart()
+    assert Browser(port).log_in(code)[0] == 401
+    assert browser.call("status")[0] == 200
+    assert [row["who"] for row in browser.call("problems")[1]
+            if row.get("kind") == "console_login"] == ["127.0.0.1"]
+    assert Browser(port).log_in(code_of(node))[0] == 200
+
+
+def test_a_used_code_stays_used_on_a_node_that_was_away(consoles):
+    pair, browser_at = consoles
+    first, second = pair.primary, pair.standby
+    second.stop()
+    code = code_of(first)
+    assert browser_at(first).log_in(code)[0] == 200
+    first.stop()
+    second.launch()
+    assert browser_at(second).log_in(code)[0] == 401
+    assert browser_at(second).log_in(code_of(second))[0] == 200
+    first.launch()
+
+
+def test_an_idle_pair_has_at_most_20_threads_a_node(consoles):
+    pair, browser_at = consoles
+    assert browser_at(pair.primary).log_in(code_of(pair.primary))[0] == 200
+    with pair.connected():
+        for node in pair.nodes:
+            pair.until(lambda n=node: len(os.listdir(f"/proc/{n.process.pid}/task")) <= 20,
+                       "the workers to exit")
 
 
 def test_wrong_codes_and_ended_sessions_get_nothing(consoles):
@@ -173,7 +215,7 @@ def test_a_stream_lasts_and_machines_do_not_wait(consoles):
     pair.until(lambda: pair.primary.status()["subscriptions"] == 1, "the subscription")
     hanging = [socket.create_connection(("127.0.0.1", browser.port)) for _ in range(100)]
     for one in hanging[:50]:
-        one.sendall(b"POST /v1/status HTTP/1.1\r\nContent-Length: 9\r\n\r\n")
+        one.sendall(b"POST /v1/login HTTP/1.1\r\nContent-Length: 9\r\n\r\n")
     balancer = Browser(browser.port)  # Plain, as a load balancer asks.
     assert balancer.health("primary") == 200
     with pair.connected(client_id="writer") as writer:
