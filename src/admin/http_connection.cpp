@@ -230,6 +230,10 @@ std::size_t HttpConnection::memory_max() const {
          output_.capacity();
 }
 
+bool HttpConnection::may_shake_hands() const {
+  return tls_ ? SSL_is_init_finished(tls_.get()) != 1 : context_ && !has_begun_;
+}
+
 void HttpConnection::trust(std::chrono::milliseconds timeout) {
   timeout_ = timeout;
   if (on_trust_) on_trust_();

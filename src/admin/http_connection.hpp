@@ -41,6 +41,8 @@ class HttpConnection {
   [[nodiscard]] short awaited_events() const { return awaited_; }  // For poll().
   // Returns the most bytes that the client can make this connection hold in its current state.
   [[nodiscard]] std::size_t memory_max() const;
+  // Returns whether the next read_request() may have to do the costly work of a TLS handshake.
+  [[nodiscard]] bool may_shake_hands() const;
   void on_trust(std::function<void()> callback) { on_trust_ = std::move(callback); }
 
   // ---- For the worker.

@@ -16,7 +16,10 @@
 namespace tandemq {
 namespace {
 
-constexpr int kAcceptsPerPoll = 8;  // Few, so that earlier connections advance during a flood.
+// A handshake costs a hundred times as much as an accept. With few of them for each poll, most
+// connections of a flood are evicted before they cost one, and the listen queue stays short.
+constexpr int kAcceptsPerPoll = 64;
+constexpr std::size_t kHandshakesPerPoll = 2;
 constexpr std::chrono::milliseconds kAcceptPause{100};  // After accept() fails for lack of files.
 constexpr std::chrono::seconds kEvictionReportInterval{1};
 constexpr std::chrono::hours kLongestPoll{1};
@@ -93,7 +96,23 @@ void HttpLoop::poll_once() {
   poll(watched.data(), watched.size(), static_cast<int>(wait.count()));
   eventfd_t wakeups = 0;
   eventfd_read(wakeup_, &wakeups);
-  for (std::size_t i = 0; i < clients_.size(); ++i) advance(clients_[i], watched[i].revents != 0);
+  std::vector<Client*> handshakes;
+  for (std::size_t i = 0; i < clients_.size(); ++i) {
+    Client& client = clients_[i];
+    const bool is_ready = watched[i].revents != 0;
+    const bool is_costly = is_ready && client.connection && client.connection->may_shake_hands();
+    if (is_costly) handshakes.push_back(&client);
+    advance(client, is_ready && !is_costly);
+  }
+  // The address with the fewest connections goes first, and of these the newest connection.
+  std::erase_if(handshakes, [](const Client* client) { return !client->connection; });
+  for (std::size_t i = 0; i < kHandshakesPerPoll && !handshakes.empty(); ++i) {
+    Client* const next = *std::min_element(
+        handshakes.rbegin(), handshakes.rend(),
+        [this](const Client* one, const Client* other) { return load_of(*one) < load_of(*other); });
+    std::erase(handshakes, next);
+    advance(*next, true);
+  }
   if (watched.back().revents != 0) accept_some();
 }
 
