@@ -80,7 +80,8 @@ class AddFollower {
   int run();
 
  private:
-  Result<std::string> add(PairWire& wire);
+  Result<std::string> add(PairWire& wire, const JoiningMachine& follower,
+                          const MachineFacts& first);
   Result<void> send_files(PairWire& wire, const JoiningMachine& follower, const MachineFacts& first,
                           const std::vector<std::string>& followed);
   Result<void> await_sync(PairWire& wire, const std::string& node);
@@ -112,37 +113,37 @@ int AddFollower::run() {
   if (const auto fit = follower_settings("", {}, config_); !fit)
     return complain(kRefused, fit.error().text);
 
-  return invite(shown_address(config_),
-                config_.follower.listen.empty() ? kFollowerPort : kNextFollowerPort,
-                [this](PairWire& wire) { return add(wire); });
+  MachineFacts first;
+  const auto check = [&](const JoiningMachine& follower) {
+    first = look_at_machine(socket_, config_.node_id, {});
+    return follower_objections(first, other_node_, follower.facts, follower.discard);
+  };
+  return invite(
+      {shown_address(config_), config_.follower.listen.empty() ? kFollowerPort : kNextFollowerPort,
+       check,
+       [&](PairWire& wire, const JoiningMachine& follower) { return add(wire, follower, first); }});
 }
 
-Result<std::string> AddFollower::add(PairWire& wire) {
-  const auto follower = receive_machine(wire);
-  if (!follower) return tl::unexpected(follower.error());
-  const std::string& node = follower->facts.node;
-  const MachineFacts first = look_at_machine(socket_, config_.node_id, {});
-  const std::vector<std::string> objections =
-      follower_objections(first, other_node_, follower->facts, follower->discard);
-  if (!objections.empty()) return turn_away(wire, objections);
-
+Result<std::string> AddFollower::add(PairWire& wire, const JoiningMachine& follower,
+                                     const MachineFacts& first) {
+  const std::string& node = follower.facts.node;
   const auto listen_at = parse_host_port(config_.follower.listen);
   const std::vector<std::string> followed = followed_addresses(
-      follower->host, listen_at ? listen_at->port : kFollowerPort, first, config_);
+      follower.host, listen_at ? listen_at->port : kFollowerPort, first, config_);
   FollowerPort port(client_);
   Result<void> done;
   if (!listen_at) done = port.open();
-  if (done) done = send_files(wire, *follower, first, followed);
+  if (done) done = send_files(wire, follower, first, followed);
   if (done) done = await_sync(wire, node);
+  const std::string text = node + " follows the pair and has all its data. If this site is lost, " +
+                           "run 'tandemqctl promote' on " + node + ".";
+  if (done) done = wire.finish(text);
   if (!done) {
     // Tell the other side before this one is undone.
     static_cast<void>(wire.send({{"failed", done.error().text}}));
     return tl::unexpected(done.error());
   }
   port.keep();
-  const std::string text = node + " follows the pair and has all its data. If this site is lost, " +
-                           "run 'tandemqctl promote' on " + node + ".";
-  static_cast<void>(wire.send({{"done", text}}));
   return text;
 }
 

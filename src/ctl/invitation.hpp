@@ -6,6 +6,7 @@
 #include "base/result.hpp"
 #include "ctl/machine_facts.hpp"
 #include "ctl/pair_wire.hpp"
+#include "ctl/status.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -18,21 +19,25 @@ namespace tandemq {
 // To write the files, restart and be in sync.
 inline constexpr std::chrono::seconds kStepPatience{120};
 
-// Adds the machine at the other end, and returns a sentence for the operator.
-using AddMachine = std::function<Result<std::string>(PairWire&)>;
-
-// Waits 30 minutes at most. If a machine cannot be added, it may try again. Returns the exit
-// status. `host` is an address of this machine, and `port` is free.
-int invite(const std::string& host, std::uint16_t port, const AddMachine& add);
-
 // The first message of the machine that joins.
 struct JoiningMachine {
   MachineFacts facts;
   std::string host;      // Where it has found this machine.
   bool discard = false;  // Its data may be deleted.
 };
-Result<JoiningMachine> receive_machine(PairWire& wire);
-// Sends the objections to that machine, too.
-tl::unexpected<Error> turn_away(PairWire& wire, const std::vector<std::string>& objections);
+
+struct Invitation {
+  std::string host;        // An address of this machine.
+  std::uint16_t port = 0;  // A free port.
+  // Returns the reasons why the machine cannot be added. The code stays valid if there are any.
+  std::function<std::vector<std::string>(const JoiningMachine&)> check;
+  // Adds the machine, and returns a message for the operator. It sends secrets, so it is called at
+  // most once for each code.
+  std::function<Result<std::string>(PairWire&, const JoiningMachine&)> add;
+  std::function<void(const std::string&)> print = say;  // Prints a line for the operator.
+};
+
+// Waits at most 30 minutes, and returns the exit status. If `add` fails, a new code is shown.
+int invite(const Invitation& invitation);
 
 }  // namespace tandemq

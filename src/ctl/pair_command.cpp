@@ -62,7 +62,8 @@ class Create {
 
  private:
   [[nodiscard]] MachineFacts look() const { return look_at_machine(socket_, node_, pair_ports()); }
-  Result<std::string> pair_up(PairWire& wire);
+  Result<std::string> pair_up(PairWire& wire, const MachineFacts& first,
+                              const MachineFacts& second);
   Result<std::string> form(PairWire& wire, PairNode& node, const MachineFacts& first,
                            const MachineFacts& second);
   void push_settings() const;
@@ -75,26 +76,27 @@ class Create {
 };
 
 int Create::run() {
-  const MachineFacts first = look();
+  MachineFacts first = look();
   std::vector<std::string> objections = machine_objections(vip_, first);
   const std::string address = without_prefix(vip_);
   if (!replaces_ && is_address_taken(address))
     objections.push_back("Another machine has the address " + address + " already.");
   if (!objections.empty()) return refuse(objections);
 
-  return invite(address_beside(vip_, first), replaces_ ? kReplacePort : kPairPort,
-                [this](PairWire& wire) { return pair_up(wire); });
+  const auto check = [&](const JoiningMachine& second) {
+    first = look();  // Its clock, above all.
+    return pair_objections(vip_, first, second.facts, second.discard);
+  };
+  const auto add = [&](PairWire& wire, const JoiningMachine& second) {
+    return pair_up(wire, first, second.facts);
+  };
+  return invite({address_beside(vip_, first), replaces_ ? kReplacePort : kPairPort, check, add});
 }
 
-Result<std::string> Create::pair_up(PairWire& wire) {
-  const auto second = receive_machine(wire);
-  if (!second) return tl::unexpected(second.error());
-  const MachineFacts first = look();  // Its clock, above all.
-  const std::vector<std::string> objections =
-      pair_objections(vip_, first, second->facts, second->discard);
-  if (!objections.empty()) return turn_away(wire, objections);
+Result<std::string> Create::pair_up(PairWire& wire, const MachineFacts& first,
+                                    const MachineFacts& second) {
   PairNode node(socket_);
-  auto formed = form(wire, node, first, second->facts);
+  auto formed = form(wire, node, first, second);
   // Tell the other side before this one is undone, which takes seconds.
   if (!formed) static_cast<void>(wire.send({{"failed", formed.error().text}}));
   return formed;
@@ -124,13 +126,13 @@ Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFa
   Result<void> done = node.put(files);
   if (done && !files.empty()) done = node.restart(false);
   if (done) done = node.await_pair(kSyncPatience, [&] { return wire.check_waiting(); });
-  if (!done) return tl::unexpected(done.error());
-  node.keep();
-  push_settings();
   const std::string text = "The pair serves on " + plan->vip + ":1883. " + first.node + " leads, " +
                            second.node + " takes over: at once if only " + first.node +
                            "'s process dies, within 1.3 s if its machine does.";
-  static_cast<void>(wire.send({{"done", text}}));
+  if (done) done = wire.finish(text);
+  if (!done) return tl::unexpected(done.error());
+  node.keep();
+  push_settings();
   return text;
 }
 
@@ -189,7 +191,7 @@ int run_join(const std::string& socket, const Request& request) {
       return complain(kRefused, host + " is this machine. Type the command on the other one.");
   auto connected = connect_to_create(to.host, to.port);
   if (!connected) return complain(kRefused, connected.error().text);
-  auto wire = PairWire::open(std::move(*connected), PairWire::Side::join, *code);
+  auto wire = PairWire::open(std::move(*connected), *code);
   if (!wire) return refuse({wire.error().text});
   const MachineFacts facts =
       look_at_machine(socket, text_of(request.arguments, "node"), pair_ports());
@@ -209,7 +211,6 @@ int run_join(const std::string& socket, const Request& request) {
   Result<void> done = files ? node.put(*files) : tl::unexpected(files.error());
   if (done) done = node.remove_pushed(config.data_dir);
   if (done) done = node.restart(true);
-  // After "ready" the other side may keep its changes without asking again.
   if (done && is_interrupted()) done = failure("Interrupted.");
   if (!done) {
     static_cast<void>(wire->send({{"failed", done.error().text}}));
@@ -221,7 +222,9 @@ int run_join(const std::string& socket, const Request& request) {
     static_cast<void>(wire->send({{"failed", end.error().text}}));  // Undoing this takes seconds.
     return refuse({end.error().text});
   }
+  static_cast<void>(wire->send({{"kept", true}}));
   node.keep();
+  static_cast<void>(wire->receive(kStepPatience));  // The other side closes when it has finished.
   say(*end);
   return kDone;
 }

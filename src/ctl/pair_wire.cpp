@@ -7,7 +7,9 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <map>
 #include <utility>
+#include <vector>
 
 #include <arpa/inet.h>
 #include <netdb.h>
@@ -27,6 +29,7 @@ using Clock = std::chrono::steady_clock;
 constexpr milliseconds kHandshakePatience{10'000};
 constexpr milliseconds kLastWords{1'000};
 constexpr std::size_t kMessageSizeMax = 64 * 1'024 * 1'024;  // Users, rules and certificates.
+constexpr std::size_t kHandshakesMax = 128;
 
 volatile std::sig_atomic_t interrupted = 0;
 
@@ -35,9 +38,9 @@ std::string system_text() {
 }
 
 // False: the time is over, or a signal came.
-bool wait_for(int socket, short what, milliseconds patience) {
+bool wait_for(int socket, short what, milliseconds patience, bool interruptible = true) {
   const Clock::time_point end = Clock::now() + patience;
-  while (!is_interrupted()) {
+  while (!interruptible || !is_interrupted()) {
     const auto left = std::chrono::duration_cast<milliseconds>(end - Clock::now());
     pollfd one{socket, what, 0};
     const int ready = ::poll(&one, 1, static_cast<int>(std::max(left, milliseconds{0}).count()));
@@ -51,7 +54,7 @@ bool wait_for(int socket, short what, milliseconds patience) {
 // Does `step` of TLS again until it is done; the socket does not block. 0: time is over or the
 // connection has ended.
 template <class Step>
-int repeat(SSL* tls, int socket, milliseconds patience, Step step) {
+int repeat(SSL* tls, int socket, milliseconds patience, bool interruptible, Step step) {
   while (true) {
     ERR_clear_error();
     const int done = step();
@@ -59,12 +62,82 @@ int repeat(SSL* tls, int socket, milliseconds patience, Step step) {
     const int why = SSL_get_error(tls, done);
     const bool reads = why == SSL_ERROR_WANT_READ;
     if (!reads && why != SSL_ERROR_WANT_WRITE) return 0;
-    if (!wait_for(socket, reads ? POLLIN : POLLOUT, patience)) return 0;
+    if (!wait_for(socket, reads ? POLLIN : POLLOUT, patience, interruptible)) return 0;
   }
 }
 
 Error no_answer() {
   return {is_interrupted() ? "Interrupted." : "The other machine does not answer any more."};
+}
+
+using TlsSettings = std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)>;
+
+// Returns null if OpenSSL has no memory, as does begin_tls().
+TlsSettings make_tls_settings() {
+  TlsSettings context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+  if (context != nullptr) use_secrets(context.get());
+  return context;
+}
+
+std::shared_ptr<SSL> begin_tls(const TlsSettings& context, const Descriptor& socket,
+                               const std::string& code) {
+  std::shared_ptr<SSL> tls(context == nullptr ? nullptr : SSL_new(context.get()), SSL_free);
+  if (tls == nullptr || SSL_set_fd(tls.get(), socket.number()) != 1) return nullptr;
+  set_tls_secrets(tls.get(), {code});
+  return tls;
+}
+
+// An accepted connection that has not proven the code yet.
+struct JoinHandshake {
+  enum class Progress : std::uint8_t { waiting, proven, refused, closed };
+
+  Progress advance() {
+    ERR_clear_error();
+    const int done = SSL_accept(tls.get());
+    if (done == 1) return Progress::proven;
+    const int why = SSL_get_error(tls.get(), done);
+    events = why == SSL_ERROR_WANT_WRITE ? POLLOUT : POLLIN;
+    if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) return Progress::waiting;
+    const bool refused = why == SSL_ERROR_SSL &&
+                         ERR_GET_REASON(ERR_peek_error()) != SSL_R_UNEXPECTED_EOF_WHILE_READING;
+    return refused ? Progress::refused : Progress::closed;
+  }
+
+  Descriptor socket;
+  std::shared_ptr<SSL> tls;
+  std::string address;
+  short events = POLLIN;  // The event that the handshake waits for.
+};
+
+// Closes the oldest connection of the address that has the most. Connections whose first message
+// had the right key come last.
+void evict_handshake(std::vector<JoinHandshake>& handshakes) {
+  std::map<std::string, std::size_t> counts;
+  for (const JoinHandshake& one : handshakes) ++counts[one.address];
+  const auto rank = [&](const JoinHandshake& one) {
+    return std::pair(SSL_session_reused(one.tls.get()) == 0, counts[one.address]);
+  };
+  handshakes.erase(std::max_element(handshakes.begin(), handshakes.end(),
+                                    [&](const JoinHandshake& one, const JoinHandshake& other) {
+                                      return rank(one) < rank(other);
+                                    }));
+}
+
+void accept_handshake(const Descriptor& listener, const TlsSettings& context,
+                      const std::string& code, std::vector<JoinHandshake>& handshakes) {
+  sockaddr_in6 caller{};
+  socklen_t size = sizeof caller;
+  Descriptor socket(::accept4(listener.number(), reinterpret_cast<sockaddr*>(&caller), &size,
+                              SOCK_CLOEXEC | SOCK_NONBLOCK));
+  if (socket.number() < 0) return;  // The caller has already left.
+  auto tls = begin_tls(context, socket, code);
+  if (tls == nullptr) return;
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  ::inet_ntop(AF_INET6, &caller.sin6_addr, text.data(), text.size());
+  std::string address = text.data();
+  if (IN6_IS_ADDR_V4MAPPED(&caller.sin6_addr)) address.erase(0, address.rfind(':') + 1);
+  if (handshakes.size() == kHandshakesMax) evict_handshake(handshakes);
+  handshakes.push_back({std::move(socket), std::move(tls), std::move(address), POLLIN});
 }
 
 }  // namespace
@@ -84,28 +157,51 @@ Descriptor::~Descriptor() {
   if (number_ >= 0) ::close(number_);
 }
 
-Result<PairWire> PairWire::open(Descriptor socket, Side side, const std::string& code) {
-  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_method()),
-                                                                  SSL_CTX_free);
-  if (context == nullptr) return failure("OpenSSL has no memory.");
-  use_secrets(context.get());
-  std::shared_ptr<SSL> tls(SSL_new(context.get()), SSL_free);
-  if (tls == nullptr || SSL_set_fd(tls.get(), socket.number()) != 1)
-    return failure("OpenSSL has no memory.");
-  set_tls_secrets(tls.get(), {code});
-  const int done = repeat(tls.get(), socket.number(), kHandshakePatience, [&] {
-    return side == Side::create ? SSL_accept(tls.get()) : SSL_connect(tls.get());
-  });
+Result<PairWire> PairWire::open(Descriptor socket, const std::string& code) {
+  auto tls = begin_tls(make_tls_settings(), socket, code);
+  if (tls == nullptr) return failure("OpenSSL has no memory.");
+  const int done = repeat(tls.get(), socket.number(), kHandshakePatience, true,
+                          [&] { return SSL_connect(tls.get()); });
   if (done == 1) return PairWire(std::move(socket), std::move(tls));
-  if (ERR_peek_error() != 0) return failure("The code is wrong, or it is that of another machine.");
-  return tl::unexpected(no_answer());
+  if (ERR_peek_error() == 0) return tl::unexpected(no_answer());
+  return failure("The code is wrong. Use the last one that the other machine has shown.");
+}
+
+Result<PairWire> PairWire::accept(const Descriptor& listener, const std::string& code,
+                                  Clock::time_point deadline,
+                                  const std::function<void(const std::string&)>& on_wrong_code) {
+  using Progress = JoinHandshake::Progress;
+  const TlsSettings context = make_tls_settings();
+  if (context == nullptr) return failure("OpenSSL has no memory.");
+  std::vector<JoinHandshake> handshakes;  // The oldest is first.
+  while (!is_interrupted()) {
+    const auto left = std::chrono::ceil<milliseconds>(deadline - Clock::now());
+    if (left.count() <= 0) return failure("No machine has joined in time.");
+    std::vector<pollfd> polled;
+    for (const JoinHandshake& one : handshakes)
+      polled.push_back({one.socket.number(), one.events, 0});
+    polled.push_back({listener.number(), POLLIN, 0});
+    // A signal that comes just before poll() is noticed within a second.
+    const auto timeout_ms = static_cast<int>(std::min(left, milliseconds{1'000}).count());
+    if (::poll(polled.data(), polled.size(), timeout_ms) <= 0) continue;
+    for (std::size_t i = handshakes.size(); i-- > 0;) {
+      JoinHandshake& one = handshakes[i];
+      const Progress progress = polled[i].revents == 0 ? Progress::waiting : one.advance();
+      if (progress == Progress::waiting) continue;
+      if (progress == Progress::proven) return PairWire(std::move(one.socket), std::move(one.tls));
+      if (progress == Progress::refused) on_wrong_code(one.address);
+      handshakes.erase(handshakes.begin() + static_cast<std::ptrdiff_t>(i));
+    }
+    if (polled.back().revents != 0) accept_handshake(listener, context, code, handshakes);
+  }
+  return failure("Interrupted.");
 }
 
 Result<void> PairWire::send(const Json& message) {
   const std::string line = json_text(message) + "\n";
   std::size_t sent = 0;
   while (sent < line.size()) {
-    const int size = repeat(tls_.get(), socket_.number(), kHandshakePatience, [&] {
+    const int size = repeat(tls_.get(), socket_.number(), kHandshakePatience, interruptible_, [&] {
       return SSL_write(tls_.get(), &line[sent], static_cast<int>(line.size() - sent));
     });
     if (size == 0) return tl::unexpected(no_answer());
@@ -122,7 +218,7 @@ Result<Json> PairWire::receive(milliseconds patience) {
       return parse_json(line);
     }
     std::array<char, 16'384> bytes{};
-    const int size = repeat(tls_.get(), socket_.number(), patience, [&] {
+    const int size = repeat(tls_.get(), socket_.number(), patience, interruptible_, [&] {
       return SSL_read(tls_.get(), bytes.data(), static_cast<int>(bytes.size()));
     });
     if (size == 0 || input_.size() > kMessageSizeMax) return tl::unexpected(no_answer());
@@ -138,6 +234,14 @@ Result<void> PairWire::check_waiting() {
   return failure(text_of(*message, "failed"));
 }
 
+Result<void> PairWire::finish(const std::string& text) {
+  interruptible_ = false;
+  static_cast<void>(send({{"done", text}}));
+  const auto decision = receive(kHandshakePatience);
+  if (decision && decision->contains("failed")) return failure(text_of(*decision, "failed"));
+  return {};
+}
+
 Result<Descriptor> listen_for_join(std::uint16_t port) {
   Descriptor socket(::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   sockaddr_in6 address{};
@@ -149,17 +253,9 @@ Result<Descriptor> listen_for_join(std::uint16_t port) {
   ::setsockopt(socket.number(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   ::setsockopt(socket.number(), IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no);  // IPv4, too.
   if (::bind(socket.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
-      ::listen(socket.number(), 1) == 0)
+      ::listen(socket.number(), SOMAXCONN) == 0)
     return socket;
   return failure("Port " + std::to_string(port) + " cannot be opened: " + system_text() + ".");
-}
-
-Result<Descriptor> accept_join(const Descriptor& listener, milliseconds patience) {
-  if (wait_for(listener.number(), POLLIN, patience)) {
-    Descriptor socket(::accept4(listener.number(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
-    if (socket.number() >= 0) return socket;
-  }
-  return failure(is_interrupted() ? "Interrupted." : "No machine has joined in time.");
 }
 
 Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port) {

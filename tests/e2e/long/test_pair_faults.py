@@ -45,14 +45,15 @@ def test_data_that_the_pair_would_replace(bare):
     pair_up(a, b, "--discard")
 
 
-def test_three_wrong_codes_end_it(bare):
+def test_wrong_codes_do_not_end_it(bare):
     a, b = bare
     with creating(a) as (create, join):
-        for _ in range(3):
+        for _ in range(5):
             assert b.call("tandemqctl", *join[:-1], "0" * 15).returncode == 1
-        assert create.wait(TIMEOUT_S) == 1
+        b.run("tandemqctl", *join)
+        assert create.wait(TIMEOUT_S) == 0
         late = b.call("tandemqctl", *join)
-    assert late.returncode == 1 and "No connection to" in late.stderr
+    assert late.returncode == 1 and "a node of a pair already" in late.stderr
 
 
 @pytest.mark.parametrize("where", [0, 1])

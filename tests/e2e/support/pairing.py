@@ -61,7 +61,7 @@ def running(one, *words):
 
 
 def await_invitation(one):
-    """A command opens its port after it has shown the code, and again after each failed attempt."""
+    """A command closes its port during an attempt to join, and opens it again if that fails."""
     wait_until(lambda: '"tandemqctl"' in one.run("ss", "-ltnpH"), "the port for joining", one.text)
 
 
