@@ -100,6 +100,10 @@ constexpr Command kCommands[] = {
      "join' on the third machine, then until that has all data. If something is wrong, nothing is "
      "changed. Clients are not disconnected.",
      Place::assisted},
+    {"pair follower-key", Answer::record, Effect::reveals, kFollowerKeyArguments, kPairColumns,
+     "Prints the content of follower.key_file for a follower that is set up by hand. The key is "
+     "derived from the secret of the pair, and does not reveal it.",
+     Place::assisted},
     {"pair leave", Answer::record, Effect::changes, kNone, kPairColumns,
      "Removes this machine from its pair. The other node keeps the data if both are in sync. A "
      "follower at another site stops following.",

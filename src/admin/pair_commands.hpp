@@ -24,6 +24,8 @@ inline constexpr CommandArgument kPairPlanArguments[] = {
     arguments::word("peer", "The second one."),
     arguments::text("interface", "The interface of these addresses; eth0 if it is not given."),
     arguments::text("gateway", "A router that answers a ping: failover.gateway.")};
+inline constexpr CommandArgument kFollowerKeyArguments[] = {arguments::word(
+    "secret_file", "The replication.secret_file of the pair, such as /etc/tandemq/pair/secret.")};
 inline constexpr CommandArgument kRestartArguments[] = {arguments::text(
     "timeout", "How long to wait for the other node: 30s, 5m; 5m if it is not given.")};
 

@@ -216,10 +216,16 @@ class Checker {
           "follower.listen is not used without replication.peer: a broker that runs alone has no "
           "followers");
     if (follower.of.empty()) return;
-    if (config_.replication.secret_file.empty())
-      error(
-          "follower.of is set and replication.secret_file is empty: copy the file of the pair to "
-          "this machine and set replication.secret_file = FILE");
+    const std::string remedy =
+        "set follower.key_file to a file with the output of 'tandemqctl pair follower-key'";
+    if (!config_.replication.secret_file.empty())
+      warning(
+          "follower.of and replication.secret_file are set: with the secret of the pair, this "
+          "machine can act as one of its nodes and log in to its console. Unless it is a node of "
+          "that pair, remove the secret and " +
+          remedy + "; see 'The key of a follower' in docs/REPLICATION.md");
+    else if (follower.key_file.empty())
+      error("follower.of is set and follower.key_file is empty: " + remedy);
   }
 
   void check_failover() {

@@ -161,6 +161,11 @@ std::vector<Finding> check_files(const Config& config) {
   check_readable("replication.tls.key", replication.tls_key);
   check_readable("replication.tls.ca", replication.tls_ca);
   check_secret(replication.secret_file, findings);
+  if (const std::string& path = config.follower.key_file; !path.empty()) {
+    if (const auto keys = read_follower_keys(path); !keys)
+      complain("follower.key_file", keys.error().text);
+    check_closed("follower.key_file: ", path, findings);
+  }
   check_listeners(config, findings);
   std::error_code error;
   const auto status = std::filesystem::status(config.data_dir, error);

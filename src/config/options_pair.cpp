@@ -79,12 +79,17 @@ constexpr ConfigOption kPairOptions[] = {
     {"follower.listen", [](Config& c) -> ConfigField { return &c.follower.listen; }, any(), kLive,
      "The address on which followers at other sites connect while this node leads, such as "
      "0.0.0.0:7402. They get everything that is committed, and no acknowledgement waits for "
-     "them. They need the same cluster.id and replication.secret_file. Set it on both nodes of "
+     "them. They need the same cluster.id, and follower.key_file. Set it on both nodes of "
      "a pair. Empty: off."},
     {"follower.of", [](Config& c) -> ConfigField { return &c.follower.of; }, any(), kAfterRestart,
      "Makes this node a follower at another site: the follower.listen of the node that it "
      "follows, HOST:PORT. Repeat the key for the second node of the pair. A follower leads "
      "only after 'tandemqctl promote'. Leave replication.peer empty."},
+    {"follower.key_file", [](Config& c) -> ConfigField { return &c.follower.key_file; }, any(),
+     kAfterRestart,
+     "On a follower, the file with the key that 'tandemqctl pair follower-key' prints. The key "
+     "authenticates the link between the sites and nothing else, so a follower does not need the "
+     "secret of the pair. Empty: the key is derived from replication.secret_file."},
 
     {"failover.policy", [](Config& c) -> ConfigField { return &c.failover.policy; },
      words(kPolicies), kAfterRestart,

@@ -30,6 +30,7 @@ struct ReplicationConfig {
 struct FollowerConfig {
   std::string listen;           // host:port, while this node leads; empty: there are none.
   std::vector<std::string> of;  // This node is one: the `listen` of both nodes that it follows.
+  std::string key_file;         // Empty: the key is derived from replication.secret_file.
 };
 
 }  // namespace tandemq

@@ -1,5 +1,6 @@
 #include "config/text_files.hpp"
 
+#include "base/base64.hpp"
 #include "base/shell_word.hpp"
 
 #include <algorithm>
@@ -22,6 +23,7 @@ namespace {
 constexpr std::size_t kFileSizeMax = 64 * 1'024 * 1'024;
 // Random ones cannot be guessed; the words of a person are at least not tried in an afternoon.
 constexpr std::size_t kSecretSizeMin = 16;
+constexpr std::size_t kFollowerKeySize = 32;
 
 std::string take_line(std::string_view& text) {
   const std::size_t size = std::min(text.find('\n'), text.size());
@@ -99,6 +101,22 @@ Result<std::string> read_secret(const std::string& path) {
   auto secrets = read_secrets(path);
   if (!secrets) return tl::unexpected(std::move(secrets.error()));
   return secrets->front();
+}
+
+Result<std::vector<std::string>> read_follower_keys(const std::string& path) {
+  const auto text = read_service_file(path);
+  if (!text) return tl::unexpected(text.error());
+  std::string_view rest = *text;
+  std::vector<std::string> keys = {take_line(rest)};
+  if (std::string old = take_line(rest); !old.empty()) keys.push_back(std::move(old));
+  for (std::string& key : keys) {
+    key = decode_base64(key).value_or("");
+    if (key.size() != kFollowerKeySize)
+      return failure("'" + path +
+                     "' does not hold a follower key: run 'tandemqctl pair follower-key' on a node "
+                     "of the pair and copy its output");
+  }
+  return keys;
 }
 
 Result<std::string> read_first_line(const std::string& path, const ServiceUser& user) {

@@ -28,6 +28,9 @@ Result<std::string> read_secret(const std::string& path);
 // The same; then the old one, if the second line has it: while both nodes get a new secret, either
 // will do.
 Result<std::vector<std::string>> read_secrets(const std::string& path);
+// Returns the keys of follower.key_file, 32 bytes each: one, or two while the pair changes its
+// secret. The file has them in base64, one on each line.
+Result<std::vector<std::string>> read_follower_keys(const std::string& path);
 // What the error proposes; `denied`: the file is there, but this user must not read it.
 std::string secret_remedy(const std::string& path, bool denied);
 // The first line, of any length.

@@ -151,7 +151,7 @@ Result<void> AddFollower::send_files(PairWire& wire, const JoiningMachine& follo
                                      const MachineFacts& first,
                                      const std::vector<std::string>& followed) {
   const std::string& node = follower.facts.node;
-  auto files = common_files(config_, {first.node, node});
+  auto files = follower_files(config_, {first.node, node});
   if (!files) return tl::unexpected(files.error());
   auto settings = follower_settings(node, followed, config_);
   if (!settings) return tl::unexpected(settings.error());

@@ -14,6 +14,7 @@
 #include "ctl/pair_wire.hpp"
 #include "ctl/settings_source.hpp"
 #include "ctl/status.hpp"
+#include "replication/follower_key.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -258,7 +259,7 @@ int run_leave(const std::string& socket) {
   }
   PairNode node(socket);
   Result<void> done;
-  for (const char* const path : {kKeepalivedConf, kPairSecret})
+  for (const char* const path : {kKeepalivedConf, kPairSecret, kFollowerKey})
     if (done) done = node.remove(path);
   const auto before = read_text_file(kPairConf);
   if (!before) return complain(kRefused, before.error().text);
@@ -318,11 +319,24 @@ int run_plan(const Request& request) {
   return kDone;
 }
 
+// ---------------------------------------------------------------- follower-key
+
+int run_follower_key(const Request& request) {
+  Config config;
+  config.replication.secret_file = text_of(request.arguments, "secret_file");
+  auto text = follower_key_text(config);
+  if (!text) return complain(kRefused, text.error().text);
+  text->pop_back();  // say() ends the line.
+  say(request.json ? json_text(Json{{"key", *text}}) : *text);
+  return kDone;
+}
+
 }  // namespace
 
 int run_pair(const std::string& socket, const Request& request, Instant now) {
   const std::string_view name = request.command->name;
   if (name == "pair plan") return run_plan(request);
+  if (name == "pair follower-key") return run_follower_key(request);
   if (::geteuid() != 0) return complain(kRefused, "Run this as root: it writes to /etc/tandemq.");
   catch_interruptions();
   const int status = name == "pair join"           ? run_join(socket, request)

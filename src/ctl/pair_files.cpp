@@ -5,6 +5,7 @@
 #include "config/text_files.hpp"
 #include "ctl/pair_certificate.hpp"
 #include "ctl/pair_plan.hpp"
+#include "replication/follower_key.hpp"
 
 #include <algorithm>
 
@@ -58,6 +59,21 @@ Result<std::vector<ConfigFile>> common_files(const Config& config,
     auto text = read_text_file(path);
     if (!text) return tl::unexpected(text.error());
     files.push_back({path, std::move(*text)});
+  }
+  return files;
+}
+
+Result<std::vector<ConfigFile>> follower_files(const Config& config,
+                                               const std::vector<std::string>& names) {
+  auto files = common_files(config, names);
+  if (!files) return files;
+  const auto key = follower_key_text(config);
+  if (!key) return tl::unexpected(key.error());
+  const auto token = random_hex();
+  if (!token) return tl::unexpected(token.error());
+  for (ConfigFile& one : *files) {
+    if (one.path == kPairSecret) one = {kFollowerKey, *key};
+    if (one.path == kPairToken) one.content = *token;
   }
   return files;
 }

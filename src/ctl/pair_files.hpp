@@ -17,6 +17,9 @@ struct Config;
 // they are. A new certificate is for `names`.
 Result<std::vector<ConfigFile>> common_files(const Config& config,
                                              const std::vector<std::string>& names);
+// Returns those files for a follower: the follower key replaces the secret, and the token is new.
+Result<std::vector<ConfigFile>> follower_files(const Config& config,
+                                               const std::vector<std::string>& names);
 
 Json to_json(const std::vector<ConfigFile>& files);
 // Refuses a path outside /etc/tandemq.

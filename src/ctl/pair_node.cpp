@@ -21,8 +21,9 @@ namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kSyncEvery{100};
-// What belongs to the data of one node and cluster.
-constexpr std::array kData = {"store", "node.state"};
+// What belongs to the data of one node and cluster. A node without replication.secret_file, such as
+// a follower, keeps its own keys in the last two.
+constexpr std::array kData = {"store", "node.state", "console", "decoy.key"};
 constexpr const char* kDataAside = "/before-pair/";
 
 // In sync, and clients reach the node that leads.

@@ -354,7 +354,7 @@ Result<std::string> follower_settings(const std::string& node,
                                            option.key == "replication.encrypt" ||
                                            (is_shared(option) && !is_of_pair(option.key));
                                   }) +
-                     metrics_lines() + line_of("replication.secret_file", kPairSecret);
+                     metrics_lines() + line_of("follower.key_file", kFollowerKey);
   for (const std::string& address : followed) text += line_of("follower.of", address);
   return text + line_of("follower.listen", with_port("0.0.0.0", kFollowerPort));
 }

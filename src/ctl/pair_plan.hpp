@@ -18,6 +18,7 @@ inline constexpr std::uint16_t kPairPort = 7400;  // Of replication, and before 
 inline constexpr std::uint16_t kFollowerPort = 7402;  // follower.listen
 inline constexpr const char* kPairConf = "/etc/tandemq/conf.d/50-pair.conf";
 inline constexpr const char* kPairSecret = "/etc/tandemq/pair/secret";
+inline constexpr const char* kFollowerKey = "/etc/tandemq/pair/follower.key";
 inline constexpr const char* kPairToken = "/etc/tandemq/pair/metrics.token";
 inline constexpr const char* kPairCert = "/etc/tandemq/pair/tls.crt";
 inline constexpr const char* kPairKey = "/etc/tandemq/pair/tls.key";

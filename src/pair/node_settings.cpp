@@ -6,6 +6,7 @@
 #include "config/options.hpp"
 #include "config/shared_settings.hpp"
 #include "net/access_loader.hpp"
+#include "replication/follower_key.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -41,6 +42,24 @@ std::string text_of(const ListenerConfig& listener) {
   return text;
 }
 
+Readiness::Digests keyed_digests(const Config& config, const std::string& secret) {
+  Readiness::Digests digests;
+  const auto add = [&](const std::string& key, const std::string& value) {
+    digests.emplace_back(key, hmac_sha256(secret, key + "\n" + value).substr(0, kDigestSize));
+  };
+  add(kSecretKey, "");
+  for (const ConfigOption& option : config_options()) {
+    const std::string value = value_of(config, option);
+    if (is_shared(option))
+      add(std::string(option.key), names_file(option) ? content_of(value) : value);
+  }
+  std::string listeners;
+  for (const ListenerConfig& listener : config.listeners)
+    if (!is_local(listener)) listeners += text_of(listener) + "\n";
+  add("listener", listeners);
+  return digests;
+}
+
 }  // namespace
 
 Result<NodeSettings> load_settings(const Config& config) {
@@ -55,24 +74,15 @@ Result<NodeSettings> load_settings(const Config& config) {
     settings.bridges = std::move(*bridges);
   }
   if (!is_linked(config)) return settings;
-  auto secrets = read_secrets(config.replication.secret_file);
+  auto keys = load_follower_keys(config);
+  if (!keys) return tl::unexpected(std::move(keys.error()));
+  auto secrets = config.follower.of.empty() ? read_secrets(config.replication.secret_file) : keys;
   if (!secrets) return failure("replication.secret_file: " + secrets.error().text);
   settings.secrets = std::move(*secrets);
-  const std::string& secret = settings.secrets.back();  // What both nodes have during a change.
-  const auto add = [&](const std::string& key, const std::string& value) {
-    settings.digests.emplace_back(key,
-                                  hmac_sha256(secret, key + "\n" + value).substr(0, kDigestSize));
-  };
-  add(kSecretKey, "");
-  for (const ConfigOption& option : config_options()) {
-    const std::string value = value_of(config, option);
-    if (is_shared(option))
-      add(std::string(option.key), names_file(option) ? content_of(value) : value);
-  }
-  std::string listeners;
-  for (const ListenerConfig& listener : config.listeners)
-    if (!is_local(listener)) listeners += text_of(listener) + "\n";
-  add("listener", listeners);
+  settings.follower_keys = std::move(*keys);
+  // During a change of the secret, the last one is the one that both sides have.
+  settings.digests = keyed_digests(config, settings.secrets.back());
+  settings.follower_digests = keyed_digests(config, settings.follower_keys.back());
   return settings;
 }
 

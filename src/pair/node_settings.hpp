@@ -20,8 +20,12 @@ struct NodeSettings {
   Config config;
   std::shared_ptr<const Access> access;
   std::vector<BridgeSettings> bridges;  // Of bridge.file. Those in force are in the State.
-  std::vector<std::string> secrets;     // See read_secrets(). Empty without a peer.
-  Readiness::Digests digests;           // The same.
+  // The secrets of the link to the peer, see read_secrets(). On a follower these are the follower
+  // keys. This and the next members are empty without a peer.
+  std::vector<std::string> secrets;
+  Readiness::Digests digests;                // Keyed with `secrets`.
+  std::vector<std::string> follower_keys{};  // See load_follower_keys().
+  Readiness::Digests follower_digests{};     // Keyed with `follower_keys`.
 };
 
 // The error names the file and what is wrong with it.

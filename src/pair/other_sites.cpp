@@ -43,8 +43,8 @@ void OtherSites::open() {
   callbacks.collect = collect_;
   feeding_ = std::make_unique<SiteLogSender>(
       *node_.data.store, node_.clock, node_.config(),
-      SiteLogSender::Shared{node_.settings.secrets, node_.settings.digests}, lead, node_.log,
-      std::move(callbacks));
+      SiteLogSender::Shared{node_.settings.follower_keys, node_.settings.follower_digests}, lead,
+      node_.log, std::move(callbacks));
   feeding_->committed(committed_);
 }
 
@@ -59,7 +59,7 @@ void OtherSites::reload() {
     feeding_.reset();
     open();
   } else if (feeding_) {
-    feeding_->reload({node_.settings.secrets, node_.settings.digests});
+    feeding_->reload({node_.settings.follower_keys, node_.settings.follower_digests});
   }
 }
 

@@ -1,7 +1,7 @@
 #include "pair/peer_connector.hpp"
 
-#include "access/digest.hpp"
 #include "config/files.hpp"
+#include "replication/follower_key.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -34,13 +34,6 @@ Channel::Identity make_identity(const Config& config, const std::vector<std::str
           has_other ? secrets[1 - index] : std::string()};
 }
 
-std::vector<std::string> follower_secrets(const std::vector<std::string>& secrets) {
-  std::vector<std::string> derived;
-  for (const std::string& secret : secrets)
-    derived.push_back(hmac_sha256(secret, "tandemq follower at another site"));
-  return derived;
-}
-
 PeerConnector::PeerConnector(asio::io_context& io, const Clock& clock, const Config& config,
                              std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
     : clock_(clock),
@@ -60,7 +53,8 @@ PeerConnector::~PeerConnector() {
 
 Result<void> PeerConnector::start() {
   const ReplicationConfig& replication = config_.replication;
-  auto secrets = read_secrets(replication.secret_file);
+  auto secrets = config_.follower.of.empty() ? read_secrets(replication.secret_file)
+                                             : load_follower_keys(config_);
   if (!secrets) return tl::unexpected(secrets.error());
   set_secrets(std::move(*secrets));
   auto tls = make_peer_context(replication);
@@ -76,7 +70,7 @@ Result<void> PeerConnector::start() {
 }
 
 void PeerConnector::set_secrets(std::vector<std::string> secrets) {
-  secrets_ = config_.follower.of.empty() ? std::move(secrets) : follower_secrets(secrets);
+  secrets_ = std::move(secrets);
   dials_with_ = 0;
 }
 

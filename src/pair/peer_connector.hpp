@@ -28,9 +28,6 @@ namespace tandemq {
 // The identity that this node presents on a new connection, with the secret at `index`.
 Channel::Identity make_identity(const Config& config, const std::vector<std::string>& secrets,
                                 std::size_t index, Entropy& entropy);
-// A follower at another site proves another secret than a standby, so neither can be taken for the
-// other one. Derived from those of the pair.
-std::vector<std::string> follower_secrets(const std::vector<std::string>& secrets);
 
 class PeerConnector {
  public:
@@ -49,7 +46,7 @@ class PeerConnector {
 
   Result<void> start();
   void stop();
-  // See read_secrets(). For the connections that come from now on.
+  // See NodeSettings::secrets. For the connections that come from now on.
   void set_secrets(std::vector<std::string> secrets);
   // The link has just been lost: the peer is dialled now and not a little later.
   void dial_now();

@@ -71,7 +71,6 @@ void SiteLogSender::reload(Shared shared) {
 
 void SiteLogSender::share(Shared shared) {
   shared_ = std::move(shared);
-  shared_.secrets = follower_secrets(shared_.secrets);
   std::erase_if(shared_.digests, [](const auto& one) { return is_of_pair(one.first); });
 }
 

@@ -34,7 +34,7 @@ class SiteLogSender {
     std::function<void(std::vector<FollowerStatus>)> changed;  // Five times a second.
     std::function<Result<PushedFiles>()> collect;              // See SettingsPush.
   };
-  // Of NodeSettings.
+  // NodeSettings::follower_keys and follower_digests.
   struct Shared {
     std::vector<std::string> secrets;
     Readiness::Digests digests;

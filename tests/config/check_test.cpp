@@ -266,12 +266,15 @@ TEST_CASE("a node follows another site or belongs to a pair, and knows a secret"
   config.follower.listen = "0.0.0.0:7402";
   CHECK(report(config).starts_with("warning: follower.listen is not used without"));
   config.follower.of = {"a:7402", "b"};
-  config.replication.secret_file = "secret";
+  config.follower.key_file = "key";
   CHECK(report(config).starts_with("error: follower.of = 'b': expected HOST:PORT"));
   config.follower.of = {"a:7402", "b:7402"};
   CHECK(report(config).empty());
+  config.follower.key_file.clear();
+  CHECK(report(config).starts_with("error: follower.of is set and follower.key_file is"));
+  config.replication.secret_file = "secret";
+  CHECK(report(config).starts_with("warning: follower.of and replication.secret_file are set"));
   config.replication.secret_file.clear();
-  CHECK(report(config).starts_with("error: follower.of is set and replication.secret_file is"));
   config.replication.peer = "b:7400";
   CHECK(report(config).starts_with("error: follower.of and replication.peer are set"));
 }

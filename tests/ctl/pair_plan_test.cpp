@@ -162,7 +162,8 @@ TEST_CASE("a follower has the listeners, users and limits of the pair, and none 
   CHECK(far.cluster_id == "plant");
   CHECK(far.follower.of == std::vector<std::string>{"192.0.2.10:7402"});
   CHECK(far.follower.listen == "0.0.0.0:7402");
-  CHECK(far.replication.secret_file == kPairSecret);
+  CHECK(far.follower.key_file == kFollowerKey);
+  CHECK(far.replication.secret_file.empty());
   CHECK(far.replication.peer.empty());
   CHECK(far.failover.vip_address.empty());
   CHECK(far.limits.max_packet_size == 65'536);

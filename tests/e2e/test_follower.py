@@ -2,6 +2,7 @@
 operator promotes it."""
 
 import contextlib
+import http.client
 import json
 import shutil
 
@@ -10,6 +11,7 @@ import pytest
 from support.ctl import ctl_of
 from support.flow import Flow, Queue
 from support.followed import Sites, numbers_for
+from support.monitoring import http_port
 from support.pair import rows
 
 WINDOW = 16  # Messages of a flow that are under way: a record holds so many at the most.
@@ -100,6 +102,22 @@ def test_it_has_the_limits_and_users_of_the_pair(sites):
     assert "no switchover between sites" in refusal(one.far, "switchover")
 
 
+def console_login(signer, node):
+    """Returns the HTTP status with which `node` answers a console code of `signer`."""
+    code = ctl_of(signer).record("console")["url"].split("/#")[1]
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", http_port(node))) as line:
+        line.request("POST", "/v1/login", json.dumps({"code": code}))
+        return line.getresponse().status
+
+
+def test_a_follower_cannot_sign_console_logins_for_the_pair(sites):
+    one = sites("--admin.http=127.0.0.1:0")
+    one.await_equal()
+    assert console_login(one.far, one.pair.primary) == 401
+    assert console_login(one.pair.standby, one.pair.primary) == 200
+    assert console_login(one.far, one.far) == 200
+
+
 def test_a_follower_that_was_away_too_long_gets_everything_anew(sites):
     one = sites("--store.log_bytes_max=1M", "--replication.log_bytes_max=2M")
     one.pair.await_sync()
@@ -158,6 +176,7 @@ def test_the_old_site_follows_the_new_one_and_keeps_what_it_had_more(sites):
         back.launch()
         one.until(lambda: back.status()["peer"]["in_sync"], "the old node to follow")
         assert not back.leads()
+        assert back.says("follower.of and replication.secret_file are set")
         tails = rows(back, "diverged", "list")
         assert any("only/here" in json.dumps(rows(back, "diverged", "show", tail["name"]))
                    for tail in tails), tails

@@ -1,6 +1,7 @@
 #include "pair/node_settings.hpp"
 
 #include "config/listener_url.hpp"
+#include "replication/follower_key.hpp"
 #include "tests/store/samples.hpp"
 
 #include <fstream>
@@ -25,6 +26,28 @@ Readiness::Digests digests_of(const Config& config) {
 }
 
 }  // namespace
+
+TEST_CASE("a follower has the keys and digests that its pair expects, without the secret") {
+  const TempFolder folder;
+  Config pair;
+  pair.replication.peer = "192.0.2.2:7400";
+  pair.replication.secret_file = folder.path() + "/secret";
+  write(pair.replication.secret_file, std::string(64, 'n') + "\n" + std::string(64, 'o') + "\n");
+  Config far;
+  far.follower.of = {"192.0.2.1:7402"};
+  far.follower.key_file = folder.path() + "/key";
+  write(far.follower.key_file, follower_key_text(pair).value());
+  const NodeSettings leading = load_settings(pair).value();
+  const NodeSettings following = load_settings(far).value();
+  CHECK(following.secrets.size() == 2);
+  CHECK(following.secrets == leading.follower_keys);
+  CHECK(following.secrets != leading.secrets);
+  CHECK(following.follower_keys == leading.follower_keys);  // The old site can follow it.
+  CHECK(following.digests == leading.follower_digests);
+
+  far.follower.key_file = pair.replication.secret_file;
+  CHECK(load_settings(far).error().text.find("does not hold a follower key") != std::string::npos);
+}
 
 TEST_CASE("what differs between the nodes of a pair is named, files by their content") {
   const TempFolder folder;

@@ -114,6 +114,9 @@ def test_a_third_machine_follows_the_pair_and_leads_when_the_site_is_lost(bare, 
         assert create.returncode == 0, created
     assert all("far follows the pair and has all its data" in said for said in (created, joined))
     assert [one.unit("MainPID") for one in bare] == before  # No client was disconnected.
+    for name in ("secret", "metrics.token"):
+        secret = a.run("cat", f"/etc/tandemq/pair/{name}").strip()
+        assert far.call("grep", "-rqF", secret, "/etc/tandemq").returncode == 1
 
     a.power_off()
     with a.network.inside("client"):

@@ -3,11 +3,13 @@
 import contextlib
 import queue
 import socket
+import subprocess
 import threading
 import time
 
 from support.client import Client
 from support.pair import Node, Pair, long_timeouts
+from support.paths import CTL
 from support.ports import free_port
 from support.wait import wait_until
 
@@ -75,17 +77,23 @@ class Sites:
         self.options = (*options, *far)
         if delay_s:
             self.lines = {name: LongLine(self.doors[name], delay_s) for name in "ab"}
+        self.key = folder / "follower.key"
+        self.key.touch(mode=0o600)
+        self.key.write_bytes(
+            subprocess.check_output([CTL, "pair", "follower-key", self.pair.secret]))
         self.far = self.follower("far", "a", "b")
 
     def door(self, name):
         return f"--follower.listen=127.0.0.1:{self.doors[name]}"
 
     def follower(self, name, *followed):
+        """A former node of the pair has the secret, any other follower only the key."""
+        proof = (f"--follower.key_file={self.key}" if name == "far"
+                 else f"--replication.secret_file={self.pair.secret}")
         ports = [self.lines[one].port if one in self.lines else self.doors[one]
                  for one in followed]
         return Node(name, (*(f"--follower.of=127.0.0.1:{port}" for port in ports),
-                           f"--replication.secret_file={self.pair.secret}", self.door(name),
-                           *long_timeouts(self.options), *self.options))
+                           proof, self.door(name), *long_timeouts(self.options), *self.options))
 
     def report(self):
         """What the node that leads says of the follower; None: it has not come yet."""
