@@ -155,8 +155,9 @@ Result<void> AddFollower::send_files(PairWire& wire, const JoiningMachine& follo
   if (!files) return tl::unexpected(files.error());
   auto settings = follower_settings(node, followed, config_);
   if (!settings) return tl::unexpected(settings.error());
-  files->push_back({kPairConf, std::move(*settings)});
-  if (auto sent = wire.send({{"files", to_json(*files)}}); !sent) return sent;
+  const auto offer = make_offer(*settings, *files);
+  if (!offer) return tl::unexpected(offer.error());
+  if (auto sent = wire.send(*offer); !sent) return sent;
   say(node + " has joined, and gets its configuration.");
   const auto ready = wire.receive(kStepPatience);
   if (!ready) return tl::unexpected(ready.error());

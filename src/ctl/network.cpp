@@ -21,6 +21,7 @@ constexpr unsigned kByteBits = 8;
 
 // 4 or 16 bytes in network order. Empty if the address is invalid.
 std::string bytes_of(const std::string& address) {
+  if (address.find('\0') != std::string::npos) return {};  // inet_pton() would ignore the rest.
   std::array<char, sizeof(in6_addr)> bytes{};
   if (::inet_pton(AF_INET, address.c_str(), bytes.data()) == 1)
     return {bytes.data(), sizeof(in_addr)};

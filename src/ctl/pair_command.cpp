@@ -112,8 +112,9 @@ Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFa
                                           plan->second.address};
   const auto common = common_files(config_, names);
   if (!common) return tl::unexpected(common.error());
-  if (auto sent = wire.send({{"files", to_json(with_own(*common, plan->second))}}); !sent)
-    return tl::unexpected(sent.error());
+  const auto offer = make_offer(plan->second.settings, *common);
+  if (!offer) return tl::unexpected(offer.error());
+  if (auto sent = wire.send(*offer); !sent) return tl::unexpected(sent.error());
   say(second.node + " has joined, and gets its configuration.");
   const auto ready = wire.receive(kStepPatience);
   if (!ready) return tl::unexpected(ready.error());
@@ -208,8 +209,9 @@ int run_join(const std::string& socket, const Request& request) {
   if (answer->contains("failed")) return refuse({text_of(*answer, "failed")});
 
   PairNode node(socket);
-  const auto files = files_of(*answer);
-  Result<void> done = files ? node.put(*files) : tl::unexpected(files.error());
+  const auto files = parse_offer(*answer, facts);
+  Result<void> done = files ? check_replaceable(*files, config) : tl::unexpected(files.error());
+  if (done) done = node.put(*files);
   if (done) done = node.remove_pushed(config.data_dir);
   if (done) done = node.restart(true);
   if (done && is_interrupted()) done = failure("Interrupted.");

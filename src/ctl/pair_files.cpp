@@ -8,6 +8,8 @@
 #include "replication/follower_key.hpp"
 
 #include <algorithm>
+#include <filesystem>
+#include <system_error>
 
 #include <openssl/rand.h>
 
@@ -31,6 +33,10 @@ Result<std::string> random_hex() {
     text += kDigits[static_cast<unsigned char>(one) & 0xFU];
   }
   return text + "\n";
+}
+
+bool has_path(const std::vector<std::string>& paths, const std::string& path) {
+  return std::find(paths.begin(), paths.end(), path) != paths.end();
 }
 
 }  // namespace
@@ -78,26 +84,52 @@ Result<std::vector<ConfigFile>> follower_files(const Config& config,
   return files;
 }
 
-Json to_json(const std::vector<ConfigFile>& files) {
+Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFile>& files) {
+  const auto offered = parse_offered_settings(settings);
+  if (!offered) return tl::unexpected(offered.error());
   Json all = Json::array();
-  for (const ConfigFile& one : files)
-    all.push_back({{"path", one.path},
-                   {"content", one.content},
-                   {"for_all", one.readers == ConfigFile::Readers::all}});
-  return all;
+  for (const ConfigFile& one : files) {
+    if (!has_path(offered->files, one.path)) continue;
+    all.push_back({{"path", one.path}});
+    put_payload(all.back(), "content", one.content);
+  }
+  return Json{{"settings", settings}, {"files", all}};
 }
 
-Result<std::vector<ConfigFile>> files_of(const Json& message) {
+Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFacts& own) {
+  const auto offered = parse_offered_settings(text_of(message, "settings"));
+  if (!offered) return tl::unexpected(offered.error());
+  if (offered->config.node_id != own.node)
+    return failure("The other machine has sent no settings for " + own.node + ".");
   std::vector<ConfigFile> files;
   for (const Json& one : part_of(message, "files")) {
     const std::string path = text_of(one, "path");
-    const bool sound = path.starts_with("/etc/tandemq/") && path.find("/../") == std::string::npos;
-    if (!sound) return failure("'" + path + "' is not a file of tandemq.");
-    files.push_back(
-        {path, text_of(one, "content"),
-         one.value("for_all", false) ? ConfigFile::Readers::all : ConfigFile::Readers::broker});
+    if (!has_path(offered->files, path))
+      return failure("The other machine may not write '" + path + "' on this one.");
+    auto content = take_payload(one, "content");
+    if (!content) return tl::unexpected(content.error());
+    files.push_back({path, std::move(*content)});
   }
+  files.push_back({kPairConf, offered->text});
+  if (!offered->config.follower.of.empty()) return files;
+  auto keepalived = offered_keepalived(offered->config, own);
+  if (!keepalived) return tl::unexpected(keepalived.error());
+  files.push_back({kKeepalivedConf, std::move(*keepalived), ConfigFile::Readers::all});
   return files;
+}
+
+Result<void> check_replaceable(const std::vector<ConfigFile>& files, const Config& own) {
+  std::vector<std::string> replaceable = shared_files(own);
+  replaceable.insert(replaceable.end(), {kPairConf, kKeepalivedConf, kPairSecret, kFollowerKey,
+                                         kPairToken, kPairCert, kPairKey, kPairUsers, kPairRules});
+  for (const ConfigFile& one : files) {
+    std::error_code error;
+    if (has_path(replaceable, one.path) || !std::filesystem::exists(one.path, error)) continue;
+    if (const auto there = read_text_file(one.path); !there || *there != one.content)
+      return failure("The pair has another '" + one.path +
+                     "' than this machine: move that file away here, and join again.");
+  }
+  return {};
 }
 
 }  // namespace tandemq

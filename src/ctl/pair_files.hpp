@@ -5,6 +5,7 @@
 #include "admin/json.hpp"
 #include "base/result.hpp"
 #include "ctl/config_files.hpp"
+#include "ctl/machine_facts.hpp"
 
 #include <string>
 #include <vector>
@@ -21,8 +22,14 @@ Result<std::vector<ConfigFile>> common_files(const Config& config,
 Result<std::vector<ConfigFile>> follower_files(const Config& config,
                                                const std::vector<std::string>& names);
 
-Json to_json(const std::vector<ConfigFile>& files);
-// Refuses a path outside /etc/tandemq.
-Result<std::vector<ConfigFile>> files_of(const Json& message);
+// Returns the message for the joining machine: its `settings`, and those of `files` that they need.
+Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFile>& files);
+// Returns the files that the joining machine `own` writes for that message. kPairConf and
+// kKeepalivedConf are made here, from checked values. Fails if the message has a setting or a file
+// that parse_offered_settings() does not allow.
+Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFacts& own);
+// Fails if one of `files` would replace a different file that belongs neither to a pair nor to the
+// shared settings in `own`, such as a script of the administrator.
+Result<void> check_replaceable(const std::vector<ConfigFile>& files, const Config& own);
 
 }  // namespace tandemq

@@ -144,6 +144,11 @@ std::string metrics_lines() {
          line_of("admin.http_token_file", kPairToken);
 }
 
+std::string vip_file_lines() {
+  return line_of("vip.role_file", "/run/tandemq/role") +
+         line_of("vip.claim_file", "/run/tandemq/claim");
+}
+
 std::string settings_of(const std::string& vip, const Side& own, const Side& other,
                         const std::string& gateway, const std::string& lines) {
   std::string text = kHeader + line_of("node.id", own.machine.node) + lines + metrics_lines();
@@ -155,9 +160,7 @@ std::string settings_of(const std::string& vip, const Side& own, const Side& oth
     text += line_of("heartbeat.peer", with_port(other.second_path, kPairPort));
   }
   if (!gateway.empty()) text += line_of("failover.gateway", gateway);
-  text += line_of("vip.role_file", "/run/tandemq/role");
-  text += line_of("vip.claim_file", "/run/tandemq/claim");
-  return text + line_of("vip.address", vip);
+  return text + vip_file_lines() + line_of("vip.address", vip);
 }
 
 // Other pairs of the network have another virtual address, whose last byte differs.
@@ -169,36 +172,80 @@ std::uint32_t router_id_of(const std::string& vip) {
   return number == 0 ? 83 : static_cast<std::uint32_t>(number);
 }
 
-Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Side& other,
-                               const std::string& gateway, const std::string& lines) {
+Result<std::string> keepalived_of(const std::string& vip, const MachineFacts& machine,
+                                  const std::string& own_address, const std::string& peer_address) {
   Config config;
-  config.node_id = own.machine.node;
-  config.replication.peer = with_port(other.address, kPairPort);
+  config.node_id = machine.node;
+  config.replication.peer = with_port(peer_address, kPairPort);
   config.failover.vip_address = vip;
   config.failover.vip_role_file = "/run/tandemq/role";
   config.failover.vip_claim_file = "/run/tandemq/claim";
-  const KeepalivedWords words{.own_ip = own.address, .router_id = router_id_of(vip)};
-  const auto choice = keepalived_choice(config, words, own.machine.addresses);
+  const KeepalivedWords words{.own_ip = own_address, .router_id = router_id_of(vip)};
+  const auto choice = keepalived_choice(config, words, machine.addresses);
   if (!choice) return tl::unexpected(choice.error());
-  auto keepalived = keepalived_config(*choice);
+  return keepalived_config(*choice);
+}
+
+Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Side& other,
+                               const std::string& gateway, const std::string& lines) {
+  auto keepalived = keepalived_of(vip, own.machine, own.address, other.address);
   if (!keepalived) return tl::unexpected(keepalived.error());
   return PairPlan::Node{own.address, settings_of(vip, own, other, gateway, lines),
                         std::move(*keepalived)};
 }
 
+// ConfigFiles uses the suffixes .new and .before-pair while it replaces a file.
+bool is_free_place(const std::string& path) {
+  const auto has = [&](const char* part) { return path.find(part) != std::string::npos; };
+  if (!path.starts_with(kFolder) || has("//") || has("/./") || has("/../") ||
+      std::any_of(path.begin(), path.end(), [](unsigned char c) { return c < ' '; }))
+    return false;
+  const std::string name = path.substr(std::string_view(kFolder).size());
+  return name != "tandemq.conf" && name != "keepalived.conf" && name != "sink-postgresql.conf" &&
+         !(name.starts_with("conf.d/") && name.ends_with(".conf")) && !name.ends_with(".new") &&
+         !name.ends_with(".before-pair");
+}
+
 Result<void> check_places(const Config& config) {
-  for (const std::string& path : shared_files(config))
+  for (const std::string& path : shared_files(config)) {
     if (!path.starts_with(kFolder))
       return failure("'" + path + "' is not below " + kFolder +
                      ": move it there and change the setting, so that all machines have it in the "
                      "same place.");
+    if (!is_free_place(path))
+      return failure("'" + path + "' cannot be copied to another machine: give it a plain path " +
+                     "that tandemq does not use itself, and change the setting.");
+  }
   return {};
+}
+
+// Settings that run a program or name another path stay with the administrator of each machine.
+bool may_be_offered(const Setting& setting) {
+  constexpr std::array<std::string_view, 9> kKeys = {
+      "node.id",          "cluster.id",          "listener",         "replication.listen",
+      "replication.peer", "replication.encrypt", "heartbeat.listen", "heartbeat.peer",
+      "follower.of"};
+  const std::string fixed = "\n" + metrics_lines() + vip_file_lines() +
+                            line_of("replication.secret_file", kPairSecret) +
+                            line_of("follower.key_file", kFollowerKey);
+  if (setting.key == "listener" &&
+      !parse_listener_url(setting.value).value_or(ListenerConfig()).unix_path.empty())
+    return false;
+  return is_shared(*find_option(setting.key)) ||
+         std::find(kKeys.begin(), kKeys.end(), setting.key) != kKeys.end() ||
+         fixed.find("\n" + line_of(setting.key, setting.value)) != std::string::npos;
 }
 
 // What speaks against any machine that joins `first`.
 std::vector<std::string> joining_objections(const MachineFacts& first, const MachineFacts& second,
                                             bool discard) {
   std::vector<std::string> all;
+  if (second.node.empty() || second.node.size() > kNodeIdSizeMax ||
+      !std::all_of(second.node.begin(), second.node.end(),
+                   [](char c) { return is_alphanumeric_or("-_", c); }))
+    all.emplace_back(
+        "The name of the joining machine must have 1 to 32 letters, digits, '-' or '_': set it "
+        "with 'pair join --node=NAME'.");
   if (first.node == second.node)
     all.push_back("Both machines are called " + first.node +
                   ": name the second one with 'pair join --node=NAME'.");
@@ -357,6 +404,39 @@ Result<std::string> follower_settings(const std::string& node,
                      metrics_lines() + line_of("follower.key_file", kFollowerKey);
   for (const std::string& address : followed) text += line_of("follower.of", address);
   return text + line_of("follower.listen", with_port("0.0.0.0", kFollowerPort));
+}
+
+Result<OfferedSettings> parse_offered_settings(const std::string& text) {
+  const SettingList list = parse_config_text(text, "the settings of the other machine");
+  if (any_error(list.findings)) return failure(report_of(list.findings));
+  OfferedSettings offered{{}, kHeader, {}};
+  for (const Setting& setting : list.settings) {
+    if (!may_be_offered(setting))
+      return failure("The other machine may not set " + setting.key + " = '" + setting.value +
+                     "' on this one.");
+    if (auto set = set_value(offered.config, *find_option(setting.key), setting.value); !set)
+      return tl::unexpected(set.error());
+    offered.text += line_of(setting.key, setting.value);
+  }
+  if (auto fit = check_places(offered.config); !fit) return tl::unexpected(fit.error());
+  offered.files = shared_files(offered.config);
+  offered.files.insert(offered.files.end(),
+                       {offered.config.follower.of.empty() ? kPairSecret : kFollowerKey, kPairToken,
+                        kPairCert, kPairKey, kPairUsers, kPairRules});
+  return offered;
+}
+
+Result<std::string> offered_keepalived(const Config& offered, const MachineFacts& own) {
+  const std::string& vip = offered.failover.vip_address;
+  const NetworkAddress* const here = beside(vip, own);
+  const auto peer = parse_host_port(offered.replication.peer);
+  const unsigned bits_max = vip.find(':') == std::string::npos ? 32 : 128;
+  if (here == nullptr || !peer || prefix_of(vip) > bits_max ||
+      vip != without_prefix(vip) + "/" + std::to_string(prefix_of(vip)))
+    return failure("The other machine has sent vip.address = '" + vip +
+                   "' and replication.peer = '" + offered.replication.peer +
+                   "': expected addresses in a network of this machine.");
+  return keepalived_of(vip, own, here->address, peer->host);
 }
 
 std::string with_addresses_of(const std::string& fresh, const std::string& before) {

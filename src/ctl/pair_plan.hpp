@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "config/config.hpp"
 #include "ctl/machine_facts.hpp"
 
 #include <cstdint>
@@ -11,8 +12,6 @@
 #include <vector>
 
 namespace tandemq {
-
-struct Config;
 
 inline constexpr std::uint16_t kPairPort = 7400;  // Of replication, and before it of `pair join`.
 inline constexpr std::uint16_t kFollowerPort = 7402;  // follower.listen
@@ -69,6 +68,19 @@ std::vector<std::string> followed_addresses(const std::string& host, std::uint16
 Result<std::string> follower_settings(const std::string& node,
                                       const std::vector<std::string>& followed,
                                       const Config& config);
+
+// The settings that the inviting machine sends to the joining one, which writes them as root.
+struct OfferedSettings {
+  Config config;                   // Only the offered settings.
+  std::string text;                // kPairConf
+  std::vector<std::string> files;  // The paths of the files that may come with the settings.
+};
+// Accepts only the settings that pair_plan() and follower_settings() write, and only files below
+// /etc/tandemq that no program reads as its own configuration. The error names the first other one.
+Result<OfferedSettings> parse_offered_settings(const std::string& text);
+// Returns kKeepalivedConf for the machine `own` from the addresses in `offered`. Fails unless they
+// are IP addresses that fit this machine.
+Result<std::string> offered_keepalived(const Config& offered, const MachineFacts& own);
 
 // The settings of a node that gets another second node: `before` with the addresses of `fresh`.
 std::string with_addresses_of(const std::string& fresh, const std::string& before);
