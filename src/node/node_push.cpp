@@ -18,6 +18,7 @@ Result<void> check_settings(const LoadedConfig& loaded) {
 }
 
 Result<void> keep_settings(const PushedFiles& pushed, const Reread& reread) {
+  if (auto checked = check_pushed(pushed); !checked) return checked;
   const LoadedConfig own = reread("");
   if (any_error(own.findings)) return failure(report_of(own.findings));
   return replace_pushed(own.config.data_dir, kept_of(pushed, own.config, read_text_file),

@@ -54,6 +54,23 @@ std::vector<std::string> replaced_files(const PushedFiles& kept, const fs::path&
 
 }  // namespace
 
+Result<void> check_pushed(const PushedFiles& pushed) {
+  const auto text = pushed.find(kPushedSettings);
+  if (text == pushed.end()) return {};
+  for (const Setting& setting : parse_config_text(text->second, kPushedSettings).settings) {
+    Config config;
+    // A wrong value is never put in force.
+    if (!set_value(config, *find_option(setting.key), setting.value)) continue;
+    for (const std::string& path : shared_files(config))
+      if (path.find('/') != std::string::npos || !pushed.contains(path))
+        return failure(setting.key + " names '" + path + "', which is not one of the copied files");
+    for (const ListenerConfig& listener : config.listeners)
+      if (!listener.unix_path.empty())
+        return failure("listener = '" + listener.url + "': a unix socket cannot be copied");
+  }
+  return {};
+}
+
 Result<void> replace_pushed(const std::string& data_dir, const PushedFiles& files,
                             const std::function<Result<void>(const std::string& folder)>& check) {
   const fs::path shared = fs::path(data_dir) / kShared;

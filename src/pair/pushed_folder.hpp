@@ -13,6 +13,10 @@
 
 namespace tandemq {
 
+// Fails if a setting in `pushed` names a path on this machine: a file that was not sent with it, or
+// a unix socket. pushed_files() never does that.
+Result<void> check_pushed(const PushedFiles& pushed);
+
 // `check` gets the name of the new folder in data.dir. If it refuses, nothing has changed.
 Result<void> replace_pushed(const std::string& data_dir, const PushedFiles& files,
                             const std::function<Result<void>(const std::string& folder)>& check);

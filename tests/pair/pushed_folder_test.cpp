@@ -115,4 +115,16 @@ TEST_CASE("rules that are edited after a push replace the newer ones, and a sent
   CHECK(sentences().empty());
 }
 
+TEST_CASE("pushed settings may name only the files that were sent with them") {
+  const auto is_accepted = [](const std::string& line) {
+    return check_pushed({{kPushedSettings, line}, {"rules", ""}, {"/srv/rules", ""}}).has_value();
+  };
+  CHECK(is_accepted("auth.acl_file = rules\nauth.password_file =\n"));
+  CHECK(is_accepted("listener = mqtt://0.0.0.0:1883?auth.acl_file=rules"));
+  CHECK_FALSE(is_accepted("auth.acl_file = other"));
+  CHECK_FALSE(is_accepted("auth.acl_file = /srv/rules"));
+  CHECK_FALSE(is_accepted("listener = mqtts://0.0.0.0:8883?cert=rules&key=/srv/key"));
+  CHECK_FALSE(is_accepted("listener = unix:///srv/socket"));
+}
+
 }  // namespace tandemq
