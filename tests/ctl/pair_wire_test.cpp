@@ -54,6 +54,14 @@ std::pair<PairWire, PairWire> joined_wires() {
   return {inviter.accepted.get().value(), std::move(joined)};
 }
 
+// Returns the first error of check_waiting(). TCP may deliver a message after send() has returned.
+Result<void> poll_until_error(PairWire& wire) {
+  const auto deadline = std::chrono::steady_clock::now() + kWireTimeout;
+  Result<void> checked;
+  while (checked && std::chrono::steady_clock::now() < deadline) checked = wire.check_waiting();
+  return checked;
+}
+
 }  // namespace
 
 TEST_CASE("empty connections, silent ones and wrong codes neither end nor block an invitation") {
@@ -134,7 +142,7 @@ TEST_CASE("'pair create' notices at once that 'pair join' was interrupted") {
   auto [create, join] = joined_wires();
   CHECK(create.check_waiting());
   REQUIRE(join.send({{"failed", "Interrupted."}}));
-  const auto interrupted = create.check_waiting();
+  const auto interrupted = poll_until_error(create);
   REQUIRE_FALSE(interrupted);
   CHECK(interrupted.error().text == "Interrupted.");
 }
@@ -142,7 +150,7 @@ TEST_CASE("'pair create' notices at once that 'pair join' was interrupted") {
 TEST_CASE("'pair create' notices at once that 'pair join' was killed") {
   auto [create, join] = joined_wires();
   { const PairWire killed = std::move(join); }
-  const auto gone = create.check_waiting();
+  const auto gone = poll_until_error(create);
   REQUIRE_FALSE(gone);
   CHECK(gone.error().text == "The other machine does not answer any more.");
 }
