@@ -121,26 +121,6 @@ std::string show_time(std::int64_t ms) {
          digits(time.minutes().count()) + ":" + digits(time.seconds().count()) + "Z";
 }
 
-std::string harmless(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto byte = static_cast<unsigned char>(text[i]);
-    // U+0080 to U+009F are control characters too, in UTF-8 behind 0xC2.
-    const auto next = i + 1 < text.size() ? static_cast<unsigned char>(text[i + 1]) : 0U;
-    const bool c1 = byte == 0xC2U && next < 0xA0U;
-    if (byte >= 0x20U && byte != 0x7FU && !c1) {
-      out.push_back(text[i]);
-      continue;
-    }
-    const unsigned shown = c1 ? next : byte;
-    out.append("\\x").push_back(kDigits[shown >> 4U]);
-    out.push_back(kDigits[shown & 15U]);
-    if (c1) ++i;
-  }
-  return out;
-}
-
 std::string show_value(const Json& record, const CommandColumn& column, Instant now) {
   const Json* value = find_value(record, column.key);
   if (value == nullptr && column.show == Show::payload) {

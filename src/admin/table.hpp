@@ -7,6 +7,7 @@
 #include "admin/json.hpp"
 #include "admin/wrap.hpp"
 #include "base/time.hpp"
+#include "base/utf8.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -52,6 +53,5 @@ std::string show_bytes(std::uint64_t bytes);
 std::string show_duration(std::int64_t ms);
 std::string show_count(std::uint64_t count);
 std::string show_time(std::int64_t ms);
-std::string harmless(std::string_view text);  // Control characters as \xNN.
 
 }  // namespace tandemq

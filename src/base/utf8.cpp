@@ -1,5 +1,6 @@
 #include "base/utf8.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 
@@ -33,6 +34,45 @@ bool is_ascii_8(const char* bytes) {
   return (swar::word_at(bytes) & swar::kHigh) == 0;
 }
 
+// `sequence` is well-formed.
+std::uint32_t code_point(ByteView sequence) {
+  std::uint32_t point = static_cast<unsigned char>(sequence[0]);
+  if (sequence.size() > 1) point &= 0x7FU >> sequence.size();
+  for (const char byte : sequence.substr(1))
+    point = point << 6U | (static_cast<unsigned char>(byte) & 0x3FU);
+  return point;
+}
+
+bool needs_escape(std::uint32_t point) {
+  return point < 0x20 || (point >= 0x7F && point <= 0x9F) || point == 0x200E || point == 0x200F ||
+         (point >= 0x2028 && point <= 0x202E) || (point >= 0x2066 && point <= 0x2069);
+}
+
+// `kept`: control characters that stay. `short_form`: \xNN where two digits are enough.
+std::string escape_controls(ByteView text, ByteView kept, bool short_form) {
+  std::string out;
+  out.reserve(text.size());
+  while (true) {
+    const auto special = std::ranges::find_if(text, [](char c) { return c < ' ' || c > '~'; });
+    const auto plain_size = static_cast<std::size_t>(special - text.begin());
+    out.append(text.substr(0, plain_size));
+    text.remove_prefix(plain_size);
+    if (text.empty()) return out;
+    const std::size_t size = sequence_size(text);
+    const ByteView sequence = text.substr(0, std::max<std::size_t>(size, 1));
+    text.remove_prefix(sequence.size());
+    const std::uint32_t point = code_point(sequence);
+    if (size != 0 && (!needs_escape(point) || kept.find(sequence) != ByteView::npos)) {
+      out.append(sequence);
+      continue;
+    }
+    const bool is_short = short_form && point <= 0xFF;
+    out.append(is_short ? "\\x" : "\\u");
+    for (int shift = is_short ? 4 : 12; shift >= 0; shift -= 4)
+      out.push_back("0123456789abcdef"[(point >> shift) & 0x0FU]);
+  }
+}
+
 }  // namespace
 
 bool is_payload_utf8(ByteView payload) {
@@ -62,6 +102,18 @@ bool has_control_character(ByteView text) {
       return true;
   }
   return false;
+}
+
+std::string harmless(ByteView text) {
+  return escape_controls(text, "", true);
+}
+
+std::string harmless_lines(ByteView text) {
+  return escape_controls(text, "\n\t", true);
+}
+
+std::string harmless_json(ByteView json) {
+  return escape_controls(json, "\n", false);
 }
 
 }  // namespace tandemq

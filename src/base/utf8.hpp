@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <cstring>
+#include <string>
 
 namespace tandemq {
 
@@ -13,6 +14,15 @@ bool is_payload_utf8(ByteView payload);  // Payload Format Indicator 1: U+0000 i
 
 // U+0001 to U+001F or U+007F to U+009F, in text that is well-formed.
 bool has_control_character(ByteView text);
+
+// Returns outside text in a form that cannot control a terminal or forge a line of a log: control
+// characters and bytes that are not UTF-8 become \xNN, and characters that change the direction of
+// writing or separate lines become \uNNNN.
+std::string harmless(ByteView text);
+// The same for text of several lines: line feeds and tabs stay.
+std::string harmless_lines(ByteView text);
+// The same for serialized JSON, which keeps its value: all escapes are \uNNNN.
+std::string harmless_json(ByteView json);
 
 // Nothing but ASCII, and of it neither U+0000 nor a wildcard: a topic as most of them are, for
 // which no other check is needed. Eight bytes at a time.

@@ -72,7 +72,7 @@ class DrillRun {
 };
 
 void progress(const std::string& text) {
-  std::cerr << "drill: " << text << std::endl;
+  inform("drill: " + text);
 }
 
 void DrillRun::show(const std::vector<Json>& rows) {

@@ -129,7 +129,7 @@ int run_offline(const Request& request) {
   const auto begin = std::chrono::steady_clock::now();
   const auto progress = [begin](const std::string& text) {
     if (std::chrono::steady_clock::now() - begin < kPatience) return;
-    std::cerr << text << "\n";
+    inform(text);
   };
   const Result<OfflineAnswer> answer =
       answer_offline(*request.command, request.arguments, now(), progress);

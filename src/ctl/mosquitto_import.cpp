@@ -143,7 +143,7 @@ class Refusals {
  public:
   void add(const std::string& why) {
     constexpr std::uint64_t kShown = 20;
-    if (++count_ <= kShown) std::cerr << "refused: " << why << "\n";
+    if (++count_ <= kShown) inform("refused: " + why);
     if (count_ == kShown + 1) std::cerr << "More lines were refused; the summary counts them.\n";
   }
 
@@ -152,7 +152,7 @@ class Refusals {
 };
 
 void print_report(const std::vector<std::string>& report) {
-  for (const std::string& sentence : report) std::cerr << sentence << "\n";
+  for (const std::string& sentence : report) inform(sentence);
 }
 
 int check_db(const std::string& path, const MosquittoFile& about) {

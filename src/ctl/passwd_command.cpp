@@ -270,7 +270,7 @@ int run_passwd(const std::string& socket, const Request& request, Instant now) {
   }
   const auto where = put_in_force(client);
   if (!where) return complain(kRefused, where.error().text);
-  std::cerr << *where << "\n";
+  inform(*where);
   return kDone;
 }
 

@@ -20,7 +20,7 @@ std::string Printer::take(std::string_view line, Instant now) {
     error_ = (*value)["error"].get<std::string>();
     return {};
   }
-  if (json_) return std::string(line) + "\n";
+  if (json_) return harmless_json(line) + "\n";
   if (value->contains("left_out")) {
     const std::string count = show_count((*value)["left_out"].get<std::uint64_t>());
     return flush(now) + "(" + count + " left out: they came faster than they were taken)\n";

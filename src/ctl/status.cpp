@@ -1,15 +1,21 @@
 #include "ctl/status.hpp"
 
+#include "base/utf8.hpp"
+
 #include <iostream>
 
 namespace tandemq {
 
 void say(const std::string& text) {
-  std::cout << text << std::endl;
+  std::cout << harmless_lines(text) << std::endl;
+}
+
+void inform(const std::string& text) {
+  std::cerr << harmless_lines(text) << "\n";
 }
 
 int complain(int status, const std::string& text) {
-  std::cerr << "tandemqctl: " << text << "\n";
+  inform("tandemqctl: " + text);
   return status;
 }
 

@@ -1,4 +1,5 @@
-// status: what tandemqctl ends with, and its sentences for the operator.
+// status: what tandemqctl ends with, and its sentences for the operator. Messages may quote
+// files, clients and other nodes, so their control characters are escaped.
 #pragma once
 
 #include "ctl/client.hpp"
@@ -14,7 +15,9 @@ inline constexpr int kWrongUse = 2;  // The command line is wrong, or no broker 
 
 // Writes a line to the standard output, at once.
 void say(const std::string& text);
-// Writes it to the standard error, and returns the status.
+// Writes a line to the standard error.
+void inform(const std::string& text);
+// Writes an error to the standard error, and returns the status.
 int complain(int status, const std::string& text);
 int complain(const CommandFailure& failure);
 // For a command that has changed nothing: writes the reasons, and returns kRefused.

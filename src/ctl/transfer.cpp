@@ -20,10 +20,6 @@ namespace {
 
 constexpr std::chrono::seconds kInterval{2};
 
-void report(const std::string& text) {
-  std::cerr << text << "\n";
-}
-
 // Counts the lines of an export as they pass, by their type.
 class ExportCount {
  public:
@@ -53,7 +49,7 @@ bool take_remark(std::string_view line, std::string& error) {
   if (error_line) {
     error = remark ? remark->value("error", std::string("?")) : std::string(line);
   } else if (remark) {
-    report(std::to_string(remark->value("left_out", std::uint64_t{0})) +
+    inform(std::to_string(remark->value("left_out", std::uint64_t{0})) +
            " deliveries left out: they were over before they could be read.");
   }
   return true;
@@ -79,10 +75,10 @@ int check_lines(std::istream& input) {
     const auto fits = line ? check.take(*line) : tl::unexpected(line.error());
     if (fits) return true;
     ++wrong;
-    report("line " + std::to_string(number) + ": " + fits.error().text);
+    inform("line " + std::to_string(number) + ": " + fits.error().text);
     return true;
   });
-  report(std::to_string(number) + " lines read, " + std::to_string(wrong) + " are wrong.");
+  inform(std::to_string(number) + " lines read, " + std::to_string(wrong) + " are wrong.");
   return wrong == 0 ? kDone : kRefused;
 }
 
@@ -92,7 +88,7 @@ void Progress::show(std::uint64_t count) {
   const auto now = std::chrono::steady_clock::now();
   if (now - said_ < kInterval) return;
   said_ = now;
-  report(std::to_string(count) + " " + what_);
+  inform(std::to_string(count) + " " + what_);
 }
 
 Result<void> open_input(const std::string& path, std::ifstream& file) {
@@ -135,7 +131,7 @@ int run_export(const AdminClient& client, const Request& request) {
   if (!done) return complain(done.error());
   if (!error.empty()) return complain(kRefused, error);
   if (!whole || renamed) return complain(kRefused, "The export could not be written.");
-  report(count.sentence());
+  inform(count.sentence());
   return kDone;
 }
 
@@ -169,7 +165,7 @@ int run_import(const AdminClient& client, const Request& request, Instant now) {
   const bool replace = request.arguments.value("replace", false);
   ImportSender sender(send_to(client), replace ? SessionHere::replace : SessionHere::keep,
                       [](std::uint64_t line, const std::string& why) {
-                        report("line " + std::to_string(line) + " refused: " + why);
+                        inform("line " + std::to_string(line) + " refused: " + why);
                       });
   Progress progress("lines sent");
   ImportSender::Sent sent;

@@ -1,8 +1,10 @@
 // import mosquitto: its configuration becomes text; ctl/mosquitto_import takes its database.
+#include "base/utf8.hpp"
 #include "config/files.hpp"
 #include "ctl/mosquitto_conf_files.hpp"
 #include "ctl/mosquitto_import.hpp"
 #include "ctl/status.hpp"
+#include "ctl/terminal.hpp"
 #include "ctl/transfer.hpp"
 #include "transfer/mosquitto_conf.hpp"
 
@@ -60,10 +62,11 @@ std::string text_of(const MosquittoConf& conf, const std::string& path) {
 // Writes the translation to `out`, or prints it.
 Result<void> put_conf(const MosquittoConf& conf, const std::string& path, const std::string& out,
                       bool is_dry) {
-  std::cerr << report_of(conf);
+  std::cerr << harmless_lines(report_of(conf));
   const std::string text = text_of(conf, path);
   if (!out.empty() && !is_dry) return write_mosquitto_conf(conf, out, text);
-  std::cout << text << std::flush;
+  const bool is_terminal = screen_of_output().columns > 0;  // A file needs the exact bytes.
+  std::cout << (is_terminal ? harmless_lines(text) : text) << std::flush;
   if (out.empty() && !conf.files.empty())
     std::cerr << "\nSome of these files are new. --out=FILE writes them.\n";
   return {};

@@ -2,6 +2,7 @@
 // asked for, 1 if it could not start or the answer is an error.
 #include "base/checksum.hpp"
 #include "base/components.hpp"
+#include "base/utf8.hpp"
 #include "config/files.hpp"
 #include "config/path_owner.hpp"
 #include "core/process_limits.hpp"
@@ -34,7 +35,7 @@ namespace tandemq {
 namespace {
 
 int fail(const std::string& text) {
-  std::fprintf(stderr, "tandemqd: %s\n", text.c_str());
+  std::fprintf(stderr, "tandemqd: %s\n", harmless_lines(text).c_str());
   return 1;
 }
 
@@ -99,7 +100,7 @@ int serve(const Arguments& arguments) {
     return loaded;
   };
   const LoadedConfig loaded = load(kPushedFolder);
-  std::fputs(report_of(loaded.findings).c_str(), stderr);
+  std::fputs(harmless_lines(report_of(loaded.findings)).c_str(), stderr);
   if (any_error(loaded.findings)) return 1;
   if (const UnixUser owner = owner_of(loaded.config.data_dir); owner.uid != ::geteuid()) {
     std::fprintf(stderr, "tandemqd: running as user %u, the owner of data.dir\n", owner.uid);
@@ -114,7 +115,7 @@ int serve(const Arguments& arguments) {
   Certificates certificates;
   if (const auto read = certificates.load(config); !read) return fail(read.error().text);
   for (const std::string& warning : certificates.warnings())
-    std::fprintf(stderr, "warning: %s\n", warning.c_str());
+    std::fprintf(stderr, "warning: %s\n", harmless(warning).c_str());
   const auto log = std::make_shared<spdlog::logger>(
       "tandemqd", std::make_shared<spdlog::sinks::stderr_color_sink_mt>());
   log->set_formatter(make_log_format(writes_to_journal()));

@@ -1,5 +1,6 @@
 #include "node/log_format.hpp"
 
+#include "base/utf8.hpp"
 #include "core/log.hpp"
 
 #include <cstddef>
@@ -18,16 +19,8 @@ class OneLine : public spdlog::custom_flag_formatter {
  public:
   void format(const spdlog::details::log_msg& message, const std::tm&,
               spdlog::memory_buf_t& out) override {
-    constexpr const char* kDigits = "0123456789abcdef";
-    for (const char c : message.payload) {
-      const auto byte = static_cast<unsigned char>(c);
-      if (byte >= 0x20 && byte != 0x7f) {
-        out.push_back(c);
-        continue;
-      }
-      for (const char one : {'\\', 'x', kDigits[byte >> 4U], kDigits[byte & 15U]})
-        out.push_back(one);
-    }
+    for (const char c : harmless({message.payload.data(), message.payload.size()}))
+      out.push_back(c);
   }
   [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
     return std::make_unique<OneLine>();

@@ -1,6 +1,7 @@
 // tandemq-sink-postgresql: writes the messages of a tandemq on this machine to a table. Exit codes:
 // 0 after a signal or an answer, 1 if the configuration is wrong.
 #include "base/components.hpp"
+#include "base/utf8.hpp"
 #include "base/version.hpp"
 #include "config/text_files.hpp"
 #include "sink/sink_columns.hpp"
@@ -33,28 +34,26 @@ constexpr std::string_view kHelp =
     "  --help          show this text\n";
 
 int fail(const std::string& text) {
-  std::fprintf(stderr, "tandemq-sink-postgresql: %s\n", text.c_str());
+  std::fprintf(stderr, "tandemq-sink-postgresql: %s\n", harmless_lines(text).c_str());
   return 1;
 }
 
 // The journal takes the severity from the first characters. Topics come from clients, so a control
 // character must not begin a line of its own.
-void log(const char* severity, std::string text) {
-  constexpr char kFirstPrintable = 0x20;
-  for (char& letter : text)
-    if (letter >= 0 && letter < kFirstPrintable) letter = '?';
+void log(const char* severity, const std::string& text) {
   const bool to_journal = std::getenv("JOURNAL_STREAM") != nullptr;
-  std::fprintf(stderr, "%s%s\n", to_journal ? severity : "", text.c_str());
+  std::fprintf(stderr, "%s%s\n", to_journal ? severity : "", harmless(text).c_str());
 }
 
 int serve(const SinkSettings& settings) {
   std::signal(SIGPIPE, SIG_IGN);  // Of a socket whose other end is gone: an error, no end.
   asio::io_context io;
-  SinkService service(
-      io, settings,
-      {[](const std::string& text) { log(SD_INFO, text); },
-       [](const std::string& text) { log(SD_WARNING, text); },
-       [](const std::string& text) { ::sd_notify(0, ("READY=1\nSTATUS=" + text).c_str()); }});
+  SinkService service(io, settings,
+                      {[](const std::string& text) { log(SD_INFO, text); },
+                       [](const std::string& text) { log(SD_WARNING, text); },
+                       [](const std::string& text) {
+                         ::sd_notify(0, ("READY=1\nSTATUS=" + harmless(text)).c_str());
+                       }});
   asio::signal_set signals(io, SIGTERM, SIGINT);
   // A transaction under way ends without us; what is not acknowledged comes again. So nothing waits
   // for a database that does not answer.

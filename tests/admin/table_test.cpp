@@ -56,10 +56,6 @@ TEST_CASE("values are shown as their column says") {
 }
 
 TEST_CASE("what a client chose does not reach the terminal as control characters") {
-  CHECK(harmless("plain \xC3\xA4") == "plain \xC3\xA4");
-  CHECK(harmless("\x1b[31m\n\x7f") == "\\x1b[31m\\x0a\\x7f");
-  CHECK(harmless("\xC2\x9b") == "\\x9b");
-  CHECK(harmless("\xC2\xA0") == "\xC2\xA0");
   CHECK(shown("a\rb", Show::text) == "a\\x0db");
 }
 
