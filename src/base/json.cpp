@@ -1,15 +1,37 @@
 #include "base/json.hpp"
 
+#include "base/utf8.hpp"
+
 namespace tandemq {
+namespace {
+
+constexpr std::size_t kJsonDepthMax = 64;
+
+// The library copies, compares and writes values by recursion.
+bool is_nested_too_deeply(std::string_view text) {
+  std::size_t depth = 0;
+  bool in_string = false;
+  for (std::size_t i = 0; i < text.size() && depth <= kJsonDepthMax; ++i) {
+    const char c = text[i];
+    if (c == '"') in_string = !in_string;
+    if (in_string && c == '\\') ++i;
+    if (!in_string && (c == '[' || c == '{')) ++depth;
+    if (!in_string && (c == ']' || c == '}') && depth > 0) --depth;
+  }
+  return depth > kJsonDepthMax;
+}
+
+}  // namespace
 
 Result<Json> parse_json(std::string_view text) {
+  if (is_nested_too_deeply(text)) return failure("The JSON has more than 64 levels.");
   Json value = Json::parse(text, nullptr, false);
   if (value.is_discarded()) return failure("The text is not JSON.");
   return value;
 }
 
 std::string json_text(const Json& value, int indent) {
-  return value.dump(indent, ' ', false, Json::error_handler_t::replace);
+  return harmless_json(value.dump(indent, ' ', false, Json::error_handler_t::replace));
 }
 
 }  // namespace tandemq

@@ -14,9 +14,10 @@ namespace tandemq {
 
 using Json = nlohmann::ordered_json;
 
+// Fails for text that is not JSON or has more than 64 levels.
 Result<Json> parse_json(std::string_view text);
 // On one line, unless `indent` says by how many spaces each level is indented. Replaces bytes that
-// are not UTF-8.
+// are not UTF-8, and escapes all control characters, so that logs and terminals can take the text.
 std::string json_text(const Json& value, int indent = -1);
 
 }  // namespace tandemq

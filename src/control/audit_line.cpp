@@ -1,6 +1,7 @@
 #include "control/audit_line.hpp"
 
 #include "admin/time_format.hpp"
+#include "base/utf8.hpp"
 #include "core/clock.hpp"
 #include "mqtt/reason.hpp"
 
@@ -34,10 +35,9 @@ void put_text(Json& fields, const char* name, const std::string& text) {
 std::string word_of(const Json& value) {
   if (!value.is_string()) return json_text(value);
   const auto& text = value.get_ref<const std::string&>();
-  for (const char c : text)
-    if (static_cast<unsigned char>(c) <= ' ' || c == '"' || c == '=' || c == '\\' || c == '\x7F')
-      return json_text(value);
-  return text.empty() ? "\"\"" : text;
+  const bool is_word =
+      !text.empty() && text.find_first_of(" \"=\\") == std::string::npos && harmless(text) == text;
+  return is_word ? text : json_text(value);
 }
 
 std::string pairs_of(const Json& fields) {

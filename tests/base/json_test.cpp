@@ -15,3 +15,15 @@ TEST_CASE("text that is not JSON is an error and not an exception") {
 TEST_CASE("text that is not UTF-8 is written with replacements") {
   CHECK(json_text(Json{{"a", "x\xffy"}}) == "{\"a\":\"x\xEF\xBF\xBDy\"}");
 }
+
+TEST_CASE("JSON has at most 64 levels, and brackets in strings do not count") {
+  CHECK(parse_json(std::string(64, '[') + std::string(64, ']')).has_value());
+  CHECK_FALSE(parse_json(std::string(65, '[') + std::string(65, ']')).has_value());
+  CHECK(parse_json("[\"\\\"" + std::string(100, '[') + "\"]").has_value());
+}
+
+TEST_CASE("all control characters are written as escapes, and keep their value") {
+  const Json value = "\n\x7f\xC2\x85\xC3\xA4";
+  CHECK(json_text(value) == "\"\\n\\u007f\\u0085\xC3\xA4\"");
+  CHECK(*parse_json(json_text(value)) == value);
+}

@@ -82,3 +82,11 @@ TEST_CASE("the journal gets a field for each, and what was refused as a notice")
   CHECK(has("TANDEMQ_RULE=7"));
   CHECK(fields.front().starts_with("MESSAGE=publish_denied client="));
 }
+
+TEST_CASE("C1 control characters are escaped in both formats") {
+  AuditEvent event = denied();
+  event.client_id = "c\xC2\x85";
+  const Json fields = audit_fields(event, "a");
+  for (const std::string& line : {audit_text(fields), audit_json(fields)})
+    CHECK(line.find("\"c\\u0085\"") != std::string::npos);
+}
