@@ -148,7 +148,9 @@ Result<Importer::Taken> Importer::take_line(Step& step, const SessionLine& line)
   if (here != nullptr && here_ == SessionHere::merge) return merge(*here);
   if (auto made = make_room(step, line); !made) return tl::unexpected(std::move(made.error()));
   const SessionId id = step.state.free_session_id();
-  const Instant opened_at = line.opened_at.is_never() ? step.now : line.opened_at;
+  // The log cannot hold a time before 1 ms: the standby would read another one.
+  const bool has_time = !line.opened_at.is_never() && line.opened_at.ms > 0;
+  const Instant opened_at = has_time ? line.opened_at : step.now;
   const std::uint32_t expiry_s =
       std::min(line.expiry_s, step.context.policy.config.limits.session_expiry_max_s);
   step.apply(SessionOpened{id, line.client, line.user, expiry_s, opened_at, true});

@@ -22,9 +22,7 @@ std::string between(std::uint64_t min, std::uint64_t max) {
 }
 
 bool is_text(const Json& value) {
-  if (!value.is_string()) return false;
-  const auto& text = value.get_ref<const std::string&>();
-  return text.size() <= kTextSizeMax && is_mqtt_utf8(text);
+  return value.is_string() && is_any_text(value.get_ref<const std::string&>());
 }
 
 // The list behind Message::forwarded; nothing if it is not one.
@@ -110,12 +108,16 @@ std::optional<std::string> encode_forwarded(const Json& object) {
 
 }  // namespace
 
+bool is_any_text(std::string_view text) {
+  return text.size() <= kTextSizeMax && is_mqtt_utf8(text);
+}
+
 bool is_any_topic(std::string_view topic) {
   return is_mqtt_utf8(topic) && is_valid_name(topic, kAnyLevels);
 }
 
 bool is_any_filter(std::string_view filter) {
-  if (!is_mqtt_utf8(filter)) return false;
+  if (!is_any_text(filter)) return false;
   if (!is_shared(filter)) return is_valid_filter(filter, kAnyLevels);
   const auto shared = split_shared(filter);
   return shared && is_valid_filter(shared->filter, kAnyLevels);

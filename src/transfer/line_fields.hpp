@@ -50,6 +50,7 @@ class LineFields {
 
 // With any number of levels: how many are allowed is a setting of the broker that imports. A filter
 // may be a shared one.
+bool is_any_text(std::string_view text);  // UTF-8 of at most 65,535 bytes.
 bool is_any_topic(std::string_view topic);
 bool is_any_filter(std::string_view filter);
 

@@ -1,7 +1,6 @@
 #include "transfer/mosquitto_db_lines.hpp"
 
 #include "access/lines.hpp"
-#include "base/utf8.hpp"
 #include "session/session.hpp"
 #include "topic/name.hpp"
 #include "transfer/line_fields.hpp"
@@ -86,6 +85,10 @@ Instant time_of(std::uint64_t id) {
 
 }  // namespace
 
+bool is_importable_client(std::string_view client_id) {
+  return !client_id.empty() && is_any_text(client_id) && !is_bridge_or_sink(client_id);
+}
+
 void MosquittoNotes::add(const std::string& what, std::string_view example) {
   Note& note = notes_[what];
   if (note.count++ == 0) note.example = quoted(example);
@@ -127,12 +130,12 @@ MessageRef MosquittoLines::message_of(const MosquittoMessage& chunk) {
   message->topic = chunk.topic;
   message->payload = chunk.payload;
   if (properties) message->forwarded = forwarded_properties(*properties);
-  if (chunk.retain && is_mqtt_utf8(chunk.publisher)) message->publisher = chunk.publisher;
+  if (chunk.retain && is_any_text(chunk.publisher)) message->publisher = chunk.publisher;
   return message;
 }
 
 void MosquittoLines::add(const MosquittoClient& chunk) {
-  if (chunk.client.empty() || !is_mqtt_utf8(chunk.client))
+  if (!is_importable_client(chunk.client))
     return notes_.lose("Session", "its client id is not valid", chunk.client);
   const bool comes_over = file_.bridges.contains(chunk.client);  // Mosquitto gives it no expiry.
   if (chunk.expiry_s == 0 && !comes_over)
@@ -154,7 +157,7 @@ void MosquittoLines::add(const MosquittoClient& chunk) {
   line.opened_at = file_.written_at;  // See Importer: this is how a second import is noticed.
   // Mosquitto 2.0.11 writes for a client without a user name the one of the client before, every
   // other time with bytes from behind its end.
-  if (is_mqtt_utf8(chunk.user)) {
+  if (is_any_text(chunk.user)) {
     line.user = chunk.user;
   } else {
     notes_.lose("User name of a session", "it is not valid", chunk.client);

@@ -19,6 +19,10 @@
 
 namespace tandemq {
 
+// Returns false for a client id that is not valid or is reserved here. Any client of a Mosquitto
+// can call itself "$bridge/NAME", and its session must not become the session of that bridge.
+bool is_importable_client(std::string_view client_id);
+
 struct MosquittoFile {
   Instant now;                   // Decides what has expired.
   Instant written_at;            // No message was published later; 2.0 keeps no other time of it.

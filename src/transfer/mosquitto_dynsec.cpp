@@ -43,6 +43,16 @@ const Json& list_of(const Json& json, const char* key) {
   return found != json.end() && found->is_array() ? *found : kNone;
 }
 
+// The ACL file has a rule on each line, so a line break would add a rule. Descriptions are not
+// used.
+bool has_line_break(const Json& json) {
+  if (json.is_string()) return json.get_ref<const std::string&>().find('\n') != std::string::npos;
+  if (!json.is_structured()) return false;
+  for (const auto& item : json.items())
+    if (!item.key().starts_with("text") && has_line_break(item.value())) return true;
+  return false;
+}
+
 bool names_client(std::string_view topic) {
   return topic.find("%c") != std::string_view::npos || topic.find("%u") != std::string_view::npos;
 }
@@ -258,6 +268,7 @@ class DynamicSecurity {
 Result<MosquittoUsers> translate_dynamic_security(std::string_view json) {
   const auto parsed = parse_json(json);
   if (!parsed || !parsed->is_object()) return failure("it is not JSON");
+  if (has_line_break(*parsed)) return failure("a name or a topic in it has a line break");
   return DynamicSecurity().translate(*parsed);
 }
 

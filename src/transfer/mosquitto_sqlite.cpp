@@ -1,14 +1,15 @@
 #include "transfer/mosquitto_sqlite.hpp"
 
 #include "admin/json.hpp"
-#include "base/utf8.hpp"
 #include "transfer/line_fields.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <deque>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -44,7 +45,7 @@ void add_property(const Json& item, mqtt::Properties& properties) {
   const auto value = item.find("value");
   if (value == item.end()) return;
   if (identifier == "payload-format-indicator" && value->is_number_unsigned())
-    return properties.add(PropertyId::payload_format_indicator, value->get<std::uint32_t>());
+    return properties.add(PropertyId::payload_format_indicator, *value == 1 ? 1U : 0U);
   if (!value->is_string()) return;
   const auto& text = value->get_ref<const std::string&>();
   if (identifier == "user-property") return properties.add_user(text_of(item, "name"), text);
@@ -54,13 +55,19 @@ void add_property(const Json& item, mqtt::Properties& properties) {
     if (identifier == named.name) properties.add(named.id, text);
 }
 
-// A JSON array as Mosquitto writes it; empty: none.
-mqtt::Properties properties_of_json(ByteView text) {
+// Parses a JSON array as Mosquitto writes it; an empty text has no properties. Returns nothing if
+// the text is no array or no packet can hold the values: SQLite does not limit their size.
+std::optional<mqtt::Properties> properties_of_json(ByteView text) {
   mqtt::Properties properties;
-  const Result<Json> list = text.empty() ? Result<Json>(Json::array()) : parse_json(text);
-  if (!list || !list->is_array()) return properties;
+  if (text.empty()) return properties;
+  const Result<Json> list = parse_json(text);
+  if (!list || !list->is_array()) return std::nullopt;
   for (const Json& item : *list)
     if (item.is_object()) add_property(item, properties);
+  const bool fit = std::ranges::all_of(properties.list(), [](const mqtt::Property& one) {
+    return one.text.size() <= UINT16_MAX && one.value.size() <= UINT16_MAX;
+  });
+  if (!fit || properties_size(properties) > kVariableU32Max) return std::nullopt;
   return properties;
 }
 
@@ -132,6 +139,12 @@ class SqliteReader {
   ByteView keep(std::string bytes) { return kept_.emplace_back(std::move(bytes)); }
   ByteView keep(ByteView bytes) { return bytes.empty() ? bytes : keep(std::string(bytes)); }
 
+  mqtt::Properties parse_properties(ByteView text, ByteView topic) {
+    auto properties = properties_of_json(text);
+    if (!properties) lines_.notes().lose("Properties of a message", "they are not valid", topic);
+    return std::move(properties).value_or(mqtt::Properties());
+  }
+
   Result<void> run(const char* statement) {
     Rows rows(database_, statement);
     rows.next();
@@ -152,7 +165,7 @@ class SqliteReader {
       const bool is_number = rows.is_number(5);
       message.topic = keep(rows.bytes(5));
       message.payload = keep(rows.bytes(6));
-      message.properties = keep(encoded(properties_of_json(rows.bytes(7))));
+      message.properties = keep(encoded(parse_properties(rows.bytes(7), message.topic)));
       if (is_number)
         lines_.notes().add(
             "Message with a topic that SQLite holds as a number, so that its name may have changed "
@@ -208,8 +221,11 @@ class SqliteReader {
       delivery.retain = rows.number<int>(5) != 0;
       delivery.incoming = rows.number<int>(6) == 0;
       mqtt::Properties properties;
-      if (const auto identifier = rows.number<std::uint32_t>(7); identifier != 0)
+      if (const auto identifier = rows.number<std::uint32_t>(7); identifier > kVariableU32Max) {
+        lines_.notes().lose("Subscription Identifier", "it is too large", delivery.client);
+      } else if (identifier != 0) {
         properties.add(PropertyId::subscription_identifier, identifier);
+      }
       const std::string bytes = encoded(properties);
       delivery.properties = bytes;
       lines_.add(delivery);
@@ -241,7 +257,7 @@ class SqliteReader {
       const ByteView client = rows.bytes(0);
       const std::string topic(rows.bytes(4));
       const auto qos = rows.number<std::uint8_t>(6);
-      if (client.empty() || !is_mqtt_utf8(client) || !is_any_topic(topic) || qos > 2) {
+      if (!is_importable_client(client) || !is_any_topic(topic) || qos > 2) {
         lines_.notes().lose("Will", "its client id, topic or QoS is not valid", topic);
         continue;
       }
@@ -250,10 +266,10 @@ class SqliteReader {
       message->payload = rows.bytes(5);
       message->qos = static_cast<mqtt::QoS>(qos);
       message->retain = rows.number<int>(7) != 0;
-      message->forwarded = forwarded_properties(properties_of_json(rows.bytes(8)));
+      message->forwarded = forwarded_properties(parse_properties(rows.bytes(8), topic));
       WillLine line;
       line.will.client_id = client;
-      line.will.user_name = is_mqtt_utf8(rows.bytes(1)) ? rows.bytes(1) : ByteView();
+      line.will.user_name = is_any_text(rows.bytes(1)) ? rows.bytes(1) : ByteView();
       line.will.delay_s = rows.number<std::uint32_t>(2);
       line.will.message = std::move(message);
       if (due_s > 0) line.at = Instant{0}.plus_s(due_s);
@@ -281,6 +297,9 @@ Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
   const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> database(opened, &sqlite3_close);
   if (result != SQLITE_OK)
     return failure(std::string("SQLite cannot open it: ") + sqlite3_errstr(result) + ".");
+  // The schema comes with the file. A view in place of a table could run a query without an end.
+  for (const int feature : {SQLITE_DBCONFIG_ENABLE_VIEW, SQLITE_DBCONFIG_TRUSTED_SCHEMA})
+    sqlite3_db_config(opened, feature, 0, nullptr);
   auto report = SqliteReader(opened, file).read(is_from_stop, sinks);
   if (report && !is_from_stop)
     report->emplace_back(

@@ -98,3 +98,8 @@ TEST_CASE("users that cannot be taken over are left out and named") {
   CHECK_FALSE(translate_dynamic_security("nonsense").has_value());
   CHECK(translated("{}").passwords.empty());
 }
+
+TEST_CASE("a line break in a topic cannot add a rule to the ACL file") {
+  CHECK_FALSE(translate_dynamic_security(R"({"roles":[{"acls":[{"topic":"a\nb"}]}]})").has_value());
+  CHECK(translate_dynamic_security(R"({"roles":[{"textdescription":"a\nb"}]})").has_value());
+}

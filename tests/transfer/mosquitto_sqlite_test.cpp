@@ -1,10 +1,12 @@
 #include "transfer/mosquitto_sqlite.hpp"
 
+#include "tests/store/samples.hpp"
 #include "tests/transfer/mosquitto_lab.hpp"
 #include "transfer/line_check.hpp"
 #include "transfer/mosquitto_db.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <string>
@@ -12,6 +14,7 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#include <sqlite3.h>
 
 using namespace tandemq;
 
@@ -33,6 +36,26 @@ MosquittoDb db_sample() {
   const std::string bytes{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
   return collect([&](const MosquittoSinks& sinks) {
     return read_mosquitto_db(bytes, {kNow, kNow}, sinks);
+  });
+}
+
+// Returns the path of a copy of the sample that `statements` have changed.
+std::string changed_sample(const tests::TempFolder& directory, const char* statements) {
+  const std::string path = directory.path() + "/changed.sqlite3";
+  std::filesystem::copy_file("tests/data/mosquitto-2.1.2.sqlite3", path);
+  sqlite3* database = nullptr;
+  sqlite3_open(path.c_str(), &database);
+  const int result = sqlite3_exec(database, statements, nullptr, nullptr, nullptr);
+  sqlite3_close(database);
+  REQUIRE(result == SQLITE_OK);
+  return path;
+}
+
+MosquittoDb read_changed(const char* statements) {
+  const tests::TempFolder directory;
+  const std::string path = changed_sample(directory, statements);
+  return collect([&](const MosquittoSinks& sinks) {
+    return read_mosquitto_sqlite(path, {kNow, kNow}, sinks);
   });
 }
 
@@ -107,4 +130,40 @@ TEST_CASE("what SQLite cannot read is an error") {
     REQUIRE_FALSE(report.has_value());
     CHECK(report.error().text.find("SQLite") == 0);
   }
+}
+
+TEST_CASE("values that no packet can hold are left out and reported") {
+  const MosquittoDb db = read_changed(R"sql(
+      UPDATE base_msgs SET source_id = hex(zeroblob(40000)), properties =
+          '[{"identifier":"content-type","value":"' || hex(zeroblob(40000)) || '"}]';
+      UPDATE wills SET properties =
+          '[{"identifier":"user-property","value":"","name":"' || hex(zeroblob(40000)) || '"}]';
+      UPDATE clients SET username = hex(zeroblob(40000));
+      UPDATE client_msgs SET subscription_identifier = 268435456)sql");
+  CHECK(reports(db, "Properties of a message left out"));
+  CHECK(reports(db, "Subscription Identifier left out"));
+  CHECK(reports(db, "User name of a session left out"));
+  CHECK(deliveries_of(db, "member") == Words{"jobs/1@1"});
+  CHECK(all_of<WillLine>(db).size() == 1);
+  for (const Line& line : db.lines) CHECK(parse_line(line_text(line)).has_value());
+}
+
+TEST_CASE("a client of Mosquitto does not become a bridge or a sink by its client id") {
+  const MosquittoDb db = read_changed(R"sql(
+      UPDATE clients SET client_id = '$bridge/west' WHERE client_id = 'old';
+      UPDATE subscriptions SET client_id = '$bridge/west' WHERE client_id = 'old';
+      UPDATE clients SET client_id = '$sink/db' WHERE client_id = 'present';
+      UPDATE wills SET client_id = '$sink/db')sql");
+  for (const SessionLine& line : all_of<SessionLine>(db)) CHECK_FALSE(line.client.starts_with('$'));
+  CHECK(all_of<WillLine>(db).empty());
+  CHECK(reports(db, "Session left out, because its client id is not valid: 2"));
+}
+
+TEST_CASE("a view in place of a table is not run") {
+  const tests::TempFolder directory;
+  const std::string path =
+      changed_sample(directory, "DROP TABLE retains; CREATE VIEW retains AS SELECT 1 AS store_id");
+  const auto report = read_mosquitto_sqlite(path, {kNow, kNow}, {[](Line&&) {}, [](Line&&) {}});
+  REQUIRE_FALSE(report.has_value());
+  CHECK(report.error().text.find("view") != std::string::npos);
 }
