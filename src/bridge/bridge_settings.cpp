@@ -18,6 +18,8 @@ constexpr std::string_view kBlanks = " \t\r";
 constexpr std::uint16_t kPort = 1883;
 constexpr std::uint16_t kTlsPort = 8883;
 constexpr std::size_t kNameMax = 64;
+// A text in a packet has at most 65,535 bytes, also a filter with "$bridge/NAME/there/" before it.
+constexpr std::size_t kLineBytesMax = 60'000;
 
 std::string_view trimmed(std::string_view text) {
   const std::size_t begin = std::min(text.find_first_not_of(kBlanks), text.size());
@@ -220,6 +222,7 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
     text.remove_prefix(std::min(raw.size() + 1, text.size()));
     const std::string_view line = trimmed(raw);
     if (line.empty() || line.front() == '#') continue;  // A filter may hold one elsewhere.
+    if (line.size() > kLineBytesMax) return failure(place + "the line has more than 60,000 bytes");
     if (line.front() == '[') {
       const std::string_view name = line.substr(1, line.size() - (line.ends_with(']') ? 2 : 1));
       const bool known = std::any_of(bridges.begin(), bridges.end(),

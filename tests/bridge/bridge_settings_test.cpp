@@ -92,4 +92,10 @@ TEST_CASE("two bridges cannot have one session at the other site") {
         "b.conf: the bridges 'a' and 'b' have the same address and client_id");
 }
 
+TEST_CASE("a line whose value could be too long for a packet is refused") {
+  const std::string text(65'530, 'a');
+  for (const std::string& line : {"client_id = " + text, "topic = " + text + " in 1"})
+    CHECK(complaint_about(line) == "b.conf:4: the line has more than 60,000 bytes");
+}
+
 }  // namespace tandemq
