@@ -106,7 +106,8 @@ mqtt::Properties Step::reason_string(const Connection& connection, std::string_v
                                      std::size_t payload) const {
   mqtt::Properties properties;
   constexpr std::size_t kRoomForTheRest = 64;  // Header, reason and other properties.
-  const bool fits = why.size() + payload + kRoomForTheRest <= connection.packet_size_max;
+  const bool fits = why.size() <= UINT16_MAX &&
+                    why.size() + payload + kRoomForTheRest <= connection.packet_size_max;
   if (connection.is_v5() && connection.problem_information && fits && !why.empty())
     properties.add(mqtt::PropertyId::reason_string, why);
   return properties;

@@ -1,5 +1,6 @@
 #include "broker/subscribe.hpp"
 
+#include "access/lines.hpp"
 #include "base/utf8.hpp"
 #include "broker/audit.hpp"
 #include "broker/block.hpp"
@@ -35,7 +36,8 @@ std::string_view inner_filter(std::string_view filter) {
 // [MQTT-4.7.1-1, -2], [MQTT-4.7.3-1], [MQTT-4.8.2-1, -2]: independent of the server's limits.
 bool is_well_formed(std::string_view filter) {
   const std::string_view inner = inner_filter(filter);
-  return !inner.empty() && is_valid_filter(inner, {UINT32_MAX, UINT16_MAX});
+  // A mount point can make a shared filter too long although its inner filter is not.
+  return filter.size() <= UINT16_MAX && is_valid_filter(inner, {UINT32_MAX, UINT16_MAX});
 }
 
 // A filter that is not well-formed is an error of the client, in each version of MQTT.
@@ -43,7 +45,7 @@ bool ends_connection(Step& step, Connection& connection, std::string_view filter
   if (is_well_formed(filter)) return false;
   refuse(step, connection,
          is_shared(filter) ? ReasonCode::protocol_error : ReasonCode::malformed_packet,
-         "the topic filter '" + std::string(filter) + "' is not valid");
+         "the topic filter " + quoted(filter) + " is not valid");
   return true;
 }
 

@@ -353,3 +353,17 @@ TEST_CASE("a packet with very many filters is worked through in pages, others ha
     CHECK(lab.state().subscriptions().size() > kFilters / 2);
   }
 }
+
+TEST_CASE("a filter that is malformed, or too long behind a mount point, is refused at any size") {
+  const std::string level(65'520, 'g');
+  for (const std::string& filter : {"$share/" + level, "$share/" + level + "/mount/point/t"}) {
+    Lab lab;
+    Client& client = lab.join(v5("device", 100));
+    mqtt::Subscribe packet;
+    packet.packet_id = 1;
+    packet.entries.push_back(entry(filter));
+    lab.step(Received{client.id(), std::move(packet)});
+    CHECK(client.take<mqtt::Disconnect>().reason == mqtt::ReasonCode::protocol_error);
+    CHECK(lab.state().find_session("device")->filters.empty());
+  }
+}
