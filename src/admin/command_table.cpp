@@ -208,6 +208,13 @@ constexpr Command kCommands[] = {
     {"bridge remove", Answer::record, Effect::changes, kBridgeRemoveArguments, kBridgeDone,
      "Deletes a bridge, with its session here and at the other site. Refused while messages wait, "
      "unless --force is given."},
+    {"bridge rename-site",
+     Answer::record,
+     Effect::changes,
+     {},
+     kBridgeDone,
+     "Gives this site a new random name. Run it on a broker whose data directory or machine is a "
+     "copy of another one: sites with the same name drop each other's messages."},
     {"diverged list",
      Answer::rows,
      Effect::shows,

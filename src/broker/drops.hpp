@@ -25,7 +25,7 @@ enum class DropReason : std::uint8_t {
   purged,            // An operator emptied the queue.
   damaged,           // It could not be read back from the disk.
   disk_full,         // There was no room left to store it, see store.low_bytes.
-  reserved_topic,    // A client published it to $SYS or $share.
+  reserved_topic,    // A client published it to $SYS, $share or $bridge.
   too_large,         // A client of MQTT 3 published more than limits.max_packet_size.
   ring,              // A bridge without MQTT 5 brought it, and an equal one had just left.
   not_carried,       // A bridge has no line for it, or keeps too many refused ones.

@@ -60,8 +60,13 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::same_site, "same_site", 1, kMinute, 10 * kMinute,
      "Its site has the same name as this one, so its messages, such as those to '{detail}', are "
      "dropped: it is this broker, or its data are a copy of ours.",
-     "Check the address of the bridge. On a copy, delete the retained message '$bridge/site' and "
-     "restart it."},
+     "Check the address of the bridge. On a copy, run 'tandemqctl bridge rename-site'."},
+    {Kind::invalid_bridge, "invalid_bridge", 1, 10, 10,
+     "This bridge does not run, because its stored settings are not valid: {detail}.",
+     "Correct its file and run 'tandemqctl bridge apply' with it. Until then messages wait here."},
+    {Kind::invalid_data, "invalid_data", 1, kMinute, kHour,
+     "The stored data held {detail}, which is not allowed. It was removed.",
+     "No repair is needed. An earlier version has accepted it: find out which client sent it."},
     {Kind::shared_client_id, "shared_client_id", 3, kMinute, 5 * kMinute,
      "Two devices use this client id: {address} and {other}. Each disconnects the other one.",
      "Give one of them another client id.", true},

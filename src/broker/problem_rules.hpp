@@ -23,8 +23,10 @@ enum class ProblemKind : std::uint8_t {
   follower_away,        // A follower at another site, or follower.listen.
   follower_behind,      // The same.
   loop,
-  ring,       // The client id of a bridge.
-  same_site,  // The same.
+  ring,            // The client id of a bridge.
+  same_site,       // The same.
+  invalid_bridge,  // The same.
+  invalid_data,    // A topic or a client id.
   shared_client_id,
   login_wait,  // An address whose clients wait because of another one's wrong passwords.
   wrong_login,

@@ -1,6 +1,8 @@
 #include "broker/resume_state.hpp"
 
+#include "broker/site.hpp"
 #include "broker/will.hpp"
+#include "topic/name.hpp"
 
 #include <algorithm>
 #include <string>
@@ -18,9 +20,31 @@ bool is_served(const Step& step, std::string_view client_id) {
          std::as_const(step.context.clients.connections).of(session->id) != nullptr;
 }
 
+void note_invalid_data(Step& step, std::string_view subject, std::string_view detail) {
+  step.context.telemetry.notes.problems.see({ProblemKind::invalid_data, subject, {}, detail},
+                                            step.now);
+}
+
+void remove_overlong_filters(Step& step, const Session& session) {
+  if (session.filter_bytes <= UINT16_MAX) return;
+  for (auto next = session.filters.begin(); next != session.filters.end();) {
+    const std::string& filter = *next++;
+    if (filter.size() <= UINT16_MAX) continue;
+    note_invalid_data(step, session.client_id, "a subscription of more than 65,535 bytes");
+    step.apply(Unsubscribed{session.id, filter});
+  }
+}
+
+void remove_reserved(Step& step, const Message& retained) {
+  note_invalid_data(step, retained.topic, "a retained message with this reserved topic");
+  step.note_drop({0, step.now, DropReason::reserved_topic, 1, retained.publisher, retained.topic});
+  step.apply(RetainedCleared{retained.topic});
+}
+
 void resume_session(Step& step, SessionId id) {
   const Session* session = step.state.session(id);
   if (session == nullptr || is_served(step, session->client_id)) return;
+  remove_overlong_filters(step, *session);
   if (session->connected()) {
     step.record_event(HistoryKind::suspended, id, {}, "the broker stopped");
     step.apply(SessionSuspended{id, session->expiry_s, step.now});
@@ -66,14 +90,20 @@ void resume_sessions(Step& step, StateResumption& resumption, std::size_t& budge
 void resume_retained(Step& step, StateResumption& resumption, std::size_t budget) {
   std::vector<TopicTree::Found> page;
   step.state.retained_topics().walk(resumption.retained, budget, page);
-  for (const TopicTree::Found& found : page)
-    step.watch(step.state.retained(found.value)->expires_at,
-               {Due::Kind::retained, 0, std::string(found.topic)});
+  for (const TopicTree::Found& found : page) {
+    const Message& message = *step.state.retained(found.value);
+    if (is_reserved(found.topic)) {
+      remove_reserved(step, message);
+    } else {
+      step.watch(message.expires_at, {Due::Kind::retained, 0, std::string(found.topic)});
+    }
+  }
 }
 
 }  // namespace
 
 void resume_state(Step& step) {
+  adopt_retained_site_name(step);
   step.context.ongoing.resumption.emplace();
   step.context.ongoing.resumption->session = 1;
   resume_page(step);

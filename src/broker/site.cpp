@@ -2,12 +2,15 @@
 
 #include "access/digest.hpp"
 #include "base/checksum.hpp"
-#include "broker/operate.hpp"
+#include "base/utf8.hpp"
 #include "broker/problem_notes.hpp"
+#include "broker/step.hpp"
+#include "mqtt/identity.hpp"
 #include "mqtt/via.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 namespace tandemq {
@@ -21,7 +24,7 @@ constexpr std::size_t kDigestedBytes = 65'536;  // Of a payload: a large one mus
 constexpr std::string_view kNoWait =
     "it is retained, but QoS 0 does not wait for a connection without queue.qos0, so the other "
     "site keeps the old value";
-constexpr std::string_view kFormerSite = "$bridge/former-site";  // Retained, as kBridgeSite is.
+constexpr std::size_t kSiteNameDigits = 16;
 
 bool is_via(const mqtt::Property& one) {
   return one.id == mqtt::PropertyId::user_property && one.text == mqtt::kViaProperty;
@@ -73,24 +76,44 @@ std::uint64_t id_of(BrokerContext& context, const MessageRef& message) {
   return sites.last_number;
 }
 
-// Without room on the disk the site has another name after a restart.
-void keep_name(Step& step, std::string_view topic, const std::string& name) {
-  Message message;
-  message.topic = topic;
-  message.payload = name;
-  message.retain = true;
-  message.qos = mqtt::QoS::at_least_once;
-  static_cast<void>(publish_message(step, std::move(message)));
+std::string site_name_text(std::uint64_t name) {
+  std::string text(kSiteNameDigits, '0');
+  for (auto digit = text.rbegin(); name != 0; ++digit, name >>= 4U)
+    *digit = "0123456789abcdef"[name & 0x0FU];
+  return text;
+}
+
+std::uint64_t random_site_name(const std::array<std::uint8_t, 16>& entropy) {
+  std::uint64_t name = 0;
+  for (std::size_t i = 0; i < sizeof name; ++i) name = name << 8U | entropy[i];
+  return name;
+}
+
+// Returns nothing unless the broker itself has retained a name there: only that has no publisher.
+std::optional<std::uint64_t> retained_site_name(const MessageRef& message) {
+  if (!message || !message->publisher.empty()) return std::nullopt;
+  const std::string& text = message->payload;
+  std::uint64_t name = 0;
+  std::from_chars(text.data(), text.data() + text.size(), name, 16);
+  return site_name_text(name) == text ? std::optional(name) : std::nullopt;
+}
+
+// Earlier versions stored any text that a client had made the name of the site in Message::via.
+// packet_size() allows kIdentitySizeMax bytes for the property, with the name of this site added.
+bool is_sendable_via(std::string_view via) {
+  constexpr std::size_t kAround = 5 + mqtt::kViaProperty.size() + 1 + kSiteNameDigits;
+  return via.size() + kAround <= mqtt::kIdentitySizeMax && is_mqtt_utf8(via);
 }
 
 // The other site may have an older message already, under the former name of this one.
 std::string via_of(BrokerContext& context, const MessageRef& message) {
   const Sites& sites = context.sites;
-  if (message->via) return *message->via + " " + sites.own;
+  if (message->via && is_sendable_via(*message->via)) return *message->via + " " + sites.own;
   const std::uint64_t id = id_of(context, message);
-  const bool is_older = !sites.former.empty() && id < number(sites.renamed_at);
+  const std::optional<SiteNamed>& site = context.state.site();
+  const bool is_older = site && id < number(site->renamed_at);
   return mqtt::first_via(message->published_at.ms, id,
-                         is_older ? sites.former + " " + sites.own : sites.own);
+                         is_older ? site_name_text(site->former) + " " + sites.own : sites.own);
 }
 
 }  // namespace
@@ -109,30 +132,31 @@ void release_old_packet_ids(Step& step, const Connection& connection, const mqtt
 
 // In the log, so that both nodes have the same one.
 void name_site(Step& step, const std::array<std::uint8_t, 16>& entropy) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string& name = step.context.sites.own;
-  if (const MessageRef former = step.state.find_retained(kFormerSite)) {
-    step.context.sites.former = former->payload;
-    step.context.sites.renamed_at = former->id;
-  }
-  if (const MessageRef known = step.state.find_retained(kBridgeSite)) {
-    name = known->payload;
-    return;
-  }
-  for (std::size_t i = name.size() / 2; i < entropy.size() / 2; ++i) {
-    name.push_back(kDigits[entropy[i] >> 4U]);
-    name.push_back(kDigits[entropy[i] & 0x0FU]);
-  }
-  keep_name(step, kBridgeSite, name);
+  if (!step.state.site()) step.apply(SiteNamed{random_site_name(entropy)});
+  step.context.sites.own = site_name_text(step.state.site()->name);
 }
 
-void rename_site(Step& step, const std::array<std::uint8_t, 16>& entropy) {
-  const MessageRef known = step.state.find_retained(kBridgeSite);
-  if (!known) return;
-  keep_name(step, kFormerSite, known->payload);
-  step.apply(RetainedCleared{std::string(kBridgeSite)});
-  step.context.sites.own.clear();
+void rename_site(Step& step, const std::array<std::uint8_t, 16>& entropy, bool keeps_older) {
+  if (!step.state.site()) return;
+  step.apply(SiteNamed{random_site_name(entropy), step.state.site()->name,
+                       keeps_older ? step.state.next_message_id() : MessageId::none});
   name_site(step, entropy);
+}
+
+void adopt_retained_site_name(Step& step) {
+  constexpr std::string_view kName = "$bridge/site";
+  constexpr std::string_view kFormerName = "$bridge/former-site";
+  const auto name = retained_site_name(step.state.find_retained(kName));
+  if (!name || step.state.site()) return;
+  SiteNamed site{*name};
+  const MessageRef renamed = step.state.find_retained(kFormerName);
+  if (const auto former = retained_site_name(renamed)) {
+    site.former = *former;
+    site.renamed_at = renamed->id;
+    step.apply(RetainedCleared{std::string(kFormerName)});
+  }
+  step.apply(site);
+  step.apply(RetainedCleared{std::string(kName)});
 }
 
 void note_departure(Step& step, const Message& message, SessionId publisher) {

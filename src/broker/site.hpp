@@ -36,11 +36,9 @@ inline constexpr std::int64_t kSiteMessageMax_ms = 7LL * 24 * 3'600 * 1'000;
 
 // What is remembered between steps. Owned by BrokerContext; core thread.
 struct Sites {
-  std::string own;                         // The name of this site; empty: it had no bridge yet.
-  std::string former;                      // Its name before a restore,
-  MessageId renamed_at = MessageId::none;  // which messages with a lower id keep.
-  SiteMessages unstored;                   // Received ones that are not in the log,
-  SiteMessages passing;                    // and those of them with QoS 0.
+  std::string own;        // State::site() as text; empty until a bridge connects.
+  SiteMessages unstored;  // Received ones that are not in the log,
+  SiteMessages passing;   // and those of them with QoS 0.
   SiteOrder order;
   SiteLoops loops;                // Of those without a tandemq-via.
   MessageRef last_unlogged;       // The last message to a bridge that is not in the log,
@@ -59,9 +57,13 @@ bool claims_bridge(const mqtt::Connect& packet);
 void release_old_packet_ids(Step& step, const Connection& connection, const mqtt::Connect& packet);
 // Gives this broker a name among the sites, if it has none.
 void name_site(Step& step, const std::array<std::uint8_t, 16>& entropy);
-// For restored data. The original may still run, and each would take the messages of the other one
-// for its own.
-void rename_site(Step& step, const std::array<std::uint8_t, 16>& entropy);
+// Gives the site a new name, if it has one. Data that were restored or copied need that: the
+// original may still run, and each would take the messages of the other one for its own. With
+// `keeps_older` stored messages keep their identity, which is right if the original has them, too.
+void rename_site(Step& step, const std::array<std::uint8_t, 16>& entropy, bool keeps_older = true);
+// Takes over the name that earlier versions kept in a retained message, unless a client has
+// overwritten that message. To be called before retained messages with reserved topics are removed.
+void adopt_retained_site_name(Step& step);
 
 // What the broker learns from a PUBLISH of a bridge.
 struct Arrival {

@@ -66,6 +66,8 @@ void keep_to_limits(Step& step, const std::string& client_id, Message& will) {
 void publish_will(Step& step, std::string_view client_id) {
   const WillSet will = step.state.wills().find(client_id)->second.will;
   step.apply(WillCleared{will.client_id});
+  if (is_reserved(will.message->topic))  // An earlier version has stored the will.
+    return step.drop(DropReason::reserved_topic, will.client_id, will.message);
   // If logins have roles, the right was checked with the CONNECT (broker/connect.cpp).
   if (!step.context.policy.access->may_while_away({will.client_id, will.user_name}, Action::publish,
                                                   will.message->topic)) {

@@ -4,9 +4,11 @@
 #include "bridge/bridge_trial.hpp"
 #include "broker/operate.hpp"
 #include "broker/refused_messages.hpp"
+#include "broker/site.hpp"
 #include "control/ask.hpp"
 #include "control/commands.hpp"
 #include "net/bridge_session.hpp"
+#include "net/entropy.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -277,6 +279,18 @@ Result<Json> remove_bridge(const CommandCallbacks& callbacks, const std::string&
   return answer;
 }
 
+// Messages that were published after the copy was made must not keep the name of the original.
+Result<Json> give_site_new_name(const CommandCallbacks& callbacks) {
+  const auto name =
+      change(callbacks.runner, callbacks.streams, [entropy = Entropy().take()](Step& step) {
+        rename_site(step, entropy, false);
+        return step.context.sites.own;
+      });
+  if (!name) return tl::unexpected(name.error());
+  if (name->empty()) return failure("This site has no name yet, because it never had a bridge.");
+  return Json{{"result", "this site is now " + *name}};
+}
+
 // ---------------------------------------------------------------- bridge show
 
 std::string sentence_of(const BridgeStatus& status) {
@@ -364,6 +378,9 @@ void add_bridge_handlers(const CommandCallbacks& callbacks, CommandHandlers& han
   about("bridge retry", retry_bridge);
   handlers.records["bridge remove"] = [callbacks](const Json& a) {
     return remove_bridge(callbacks, text_of(a, "name"), a.value("force", false));
+  };
+  handlers.records["bridge rename-site"] = [callbacks](const Json&) {
+    return give_site_new_name(callbacks);
   };
   handlers.rows["bridge test"] = [callbacks](const Json& a) { return test_bridge(callbacks, a); };
 }

@@ -132,6 +132,9 @@ Json describe(const SiteMessageTaken&) {
 Json describe(const BridgeSet& m) {
   return what(m.settings.empty() ? "bridge removed" : "bridge set", m.name);
 }
+Json describe(const SiteNamed&) {
+  return what("site named");
+}
 
 // None: it is about no session.
 SessionId session_of(const Mutation& mutation) {

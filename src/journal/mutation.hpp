@@ -176,11 +176,19 @@ struct BridgeSet {
   bool queue_qos0 = false;
 };
 
+// The name of this site among bridged ones from now on (broker/site.hpp). Names are numbers here,
+// so that no stored value is too long for a packet.
+struct SiteNamed {
+  std::uint64_t name = 0;
+  std::uint64_t former = 0;                // The name before a restore.
+  MessageId renamed_at = MessageId::none;  // Messages with a lower id keep the former name.
+};
+
 using Mutation =
     std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded, Subscribed,
                  Unsubscribed, MessageStored, Queued, Sent, Released, Acknowledged, Discarded,
                  IncomingTaken, IncomingReleased, RetainedSet, RetainedCleared, WillSet,
-                 WillScheduled, WillCleared, TermStart, SiteMessageTaken, BridgeSet>;
+                 WillScheduled, WillCleared, TermStart, SiteMessageTaken, BridgeSet, SiteNamed>;
 
 void write_mutation(Writer& writer, const Mutation& mutation);
 // A kind that is not known or fields that do not fit fail the reader.

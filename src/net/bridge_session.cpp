@@ -97,6 +97,16 @@ std::vector<BridgeSettings> bridges_in_force(const State& state, const std::stri
   return bridges;
 }
 
+void note_invalid_bridges(BrokerContext& context, Instant now) {
+  for (const auto& [name, bridge] : context.state.bridges()) {
+    const auto parsed = parse_bridges(bridge.settings, name, context.policy.config.cluster_id);
+    if (parsed) continue;
+    const std::string client_id = std::string(kBridgePrefix) + name;
+    context.telemetry.notes.problems.see(
+        {ProblemKind::invalid_bridge, client_id, {}, parsed.error().text}, now);
+  }
+}
+
 bool are_in_force(const State& state, const std::vector<BridgeSettings>& wanted) {
   const auto is_same = [&](const auto& one) { return text_in_force(state, one.name) == one.text; };
   return std::ranges::all_of(wanted, is_same) && unwanted(state, wanted).empty();

@@ -16,6 +16,8 @@ namespace tandemq {
 
 // In the order of their names. `cluster`: cluster.id.
 std::vector<BridgeSettings> bridges_in_force(const State& state, const std::string& cluster);
+// Reports a problem for each bridge that is not in force because its settings cannot be parsed.
+void note_invalid_bridges(BrokerContext& context, Instant now);
 
 bool are_in_force(const State& state, const std::vector<BridgeSettings>& wanted);  // And no others.
 // What set_bridges() would change and lose, in lines for an operator. Empty: nothing.

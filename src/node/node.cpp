@@ -3,6 +3,7 @@
 #include "config/files.hpp"
 #include "config/reload.hpp"
 #include "core/step_timer.hpp"
+#include "net/bridge_session.hpp"
 #include "net/entropy.hpp"
 
 #include <array>
@@ -160,6 +161,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
     note_certificates(problems, certificates_.figures(clock_.wall()), now);
     if (pair_) note_nodes(problems, pair_->status(), now);
     note_bridge_file(problems, config_, bridge_file_differs(), now);
+    note_invalid_bridges(broker.context(), now);
     problem_log_.look(broker.context(), runner_.timings(), now);
     take_sample(broker.context(), resident_bytes, now);
     note_served(broker.context(), now);

@@ -131,15 +131,12 @@ class Recoverer {
   }
 
   void apply(const std::string& where, const Mutation& mutation) {
-    if (!result_.damage.empty()) {
-      if (const std::string_view why = state_.objection_to(mutation); !why.empty()) {
-        std::string bytes;
-        Writer writer(bytes);
-        write_mutation(writer, mutation);
-        return add({where, std::string(why), std::move(bytes)});
-      }
-    }
-    state_.apply(mutation);
+    const std::string_view why = state_.objection_to(mutation);
+    if (why.empty()) return state_.apply(mutation);
+    std::string bytes;
+    Writer writer(bytes);
+    write_mutation(writer, mutation);
+    add({where, std::string(why), std::move(bytes)});
   }
 
   void add(Damage damage) { result_.damage.push_back(std::move(damage)); }

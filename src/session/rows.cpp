@@ -26,6 +26,7 @@ RowDelivery read_delivery(std::uint64_t sequence, Reader& fields) {
   row.delivery.retain = retain == 1;
   SubscriptionIds ids;
   while (fields.ok() && !fields.done()) ids.push_back(read_u32(fields));
+  if (!are_usable_identifiers(ids)) fields.fail();
   if (!ids.empty())
     row.delivery.subscription_ids = std::make_unique<const SubscriptionIds>(std::move(ids));
 
@@ -59,6 +60,26 @@ std::string queue_key(SessionId id, std::uint64_t block) {
 
 std::uint64_t body_cost(const StoredMessage& message) {
   return message.size + kAroundBody;
+}
+
+// The topic is empty only in the placeholder for an imported delivery that is released already.
+bool is_usable_message(const Message& message) {
+  return message.topic.size() <= UINT16_MAX;
+}
+
+bool is_usable_will(const WillSet& will) {
+  return will.client_id.size() <= UINT16_MAX && !will.message->topic.empty() &&
+         is_usable_message(*will.message);
+}
+
+// Earlier versions stored overlong filters; broker/resume_state.cpp removes them.
+bool is_usable_subscription(std::string_view filter, std::uint32_t identifier) {
+  return !filter.empty() && (!is_shared(filter) || split_shared(filter)) &&
+         identifier <= kVariableU32Max;
+}
+
+bool are_usable_identifiers(const SubscriptionIds& identifiers) {
+  return std::ranges::all_of(identifiers, [](std::uint32_t id) { return id <= kVariableU32Max; });
 }
 
 std::string session_fields(const Session& session) {

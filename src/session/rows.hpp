@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
@@ -27,6 +28,13 @@ constexpr std::uint64_t first_sequence(std::uint64_t block) {
 
 // The memory that is accounted for a body, including overhead.
 std::uint64_t body_cost(const StoredMessage& message);
+
+// Return true if the broker can index the value and put it into packets. A checksum does not prove
+// that, so rows and mutations that come from files or from the other node are checked.
+bool is_usable_message(const Message& message);
+bool is_usable_will(const WillSet& will);
+bool is_usable_subscription(std::string_view filter, std::uint32_t identifier);
+bool are_usable_identifiers(const SubscriptionIds& identifiers);
 
 std::string session_fields(const Session& session);
 // Null if the fields do not fit.

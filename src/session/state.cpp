@@ -412,6 +412,11 @@ void State::apply_to(const BridgeSet& m) {
   marks_.bridges.insert(m.name);
 }
 
+void State::apply_to(const SiteNamed& m) {
+  site_ = m;
+  marks_.bridges.emplace(kSiteKey);
+}
+
 const BridgeSet* State::bridge_of(const Session& session) const {
   const std::string_view client_id = session.client_id;
   if (!client_id.starts_with(kBridgePrefix)) return nullptr;

@@ -22,6 +22,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -80,6 +81,7 @@ class State {
   [[nodiscard]] std::uint64_t inflight_count() const { return inflight_count_; }
   [[nodiscard]] const TermHistory& terms() const { return terms_; }
   [[nodiscard]] const SiteMessages& site_messages() const { return site_messages_; }
+  [[nodiscard]] const std::optional<SiteNamed>& site() const { return site_; }
   // By name, including removed ones.
   [[nodiscard]] const std::map<std::string, BridgeSet, std::less<>>& bridges() const {
     return bridges_;
@@ -101,7 +103,7 @@ class State {
   // recovery and `store verify`.
   [[nodiscard]] std::vector<std::string> check() const;
   // The reason why the mutation cannot be applied; empty if it can. Every mutation of an intact log
-  // can be applied. After a damaged record, some cannot.
+  // can be applied. Recovery and the standby check each mutation first.
   [[nodiscard]] std::string_view objection_to(const Mutation& mutation) const;
 
   // ---- The tables.
@@ -156,6 +158,7 @@ class State {
   void apply_to(const TermStart& m);
   void apply_to(const SiteMessageTaken& m);
   void apply_to(const BridgeSet& m);
+  void apply_to(const SiteNamed& m);
 
   Session& existing(SessionId id);
   StoredMessage& refer(MessageId id);
@@ -208,6 +211,7 @@ class State {
   TermHistory terms_;
   SiteMessages site_messages_;
   std::map<std::string, BridgeSet, std::less<>> bridges_;
+  std::optional<SiteNamed> site_;  // Empty until the first bridge connects.
 
   TableMarks marks_;
   std::map<MessageId, MessageRow> message_rows_;  // By their first message.

@@ -40,7 +40,8 @@ enum Kind : std::uint64_t {
   kTerm,
   kCounts,
   kSiteBlock,
-  kBridgeSet
+  kBridgeSet,
+  kSiteNamed
 };
 
 void write_time(Writer& writer, Instant at) {
@@ -125,6 +126,7 @@ std::uint64_t State::digest() const {
     });
   for (const auto& bridge : bridges_)
     sum.add(kBridgeSet, [&](Writer& w) { write_mutation(w, bridge.second); });
+  if (site_) sum.add(kSiteNamed, [&](Writer& w) { write_mutation(w, *site_); });
   return sum.value();
 }
 
@@ -151,9 +153,10 @@ std::uint64_t State::digest(std::size_t first, std::size_t last) const {
     w.u64(retained_bytes_);
     w.u64(wills_.size());
     w.u64(terms_.empty() ? 0 : terms_.back().first);
-    // A primary of an earlier version has neither, and its digest must be the same.
+    // A primary of an earlier version has none of these, and its digest must be the same.
     if (site_messages_.size() > 0) w.u64(site_messages_.size());
     if (!bridges_.empty()) w.u64(bridges_.size());
+    if (site_) w.u64(site_->name);
   });
   return sum.value();
 }

@@ -1,5 +1,6 @@
-// What speaks against a mutation. apply() ENSUREs the same: of a whole log nothing does; recovery
-// after damage checks first.
+// Checks of a mutation before State::apply(), which ENSUREs the same conditions. Recovery and the
+// standby run them, so that no stored or replicated mutation ends the process.
+#include "session/rows.hpp"
 #include "session/state.hpp"
 
 #include <string_view>
@@ -11,6 +12,7 @@ namespace {
 constexpr std::string_view kNoSession = "its session is missing";
 constexpr std::string_view kNoMessage = "its message is missing";
 constexpr std::string_view kNoDelivery = "its delivery is missing";
+constexpr std::string_view kBadTopic = "its topic is not valid";
 
 std::string_view to_session(const State&, const Session&, const SessionResumed&) {
   return {};
@@ -22,6 +24,8 @@ std::string_view to_session(const State&, const Session&, const SessionEnded&) {
   return {};
 }
 std::string_view to_session(const State&, const Session&, const Subscribed& m) {
+  if (!is_usable_subscription(m.filter, m.identifier))
+    return "its filter or identifier is not valid";
   return decode_options(m.options) ? "" : "its options are not valid";
 }
 std::string_view to_session(const State&, const Session&, const Unsubscribed&) {
@@ -30,6 +34,7 @@ std::string_view to_session(const State&, const Session&, const Unsubscribed&) {
 std::string_view to_session(const State& state, const Session& session, const Queued& m) {
   const Outgoing& outgoing = session.outgoing;
   if (!state.holds(m.message)) return kNoMessage;
+  if (!are_usable_identifiers(m.subscription_ids)) return "an identifier is not valid";
   if (m.sequence < outgoing.next_sequence()) return "a later delivery is there already";
   if (m.packet_id == 0) return {};
   if (outgoing.queued_count() > 0) return "others wait before it";
@@ -68,13 +73,14 @@ std::string_view objection(const State& state, const SessionOpened& m) {
 }
 std::string_view objection(const State& state, const RetainedSet& m) {
   const StoredMessage* stored = state.stored(m.message);
-  return stored == nullptr || !stored->body ? kNoMessage : "";
+  if (stored == nullptr || !stored->body) return kNoMessage;
+  return stored->body->topic.empty() ? kBadTopic : "";
 }
 std::string_view objection(const State&, const RetainedCleared&) {
   return {};
 }
-std::string_view objection(const State&, const WillSet&) {
-  return {};
+std::string_view objection(const State&, const WillSet& m) {
+  return is_usable_will(m) ? "" : "its topic or client id is not valid";
 }
 std::string_view objection(const State& state, const WillScheduled& m) {
   return state.wills().contains(m.client_id) ? "" : "its will is missing";
@@ -91,7 +97,10 @@ std::string_view objection(const State& state, const SiteMessageTaken& m) {
   if (m.forgotten > 0 && m.forgotten >= known.blocks().size()) return "its blocks are missing";
   return known.contains({m.high, m.low}) ? "it was taken already" : "";
 }
-std::string_view objection(const State&, const BridgeSet&) {
+std::string_view objection(const State&, const BridgeSet& m) {
+  return m.name == kSiteKey ? "its name is not valid" : "";
+}
+std::string_view objection(const State&, const SiteNamed&) {
   return {};
 }
 template <class M>
@@ -105,10 +114,12 @@ std::string_view objection(const State& state, const M& m) {
 std::string_view State::objection_to(const Mutation& mutation) const {
   const auto judge = [this](const auto& m) -> std::string_view {
     // Not next_message_id(): logs of earlier versions go on with the ids of the term before.
-    if constexpr (std::is_same_v<std::decay_t<decltype(m)>, MessageStored>)
+    if constexpr (std::is_same_v<std::decay_t<decltype(m)>, MessageStored>) {
+      if (!is_usable_message(*m.message)) return kBadTopic;
       return m.message->id < next_message_id_ ? "a later message is there already" : "";
-    else
+    } else {
       return objection(*this, m);
+    }
   };
   return std::visit(judge, mutation);
 }

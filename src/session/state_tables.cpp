@@ -87,7 +87,7 @@ TableChanges State::collect_changes(const Position& at) {
   for (const std::string& name : std::exchange(marks_.bridges, {})) {
     std::string fields;
     Writer writer(fields);
-    write_mutation(writer, bridges_.at(name));
+    write_mutation(writer, name == kSiteKey ? Mutation(*site_) : Mutation(bridges_.at(name)));
     changes.puts.push_back(sealed(Table::bridges, name, fields));
   }
   changes.puts.push_back(tables_at_row({at, next_message_id_, terms_}));
@@ -206,6 +206,7 @@ void State::mark_all() {
   for (const auto& [client_id, will] : wills_) marks_.wills.insert(client_id);
   for (const SiteBlock& block : site_messages_.blocks()) marks_.site_blocks.insert(block.number);
   for (const auto& [name, bridge] : bridges_) marks_.bridges.insert(name);
+  if (site_) marks_.bridges.emplace(kSiteKey);
 }
 
 void State::tables_written() {
@@ -280,7 +281,8 @@ Result<void> State::restore_subscription(ByteView key, Reader& fields) {
   const std::string filter(of_key.remaining());
   const auto options = decode_options(fields.u8());
   const std::uint32_t identifier = read_u32(fields);
-  if (!of_key.ok() || !fields.done() || !options || filter.empty()) return misfit();
+  if (!of_key.ok() || !fields.done() || !options || !is_usable_subscription(filter, identifier))
+    return misfit();
   if (session(id) == nullptr) return failure("its session is missing");
   add_filter(existing(id), filter);
   subscriptions_.add(filter, {id, identifier, *options});
@@ -290,7 +292,8 @@ Result<void> State::restore_subscription(ByteView key, Reader& fields) {
 Result<void> State::restore_messages(ByteView key, ByteView value) {
   const auto messages = read_message_row(key, value);
   if (!messages) return tl::unexpected(messages.error());
-  if (messages->empty()) return misfit();
+  const auto is_usable = [](const MessageRef& message) { return is_usable_message(*message); };
+  if (messages->empty() || !std::ranges::all_of(*messages, is_usable)) return misfit();
   const MessageId first = messages->front()->id;
   const MessageId last = messages->back()->id;
   if (!message_rows_.empty() && first <= message_rows_.rbegin()->second.messages.back())
@@ -361,7 +364,7 @@ Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
 Result<void> State::restore_retained(ByteView topic, MessageId id) {
   const StoredMessage* const found = stored(id);
   if (found == nullptr) return failure("its message " + std::to_string(number(id)) + " is missing");
-  if (!found->body || found->body->topic != topic) return misfit();
+  if (!found->body || found->body->topic != topic || topic.empty()) return misfit();
   set_retained(refer(id));
   return {};
 }
@@ -371,7 +374,8 @@ Result<void> State::restore_will(ByteView key, Reader& fields) {
   will.at = read_instant(fields);
   Mutation mutation = read_mutation(fields);
   auto* set = std::get_if<WillSet>(&mutation);
-  if (!fields.done() || set == nullptr || set->client_id != key) return misfit();
+  if (!fields.done() || set == nullptr || set->client_id != key || !is_usable_will(*set))
+    return misfit();
   will.will = std::move(*set);
   keep_will(std::string(key), std::move(will));
   return {};
@@ -385,8 +389,13 @@ Result<void> State::restore_site_block(ByteView key, Reader& fields) {
 
 Result<void> State::restore_bridge(ByteView key, Reader& fields) {
   const Mutation mutation = read_mutation(fields);
+  if (!fields.done()) return misfit();
+  if (const auto* site = std::get_if<SiteNamed>(&mutation); site != nullptr && key == kSiteKey) {
+    site_ = *site;
+    return {};
+  }
   const auto* set = std::get_if<BridgeSet>(&mutation);
-  if (!fields.done() || set == nullptr || set->name != key) return misfit();
+  if (set == nullptr || set->name != key || key == kSiteKey) return misfit();
   bridges_.insert_or_assign(set->name, *set);
   return {};
 }

@@ -37,7 +37,7 @@ struct TableMarks {
   std::unordered_set<std::string> retained;  // Topics.
   std::unordered_set<std::string> wills;     // Client ids.
   std::set<std::uint64_t> site_blocks;       // Numbers.
-  std::set<std::string> bridges;             // Names.
+  std::set<std::string> bridges;             // Names, and kSiteKey.
   StoredList unwritten;                      // Messages without a row.
   std::uint64_t unwritten_bytes = 0;
   std::size_t waiting_deliveries = 0;  // Without a row, and in a queue and not in flight,

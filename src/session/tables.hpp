@@ -12,6 +12,7 @@
 //   wills          client id                          the will, when it is due
 //   site_messages  u64 block                          digests of messages that other sites sent
 //   bridges        name                               its last BridgeSet
+//                  "$site"                            the last SiteNamed
 //
 // Every value is: u8 format | fields | u32 checksum of table, key and all before. Numbers in keys
 // are big-endian, so that the queue of a session is one range, oldest first. Items share rows,
@@ -33,7 +34,10 @@
 namespace tandemq {
 
 // Since 2 a row of the queue is a whole block. 3 has added Message::via, site_messages, bridges.
-inline constexpr std::uint8_t kTableFormat = 3;
+// 4 has added the row kSiteKey.
+inline constexpr std::uint8_t kTableFormat = 4;
+
+inline constexpr std::string_view kSiteKey = "$site";  // In Table::bridges; not a bridge name.
 
 // In the order in which they have to be loaded: a row refers to rows of earlier tables only.
 enum class Table : std::uint8_t {

@@ -26,11 +26,12 @@ bool is_valid_filter(std::string_view filter, const TopicLimits& limits = {});
 // True if the filter holds a wildcard level. The filter is valid.
 bool has_wildcard(std::string_view filter);
 
-// Topics that clients must not publish to: $share, and $SYS except $SYS/broker/connection/ID/state,
-// where a Mosquitto publishes whether its bridge is connected.
+// Returns true for topics that no client, bridge, will, import or operator may publish to: $share/,
+// $bridge/, where the subscriptions that hold the state of a bridge are, and $SYS. The exception is
+// $SYS/broker/connection/ID/state, where a Mosquitto publishes whether its bridge is connected.
 bool is_reserved(std::string_view topic);
 inline constexpr std::string_view kReservedWhy =
-    "clients cannot publish to $SYS or $share, except to $SYS/broker/connection/ID/state";
+    "clients cannot publish to $SYS, $share or $bridge, except to $SYS/broker/connection/ID/state";
 
 // The bridges of this broker have client ids that begin so, and no other client has.
 inline constexpr std::string_view kBridgePrefix = "$bridge/";
@@ -41,9 +42,6 @@ inline constexpr std::string_view kSinkPrefix = "$sink/";
 inline bool is_bridge_or_sink(std::string_view client_id) {
   return client_id.starts_with(kBridgePrefix) || client_id.starts_with(kSinkPrefix);
 }
-
-// Retained by bridges: a name that no other site has, for as long as this one has bridges.
-inline constexpr std::string_view kBridgeSite = "$bridge/site";
 
 // The two parts of "$share/GROUP/FILTER"; both point into the text they were split from.
 struct SharedFilter {

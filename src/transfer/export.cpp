@@ -1,6 +1,5 @@
 #include "transfer/export.hpp"
 
-#include "topic/name.hpp"
 #include <algorithm>
 #include <unordered_map>
 #include <utility>
@@ -164,7 +163,6 @@ void Page::take_retained() {
   state_.retained_topics().walk(cursor_.topic, kPageLines / 10, found);
   visits_ += kPageLines / 10;
   for (const TopicTree::Found& topic : found) {
-    if (topic.topic.starts_with(kBridgePrefix)) continue;  // The name of this site.
     const MessageRef& message = state_.retained(topic.value);
     put(RetainedLine{message->id}, message, message->size());
   }

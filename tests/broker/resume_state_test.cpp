@@ -91,3 +91,23 @@ TEST_CASE("a client that comes back before its page has no will published") {
   CHECK(lab.state().wills().empty());
   CHECK(lab.state().find_session("reader")->outgoing.size() == kMany - 1);
 }
+
+TEST_CASE("an overlong filter and a will to a reserved topic in older data are removed") {
+  Lab lab;
+  lab.join(v5("device", 100)).subscribe("kept", 1);
+  auto last_words = std::make_shared<Message>();
+  last_words->topic = "$bridge/site";
+  last_words->payload = "x";
+  last_words->retain = true;
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  step.apply(Subscribed{lab.state().find_session("device")->id,
+                        "$share/" + std::string(UINT16_MAX, 'g') + "/t", 0, 0});
+  step.apply(WillSet{"gone", "", 0, {}, last_words});
+  lab.settle();
+  lab.restart();
+  CHECK(lab.state().find_session("device")->filters.size() == 1);
+  CHECK(lab.context().telemetry.notes.problems.goes_on(ProblemKind::invalid_data, "device"));
+  lab.advance_s(lab.context().policy.config.mqtt.will_grace_s + 1);
+  CHECK(lab.drops(DropReason::reserved_topic) == 1);
+  CHECK(lab.state().retained_topics().size() == 0);
+}

@@ -35,6 +35,23 @@ std::string last_via(const mqtt::Publish& packet) {
   return last.text == mqtt::kViaProperty ? last.value : std::string();
 }
 
+// Stores a retained message as an earlier version did, without any check.
+void plant_retained(Lab& lab, const std::string& topic, const std::string& payload,
+                    const std::string& publisher = "", const std::string& via = "") {
+  auto planted = std::make_shared<Message>();
+  planted->id = lab.state().next_message_id();
+  planted->qos = mqtt::QoS::at_least_once;
+  planted->published_at = lab.now;
+  planted->topic = topic;
+  planted->payload = payload;
+  planted->publisher = publisher;
+  if (!via.empty()) planted->via = std::make_shared<const std::string>(via);
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  step.apply(MessageStored{planted});
+  step.apply(RetainedSet{planted->id});
+  lab.settle();
+}
+
 }  // namespace
 
 TEST_CASE("a message that comes by two paths is taken once, also after a restart") {
@@ -245,6 +262,73 @@ TEST_CASE("a restored site has a new name, and its older messages keep their ide
   reader.subscribe("t", 1);
   again.publish(from_far("of the original", 1, "5 1 " + old_name));
   CHECK(payloads(reader).size() == 1);
+}
+
+TEST_CASE("a copy that gets a new name sends its older messages under that name alone") {
+  Lab lab;
+  Client& bridge = join_bridge(lab, "one");
+  lab.join(v5("device")).publish(retained("t", "old", 1));
+  const std::string old_name = lab.context().sites.own;
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  rename_site(step, {0, 9, 0xAB}, false);
+  lab.settle();
+  bridge.subscribe("t", 1);
+  const std::string via = last_via(bridge.take<mqtt::Publish>());
+  CHECK(via.ends_with(" 0009ab0000000000"));
+  CHECK(via.find(old_name) == std::string::npos);
+}
+
+TEST_CASE("no client, bridge, will or operator can publish to $bridge/") {
+  Lab lab;
+  Client& bridge = join_bridge(lab, "one");
+  const std::string name = lab.context().sites.own;
+  for (Client* client : {&bridge, &lab.join(v5("device"))})
+    CHECK(client->publish(retained("$bridge/site", "x", 1)) == ReasonCode::not_authorized);
+  CHECK(
+      lab.connect(with_will(v5("heir"), will("$bridge/site", "x"))).take<mqtt::Connack>().reason ==
+      ReasonCode::topic_name_invalid);
+  Message of_operator;
+  of_operator.topic = "$bridge/west/paused";
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  CHECK_FALSE(publish_message(step, of_operator).has_value());
+  lab.restart();
+  join_bridge(lab, "two");
+  CHECK(lab.context().sites.own == name);
+  CHECK(lab.state().retained_topics().size() == 0);
+}
+
+TEST_CASE("the names that an earlier version has retained are taken over") {
+  Lab lab;
+  plant_retained(lab, "t", "before the restore");
+  plant_retained(lab, "$bridge/former-site", "00000000000000aa");
+  plant_retained(lab, "$bridge/site", "0123456789abcdef");
+  lab.restart();
+  CHECK(lab.state().retained_topics().size() == 1);
+  CHECK(lab.context().telemetry.notes.problems.list().empty());
+  lab.restart();
+  Client& bridge = join_bridge(lab, "one");
+  bridge.subscribe("t", 1);
+  CHECK(last_via(bridge.take<mqtt::Publish>()).ends_with(" 00000000000000aa 0123456789abcdef"));
+}
+
+TEST_CASE("a site name that a client has planted is removed and reported") {
+  const std::string overlong(66'000, 'a');
+  for (const auto& [name, publisher] :
+       {std::pair{overlong, ""}, {"\xff", ""}, {"0123456789abcdef", "device"}}) {
+    Lab lab;
+    plant_retained(lab, "$bridge/site", name, publisher);
+    plant_retained(lab, "t", "x", "", "5 1 " + (name.size() == 16 ? overlong : name));
+    lab.restart();
+    CHECK_FALSE(lab.state().find_retained("$bridge/site"));
+    CHECK(
+        lab.context().telemetry.notes.problems.goes_on(ProblemKind::invalid_data, "$bridge/site"));
+    Client& bridge = join_bridge(lab, "one");
+    bridge.subscribe("t", 1);
+    const std::string via = last_via(bridge.take<mqtt::Publish>());
+    REQUIRE(mqtt::read_via(via).has_value());
+    CHECK(mqtt::read_via(via)->sites == lab.context().sites.own);
+    CHECK(lab.context().sites.own != name);
+  }
 }
 
 TEST_CASE("a site with the name of this one is a problem") {

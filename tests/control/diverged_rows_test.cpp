@@ -89,7 +89,8 @@ TEST_CASE("every kind of mutation is shown in words") {
                                      SessionEnded{kAnn},
                                      TermStart{{4, 0}, 7},
                                      SiteMessageTaken{},
-                                     BridgeSet{}};
+                                     BridgeSet{},
+                                     SiteNamed{}};
   REQUIRE(all.size() == std::variant_size_v<Mutation>);
   const auto rows = rows_of(all);
   REQUIRE(rows.size() == all.size());

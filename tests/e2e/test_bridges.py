@@ -178,6 +178,28 @@ def test_a_wrong_file_is_named(tmp_path, line, complaint):
     assert done.returncode != 0 and complaint in done.stderr
 
 
+def test_neither_site_can_change_the_name_of_this_one(daemon, tmp_path):
+    edge = Edge(tmp_path, None)
+    file = write_bridge(tmp_path / "b.conf", edge.port, '# in 1 "" hub/', "up out 1")
+    one = daemon(f"--bridge.file={file}")
+    try:
+        await_connected(one)
+        with one.connected(V5) as here, Client(edge.port, V5) as there:
+            there.connect()
+            there.subscribe(("up", 1))
+            here.subscribe(("down", 1))
+            there.publish("hub/$bridge/site", "x" * 66000, 1, retain=True)
+            there.publish("hub/down", "behind it", 1)
+            here.take("behind it")
+            assert [row["topic"] for row in one.ask_rows("drops")
+                    if row.get("reason") == "reserved_topic"] == ["$bridge/site"]
+            name = one.ask("bridge rename-site")["result"].split()[-1]
+            here.publish("up", "renamed", 1)
+            assert name in str(there.take("renamed").props)
+    finally:
+        edge.stop()
+
+
 def test_the_client_ids_of_bridges_are_taken(daemon):
     one = daemon()
     with Client(one.port, V5) as client:

@@ -54,7 +54,8 @@ std::vector<Mutation> samples() {
           WillCleared{"c"},
           TermStart{{7, UINT64_MAX}, 300},
           SiteMessageTaken{UINT64_MAX, 1, Instant{9}, 3},
-          BridgeSet{"west", "[west]\n", 10, UINT64_MAX, true}};
+          BridgeSet{"west", "[west]\n", 10, UINT64_MAX, true},
+          SiteNamed{UINT64_MAX, 1, kMessage}};
 }
 
 std::string bytes_of(const Mutation& mutation) {

@@ -201,6 +201,30 @@ TEST_CASE("a record that stands in the place of a missing one is taken, and the 
   CHECK(recovered.result.position == original.position);
 }
 
+TEST_CASE("a mutation with a correct checksum that cannot be applied is damage") {
+  Sample sample;
+  RecordDraft draft;
+  draft.add(SessionEnded{static_cast<SessionId>(9)});
+  const Record record = draft.seal(sample.history.position, Term{1, 0}, Instant{1'000});
+  sample.store.append({&record, 1});
+  const Recovered recovered(sample.store);
+  CHECK(recovered.report == "record 7: its session is missing\n");
+  CHECK(recovered.queue("ann") == kAnns);
+}
+
+TEST_CASE("rows with a correct checksum that the broker cannot use are damage") {
+  Sample sample;
+  TableChanges changes;
+  const std::string key = subscription_key(kAnn, "$share/without-filter");
+  changes.puts.push_back(
+      {Table::subscriptions, key, seal_row(Table::subscriptions, key, std::string(2, '\0'))});
+  changes.puts.push_back(message_row({stored(900, std::string(65'536, 't'), "x").message}));
+  sample.store.write_tables(changes);
+  const Recovered recovered(sample.store);
+  CHECK(recovered.result.damage.size() == 2);
+  CHECK(recovered.queue("ann") == kAnns);
+}
+
 TEST_CASE("a state that was written whole into a new store is recovered from it as it was") {
   Sample sample;
   damage_row(sample.store, Table::queue, queue_key(kAnn, 0));

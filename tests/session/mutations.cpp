@@ -105,6 +105,7 @@ std::vector<Mutation> RandomSteps::of_will(const State& state) {
 
 Mutation RandomSteps::of_site(const State& state) {
   if (now_ms_ % 3 == 0) return BridgeSet{"west", "[west]\n", luck_.below(100), 7, true};
+  if (now_ms_ % 5 == 0) return SiteNamed{luck_.below(100), 7, state.next_message_id()};
   const std::uint64_t next = state.site_messages().size() + 1;
   return SiteMessageTaken{next, luck_.below(100), Instant{now_ms_}, 0};
 }

@@ -248,14 +248,16 @@ TEST_CASE("a LevelsView yields every level, empty ones too, and can start again 
   CHECK(trailing.at_end());
 }
 
-TEST_CASE("clients may publish the state of a bridge, and nothing else to $SYS or $share") {
+TEST_CASE(
+    "clients may publish the state of a bridge, and nothing else to $SYS, $share or $bridge") {
   for (const char* free :
        {"$SYS/broker/connection/edge.site/state", "$SYS/broker/connection/a/b/state", "$SYSTEM/x",
-        "a/$SYS/b", "$share", "$other"})
+        "a/$SYS/b", "$share", "$bridges/x", "$other"})
     CHECK_FALSE(is_reserved(free));
   for (const char* reserved :
        {"$SYS", "$SYS/", "$SYS/broker/version", "$SYS/broker/connection/state",
-        "$SYS/broker/connection//state", "$SYS/broker/connection/a/state/x", "$share/g/x"}) {
+        "$SYS/broker/connection//state", "$SYS/broker/connection/a/state/x", "$share/g/x",
+        "$bridge/site", "$bridge/west/joined"}) {
     INFO(reserved);
     CHECK(is_reserved(reserved));
   }

@@ -395,3 +395,13 @@ TEST_CASE("the will of a connected client is its own") {
   CHECK(lab.state().wills().find("c")->second.will.message->topic == "own");
   CHECK(client.next().empty());
 }
+
+TEST_CASE("an import cannot publish to $bridge/, or set a time that the log cannot hold") {
+  Lab lab;
+  const auto refused =
+      import_into(lab, {message_line(1, "$bridge/site"),
+                        R"({"type":"will","client":"w","topic":"$bridge/site","qos":0})",
+                        R"({"type":"session","client":"c","expiry_s":600,"opened_at":0})"});
+  CHECK(refused.size() == 2);
+  CHECK(lab.state().find_session("c")->opened_at == lab.now);
+}
