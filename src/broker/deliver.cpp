@@ -92,6 +92,15 @@ DropReason obstacle(const Step& step, const Connection& connection, const Delive
   return DropReason::count;
 }
 
+// The link of a bridge copies each message in flight, so its window is bounded in bytes, too. The
+// n-th message in flight is smaller than limits.outbox_bytes / (n - 1), except for the first eight.
+bool would_fill_bridge(const BrokerContext& context, const Connection& connection,
+                       std::size_t message_size) {
+  constexpr std::uint32_t kAlwaysSent = 8;
+  return connection.outstanding >= kAlwaysSent && connection.origin->bridge &&
+         connection.outstanding * message_size >= context.policy.config.limits.outbox_bytes;
+}
+
 // Whether there is something to send or to send again, and room for it.
 bool can_send_next(const Step& step, const Connection& connection, const Outgoing& outgoing) {
   return connection.resent < outgoing.size() && connection.outstanding < send_window(connection) &&
@@ -203,7 +212,9 @@ std::uint32_t send_window(const Connection& connection) {
 
 bool would_fill_outbox(const BrokerContext& context, const Connection& connection,
                        const Delivery& next) {
-  if (connection.outstanding < kPageMessages || next.phase == DeliveryPhase::released) return false;
+  if (next.phase == DeliveryPhase::released) return false;
+  if (connection.outstanding < kPageMessages)
+    return connection.bridge && would_fill_bridge(context, connection, next.size());
   return connection.outstanding * next.size() >= context.policy.config.limits.outbox_bytes;
 }
 
@@ -249,7 +260,8 @@ void assign(Step& step, const Session& session, const MessageRef& message,
 void assign(Step& step, const Session& session, Connection* connection, const MessageRef& message,
             Assignment&& assignment) {
   const bool qos0 = assignment.qos == mqtt::QoS::at_most_once;
-  if (!sends_at_once(session, connection, assignment.qos)) {
+  if (!sends_at_once(session, connection, assignment.qos) ||
+      (session.bridge && !qos0 && would_fill_bridge(step.context, *connection, message->size()))) {
     const bool kept = !qos0 || (session.durable && step.context.policy.config.mqtt.queue_qos0);
     const Wait wait = connection == nullptr                 ? Wait::away
                       : session.outgoing.queued_count() > 0 ? Wait::behind

@@ -38,7 +38,8 @@ std::uint32_t send_window(const Connection& connection);
 
 // Whether a backlog must wait for acknowledgements although the window has room. Sent at once, a
 // large window would overflow the outbox, and the client would be disconnected at each return. The
-// messages in flight are taken to be as large as `next`. The first 100 never wait.
+// messages in flight are taken to be as large as `next`. The first 100 never wait (8 for a
+// bridge of this broker).
 bool would_fill_outbox(const BrokerContext& context, const Connection& connection,
                        const Delivery& next);
 

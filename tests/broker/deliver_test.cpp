@@ -204,6 +204,25 @@ TEST_CASE("a bridge gets as many messages as its window says, whatever limits.ma
   CHECK(lab.state().find_session("$bridge/west")->outgoing.inflight_count() == 10);
 }
 
+TEST_CASE("the messages in flight to a bridge are bounded in bytes") {
+  Config config = quiet();
+  config.limits.outbox_bytes = 10'000;
+  Lab lab(config);
+  Origin origin;
+  origin.bridge = true;
+  Client& bridge = lab.open(origin);
+  bridge.send(v5("$bridge/west", 100));
+  bridge.drain();
+  bridge.subscribe("t", 1);
+  Client& publisher = lab.join(v5("p"));
+  for (int i = 0; i < 20; ++i) publisher.publish("t", std::string(5'000, 'x'), 1);
+  const Outgoing& queue = lab.state().find_session("$bridge/west")->outgoing;
+  CHECK(queue.inflight_count() == 8);
+  bridge.acknowledge(bridge.take<mqtt::Publish>());
+  CHECK(queue.inflight_count() == 8);
+  CHECK(queue.queued_count() == 11);
+}
+
 TEST_CASE("half of the packet ids stay free, so that the next one is found at once") {
   Config config = quiet();
   config.limits.max_inflight = 65'535;
