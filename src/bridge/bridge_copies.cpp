@@ -13,6 +13,7 @@ std::uint32_t BridgeCopies::identifier_of(std::string_view filter) {
 }
 
 bool BridgeCopies::is_copy(const mqtt::Publish& packet) {
+  constexpr std::size_t kCopiesMax = 1'000;  // Of one message; bounds the list and its search.
   Last next;
   for (const mqtt::Property& one : packet.properties.list())
     if (one.id == mqtt::PropertyId::subscription_identifier) next.identifiers.push_back(one.number);
@@ -20,6 +21,7 @@ bool BridgeCopies::is_copy(const mqtt::Publish& packet) {
     next.content = checksum(packet.payload, checksum(packet.topic, packet.retain ? 1 : 0));
   Last& last = last_[static_cast<std::size_t>(packet.qos)];
   if (next.identifiers.size() != 1 || next.content != last.content ||
+      last.identifiers.size() >= kCopiesMax ||
       std::ranges::count(last.identifiers, next.identifiers.front()) > 0) {
     last = std::move(next);
     return false;

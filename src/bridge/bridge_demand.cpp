@@ -1,6 +1,5 @@
 #include "bridge/bridge_demand.hpp"
 
-#include "base/utf8.hpp"
 #include "bridge/bridge_topics.hpp"
 
 #include <algorithm>
@@ -12,20 +11,13 @@ namespace {
 constexpr std::size_t kDemandLevelsMax = 8;
 constexpr std::size_t kDemandBytesMax = 256;
 
-// Control characters and Unicode non-characters, which a broker may refuse (1.5.4). The latter are
-// U+FDD0 to U+FDEF and the last two of each plane. These bytes match a few harmless ones, too.
-bool is_doubtful(std::string_view level) {
-  const auto has = [level](std::string_view bytes) { return level.find(bytes) != level.npos; };
-  return has_control_character(level) || has("\xEF\xB7") || has("\xBF\xBE") || has("\xBF\xBF");
-}
-
 // A broker may close the connection because of one filter, and one client here must not cause
 // that. So '#' replaces the levels that are too deep, too long, or doubtful.
 std::string acceptable(std::string_view filter) {
   LevelsView levels(filter);
   for (std::size_t count = 1; !levels.at_end(); ++count) {
     const std::size_t start = levels.position();
-    if (is_doubtful(levels.next()) || levels.position() >= kDemandBytesMax ||
+    if (has_doubtful_character(levels.next()) || levels.position() >= kDemandBytesMax ||
         (count == kDemandLevelsMax && !levels.at_end()))
       return std::string(filter.substr(0, start)) + "#";
   }

@@ -1,8 +1,8 @@
 #include "bridge/bridge_dialogue.hpp"
 
 #include "base/shell_word.hpp"
+#include "bridge/bridge_suspects.hpp"
 #include "bridge/bridge_topics.hpp"
-#include "mqtt/encode.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -17,10 +17,10 @@ using mqtt::PropertyId;
 using mqtt::QoS;
 using mqtt::ReasonCode;
 
-constexpr std::size_t kEarlyMax = 10'000;  // Packets.
 constexpr std::int64_t kGreetingMax_ms = 10'000;
+constexpr std::int64_t kJoiningMax_ms = 900'000;  // While the other site keeps sending.
 constexpr std::int64_t kAnswerMax_ms = 60'000;
-constexpr std::size_t kRefusedInARow = 100;
+constexpr std::size_t kQuotedMax = 200;  // Bytes of a text from outside, in logs and reports.
 constexpr std::int64_t kDeniedAgain_ms = 300'000;  // An operator may have granted it.
 constexpr std::int64_t kSilence_ms = 2'000;        // With messages unanswered: then it is asked.
 constexpr std::int64_t kNoRoom_ms = 60'000;        // As long as messages go out meanwhile.
@@ -43,6 +43,25 @@ void keep_forwarded(mqtt::Properties& properties) {
   for (const mqtt::Property& one : list)
     if (!is_ours(one)) kept.add(one);
   properties = std::move(kept);
+}
+
+// Returns the bytes of the whole packet. Unlike encoding, it works for a packet of any size.
+std::size_t size_on_wire(const mqtt::Publish& packet, mqtt::Version version) {
+  const auto with_length = [](std::size_t size) {
+    return size + variable_u32_size(
+                      static_cast<std::uint32_t>(std::min<std::size_t>(size, kVariableU32Max)));
+  };
+  std::size_t body = 2 + packet.topic.size() + packet.payload.size();
+  if (packet.qos != QoS::at_most_once) body += 2;
+  if (version == mqtt::Version::v5) body += with_length(properties_size(packet.properties));
+  return 1 + with_length(body);
+}
+
+std::string shortened(std::string_view text) {
+  if (text.size() <= kQuotedMax) return std::string(text);
+  std::size_t size = kQuotedMax;
+  while (size > 0 && (static_cast<unsigned char>(text[size]) & 0xC0U) == 0x80U) --size;  // UTF-8.
+  return std::string(text.substr(0, size)) + "...";
 }
 
 }  // namespace
@@ -69,7 +88,6 @@ BridgeDialogue::BridgeDialogue(const BridgeSettings& settings, BridgeGreeting gr
       joined_(session_.filters.contains(client_of(settings) + "/joined")),
       begun_at_(now),
       now_(now),
-      skips_one_(greeting_.skips_one),
       heard_at_(now),
       pinged_at_(now) {
   answers_.at = now;
@@ -87,8 +105,22 @@ std::vector<std::string> BridgeDialogue::take_warnings() {
   return std::exchange(warnings_, {});
 }
 
-BridgeDialogue::Unnamed BridgeDialogue::take_unnamed() {
-  return std::exchange(unnamed_, {});
+std::vector<BridgeDialogue::Dropped> BridgeDialogue::take_dropped() {
+  return std::exchange(dropped_, {});
+}
+
+void BridgeDialogue::drop(std::string_view topic, std::string_view why) {
+  ++counts_.dropped;
+  auto same = std::ranges::find(dropped_, why, &Dropped::why);
+  if (same == dropped_.end()) same = dropped_.insert(same, {why, {}, 0});
+  same->topic = shortened(topic);
+  ++same->count;
+  warn("a message of '" + same->topic + "' is dropped: " + std::string(why));
+}
+
+void BridgeDialogue::set_congested(bool congested) {
+  congested_ = congested;
+  send_behind();
 }
 
 void BridgeDialogue::finish(End::Kind kind, std::string why) {
@@ -97,6 +129,8 @@ void BridgeDialogue::finish(End::Kind kind, std::string why) {
   end.kind = kind;
   end.why = std::move(why);
   end.unanswered = answers_.missing;
+  if (answers_.missing == 1 && answers_.open[answers_.last_id])
+    end.only_unanswered = answers_.last_id;
   end.proved = answers_.count >= limits_.window;
   end.stuck = answers_.missing > 0 && answers_.count < limits_.window && answers_.no_room.empty() &&
               no_room_here_.empty();
@@ -110,7 +144,9 @@ void BridgeDialogue::fail(std::string why) {
 
 // Old brokers do so, without a word, if they do not know the version.
 void BridgeDialogue::closed_there(std::string why) {
+  if (end_) return;
   finish(phase_ == Phase::greeting ? End::Kind::other_version : End::Kind::lost, std::move(why));
+  end_->closed_there = true;
 }
 
 void BridgeDialogue::warn(std::string text) {
@@ -153,7 +189,8 @@ void BridgeDialogue::take_goodbye(const mqtt::Disconnect& packet) {
                      "': does the other node of the pair lead, too? If not, set another client_id"
                : ""));
   end_->taken_over = taken_over;
-  end_->too_large = packet.reason == ReasonCode::packet_too_large;
+  end_->closed_there = true;
+  end_->reason = packet.reason;
   name_other_server(packet.properties);
 }
 
@@ -161,14 +198,7 @@ void BridgeDialogue::name_other_server(const mqtt::Properties& properties) {
   const std::string* const server = properties.text(PropertyId::server_reference);
   if (server == nullptr) return;
   end_->elsewhere = *server;
-  end_->why += "; it names the server " + end_->elsewhere;
-}
-
-void BridgeDialogue::take_joining(mqtt::Packet&& packet) {
-  if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) return take_suback(*suback);
-  if (early_.size() == kEarlyMax)
-    return finish(End::Kind::lost, "it sends messages and does not answer SUBSCRIBE");
-  early_.push_back(std::move(packet));
+  end_->why += "; it names the server " + shortened(*server);
 }
 
 void BridgeDialogue::take_serving(mqtt::Packet&& packet) {
@@ -176,7 +206,9 @@ void BridgeDialogue::take_serving(mqtt::Packet&& packet) {
   if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) return take_suback(*suback);
   auto* const ack = std::get_if<Ack>(&packet);
   if (ack == nullptr && !answers_.no_room.empty()) finish(End::Kind::lost, answers_.no_room);
-  if (ack == nullptr) return;  // A PINGRESP.
+  if (greeting_.suspects != nullptr && std::holds_alternative<mqtt::Ping>(packet))
+    greeting_.suspects->note_response(0);
+  if (ack == nullptr) return;
   if (ack->type != PacketType::pubrel) return take_answer_there(std::move(*ack));
   packets_.here.emplace_back(Ack{PacketType::pubrel, ack->packet_id, {}, {}});
 }
@@ -186,17 +218,20 @@ void BridgeDialogue::take_message(mqtt::Publish&& packet) {
   if (copies_.is_copy(packet)) return acknowledge_there(packet);
   auto topic = topic_here(settings_.topics, packet.topic);
   keep_forwarded(packet.properties);
-  if (topic) {
-    packet.topic = std::move(topic->topic);
+  if (topic) packet.topic = std::move(topic->topic);
+  if (!topic) {
+    drop(packet.topic, "it came from the other site, and no line gives it a name here");
+  } else if (packet.too_large) {
+    drop(packet.topic, "it came from the other site, and is larger than limits.max_packet_size");
+  } else if (size_on_wire(packet, mqtt::Version::v5) > greeting_.bounds.encoded_size) {
+    drop(packet.topic, "with its topic at this site it is larger than MQTT allows");
+  } else {
     // A retained copy would go stale when the demand ends, and replace newer values later.
     if (topic->row->demand) packet.retain = false;
     ++counts_.received;
     packets_.here.emplace_back(std::move(packet));
     return;
   }
-  warn("a message of '" + packet.topic + "' is dropped: no line gives it a name here");
-  unnamed_ = {packet.topic, unnamed_.count + 1};
-  ++counts_.dropped;
   acknowledge_there(packet);  // It could do nothing with an error.
 }
 
@@ -209,15 +244,16 @@ void BridgeDialogue::acknowledge_there(const mqtt::Publish& packet) {
 }
 
 void BridgeDialogue::take_answer_there(Ack&& packet) {
-  if (!answers_.ids[packet.packet_id]) return;  // See take_no_room().
+  // This broker would take a response to a message that has not left yet, and send the next one.
+  if (!answers_.open[packet.packet_id]) return;
+  if (greeting_.suspects != nullptr) greeting_.suspects->note_response(packet.packet_id);
   const bool refused = packet.type != PacketType::pubcomp && is_error(packet.reason);
   if (refused && is_for_now(packet.reason)) return take_no_room(packet.reason);
-  if (!refused) answers_.refused = 0;
   if (refused) {
     warn("the other site has refused a message: " + std::string(name(packet.reason)) +
          ". It is kept: tandemqctl queue peek " +
          shell_argument(client_of(settings_) + "/refused"));
-    count_refusal(packet.reason);
+    ++counts_.refused;
   }
   if (refused || packet.type != PacketType::pubrec) count_answer(packet.packet_id);
   ReasonCode reason = refused ? packet.reason : ReasonCode::success;
@@ -243,14 +279,6 @@ void BridgeDialogue::take_no_room(ReasonCode reason) {
     if (!answers_.ids[id])
       packets_.there.emplace_back(Ack{PacketType::pubrel, static_cast<std::uint16_t>(id), {}, {}});
   packets_.there.emplace_back(mqtt::Ping{PacketType::pingreq});
-}
-
-// If it refuses everything, the rest had better wait here.
-void BridgeDialogue::count_refusal(ReasonCode reason) {
-  ++counts_.refused;
-  if (++answers_.refused < kRefusedInARow) return;
-  finish(End::Kind::refused, "it has refused " + std::to_string(kRefusedInARow) +
-                                 " messages in a row: " + std::string(name(reason)));
 }
 
 void BridgeDialogue::expect_answer(std::uint16_t packet_id) {
@@ -285,20 +313,15 @@ void BridgeDialogue::from_here(mqtt::Packet&& packet) {
 }
 
 std::string_view BridgeDialogue::obstacle_to(const mqtt::Publish& packet) {
-  constexpr std::size_t kAround = 65'536;  // The topic and usual properties take less.
-  if (packet.qos != QoS::at_most_once && std::exchange(skips_one_, false))
-    return "the other site closes the connection each time that it gets it";
   if (static_cast<std::uint8_t>(packet.qos) > limits_.qos_max)
     return "the other site has no such QoS";
-  const bool is_small = packet.payload.size() + kAround < limits_.packet_size_max;
-  if (limits_.packet_size_max != UINT32_MAX && !is_small &&
-      mqtt::encoded_size(packet, greeting_.dialect.version) > limits_.packet_size_max)
+  if (size_on_wire(packet, greeting_.dialect.version) >
+      std::min(limits_.packet_size_max, greeting_.bounds.encoded_size))
     return "it is larger than the other site takes";
-  return {};
+  return greeting_.suspects != nullptr ? greeting_.suspects->check(packet, now_) : "";
 }
 
 void BridgeDialogue::reject_here(const mqtt::Publish& packet, std::string_view why) {
-  if (packet.qos == QoS::at_most_once) return;
   const bool qos2 = packet.qos == QoS::exactly_once;
   const auto type = qos2 ? PacketType::pubrec : PacketType::puback;
   Ack answer{type, packet.packet_id, ReasonCode::topic_name_invalid, {}};
@@ -307,10 +330,8 @@ void BridgeDialogue::reject_here(const mqtt::Publish& packet, std::string_view w
 }
 
 void BridgeDialogue::send_message(mqtt::Publish&& packet) {
-  if (congested_ && packet.qos == QoS::at_most_once) {
-    ++counts_.dropped;
-    return;
-  }
+  if (congested_ && packet.qos == QoS::at_most_once)
+    return drop(packet.topic, "it has QoS 0, and the other site reads too slowly");
   auto topic = topic_there(settings_.topics, packet.topic);
   const std::string before = std::exchange(packet.topic, topic ? std::move(topic->topic) : "");
   packet.retain = packet.retain && limits_.retains;
@@ -318,16 +339,19 @@ void BridgeDialogue::send_message(mqtt::Publish&& packet) {
   const std::string_view obstacle =
       topic ? obstacle_to(packet) : "no line gives it a name at the other site";
   if (!obstacle.empty()) {
+    if (packet.qos == QoS::at_most_once) return drop(before, obstacle);
     if (topic) ++counts_.refused;
-    warn("a message of '" + before + "' is not sent, and kept in '" + client_of(settings_) +
-         "/refused': " + std::string(obstacle));
+    warn("a message of '" + shortened(before) + "' is not sent, and kept in '" +
+         client_of(settings_) + "/refused': " + std::string(obstacle));
     return reject_here(packet, obstacle);
   }
   if (packet.qos == QoS::at_most_once) {
     ++counts_.sent;
+    if (greeting_.suspects != nullptr) greeting_.suspects->note_sent(packet);
     packets_.there.emplace_back(std::move(packet));
     return;
   }
+  if (is_idle()) answers_.at = now_;
   answers_.behind.push_back(std::move(packet));
   send_behind();
 }
@@ -335,10 +359,12 @@ void BridgeDialogue::send_message(mqtt::Publish&& packet) {
 // This broker has committed them already, so that the other site does not wait for its disk.
 void BridgeDialogue::send_behind() {
   while (!answers_.behind.empty() && answers_.missing < limits_.window &&
-         answers_.no_room.empty() && !end_) {
+         answers_.no_room.empty() && !congested_ && !end_) {
     mqtt::Publish& packet = answers_.behind.front();
     ++counts_.sent;
+    if (greeting_.suspects != nullptr) greeting_.suspects->note_sent(packet);
     answers_.ids.set(packet.packet_id);
+    answers_.last_id = packet.packet_id;
     expect_answer(packet.packet_id);
     packets_.there.emplace_back(std::move(packet));
     answers_.behind.pop_front();
@@ -363,8 +389,9 @@ void BridgeDialogue::tick(Instant now) {
   if (end_) return;
   now_ = now;
   if (phase_ != Phase::serving) {
-    const Instant since = phase_ == Phase::comparing ? heard_at_ : begun_at_;
-    if (ms_between(since, now) > kGreetingMax_ms)
+    const bool sends_backlog = phase_ == Phase::comparing || early_.connected_here;
+    if (ms_between(sends_backlog ? heard_at_ : begun_at_, now) > kGreetingMax_ms ||
+        ms_between(begun_at_, now) > kJoiningMax_ms)
       finish(End::Kind::lost, "it does not answer CONNECT and SUBSCRIBE in time");
     return;
   }
@@ -372,7 +399,7 @@ void BridgeDialogue::tick(Instant now) {
   if (keep_alive_ms > 0 && ms_between(heard_at_, now) > keep_alive_ms * 3 / 2)
     return finish(End::Kind::lost, "it has said nothing for " +
                                        std::to_string(ms_between(heard_at_, now) / 1'000) + " s");
-  if (answers_.missing > 0 && ms_between(answers_.at, now) > kAnswerMax_ms)
+  if (!is_idle() && ms_between(answers_.at, now) > kAnswerMax_ms)
     return finish(End::Kind::lost, "it does not acknowledge messages");
   // What goes out may be what makes room. Only another connection gets the message again.
   const bool goes_out = answers_.missing > 0 || ms_between(answers_.at, now) < kSilence_ms;
@@ -394,6 +421,7 @@ void BridgeDialogue::tick(Instant now) {
   const std::int64_t interval_ms = is_silent ? std::min(usual_ms, kSilence_ms) : usual_ms;
   if (ms_between(pinged_at_, now) < interval_ms) return;
   pinged_at_ = now;
+  if (greeting_.suspects != nullptr) greeting_.suspects->note_ping();
   packets_.there.emplace_back(mqtt::Ping{PacketType::pingreq});
   packets_.here.emplace_back(mqtt::Ping{PacketType::pingreq});
 }

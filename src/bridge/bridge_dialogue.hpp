@@ -16,6 +16,7 @@
 #include "bridge/bridge_copies.hpp"
 #include "bridge/bridge_demand.hpp"
 #include "bridge/bridge_settings.hpp"
+#include "mqtt/frame.hpp"
 #include "mqtt/packet.hpp"
 
 #include <array>
@@ -31,6 +32,8 @@
 #include <vector>
 
 namespace tandemq {
+
+class BridgeSuspects;
 
 // The mark of an operator, behind the client id.
 inline constexpr std::string_view kPausedMark = "/paused";
@@ -92,14 +95,25 @@ struct SiteLimits {
   std::uint32_t packet_size_max = UINT32_MAX;
 };
 
+// The bounds of a link, in bytes. Only tests use other values.
+struct BridgeBounds {
+  // The largest packet that can be encoded. A prefix can push a message above it.
+  std::uint32_t encoded_size = mqtt::kPacketSizeMax;
+  // Each buffer: messages for one side, responses for the other site, and packets before SUBACK.
+  std::size_t backlog = 4U << 20U;
+  // The retained messages of the other site during a comparison, and again for their topics.
+  std::size_t comparison = 64U << 20U;
+};
+
 struct BridgeGreeting {
   BridgeDialect dialect;
   std::optional<std::string> password;
-  std::uint32_t packet_size_max = 0;  // What this broker takes.
-  std::uint16_t window = UINT16_MAX;  // Less than that of the settings for a site that is crowded.
-  bool skips_one = false;             // The oldest message: the other site closes because of it.
-  bool wants_retained = true;         // False: of a trial, which keeps nothing.
+  std::uint32_t packet_size_max = 0;   // What this broker takes.
+  std::uint16_t window = UINT16_MAX;   // Less than that of the settings for a site that is crowded.
+  BridgeSuspects* suspects = nullptr;  // Outlives the dialogue; null: nothing is held back.
+  bool wants_retained = true;          // False: of a trial, which keeps nothing.
   bool after_loss = false;  // The last connection found the session lost, and did not serve.
+  BridgeBounds bounds{};
 };
 
 class BridgeDialogue {
@@ -116,12 +130,15 @@ class BridgeDialogue {
     std::size_t unanswered = 0;  // Messages that it had to acknowledge.
     bool stuck = false;          // It had some, and has acknowledged less than a window of them.
     bool proved = false;         // It has acknowledged a window of messages or more.
-    bool too_large = false;      // One of them is larger than it takes.
-    bool taken_over = false;     // Another client has our client id.
-    std::string elsewhere;       // The server that it names instead; empty: none.
+    std::uint16_t only_unanswered = 0;  // The packet id, if one PUBLISH alone is unanswered.
+    bool closed_there = false;          // The other site has ended the connection.
+    mqtt::ReasonCode reason{};          // Of its DISCONNECT; success without one.
+    bool taken_over = false;            // Another client has our client id.
+    std::string elsewhere;              // The server that it names instead; empty: none.
   };
-  struct Unnamed {      // Messages of the other site that no line takes.
-    std::string topic;  // Of the last one.
+  struct Dropped {         // Messages that were neither carried nor kept, for one reason.
+    std::string_view why;  // A constant clause.
+    std::string topic;     // Of the last one, shortened.
     std::uint32_t count = 0;
   };
   struct Packets {
@@ -138,8 +155,8 @@ class BridgeDialogue {
   void tick(Instant now);              // Once a second or so.
   void fail(std::string why);          // The connection is lost, or no longer wanted.
   void closed_there(std::string why);  // By the other site.
-  // The other site takes nothing for the moment: messages of QoS 0 are dropped.
-  void set_congested(bool congested) { congested_ = congested; }
+  // The other site takes nothing for the moment: messages of QoS 0 are dropped, others wait.
+  void set_congested(bool congested);
   void set_demand(DemandedFilters filters);  // All of them, at any time.
 
   Packets take_packets();
@@ -147,10 +164,10 @@ class BridgeDialogue {
   std::optional<BridgeComparison> take_question();
   void compared(const std::set<std::string>& both);
   std::vector<std::string> take_warnings();  // Sentences for the log.
-  Unnamed take_unnamed();
+  std::vector<Dropped> take_dropped();
   [[nodiscard]] const std::optional<End>& end() const { return end_; }
   [[nodiscard]] bool serves() const { return phase_ == Phase::serving && !end_; }
-  [[nodiscard]] bool is_idle() const { return answers_.missing == 0; }
+  [[nodiscard]] bool is_idle() const { return answers_.missing == 0 && answers_.behind.empty(); }
   [[nodiscard]] bool was_greeted() const { return phase_ != Phase::greeting; }
   [[nodiscard]] const SiteLimits& limits() const { return limits_; }
   [[nodiscard]] const std::set<std::string, std::less<>>& filters_there() const {
@@ -166,17 +183,24 @@ class BridgeDialogue {
   struct Comparing {
     BridgeComparison question;
     std::map<std::string, mqtt::Publish> theirs;  // By the names that they have here.
-    std::uint64_t theirs_bytes = 0;
-    bool more = false;  // Since the last PINGREQ.
+    std::size_t theirs_bytes = 0;
+    std::size_t topics_bytes = 0;  // Of `question.there`.
+    bool more = false;             // Since the last PINGREQ.
+    bool complete = false;         // The last retained message has arrived.
     bool asks = false;
+  };
+  struct Early {  // Packets of the other site that arrive before the bridge serves.
+    std::vector<mqtt::Packet> packets;
+    std::size_t bytes = 0;
+    bool connected_here = false;  // Then packets are forwarded at once.
   };
   struct Answers {          // Of the other site, to messages of QoS 1 and 2.
     std::size_t count = 0;  // Since the connection began.
     std::size_t missing = 0;
-    std::size_t refused = 0;   // In a row.
-    Instant at;                // The last one, or when it got the first message.
-    std::bitset<65'536> ids;   // Packet ids of this connection, and what was in flight before.
-    std::bitset<65'536> open;  // Of them those that are missing.
+    std::uint16_t last_id = 0;  // Of the last PUBLISH.
+    Instant at;                 // The last one, or when it got the first message.
+    std::bitset<65'536> ids;    // Packet ids of this connection, and what was in flight before.
+    std::bitset<65'536> open;   // Of them those that are missing.
     std::deque<mqtt::Publish> behind;  // Messages that go out when one has come.
     std::string no_room;               // Why it takes no more; empty: it does.
   };
@@ -191,6 +215,7 @@ class BridgeDialogue {
   void take_connack(const mqtt::Connack& packet);
   void compare();
   void take_comparing(mqtt::Packet&& packet);
+  void note_retained(mqtt::Publish&& message);
   void join();
   void subscribe_there(bool session_present);
   void ask_for(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand = false);
@@ -199,10 +224,13 @@ class BridgeDialogue {
   void follow_demand();
   [[nodiscard]] std::vector<mqtt::SubscribeEntry> subscriptions_there();
   void take_suback(const mqtt::SubscriptionAck& packet);
+  void connect_here();
   void join_here();
+  void forward_early();
   void take_joining(mqtt::Packet&& packet);
   void take_serving(mqtt::Packet&& packet);
   void take_message(mqtt::Publish&& packet);
+  void drop(std::string_view topic, std::string_view why);
   void acknowledge_there(const mqtt::Publish& packet);
   void send_message(mqtt::Publish&& packet);
   void send_behind();
@@ -210,7 +238,6 @@ class BridgeDialogue {
   void take_answer_here(mqtt::Ack&& packet);
   [[nodiscard]] std::string_view obstacle_to(const mqtt::Publish& packet);  // Empty: none.
   void reject_here(const mqtt::Publish& packet, std::string_view why);
-  void count_refusal(mqtt::ReasonCode reason);
   void name_other_server(const mqtt::Properties& properties);
   void take_goodbye(const mqtt::Disconnect& packet);
   void warn(std::string text);  // Once a second at most.
@@ -233,7 +260,7 @@ class BridgeDialogue {
   bool has_lost_session_ = false;
   Packets packets_;
   std::vector<std::string> warnings_;
-  Unnamed unnamed_;
+  std::vector<Dropped> dropped_;
   std::optional<End> end_;
   BridgeCounts counts_;
   SiteLimits limits_;
@@ -241,12 +268,12 @@ class BridgeDialogue {
   std::map<std::uint16_t, std::vector<std::string>> asked_;
   std::set<std::string, std::less<>> held_there_;
   std::set<std::string, std::less<>> denied_;
-  Instant denied_at_;                // The last time.
-  std::vector<mqtt::Packet> early_;  // What comes while joining.
+  Instant denied_at_;  // The last time.
+  Early early_;
+  std::uint16_t window_here_ = 0;  // The window, without the reduction of the greeting.
   std::uint16_t last_packet_id_ = 0;
   Instant begun_at_;  // The phase.
   Instant now_;       // Of the last packet or tick.
-  bool skips_one_;
   Instant warned_at_;
   Instant heard_at_;
   Instant pinged_at_;

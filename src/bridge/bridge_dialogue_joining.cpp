@@ -19,7 +19,15 @@ constexpr std::size_t kFiltersOfPacket = 8;       // AWS takes no more.
 constexpr std::size_t kDemandedAtOnce = 1'000;    // Filters that wait for their SUBACK.
 constexpr std::size_t kDeniedLogged = 20;         // Filters.
 constexpr std::uint16_t kAheadMax = 1'000;        // Messages that wait here for room in the window.
-constexpr std::uint64_t kTheirsBytesMax = 64U << 20U;
+constexpr std::size_t kNodeBytes =
+    96;  // Of an element of a std::set or std::map, besides its text.
+
+// Returns the bytes of memory that the packet takes, roughly.
+std::size_t memory_of(const mqtt::Publish& packet) {
+  return sizeof(mqtt::Packet) + packet.topic.size() + packet.payload.size() +
+         properties_size(packet.properties) +
+         packet.properties.list().capacity() * sizeof(mqtt::Property);
+}
 
 BridgeDialogue::End::Kind kind_of(ReasonCode reason) {
   using Kind = BridgeDialogue::End::Kind;
@@ -94,8 +102,9 @@ void BridgeDialogue::take_connack(const mqtt::Connack& packet) {
   limits_.retains = number(PropertyId::retain_available, 1) == 1;
   limits_.subscription_ids = greeting_.dialect.version == mqtt::Version::v5 &&
                              number(PropertyId::subscription_identifier_available, 1) == 1;
-  limits_.window = static_cast<std::uint16_t>(
-      std::min<std::uint32_t>(limits_.window, number(PropertyId::receive_maximum, UINT16_MAX)));
+  window_here_ = static_cast<std::uint16_t>(
+      std::min<std::uint32_t>(settings_.window, number(PropertyId::receive_maximum, UINT16_MAX)));
+  limits_.window = std::min(limits_.window, window_here_);
   limits_.keep_alive_s =
       static_cast<std::uint16_t>(number(PropertyId::server_keep_alive, limits_.keep_alive_s));
   limits_.packet_size_max = number(PropertyId::maximum_packet_size, UINT32_MAX);
@@ -140,17 +149,23 @@ void BridgeDialogue::take_comparing(mqtt::Packet&& packet) {
   if (std::holds_alternative<mqtt::Ping>(packet)) {
     if (std::exchange(compare_.more, false))  // They may come in pages.
       packets_.there.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
-    else
+    else if (!std::exchange(compare_.complete, true))
       compare_.asks = true;
     return;
   }
-  const auto* const message = std::get_if<mqtt::Publish>(&packet);
+  auto* const message = std::get_if<mqtt::Publish>(&packet);
   if (message == nullptr || !message->retain || message->qos != QoS::at_most_once)
     return take_joining(std::move(packet));
+  if (!compare_.complete) note_retained(std::move(*message));
+}
+
+void BridgeDialogue::note_retained(mqtt::Publish&& message) {
   compare_.more = true;
-  auto name = topic_here(settings_.topics, message->topic);
+  auto name = topic_here(settings_.topics, message.topic);
   if (!name) return;
-  compare_.question.there.insert(name->topic);
+  if (compare_.topics_bytes <= greeting_.bounds.comparison &&
+      compare_.question.there.insert(name->topic).second)
+    compare_.topics_bytes += kNodeBytes + name->topic.size();
   // Only a new line fetches them. Else the message may be on its way by another path, with a higher
   // QoS, or its deletion may wait here.
   const auto is_new = [&](const BridgeTopic& row) {
@@ -159,15 +174,24 @@ void BridgeDialogue::take_comparing(mqtt::Packet&& packet) {
            !session_.filters.contains(mark_here(settings_, filter));
   };
   if (std::ranges::none_of(settings_.topics, is_new)) return;
-  compare_.theirs_bytes += message->payload.size();
-  if (compare_.theirs_bytes <= kTheirsBytesMax)
-    compare_.theirs.insert_or_assign(std::move(name->topic),
-                                     std::get<mqtt::Publish>(std::move(packet)));
+  compare_.theirs_bytes += kNodeBytes + name->topic.size() + memory_of(message);
+  if (compare_.theirs_bytes > greeting_.bounds.comparison)
+    return drop(name->topic,
+                "the other site has more than 64 MB of retained messages; this one comes when it "
+                "is published again");
+  compare_.theirs.insert_or_assign(std::move(name->topic), std::move(message));
 }
 
 std::optional<BridgeComparison> BridgeDialogue::take_question() {
   if (!std::exchange(compare_.asks, false)) return std::nullopt;
-  return compare_.question;
+  BridgeComparison question{compare_.question.filters, std::exchange(compare_.question.there, {})};
+  if (compare_.topics_bytes <= greeting_.bounds.comparison) return question;
+  // With an incomplete list, our retained messages could replace those of the other site.
+  drop(question.filters.front(),
+       "the other site has too many retained topics to compare them with ours; retained messages "
+       "cross when they are published again");
+  compare_.theirs.clear();
+  return BridgeComparison{};
 }
 
 void BridgeDialogue::compared(const std::set<std::string>& both) {
@@ -176,12 +200,9 @@ void BridgeDialogue::compared(const std::set<std::string>& both) {
     warnings_.push_back(std::to_string(both.size()) +
                         " retained topics exist on both sides, such as '" + *both.begin() +
                         "'; each side keeps its message until the next one is published");
-  if (compare_.theirs_bytes > kTheirsBytesMax)
-    warnings_.emplace_back(
-        "the other site has more than 64 MB of retained messages; the rest comes when it is "
-        "published again");
   for (auto& [topic, message] : std::exchange(compare_.theirs, {}))
-    if (!both.contains(topic)) early_.emplace_back(std::move(message));
+    if (!both.contains(topic)) early_.packets.emplace_back(std::move(message));
+  if (early_.connected_here) forward_early();
   join();
 }
 
@@ -350,18 +371,42 @@ void BridgeDialogue::take_suback(const mqtt::SubscriptionAck& packet) {
   follow_demand();
 }
 
-void BridgeDialogue::join_here() {
+// A broker may send all that has waited for the bridge before it responds to SUBSCRIBE. Ending the
+// connection would only repeat that, so a full buffer starts the forwarding early.
+void BridgeDialogue::take_joining(mqtt::Packet&& packet) {
+  if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) return take_suback(*suback);
+  if (early_.connected_here) return take_serving(std::move(packet));
+  const auto* const message = std::get_if<mqtt::Publish>(&packet);
+  auto* const ack = std::get_if<mqtt::Ack>(&packet);
+  if (message == nullptr && ack == nullptr) return;
+  if (ack != nullptr) ack->properties = {};
+  early_.bytes += message != nullptr ? memory_of(*message) : sizeof packet;
+  early_.packets.push_back(std::move(packet));
+  if (early_.bytes < greeting_.bounds.backlog) return;
+  connect_here();
+  forward_early();
+}
+
+void BridgeDialogue::forward_early() {
+  for (mqtt::Packet& packet : std::exchange(early_.packets, {})) take_serving(std::move(packet));
+}
+
+void BridgeDialogue::connect_here() {
+  if (std::exchange(early_.connected_here, true)) return;
   mqtt::Connect connect;
   connect.version = mqtt::Version::v5;
   connect.clean_start = false;
   connect.client_id = client_of(settings_);
   connect.properties.add(PropertyId::session_expiry_interval, UINT32_MAX);
-  const std::uint32_t ahead = std::min(limits_.window, kAheadMax);
+  const std::uint32_t ahead = std::min(window_here_, kAheadMax);
   connect.properties.add(PropertyId::receive_maximum,
-                         std::min<std::uint32_t>(limits_.window + ahead, UINT16_MAX));
+                         std::min<std::uint32_t>(window_here_ + ahead, UINT16_MAX));
   if (!session_present_) connect.properties.add_user(mqtt::kNewSessionProperty, "");
   packets_.here.emplace_back(std::move(connect));
+}
 
+void BridgeDialogue::join_here() {
+  connect_here();
   mqtt::Subscribe wanted;
   wanted.entries = subscriptions_here(settings_);
   std::vector<std::string> marks{client_of(settings_) + "/joined"};
@@ -386,7 +431,7 @@ void BridgeDialogue::join_here() {
   if (!old.filters.empty()) packets_.here.emplace_back(std::move(old));
   if (!wanted.entries.empty()) packets_.here.emplace_back(std::move(wanted));
   phase_ = Phase::serving;
-  for (mqtt::Packet& packet : std::exchange(early_, {})) take_serving(std::move(packet));
+  forward_early();
   follow_demand();
 }
 

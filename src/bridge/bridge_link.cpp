@@ -2,9 +2,8 @@
 
 #include "base/shell_word.hpp"
 #include "bridge/bridge_files.hpp"
-#include "mqtt/decode.hpp"
+#include "bridge/bridge_input.hpp"
 #include "mqtt/encode.hpp"
-#include "mqtt/frame.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -21,24 +20,8 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kReadBytes = 65'536;
-constexpr std::size_t kBacklogBytes = 4U << 20U;  // Unsent to one side.
-constexpr std::int64_t kDialMax_ms = 10'000;      // An address.
-constexpr int kStrikesMax = 3;  // Then a message that ends each connection is left out.
-constexpr std::int64_t kProven_ms = 60'000;  // A connection that lasted this long was healthy.
-
-// A PUBACK or PUBREC with an error that MQTT 5 does not allow there, such as Mosquitto's "Packet
-// too large". Its meaning is clear, and a new connection would only get the same answer.
-std::optional<mqtt::Ack> improper_refusal(ByteView packet, const mqtt::Frame& frame) {
-  const auto type = static_cast<mqtt::PacketType>(Reader(packet).u8() >> 4U);
-  if (frame.status != mqtt::FrameStatus::complete ||
-      (type != mqtt::PacketType::puback && type != mqtt::PacketType::pubrec))
-    return std::nullopt;
-  Reader body(packet.substr(frame.header_size));
-  const std::uint16_t packet_id = body.u16();
-  const auto reason = static_cast<mqtt::ReasonCode>(body.u8());
-  if (!body.ok() || !is_error(reason)) return std::nullopt;
-  return mqtt::Ack{type, packet_id, reason, {}};
-}
+constexpr std::int64_t kDialMax_ms = 10'000;  // An address.
+constexpr std::int64_t kProven_ms = 60'000;   // A connection that lasted this long was healthy.
 
 }  // namespace
 
@@ -67,25 +50,36 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
 
   template <class Stream>
   struct Side {
-    std::shared_ptr<Stream> stream;
-    mqtt::Version version;
-    std::string input;    // Of which no packet is complete.
-    std::string sending;  // Under way.
-    std::string unsent;   // What goes next.
-    bool reading = false;
-    std::array<char, kReadBytes> buffer;
+    Side(std::shared_ptr<Stream> to, mqtt::Version spoken, std::uint32_t packet_size_max)
+        : stream(std::move(to)), version(spoken), input(spoken, packet_size_max) {}
 
     [[nodiscard]] std::size_t backlog() const { return sending.size() + unsent.size(); }
     void put(const std::vector<mqtt::Packet>& packets) {
-      for (const mqtt::Packet& packet : packets) mqtt::encode(packet, version, unsent);
+      for (const mqtt::Packet& packet : packets) {
+        const std::size_t before = unsent.size();
+        mqtt::encode(packet, version, unsent);
+        if (!std::holds_alternative<mqtt::Publish>(packet) &&
+            !std::holds_alternative<mqtt::Unsubscribe>(packet))
+          response_bytes += unsent.size() - before;
+      }
     }
+
+    std::shared_ptr<Stream> stream;
+    mqtt::Version version;
+    BridgeInput input;
+    std::string sending;             // Under way.
+    std::string unsent;              // What goes next.
+    std::size_t response_bytes = 0;  // Of `unsent`: the packets that this side can provoke.
+    bool reading = false;
+    std::array<char, kReadBytes> buffer{};
   };
 
   Wire(BridgeLink& owner, const std::shared_ptr<ClientStream>& stream_there,
        BridgeGreeting greeting, BridgeSession session)
       : link(&owner),
-        there{stream_there, greeting.dialect.version, {}, {}, {}, false, {}},
-        here{nullptr, mqtt::Version::v5, {}, {}, {}, false, {}},
+        backlog_max(greeting.bounds.backlog),
+        there(stream_there, greeting.dialect.version, greeting.packet_size_max),
+        here(nullptr, mqtt::Version::v5, mqtt::kPacketSizeMax),
         dialogue(owner.settings_, std::move(greeting), std::move(session), owner.callbacks_.now()),
         timer(owner.io_) {}
 
@@ -104,6 +98,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   // Sends what there is to send, and reads as far as the other side takes it.
   void go_on() {
     if (link == nullptr) return;
+    dialogue.set_congested(there.backlog() >= backlog_max);
     const auto packets = dialogue.take_packets();
     there.put(packets.there);
     here.put(packets.here);
@@ -111,19 +106,27 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
     if (auto question = dialogue.take_question()) compare(std::move(*question));
     for (const std::string& warning : dialogue.take_warnings())
       link->callbacks_.warn(link->prefix_ + warning);
-    if (auto unnamed = dialogue.take_unnamed(); unnamed.count > 0)
-      link->callbacks_.count_unnamed(link->settings_, std::move(unnamed));
     if (dialogue.serves() && !std::exchange(served, true)) link->serves();
+    // Reading cannot pause instead: if both brokers did that, each would wait for the other one.
+    if (there.response_bytes > backlog_max) {
+      dialogue.fail("it sends packets and does not read the responses");
+      return finish();
+    }
     send(there);
     if (here.stream) send(here);
     if (dialogue.end()) {
       if (there.backlog() == 0) finish();
       return;
     }
-    if (here.backlog() < kBacklogBytes) read(there);
+    if (here.backlog() < backlog_max) read(there);
     // Always: this broker reads from the bridge only as long as the bridge reads from it.
-    dialogue.set_congested(there.backlog() >= kBacklogBytes);
+    dialogue.set_congested(there.backlog() >= backlog_max);
     if (here.stream) read(here);
+  }
+
+  void report_dropped() {
+    for (BridgeDialogue::Dropped& dropped : dialogue.take_dropped())
+      link->callbacks_.count_dropped(link->settings_, std::move(dropped));
   }
 
   void compare(BridgeComparison question) {
@@ -150,6 +153,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   void finish() {
     BridgeLink* const owner = link;
     const BridgeDialogue::End end = *dialogue.end();
+    report_dropped();
     close();
     owner->ended(end);
   }
@@ -158,6 +162,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   void send(Side<Stream>& side) {
     if (!side.sending.empty() || side.unsent.empty()) return;
     side.sending.swap(side.unsent);
+    side.response_bytes = 0;
     side.stream->with([&](auto& stream) {
       asio::async_write(
           stream, asio::buffer(side.sending),
@@ -179,7 +184,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
           [self = shared_from_this(), &side](const asio::error_code& error, std::size_t size) {
             side.reading = false;
             if (self->link == nullptr) return;
-            side.input.append(side.buffer.data(), size);
+            side.input.append({side.buffer.data(), size});
             self->take(side);
             if (error) self->lost(side, error);
             self->go_on();
@@ -190,25 +195,16 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   template <class Stream>
   void take(Side<Stream>& side) {
     const Instant now = link->callbacks_.now();
-    std::size_t taken = 0;
     while (!dialogue.end()) {
-      const ByteView rest = ByteView(side.input).substr(taken);
-      const mqtt::Frame frame = mqtt::cut_frame(rest, mqtt::kPacketSizeMax);
-      if (frame.status == mqtt::FrameStatus::need_more) break;
-      auto packet = mqtt::decode(rest.substr(0, frame.size), side.version);
-      if (!packet && side.version == mqtt::Version::v5)
-        if (auto refusal = improper_refusal(rest.substr(0, frame.size), frame))
-          packet = mqtt::Packet(std::move(*refusal));
-      if (!packet)
-        return dialogue.fail("it sends a packet that is not valid: " + packet.error().why);
-      taken += frame.size;
+      auto packet = side.input.next();
+      if (!packet) return dialogue.fail(packet.error().text);
+      if (!*packet) return;
       if (&side.input == &there.input) {
-        dialogue.from_there(std::move(*packet), now);
+        dialogue.from_there(std::move(**packet), now);
       } else {
-        dialogue.from_here(std::move(*packet));
+        dialogue.from_here(std::move(**packet));
       }
     }
-    side.input.erase(0, taken);
   }
 
   template <class Stream>
@@ -222,15 +218,13 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
     timer.expires_after(std::chrono::seconds(1));
     timer.async_wait([self = shared_from_this()](const asio::error_code& error) {
       if (error || self->link == nullptr) return;
-      if (self->dialogue.end()) return self->finish();  // The other site does not take the rest.
-      self->dialogue.tick(self->link->callbacks_.now());
       self->tick();
-      self->go_on();
-      if (self->link != nullptr && self->dialogue.serves()) self->link->widen_window();
+      self->link->tick();
     });
   }
 
   BridgeLink* link;  // Null: closed.
+  const std::size_t backlog_max;
   Side<ClientStream> there;
   Side<HereStream> here;
   BridgeDialogue dialogue;
@@ -246,7 +240,6 @@ BridgeLink::BridgeLink(asio::io_context& io, BridgeSettings settings,
       callbacks_(callbacks),
       prefix_("bridge '" + settings_.name + "': "),
       timer_(io),
-      window_(settings_.window),
       random_(std::random_device()()) {
   status_.name = settings_.name;
   status_.since = callbacks_.now();
@@ -263,6 +256,16 @@ void BridgeLink::start() {
 
 void BridgeLink::retry_now() {
   if (!dialer_ && !wire_ && status_.state != BridgeState::connecting) dial();
+}
+
+void BridgeLink::tick() {
+  const std::shared_ptr<Wire> wire = wire_;
+  if (!wire) return;
+  if (wire->dialogue.end()) return wire->finish();  // The other site does not take the rest.
+  wire->dialogue.tick(callbacks_.now());
+  wire->report_dropped();
+  wire->go_on();
+  if (wire->link != nullptr && wire->dialogue.serves()) widen_window();
 }
 
 void BridgeLink::look_again() {
@@ -288,12 +291,13 @@ void BridgeLink::want(const std::vector<std::string>& filters, bool ends_scan) {
   });
 }
 
-// This broker takes another window with a new connection only.
+// A dialogue keeps its window, so a wider one needs a new connection.
 void BridgeLink::widen_window() {
-  if (window_ == settings_.window || ms_between(status_.since, callbacks_.now()) < kProven_ms)
+  if (suspects_.window() == settings_.window ||
+      ms_between(status_.since, callbacks_.now()) < kProven_ms)
     return;
   if (!wire_->dialogue.is_idle()) return;  // What is on its way would come twice.
-  window_ = static_cast<std::uint16_t>(std::min<int>(settings_.window, window_ * 4));
+  suspects_.widen_window();
   look_again();
 }
 
@@ -378,7 +382,7 @@ void BridgeLink::begin(const std::shared_ptr<ClientStream>& there, BridgeSession
   wire_ = std::make_shared<Wire>(
       *this, there,
       BridgeGreeting{kBridgeDialects[version_], std::move(password), callbacks_.packet_size_max,
-                     window_, strikes_ == kStrikesMax, true, after_loss_},
+                     suspects_.window(), &suspects_, true, after_loss_, callbacks_.bounds},
       std::move(session));
   wire_->dialogue.set_demand(demand_.filters());
   wire_->run();
@@ -399,12 +403,19 @@ void BridgeLink::ended(const BridgeDialogue::End& end) {
   status_.counts += wire->dialogue.counts();
   after_loss_ = !wire->served && (after_loss_ || wire->dialogue.has_lost_session());
   if (stopped_) return std::exchange(stopped_, nullptr)();
-  if (std::exchange(again_, false)) return dial();
+  if (std::exchange(again_, false)) {
+    suspects_.note_end({}, false, callbacks_.now());
+    return dial();
+  }
   const bool lasted = status_.state == BridgeState::connected &&
                       ms_between(status_.since, callbacks_.now()) >= kProven_ms;
-  if (lasted) window_ = settings_.window;
   pauses_.note_end(end, lasted);
-  if (wire->served) heed(end);
+  const bool has_sent = wire->served || end.unanswered > 0;
+  if (has_sent && suspects_.note_end(end, lasted, callbacks_.now()) &&
+      pauses_.skip_pause(callbacks_.now())) {
+    note_failure(end.why, false);
+    return dial();
+  }
   if (wire->served) version_ = 0;  // It may have been upgraded.
   const bool next = end.kind == Kind::other_version;
   if (next && version_ + 1 < kBridgeDialects.size()) {
@@ -413,19 +424,6 @@ void BridgeLink::ended(const BridgeDialogue::End& end) {
   }
   if (next) version_ = 0;
   fail(end.why, end.kind == Kind::refused, find_address(end.elsewhere));
-}
-
-// A broker may close when it gets more than it can take, or something that it does not take.
-void BridgeLink::heed(const BridgeDialogue::End& end) {
-  if (!end.stuck && !end.too_large) {  // As after a crash.
-    strikes_ = 0;
-  } else if (end.too_large) {
-    strikes_ = end.unanswered == 1 ? kStrikesMax : 0;  // Of several it may be any.
-    window_ = 1;
-  } else {
-    strikes_ = window_ == 1 ? strikes_ % kStrikesMax + 1 : 0;
-    window_ = std::max<std::uint16_t>(1, window_ / 2);
-  }
 }
 
 // The server that the other site names is used only if it is one of the addresses.
@@ -437,16 +435,19 @@ std::optional<std::size_t> BridgeLink::find_address(const std::string& server) c
   return std::nullopt;
 }
 
-void BridgeLink::fail(const std::string& why, bool refused, std::optional<std::size_t> next) {
-  const bool is_new = why != status_.why;
-  const bool others = !refused && !next && address_ + 1 < settings_.addresses.size();
-  const std::string address = status_.address;
-  address_ = next.value_or(others ? address_ + 1 : 0);
-  const std::int64_t pause_ms = pauses_.next_ms(refused);
+void BridgeLink::note_failure(const std::string& why, bool refused) {
+  if (why != status_.why)
+    callbacks_.warn(prefix_ + "no connection to " + status_.address + ": " + why);
   enter(refused ? BridgeState::refused : BridgeState::waiting, why);
   status_.last_error = why;
   status_.last_error_at = callbacks_.now();
-  if (is_new) callbacks_.warn(prefix_ + "no connection to " + address + ": " + why);
+}
+
+void BridgeLink::fail(const std::string& why, bool refused, std::optional<std::size_t> next) {
+  note_failure(why, refused);
+  const bool others = !refused && !next && address_ + 1 < settings_.addresses.size();
+  address_ = next.value_or(others ? address_ + 1 : 0);
+  const std::int64_t pause_ms = pauses_.next_ms(refused);
   if (others) return dial();
   // Not all bridges of a site that is back should come at the same moment.
   const auto spread = std::uniform_int_distribution<std::int64_t>(0, pause_ms / 4)(random_);

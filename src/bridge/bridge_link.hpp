@@ -9,6 +9,7 @@
 #include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_pauses.hpp"
 #include "bridge/bridge_settings.hpp"
+#include "bridge/bridge_suspects.hpp"
 #include "transport/dialer.hpp"
 
 #include <cstdint>
@@ -62,10 +63,11 @@ struct BridgeCallbacks {
   std::function<void(const BridgeSettings&, BridgeComparison,
                      std::function<void(std::set<std::string>)> answer)>
       compare;
-  std::function<void(const BridgeSettings&, BridgeDialogue::Unnamed)> count_unnamed;
+  std::function<void(const BridgeSettings&, BridgeDialogue::Dropped)> count_dropped;
   std::function<void(const std::string&)> inform;
   std::function<void(const std::string&)> warn;
-  std::uint32_t packet_size_max = 0;  // What this broker takes.
+  std::uint32_t packet_size_max = 0;  // limits.max_packet_size; read for each connection.
+  BridgeBounds bounds{};
 };
 
 class BridgeLink {
@@ -78,6 +80,7 @@ class BridgeLink {
   void start();
   void retry_now();   // If it waits for its next try.
   void look_again();  // An operator has paused or resumed it.
+  void tick();        // Checks timeouts and reports drops. The link calls it once a second.
   // Clients here have these subscriptions. `ends_scan`: see BridgeDemand.
   void want(const std::vector<std::string>& filters, bool ends_scan);
   // Says goodbye to the other site; `done` is called when that is sent, or after a second.
@@ -96,9 +99,9 @@ class BridgeLink {
   void ended(const BridgeDialogue::End& end);
   // `next`: of the addresses, after a pause.
   void fail(const std::string& why, bool refused = false, std::optional<std::size_t> next = {});
+  void note_failure(const std::string& why, bool refused);
   void retry_in(std::int64_t ms);
   void widen_window();
-  void heed(const BridgeDialogue::End& end);
   [[nodiscard]] std::optional<std::size_t> find_address(const std::string& server) const;
   // Calls `then` if the link is still there, and at the same try.
   template <class Then>
@@ -117,8 +120,7 @@ class BridgeLink {
   std::size_t address_ = 0;   // Of the addresses,
   std::size_t version_ = 0;   // and of the versions of MQTT.
   BridgePauses pauses_;
-  std::uint16_t window_;     // Less than that of the settings after a crowded end.
-  int strikes_ = 0;          // Such ends with a window of 1.
+  BridgeSuspects suspects_{settings_.window};
   bool again_ = false;       // It reconnects as soon as this connection has ended.
   bool after_loss_ = false;  // See BridgeGreeting.
   BridgeDemand demand_{settings_.topics};

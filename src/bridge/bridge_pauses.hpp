@@ -2,6 +2,7 @@
 // a healthy connection resets it. Pure. Owned by a BridgeLink.
 #pragma once
 
+#include "base/time.hpp"
 #include "bridge/bridge_dialogue.hpp"
 
 #include <cstdint>
@@ -14,9 +15,13 @@ class BridgePauses {
   void note_end(const BridgeDialogue::End& end, bool lasted);
   // After a failure. `refused`: only an operator can mend it.
   std::int64_t next_ms(bool refused);
+  // Returns true if the search for a message that ends connections (BridgeSuspects) may dial
+  // without a pause: 60 times in a row, and on average once in two seconds.
+  bool skip_pause(Instant now);
 
  private:
   std::int64_t pause_ms_ = 0;
+  Instant skips_repaid_at_;  // When all 60 are available again.
 };
 
 }  // namespace tandemq

@@ -1,5 +1,6 @@
 #include "bridge/bridge_topics.hpp"
 
+#include "base/utf8.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -60,6 +61,12 @@ std::vector<const BridgeTopic*> overlapping_rows(const std::vector<BridgeTopic>&
   add_rows_of(filter_there);
   for (std::size_t i = 0; i < found.size(); ++i) add_rows_of(found[i]->there + found[i]->filter);
   return found;
+}
+
+// The non-characters are U+FDD0 to U+FDEF, and the last two of each plane.
+bool has_doubtful_character(std::string_view text) {
+  const auto has = [text](std::string_view bytes) { return text.find(bytes) != text.npos; };
+  return has_control_character(text) || has("\xEF\xB7") || has("\xBF\xBE") || has("\xBF\xBF");
 }
 
 std::vector<std::string> explain_topic(const std::vector<BridgeTopic>& rows,

@@ -34,6 +34,10 @@ std::optional<CarriedTopic> topic_here(const std::vector<BridgeTopic>& rows,
 std::vector<const BridgeTopic*> overlapping_rows(const std::vector<BridgeTopic>& rows,
                                                  std::string_view filter_there);
 
+// Returns true for text with control characters or Unicode non-characters, which a broker may
+// refuse (MQTT 1.5.4). It also returns true for a few harmless characters.
+bool has_doubtful_character(std::string_view text);
+
 // For an operator: what becomes of a message to this topic, published here and published there.
 std::vector<std::string> explain_topic(const std::vector<BridgeTopic>& rows,
                                        std::string_view topic);

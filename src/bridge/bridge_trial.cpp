@@ -1,8 +1,7 @@
 #include "bridge/bridge_trial.hpp"
 
-#include "mqtt/decode.hpp"
+#include "bridge/bridge_input.hpp"
 #include "mqtt/encode.hpp"
-#include "mqtt/frame.hpp"
 
 #include <algorithm>
 #include <array>
@@ -21,6 +20,7 @@ constexpr std::chrono::seconds kDialMax{10};
 constexpr std::size_t kTrialReadBytes = 65'536;
 constexpr std::uint32_t kTrialPacketMax = 1U << 20U;  // It wants no messages.
 constexpr int kPings = 3;
+constexpr int kTalkMax_s = 30;
 constexpr std::int64_t kUsPerSecond = 1'000'000;
 constexpr std::string_view kConnect = "CONNECT";
 
@@ -57,7 +57,8 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
         stream(std::move(to)),
         version(greeting.dialect.version),
         dialogue(owner.settings_, std::move(greeting), {}, owner.now_()),
-        timer(owner.io_) {}
+        timer(owner.io_),
+        input(version, kTrialPacketMax) {}
 
   void close() {
     trial = nullptr;
@@ -77,6 +78,8 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
       mqtt::encode(packet, version, unsent);
     if (dialogue.serves() && pinged_at == Clock::time_point()) ping();
     send();
+    if (unsent.size() > kTrialPacketMax)
+      dialogue.fail("it sends packets and does not read the responses");
     if (dialogue.end() || pings == kPings) trial->take_end(*this);
   }
 
@@ -110,7 +113,7 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
           asio::buffer(buffer),
           [self = shared_from_this()](const asio::error_code& error, std::size_t size) {
             if (self->trial == nullptr) return;
-            self->input.append(self->buffer.data(), size);
+            self->input.append({self->buffer.data(), size});
             self->take();
             if (error) self->dialogue.closed_there("it closes the connection: " + error.message());
             if (!error) self->read();
@@ -120,19 +123,13 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
   }
 
   void take() {
-    std::size_t taken = 0;
-    while (!dialogue.end()) {
-      const ByteView rest = ByteView(input).substr(taken);
-      const mqtt::Frame frame = mqtt::cut_frame(rest, mqtt::kPacketSizeMax);
-      if (frame.status == mqtt::FrameStatus::need_more) break;
-      auto packet = mqtt::decode(rest.substr(0, frame.size), version);
-      if (!packet)
-        return dialogue.fail("it sends a packet that is not valid: " + packet.error().why);
-      taken += frame.size;
-      if (std::holds_alternative<mqtt::Ping>(*packet)) take_pong();
-      dialogue.from_there(std::move(*packet), trial->now_());
+    while (!dialogue.end() && pings < kPings) {
+      auto packet = input.next();
+      if (!packet) return dialogue.fail(packet.error().text);
+      if (!*packet) return;
+      if (std::holds_alternative<mqtt::Ping>(**packet)) take_pong();
+      dialogue.from_there(std::move(**packet), trial->now_());
     }
-    input.erase(0, taken);
   }
 
   void tick() {
@@ -140,6 +137,8 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
     timer.async_wait([self = shared_from_this()](const asio::error_code& error) {
       if (error || self->trial == nullptr) return;
       self->dialogue.tick(self->trial->now_());
+      if (++self->seconds == kTalkMax_s)
+        self->dialogue.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
       self->tick();
       self->go_on();
     });
@@ -150,12 +149,13 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
   mqtt::Version version;
   BridgeDialogue dialogue;
   asio::steady_timer timer;
-  std::string input;
+  BridgeInput input;
   std::string sending;
   std::string unsent;
   std::array<char, kTrialReadBytes> buffer;
   Clock::time_point pinged_at;
-  int pings = 0;  // That were answered.
+  int seconds = 0;  // Since the connection began.
+  int pings = 0;    // That were answered.
   std::int64_t round_trip_us = kUsPerSecond;
 };
 

@@ -1,5 +1,6 @@
 #include "broker/bridge_seed.hpp"
 
+#include "broker/deliver.hpp"
 #include "broker/operate.hpp"
 
 #include <vector>
@@ -33,6 +34,8 @@ void seed_bridge(Step& step, std::string_view client_id, const std::string& filt
     queued.retain = true;
     step.apply(queued);
   }
+  if (Connection* const connection = step.context.clients.connections.of(session->id))
+    pump(step, *connection);
 }
 
 }  // namespace tandemq

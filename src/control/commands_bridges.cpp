@@ -214,10 +214,15 @@ Result<Json> set_paused(const CommandCallbacks& callbacks, const std::string& na
 }
 
 Result<Json> retry_bridge(const CommandCallbacks& callbacks, const std::string& name) {
+  const auto kept =
+      change(callbacks.runner, callbacks.streams, [client_id = client_id_of(name)](Step& step) {
+        return count_refused(step.state, client_id);
+      });
+  if (!kept) return tl::unexpected(kept.error());
   std::size_t moved = 0;
   std::size_t page = kOperatePage;
-  // Those that are refused again come back, so not more than there can be.
-  while (page == kOperatePage && moved < kRefusedMax) {
+  // Messages that are refused again come back, so the loop ends at the initial count.
+  while (page == kOperatePage && moved < *kept) {
     const auto next = change(
         callbacks.runner, callbacks.streams,
         [client_id = client_id_of(name)](Step& step) { return retry_refused(step, client_id); });
@@ -225,7 +230,11 @@ Result<Json> retry_bridge(const CommandCallbacks& callbacks, const std::string& 
     page = *next;
     moved += page;
   }
-  return Json{{"name", name}, {"result", "sent again: " + std::to_string(moved)}};
+  Json json{{"name", name}, {"result", "sent again: " + std::to_string(moved)}};
+  if (moved < *kept)
+    json["next"] = "the queue of the bridge has no room for the other " +
+                   std::to_string(*kept - moved) + "; repeat this command when it is shorter";
+  return json;
 }
 
 // Its session there, under the same client id. The link has ended.

@@ -167,8 +167,7 @@ Result<std::vector<BridgeReport>> ControlService::bridges() {
     for (BridgeReport& one : all) {
       const State& state = primary.broker().state();
       const std::string client_id = std::string(kBridgePrefix) + one.status.name;
-      if (const Session* const refused = state.find_session(refused_session_of(client_id)))
-        one.refused_kept = refused->outgoing.size();
+      one.refused_kept = count_refused(state, client_id);
       const Session* const session = state.find_session(client_id);
       const auto& repeated = primary.broker().context().sites.repeated;
       if (const auto found = repeated.find(client_id); found != repeated.end())

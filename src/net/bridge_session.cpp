@@ -3,7 +3,6 @@
 #include "base/shell_word.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "broker/operate.hpp"
-#include "broker/refused_messages.hpp"
 #include "broker/site.hpp"
 #include "topic/name.hpp"
 
@@ -79,9 +78,8 @@ void add_losses(std::vector<std::string>& lines, const State& state, const Bridg
   const Session* const session = state.find_session(client_of(next));
   if (less_goes_out && session != nullptr)
     if (const std::string count = count_without_line(session->outgoing, next); !count.empty())
-      lines.push_back("! No line carries " + count + " of the waiting messages. The last " +
-                      std::to_string(kRefusedMax) +
-                      " are kept for 'bridge retry', and others are dropped.");
+      lines.push_back("! No line carries " + count +
+                      " of the waiting messages. They are kept for 'bridge retry'.");
   if (before.client_id != next.client_id)
     lines.push_back("! What waits at the other site for '" + before.client_id +
                     "' does not arrive, and that session stays there until it expires.");

@@ -85,11 +85,11 @@ Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::log
                                                                {std::move(question.there)},
                                                                std::move(answer)}));
   };
-  callbacks_.count_unnamed = [&runner](const BridgeSettings& settings,
-                                       BridgeDialogue::Unnamed unnamed) {
-    runner.post([client_id = client_of(settings), unnamed](Primary& primary, Instant now) {
+  callbacks_.count_dropped = [&runner](const BridgeSettings& settings,
+                                       BridgeDialogue::Dropped dropped) {
+    runner.post([client_id = client_of(settings), dropped](Primary& primary, Instant now) {
       Step step(primary.broker().context(), now, primary.effects());
-      note_unnamed(step, client_id, unnamed.topic, unnamed.count);
+      note_not_carried(step, client_id, dropped.topic, dropped.why, dropped.count);
     });
   };
   callbacks_.inform = [log](const std::string& text) { log->info("{}", text); };
@@ -184,6 +184,17 @@ void Bridges::add(BridgeSettings settings) {
   links_.back()->start();
 }
 
+void Bridges::set_packet_size_max(std::uint32_t bytes) {
+  if (!thread_.joinable()) {
+    callbacks_.packet_size_max = bytes;
+    return;
+  }
+  asio::post(io_, [this, bytes] {
+    if (std::exchange(callbacks_.packet_size_max, bytes) == bytes) return;
+    for (const auto& link : links_) link->look_again();
+  });
+}
+
 void Bridges::look_again(const std::string& name) {
   asio::post(io_, [this, name] {
     for (const auto& link : links_)
@@ -205,15 +216,13 @@ void Bridges::leave() {
 void Bridges::watch() {
   for (const auto& link : links_) {
     const BridgeStatus status = link->status();
-    if (status.why.empty()) continue;
     runner_.post([status](Primary& primary, Instant now) {
-      primary.broker().context().telemetry.notes.problems.see(
-          {ProblemKind::bridge_down,
-           std::string(kBridgePrefix) + status.name,
-           {},
-           status.why,
-           status.address},
-          now);
+      BrokerContext& context = primary.broker().context();
+      const std::string client_id = std::string(kBridgePrefix) + status.name;
+      report_refused(context, client_id, now);
+      if (status.why.empty()) return;
+      context.telemetry.notes.problems.see(
+          {ProblemKind::bridge_down, client_id, {}, status.why, status.address}, now);
     });
   }
   watch_timer_.expires_after(kWatchInterval);

@@ -39,6 +39,8 @@ class Bridges {
 
   // Starts new bridges, and restarts changed ones; stops the others.
   void apply(const State& state, const std::string& cluster);
+  // Sets limits.max_packet_size. If it differs, the links reconnect to announce it.
+  void set_packet_size_max(std::uint32_t bytes);
   // An operator has paused or resumed it. Any thread.
   void look_again(const std::string& name);
   // Ends all of them and does not wait: the destructor does, a second at most.
@@ -56,7 +58,7 @@ class Bridges {
   void watch_demand();  // The links have changed.
   void scan(std::uint64_t number, DemandCursor cursor);
   void want(const std::vector<std::string>& filters, bool ends_scan);
-  void watch();  // Those without a connection are problems.
+  void watch();  // Reports bridges without a connection, and refused messages, as problems.
   void report_orphans(const State& state) const;
 
   Runner& runner_;

@@ -211,6 +211,7 @@ void MqttServer::set_limits() {
   if (core_hub_) core_hub_->set_limits(limits);
   for (const auto& thread : net_threads_) thread->set_limits(limits);
   at_listeners([&] { acceptor_->set_limits(limits); });
+  bridges_.set_packet_size_max(config_.limits.max_packet_size);
 }
 
 std::vector<std::string> MqttServer::set_certificates() {

@@ -28,4 +28,13 @@ TEST_CASE("a message is a copy only behind an equal one of another subscription"
   for (int i = 0; i < 2; ++i) CHECK_FALSE(is_copy("b", {}));
 }
 
+TEST_CASE("the other site cannot make the list of copies grow without end") {
+  BridgeCopies copies;
+  int originals = 0;
+  for (std::uint32_t id = 1; id <= 1'001; ++id)
+    if (!copies.is_copy(with(message("t", "a"), mqtt::PropertyId::subscription_identifier, id)))
+      ++originals;
+  CHECK(originals == 2);
+}
+
 }  // namespace tandemq

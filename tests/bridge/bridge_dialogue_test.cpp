@@ -268,17 +268,16 @@ TEST_CASE("a subscription that was denied is asked for again, and works once it 
   CHECK(talk.here<mqtt::Subscribe>().entries[0].filter == "$bridge/west/there/cmd/#");
 }
 
-TEST_CASE("a site that refuses everything gets no more for a while") {
+TEST_CASE("refused messages do not stop the ones behind them, however many there are") {
   Talk talk({{"#", out, 1, "", ""}});
   talk.begin();
-  for (std::uint16_t id = 1; id <= 100; ++id) {
-    CHECK_FALSE(talk.dialogue.end());
+  for (std::uint16_t id = 1; id <= 200; ++id) {
     talk.dialogue.from_here(message("a", QoS::at_least_once, id));
+    talk.there<mqtt::Publish>();
     talk.answer(Ack{PacketType::puback, id, ReasonCode::not_authorized, {}});
   }
-  REQUIRE(talk.dialogue.end());
-  CHECK(talk.dialogue.end()->kind == Kind::refused);
-  CHECK(talk.dialogue.end()->why.starts_with("it has refused 100 messages in a row"));
+  CHECK(talk.dialogue.serves());
+  CHECK(talk.dialogue.counts().refused == 200);
 }
 
 TEST_CASE("a site that ends the connection may say why") {
@@ -296,8 +295,8 @@ TEST_CASE("a site that ends the connection may say why") {
     talk.dialogue.from_here(message("a"));
     goodbye.reason = ReasonCode::packet_too_large;
     talk.answer(std::move(goodbye));
-    CHECK(talk.dialogue.end()->too_large);
-    CHECK(talk.dialogue.end()->unanswered == 1);
+    CHECK(talk.dialogue.end()->reason == ReasonCode::packet_too_large);
+    CHECK(talk.dialogue.end()->only_unanswered == 7);
   }
   SUBCASE("it has moved") {
     goodbye.reason = ReasonCode::server_moved;
@@ -396,6 +395,7 @@ TEST_CASE("a slow site loses messages of QoS 0 alone") {
   CHECK(talk.silent());
   CHECK(talk.dialogue.counts().dropped == 1);
   talk.dialogue.from_here(message("b"));
+  talk.dialogue.set_congested(false);
   CHECK(talk.there<mqtt::Publish>().topic == "b");
 }
 

@@ -20,4 +20,13 @@ TEST_CASE("two nodes with one client id end each other's connections with growin
   CHECK(pauses.next_ms(true) == 60'000);
 }
 
+TEST_CASE("a search dials 60 times without a pause, and then once in two seconds") {
+  BridgePauses pauses;
+  const Instant now{1'000};
+  for (int i = 0; i < 60; ++i) CHECK(pauses.skip_pause(now));
+  CHECK_FALSE(pauses.skip_pause(now.plus_s(1)));
+  CHECK(pauses.skip_pause(now.plus_s(2)));
+  CHECK_FALSE(pauses.skip_pause(now.plus_s(2)));
+}
+
 }  // namespace tandemq

@@ -20,9 +20,17 @@ namespace tandemq {
 
 struct Talk {
   explicit Talk(std::vector<BridgeTopic> topics, BridgeSession session = {{}, {}},
-                mqtt::Version version = mqtt::Version::v5)
+                mqtt::Version version = mqtt::Version::v5, BridgeBounds bounds = {})
       : settings(settings_with(std::move(topics))),
-        dialogue(settings, {{version, version == mqtt::Version::v5}, {}, 2'000'000},
+        dialogue(settings,
+                 {{version, version == mqtt::Version::v5},
+                  {},
+                  2'000'000,
+                  UINT16_MAX,
+                  nullptr,
+                  true,
+                  false,
+                  bounds},
                  std::move(session), now) {}
 
   template <class Packet>

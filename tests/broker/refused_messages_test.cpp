@@ -57,3 +57,19 @@ TEST_CASE("what another site has refused is kept, and sent again behind what wai
   CHECK(retry_refused(again, kBridge) == 0);
   lab.settle();
 }
+
+TEST_CASE("refused messages have the limits of the queue, and a retry leaves room in it") {
+  Config config = quiet();
+  config.limits.bridge_queued_messages = 4;
+  Lab lab(config);
+  for (const char* payload : {"a", "b", "c", "d", "e"}) {
+    publish(lab, payload);
+    refuse_oldest(lab);
+  }
+  CHECK(count_refused(lab.state(), kBridge) == 4);
+  CHECK(lab.drops(DropReason::not_carried) == 1);
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  CHECK(retry_refused(step, kBridge) == 2);
+  lab.settle();
+  CHECK(payload_of(lab, kBridge, 0) == "b");
+}

@@ -1,0 +1,79 @@
+#include "bridge/bridge_input.hpp"
+
+#include "mqtt/decode.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+mqtt::PacketType packet_type_of(ByteView packet) {
+  return static_cast<mqtt::PacketType>(Reader(packet).u8() >> 4U);
+}
+
+// A PUBACK or PUBREC with an error that MQTT 5 does not allow there, such as Mosquitto's "Packet
+// too large". Its meaning is clear, and a new connection would only get the same answer.
+std::optional<mqtt::Ack> improper_refusal(ByteView packet, const mqtt::Frame& frame) {
+  const mqtt::PacketType type = packet_type_of(packet);
+  if (frame.status != mqtt::FrameStatus::complete ||
+      (type != mqtt::PacketType::puback && type != mqtt::PacketType::pubrec))
+    return std::nullopt;
+  Reader body(packet.substr(frame.header_size));
+  const std::uint16_t packet_id = body.u16();
+  const auto reason = static_cast<mqtt::ReasonCode>(body.u8());
+  if (!body.ok() || !is_error(reason)) return std::nullopt;
+  return mqtt::Ack{type, packet_id, reason, {}};
+}
+
+Result<std::optional<mqtt::Packet>> decode_packet(ByteView bytes, mqtt::Version version) {
+  auto packet = mqtt::decode(bytes, version);
+  if (!packet) return failure("it sends a packet that is not valid: " + packet.error().why);
+  return std::optional(std::move(*packet));
+}
+
+}  // namespace
+
+void BridgeInput::append(ByteView bytes) {
+  const std::size_t skipped = std::min(skip_left_, bytes.size());
+  skip_left_ -= skipped;
+  buffer_.erase(0, std::exchange(used_, 0));
+  buffer_.append(bytes.substr(skipped));
+}
+
+Result<std::optional<mqtt::Packet>> BridgeInput::next() {
+  const ByteView rest = ByteView(buffer_).substr(used_);
+  const mqtt::Frame frame = mqtt::cut_frame(rest, packet_size_max_);
+  if (frame.status == mqtt::FrameStatus::need_more) return std::nullopt;
+  if (frame.status == mqtt::FrameStatus::too_large) return skip_too_large(rest, frame);
+  used_ += frame.size;
+  auto packet = decode_packet(rest.substr(0, frame.size), version_);
+  if (!packet && version_ == mqtt::Version::v5)
+    if (auto refusal = improper_refusal(rest.substr(0, frame.size), frame))
+      return std::optional<mqtt::Packet>(std::move(*refusal));
+  return packet;
+}
+
+Result<std::optional<mqtt::Packet>> BridgeInput::skip_too_large(ByteView rest,
+                                                                const mqtt::Frame& frame) {
+  const bool has_id = (Reader(rest).u8() & 0x06U) != 0;
+  const std::size_t topic_size = Reader(rest.substr(frame.header_size)).u16();  // 0 if incomplete.
+  const std::size_t head_size = 2 + topic_size + (has_id ? 2 : 0);
+  if (packet_type_of(rest) != mqtt::PacketType::publish ||
+      frame.header_size + head_size > packet_size_max_)
+    return failure("it sends a packet of " + std::to_string(frame.size) +
+                   " bytes, and limits.max_packet_size is " + std::to_string(packet_size_max_));
+  if (rest.size() < frame.header_size + head_size) return std::nullopt;
+
+  std::string head(1, rest.front());  // The topic and the packet id, as a PUBLISH of MQTT 3.1.1.
+  Writer(head).variable_u32(static_cast<std::uint32_t>(head_size));
+  head.append(rest.substr(frame.header_size, head_size));
+  const std::size_t arrived = std::min(rest.size(), frame.size);
+  used_ += arrived;
+  skip_left_ = frame.size - arrived;
+  auto packet = decode_packet(head, mqtt::Version::v311);
+  if (packet) std::get<mqtt::Publish>(**packet).too_large = true;
+  return packet;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,117 @@
+#include "bridge/bridge_suspects.hpp"
+
+#include "bridge/bridge_topics.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr int kStrikesMax = 3;
+constexpr std::int64_t kBan_ms = 60'000;
+constexpr std::size_t kBannedTopicsMax = 100;
+// A message within these measures is ordinary, and never a reason to hold back others.
+constexpr std::array<std::size_t, 4> kOrdinaryShape = {0, 16, 256, 131'072};
+
+template <class Measures>
+void raise_to(Measures& maxima, const Measures& other) {
+  for (std::size_t i = 0; i < maxima.size(); ++i) maxima[i] = std::max(maxima[i], other[i]);
+}
+
+}  // namespace
+
+BridgeSuspects::BridgeSuspects(std::uint16_t window_max)
+    : window_max_(window_max), window_(window_max), accepted_(kOrdinaryShape) {}
+
+BridgeSuspects::Shape BridgeSuspects::shape_of(const mqtt::Publish& packet) {
+  return {has_doubtful_character(packet.topic) ? 1U : 0U,
+          1 + static_cast<std::size_t>(std::ranges::count(packet.topic, '/')), packet.topic.size(),
+          packet.payload.size()};
+}
+
+std::string_view BridgeSuspects::check(const mqtt::Publish& packet, Instant now) {
+  if (strikes_ == kStrikesMax && packet.dup && packet.packet_id == suspect_id_) {
+    convict(packet, now);
+    return "the other site closes the connection each time that it gets it";
+  }
+  const auto applies = [&](const Bans& bans) {
+    for (std::size_t i = 0; i < bans.size(); ++i)
+      if (now < bans[i].until && shape_of(packet)[i] >= bans[i].from) return true;
+    return false;
+  };
+  const auto topic = banned_topics_.find(packet.topic);
+  if (applies(bans_) || (packet.qos == mqtt::QoS::at_most_once && applies(qos0_bans_)) ||
+      (topic != banned_topics_.end() && now < topic->second))
+    return "the other site has just closed the connection because of a similar message";
+  return {};
+}
+
+void BridgeSuspects::convict(const mqtt::Publish& packet, Instant now) {
+  strikes_ = 0;
+  if (ban(bans_, shape_of(packet), now) || !topic_blamed_) return;
+  std::erase_if(banned_topics_, [now](const auto& one) { return one.second <= now; });
+  if (banned_topics_.size() < kBannedTopicsMax) banned_topics_[packet.topic] = now.plus_ms(kBan_ms);
+}
+
+bool BridgeSuspects::ban(Bans& bans, const Shape& shape, Instant now) const {
+  for (std::size_t i = 0; i < shape.size(); ++i) {
+    if (shape[i] <= accepted_[i]) continue;
+    bans[i] = {shape[i], now.plus_ms(kBan_ms)};
+    return true;
+  }
+  return false;
+}
+
+void BridgeSuspects::note_sent(const mqtt::Publish& packet) {
+  const Shape shape = shape_of(packet);
+  raise_to(sent_, shape);
+  if (packet.qos == mqtt::QoS::at_most_once) return raise_to(sent_qos0_, shape);
+  if (!probe_) probe_ = Probe{packet.packet_id, sent_};
+}
+
+void BridgeSuspects::note_ping() {
+  if (!probe_) probe_ = Probe{0, sent_};
+}
+
+void BridgeSuspects::note_response(std::uint16_t packet_id) {
+  if (packet_id == suspect_id_) strikes_ = 0;
+  if (!probe_ || probe_->packet_id != packet_id) return;
+  raise_to(accepted_, probe_->sent);
+  probe_.reset();
+}
+
+bool BridgeSuspects::note_end(const BridgeDialogue::End& end, bool lasted, Instant now) {
+  using enum mqtt::ReasonCode;
+  topic_blamed_ = end.reason == topic_name_invalid || end.reason == not_authorized;
+  const bool blamed = topic_blamed_ || end.reason == packet_too_large ||
+                      end.reason == malformed_packet || end.reason == payload_format_invalid;
+  const bool unexplained = end.reason == success || end.reason == unspecified_error ||
+                           end.reason == protocol_error || end.reason == receive_maximum_exceeded;
+  const bool suspicious = end.closed_there && (blamed || unexplained) && end.elsewhere.empty();
+  const Shape qos0 = std::exchange(sent_qos0_, {});
+  sent_ = {};
+  probe_.reset();
+  if (lasted) window_ = window_max_;
+
+  // QoS 0 is not repeated, so there is no second chance to test it.
+  const bool banned_qos0 = suspicious && ban(qos0_bans_, qos0, now);
+  if (banned_qos0 || !end.stuck) {
+    strikes_ = 0;
+  } else if (window_ > 1) {
+    strikes_ = 0;
+    window_ = blamed ? std::uint16_t{1} : static_cast<std::uint16_t>(window_ / 2);
+  } else {
+    const bool same = end.only_unanswered != 0 && end.only_unanswered == suspect_id_;
+    strikes_ = same ? std::min(strikes_ + 1, kStrikesMax) : 1;
+    suspect_id_ = end.only_unanswered;
+    if (strikes_ == kStrikesMax) window_ = window_max_;  // The window was not the cause.
+  }
+  return banned_qos0 || (suspicious && end.unanswered > 0);
+}
+
+void BridgeSuspects::widen_window() {
+  window_ = static_cast<std::uint16_t>(std::min<int>(window_max_, window_ * 4));
+}
+
+}  // namespace tandemq

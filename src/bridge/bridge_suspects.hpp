@@ -1,0 +1,79 @@
+// BridgeSuspects finds the messages that make the other broker close the connection. MQTT 3.1.1 has
+// no other way to refuse a message, and Mosquitto also closes for a topic with too many levels.
+//
+// Each such end shrinks the window. With a window of 1, a message that is the only unacknowledged
+// one at three ends in a row is the culprit, and is no longer sent. For a minute, messages that are
+// unusual in the same way are not sent either, so a thousand of them need only one search.
+// Pure. Owned by a BridgeLink, and used by each of its dialogues.
+#pragma once
+
+#include "base/time.hpp"
+#include "bridge/bridge_dialogue.hpp"
+#include "mqtt/packet.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace tandemq {
+
+class BridgeSuspects {
+ public:
+  explicit BridgeSuspects(std::uint16_t window_max);
+
+  // Returns why the message must not be sent, as a clause; empty if it may be sent. The message has
+  // its topic at the other site.
+  std::string_view check(const mqtt::Publish& packet, Instant now);
+
+  // A response proves that the broker has read all earlier packets without closing. The packet id
+  // of PINGRESP is 0.
+  void note_sent(const mqtt::Publish& packet);
+  void note_ping();
+  void note_response(std::uint16_t packet_id);
+
+  // Records the end of a connection that has carried messages. `lasted`: for a minute or more.
+  // Returns true if a message may have caused the end, so that the next connection continues the
+  // search.
+  bool note_end(const BridgeDialogue::End& end, bool lasted, Instant now);
+
+  [[nodiscard]] std::uint16_t window() const { return window_; }  // For the next connection.
+  void widen_window();
+
+ private:
+  // The measures that brokers limit: doubtful characters in the topic (0 or 1), levels, bytes of
+  // the topic, and bytes of the payload.
+  using Shape = std::array<std::size_t, 4>;
+  struct Ban {
+    std::size_t from = 0;  // The smallest value of the measure that is not sent.
+    Instant until;
+  };
+  using Bans = std::array<Ban, std::tuple_size_v<Shape>>;
+  struct Probe {
+    std::uint16_t packet_id = 0;
+    Shape sent{};  // `sent_` when that packet left.
+  };
+
+  static Shape shape_of(const mqtt::Publish& packet);
+  // Bans the first measure that is above all accepted messages. Returns false if there is none.
+  bool ban(Bans& bans, const Shape& shape, Instant now) const;
+  void convict(const mqtt::Publish& packet, Instant now);
+
+  const std::uint16_t window_max_;
+  std::uint16_t window_;
+  std::uint16_t suspect_id_ = 0;  // The packet id that has the strikes; 0: none.
+  int strikes_ = 0;
+  bool topic_blamed_ = false;  // The last DISCONNECT has named the topic as its reason.
+  Shape accepted_;             // The maxima that the broker is known to accept.
+  Shape sent_{};               // The maxima of this connection,
+  Shape sent_qos0_{};          // and of its QoS 0 messages.
+  std::optional<Probe> probe_;
+  Bans bans_{};
+  Bans qos0_bans_{};
+  std::map<std::string, Instant, std::less<>> banned_topics_;  // With the end of each ban.
+};
+
+}  // namespace tandemq

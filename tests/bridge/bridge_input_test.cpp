@@ -1,0 +1,41 @@
+#include "bridge/bridge_input.hpp"
+
+#include "mqtt/encode.hpp"
+#include "tests/broker/packets.hpp"
+
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+
+TEST_CASE("a bridge skips the payload of an oversized message, and reads on behind it") {
+  for (const mqtt::Version version : {mqtt::Version::v5, mqtt::Version::v311})
+    for (const std::size_t chunk : {1U, 7U, 1'000U}) {
+      std::string bytes;
+      mqtt::encode(message("large", std::string(300, 'x'), 2, 9), version, bytes);
+      mqtt::encode(message("small", "y"), version, bytes);
+      BridgeInput input(version, 100);
+      std::vector<mqtt::Publish> got;
+      for (std::size_t at = 0; at < bytes.size(); at += chunk) {
+        input.append(ByteView(bytes).substr(at, chunk));
+        while (auto packet = input.next().value()) got.push_back(std::get<mqtt::Publish>(*packet));
+      }
+      mqtt::Publish skipped = message("large", "", 2, 9);
+      skipped.too_large = true;
+      CHECK(got == std::vector{skipped, message("small", "y")});
+    }
+}
+
+TEST_CASE("other oversized packets end the connection of a bridge before they have arrived") {
+  for (const ByteView start : {"\x90\xFF\x01", "\x30\xFF\x01\x01\x01"}) {  // SUBACK; a long topic.
+    BridgeInput input(mqtt::Version::v5, 100);
+    input.append(start);
+    const auto packet = input.next();
+    REQUIRE_FALSE(packet);
+    CHECK(packet.error().text ==
+          "it sends a packet of 258 bytes, and limits.max_packet_size is 100");
+  }
+}
+
+}  // namespace tandemq

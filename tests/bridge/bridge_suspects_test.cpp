@@ -1,0 +1,96 @@
+#include "bridge/bridge_suspects.hpp"
+
+#include "tests/broker/packets.hpp"
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+constexpr Instant kNow{1'000};
+const std::string kDeep = "a" + std::string(40, '/');
+
+BridgeDialogue::End closed(std::uint16_t unanswered_id, mqtt::ReasonCode reason = {}) {
+  BridgeDialogue::End end;
+  end.closed_there = true;
+  end.reason = reason;
+  end.stuck = unanswered_id != 0;
+  end.unanswered = end.stuck ? 1 : 0;
+  end.only_unanswered = unanswered_id;
+  return end;
+}
+
+// Returns the number of connections that the message ends before it is held back.
+int search(BridgeSuspects& suspects, const std::string& topic, mqtt::ReasonCode reason = {}) {
+  mqtt::Publish culprit = message(topic, "x", 1, 7);
+  int ends = 0;
+  for (; ends < 100 && suspects.check(culprit, kNow).empty(); ++ends) {
+    suspects.note_sent(culprit);
+    CHECK(suspects.note_end(closed(7, reason), false, kNow));
+    culprit.dup = true;
+  }
+  return ends;
+}
+
+bool passes(BridgeSuspects& suspects, const std::string& topic, int qos = 1, Instant now = kNow) {
+  return suspects.check(message(topic, "x", qos, 8), now).empty();
+}
+
+}  // namespace
+
+TEST_CASE("one search holds back all messages that are unusual in the same way, for a minute") {
+  BridgeSuspects suspects(100);
+  CHECK(search(suspects, kDeep) == 9);
+  CHECK(suspects.window() == 100);
+  CHECK_FALSE(passes(suspects, "b/" + kDeep));
+  CHECK_FALSE(passes(suspects, kDeep, 0));
+  CHECK(passes(suspects, "alarm"));
+  CHECK(passes(suspects, kDeep, 1, kNow.plus_s(60)));
+}
+
+TEST_CASE("an ordinary culprit bans its topic only if the other site has blamed the topic") {
+  BridgeSuspects suspects(100);
+  CHECK(search(suspects, "a") == 9);
+  CHECK(passes(suspects, "a"));
+  CHECK(search(suspects, "a", mqtt::ReasonCode::not_authorized) == 4);
+  CHECK_FALSE(passes(suspects, "a"));
+  CHECK(passes(suspects, "b"));
+}
+
+TEST_CASE("a measure that the other site has accepted is not banned") {
+  BridgeSuspects suspects(1);
+  suspects.note_sent(message(kDeep, "x", 1, 3));
+  suspects.note_response(3);
+  CHECK(search(suspects, kDeep) == 3);
+  CHECK(passes(suspects, kDeep));
+}
+
+TEST_CASE("strikes against different messages convict none") {
+  BridgeSuspects suspects(1);
+  for (std::uint16_t id = 6; id <= 8; ++id) suspects.note_end(closed(id), false, kNow);
+  mqtt::Publish last = message("a", "x", 1, 8);
+  last.dup = true;
+  CHECK(suspects.check(last, kNow).empty());
+}
+
+TEST_CASE("an unusual message of QoS 0 before an unexplained end bans such messages of QoS 0") {
+  BridgeSuspects suspects(100);
+  suspects.note_sent(message(kDeep, "x"));
+  SUBCASE("the connection is closed") {
+    CHECK(suspects.note_end(closed(0), false, kNow));
+    CHECK_FALSE(passes(suspects, kDeep, 0));
+    CHECK(passes(suspects, kDeep, 1));
+  }
+  SUBCASE("the other site has responded to a later ping") {
+    suspects.note_ping();
+    suspects.note_response(0);
+    CHECK_FALSE(suspects.note_end(closed(0), false, kNow));
+    CHECK(passes(suspects, kDeep, 0));
+  }
+  SUBCASE("the other site shuts down") {
+    CHECK_FALSE(suspects.note_end(closed(7, mqtt::ReasonCode::server_shutting_down), false, kNow));
+    CHECK(passes(suspects, kDeep, 0));
+  }
+}
+
+}  // namespace tandemq
