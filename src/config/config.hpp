@@ -36,6 +36,7 @@ struct Config {
   std::string bridge_file;                    // Empty: there are no bridges.
   std::vector<AckRule> acks;
   std::vector<QueueFullRule> queue_full_rules;  // Before limits.queue_full.
+  std::vector<TrustRule> trust_rules;
   AuthConfig auth;
   AuditConfig audit;
   LimitsConfig limits;

@@ -6,6 +6,7 @@
 #include "config/listener_url.hpp"
 #include "config/options_rows.hpp"
 #include "config/queue_full_rule.hpp"
+#include "config/trust_rule.hpp"
 
 #include <algorithm>
 #include <array>
@@ -89,6 +90,9 @@ struct Setter {
   Result<void> operator()(std::vector<QueueFullRule>* field) const {
     return add_rule(field, parse_queue_full_rule);
   }
+  Result<void> operator()(std::vector<TrustRule>* field) const {
+    return add_rule(field, parse_trust_rule);
+  }
   Result<void> operator()(std::vector<std::string>* field) const {
     if (!is_mqtt_utf8(text)) return refused();
     if (!text.empty()) field->emplace_back(text);  // Empty as the default is written.
@@ -171,6 +175,9 @@ struct Allowed {
   }
   std::string operator()(std::vector<QueueFullRule>*) const {
     return "POLICY topic FILTER, repeatable";
+  }
+  std::string operator()(std::vector<TrustRule>*) const {
+    return "ROLE user NAME or ROLE address NETWORK, repeatable";
   }
   std::string operator()(std::vector<std::string>*) const { return "text in UTF-8, repeatable"; }
 };
@@ -257,6 +264,7 @@ bool is_repeatable(const ConfigOption& option) {
   return std::holds_alternative<std::vector<ListenerConfig>*>(field) ||
          std::holds_alternative<std::vector<AckRule>*>(field) ||
          std::holds_alternative<std::vector<QueueFullRule>*>(field) ||
+         std::holds_alternative<std::vector<TrustRule>*>(field) ||
          std::holds_alternative<std::vector<std::string>*>(field);
 }
 

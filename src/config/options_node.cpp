@@ -74,6 +74,13 @@ constexpr ConfigOption kNodeOptions[] = {
      "Whether only the user that opened a session may resume or end it. false: any user that "
      "connects with its client id gets its messages, for accounts that share devices. The "
      "session of an anonymous client is open to all."},
+    {"auth.trust", [](Config& c) -> ConfigField { return &c.trust_rules; }, any(), kLive,
+     "Clients that are trusted in a role: 'ROLE user NAME', or 'ROLE address NETWORK' where "
+     "clients have no login. Repeat the key for more. The role bridge is for bridges that other "
+     "sites connect to this broker: the identity and time of their messages are believed; see "
+     "docs/BRIDGES.md. The role sink allows client ids that begin with $sink/, which have the "
+     "queue limits of a bridge; the Unix user tandemq-sink on this machine always has it. Example: "
+     "'bridge user plant7'."},
     {"auth.jwt_keys", [](Config& c) -> ConfigField { return &c.auth.jwt_keys; }, any(), kLive,
      "The file of keys that verify JSON Web Tokens: a JWK Set, public keys in PEM, or a secret "
      "of 32 bytes or more on one line. Clients send the token as their password; see "

@@ -1,10 +1,13 @@
-// The rules of the settings `ack` and `queue_full`, see ack_rule.hpp and queue_full_rule.hpp.
+// The rules of the settings `ack`, `queue_full` and `auth.trust`, see ack_rule.hpp,
+// queue_full_rule.hpp and trust_rule.hpp.
 #pragma once
 
 #include "base/commit_level.hpp"
+#include "config/ip_network.hpp"
 #include "config/limits_config.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace tandemq {
@@ -21,6 +24,14 @@ struct AckRule {
 struct QueueFullRule {
   QueueFull policy{};
   std::string filter;
+};
+
+// Clients that are trusted as bridges of other sites, or as sinks.
+struct TrustRule {
+  enum class Role : std::uint8_t { bridge, sink };
+  Role role{};
+  std::string name;                    // A user, or the network as it was written. Never empty.
+  std::optional<IpNetwork> network{};  // Unset: the rule is about a user.
 };
 
 }  // namespace tandemq
