@@ -66,7 +66,8 @@ void block(Step& step, Connection& connection, mqtt::Packet packet) {
   if (waits_already) return;
   connection.waits_since = step.now;
   ++step.context.telemetry.counters.publishers_blocked;
-  if (std::exchange(connection.block_timer, true)) return;
+  if (connection.block_timer) return;
+  connection.block_timer = true;
   step.context.deadlines.timers.set(
       step.now.plus_ms(step.context.policy.config.limits.block_max_ms),
       {Due::Kind::blocked, number(connection.id), {}});

@@ -21,6 +21,7 @@
 #include "broker/share.hpp"
 #include "broker/subscribe.hpp"
 #include "broker/sys.hpp"
+#include "broker/trust.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -251,11 +252,12 @@ void Broker::reload(const Config& config, std::shared_ptr<const Access> access, 
   context_.backpressure.room_made = true;  // Publishers that wait may not have to any more.
   context_.logins.brake = {};              // Logins that were wrong may be right now.
   recount_clients(context_);
-  context_.clients.connections.for_each([this](Connection& one) {
-    if (one.phase == ConnectionPhase::ready)
-      one.ack = context_.policy.ack.of_client(one.origin->listener.text(), one.user_name).level;
-  });
   Step step(context_, now, effects);
+  context_.clients.connections.for_each([&](Connection& one) {
+    if (one.phase != ConnectionPhase::ready) return;
+    one.ack = context_.policy.ack.of_client(one.origin->listener.text(), one.user_name).level;
+    check_bridge_claim(step, one);
+  });
   schedule_sys(step);
 }
 

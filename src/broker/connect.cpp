@@ -16,8 +16,8 @@
 #include "broker/retain.hpp"
 #include "broker/site.hpp"
 #include "broker/subscribe.hpp"
+#include "broker/trust.hpp"
 #include "broker/will.hpp"
-#include "config/host_port.hpp"
 #include "mqtt/encode.hpp"
 #include "mqtt/frame.hpp"
 #include "topic/name.hpp"
@@ -55,13 +55,6 @@ bool is_client_id_allowed(const BrokerContext& context, const mqtt::Connect& pac
 
 bool is_version_allowed(const MqttVersions& allowed, Version version) {
   return version == Version::v5 ? allowed.v5 : version == Version::v31 ? allowed.v31 : allowed.v311;
-}
-
-// What is queued for a sink has the larger limits of a bridge, so not every device may be one.
-bool is_of_this_machine(const Origin& origin) {
-  if (origin.address.starts_with("unix:") || origin.admin) return true;
-  const auto address = parse_host_port(origin.address);
-  return address && is_loopback(address->host);
 }
 
 // What the client asks for, within the limits of the broker.
@@ -240,10 +233,6 @@ void connect(Step& step, Connection& connection, mqtt::Connect packet) {
     return refuse(step, connection, ReasonCode::client_identifier_not_valid,
                   "client ids that begin with $bridge/ are those of this broker's bridges");
   connection.sink = connection.client_id.starts_with(kSinkPrefix);
-  if (connection.sink && !is_of_this_machine(*connection.origin))
-    return refuse(
-        step, connection, ReasonCode::client_identifier_not_valid,
-        "client ids that begin with $sink/ are for programs on the machine of the broker");
   connection.identified = asks_for_identity(packet);
   if (!may_connect(step, connection)) return;
   if (!is_client_id_allowed(step.context, packet))
@@ -273,6 +262,8 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   if (mqtt::encoded_size(connack, connection.version) > connection.packet_size_max)
     return close(step, connection, "its Maximum Packet Size is too small for CONNACK");
 
+  if (const std::string why = sink_refusal(step, connection, *packet); !why.empty())
+    return refuse(step, connection, ReasonCode::client_identifier_not_valid, why);
   if (step.context.backpressure.disk_low && connection.session_expiry_s > 0 &&
       (packet->clean_start || step.state.find_session(connection.client_id) == nullptr))
     return refuse(step, connection, ReasonCode::quota_exceeded, kDiskFull);
@@ -292,6 +283,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
     return await_end(step, step.state.find_session(connection.client_id)->id, connection,
                      std::move(packet), data);
   const bool present = open_session(step, connection);
+  check_bridge_claim(step, connection);
   if (present && connection.bridge) resume_bridge(step, connection);
   release_old_packet_ids(step, connection, *packet);
   if (connection.bridge) name_site(step, connection.origin->entropy);

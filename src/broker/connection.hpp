@@ -10,6 +10,7 @@
 #include "base/time.hpp"
 #include "broker/admission.hpp"
 #include "broker/event.hpp"
+#include "broker/site_loops.hpp"
 #include "journal/record.hpp"
 #include "mqtt/alias.hpp"
 #include "mqtt/packet.hpp"
@@ -82,6 +83,8 @@ struct Habits {
   Pauses pauses;
   mqtt::InboundAliases aliases;
   std::uint64_t received_qos2 = 0;  // PUBLISH packets.
+  RingEvidence ring_in;             // Of an untrusted bridge: from the messages that it sends,
+  RingEvidence ring_out;            // and from those that it receives.
 };
 inline const Habits kNoHabits;
 
@@ -90,7 +93,8 @@ struct Connection {
   ConnectionId id{};
   ConnectionPhase phase = ConnectionPhase::opened;
   mqtt::Version version = mqtt::Version::v311;
-  bool bridge : 1 = false;               // Of a Mosquitto, see resume_bridge().
+  bool bridge : 1 = false;               // It claims to be one, and gets that protocol behaviour.
+  bool trusted_bridge : 1 = false;       // It also has the right, see broker/trust.hpp.
   bool of_tandemq : 1 = false;           // A bridge that another tandemq has dialled.
   bool sink : 1 = false;                 // To a database: its client id says so.
   bool identified : 1 = false;           // It gets the identity of its messages.
@@ -98,9 +102,9 @@ struct Connection {
   bool sends_aliases : 1 = false;        // The first use of one makes a packet larger.
   bool sending : 1 = false;              // It is in OngoingWork::sending,
   bool subscribing : 1 = false;          // and in OngoingWork::subscribing.
+  bool block_timer : 1 = false;          // A timer is set that looks at waits_since.
   bool blocked = false;                  // Its publisher waits for room in a queue,
   bool unread = false;                   // and nothing is read from it: too much is parked.
-  bool block_timer = false;              // A timer is set that looks at waits_since.
   bool will_set : 1 = false;             // State holds a will of this connection.
   bool page_sent : 1 = true;             // The last page of a walk is with the kernel.
   bool held : 1 = false;                 // Not read from for lack of memory.

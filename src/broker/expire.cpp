@@ -8,6 +8,7 @@
 #include "broker/resume_state.hpp"
 #include "broker/retain.hpp"
 #include "broker/sys.hpp"
+#include "broker/trust.hpp"
 #include "broker/will.hpp"
 
 #include <algorithm>
@@ -25,6 +26,7 @@ constexpr std::int64_t kLoginLookS = 3'600;
 // [MQTT-3.1.2-22]: one and a half times the Keep Alive without a packet.
 void check_keep_alive(Step& step, Connection& connection, const Due& due) {
   if (connection.phase != ConnectionPhase::ready) return;
+  check_bridge_claim(step, connection);
   const std::int64_t allowed_ms = connection.keep_alive_s * 1500LL;
   // Silence means nothing while the broker does not read from the connection.
   const bool waits = connection.unread || connection.held;

@@ -163,6 +163,12 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "If the file is wrong, replace it with the output of 'tandemqctl bridge settings', and "
      "reload. "
      "If it is right, run: tandemqctl bridge apply {detail argument}"},
+    {Kind::untrusted_bridge, "untrusted_bridge", 1, kMinute, kHour,
+     "Claims to be a bridge, but auth.trust does not name it. Its messages count as published "
+     "here: with several paths between sites they can arrive twice, and retained messages that "
+     "cross can swap.",
+     "If it is the bridge of a site that you trust, add 'auth.trust = bridge {detail}' to the "
+     "configuration, in a pair on both nodes, and reload."},
     {Kind::near_miss, "near_miss", 1, kMinute, 10 * kMinute,
      "Does not get '{detail}': its subscription '{other}.",
      "Correct the subscription, or the topic in the device that publishes it."},

@@ -57,6 +57,7 @@ enum class ProblemKind : std::uint8_t {
   connections_filling,  // A node.
   certificate_ends,     // A listener.
   bridge_file,          // A node whose file differs from the bridges in force.
+  untrusted_bridge,     // A client that claims to be a bridge.
   near_miss,            // The client that should get a topic.
   held_up,              // A publisher that waits for a full queue, or is refused because of it.
   count,

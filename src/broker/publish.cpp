@@ -69,11 +69,6 @@ Objection protocol_objection(const Step& step, const Connection& connection,
   return {};
 }
 
-std::string forwarded_of(const Connection& connection, const mqtt::Publish& packet) {
-  if (connection.bridge) return forwarded_properties(without_via(packet.properties));
-  return forwarded_properties(packet.properties);
-}
-
 Objection message_objection(const Step& step, const Connection& connection,
                             const mqtt::Publish& packet) {
   const Config& config = step.context.policy.config;
@@ -101,7 +96,7 @@ Objection message_objection(const Step& step, const Connection& connection,
     return {ReasonCode::payload_format_invalid, "the payload is not the UTF-8 it claims to be"};
   if (!packet.retain || packet.payload.empty()) return {};
   const std::size_t size =
-      packet.topic.size() + packet.payload.size() + forwarded_of(connection, packet).size();
+      packet.topic.size() + packet.payload.size() + forwarded_without_via(packet.properties).size();
   const Limit limit = retain_obstacle(step.context, packet.topic, size);
   if (limit != Limit::count)
     return {ReasonCode::quota_exceeded, full_text(limit), DropReason::queue_full, false, limit};
@@ -170,7 +165,7 @@ std::shared_ptr<Message> message_from(const Step& step, const Connection& connec
   if (packet.properties.empty()) return made;
   if (const auto expiry_s = packet.properties.number(PropertyId::message_expiry_interval))
     message.expires_at = step.now.plus_s(*expiry_s);
-  message.forwarded = forwarded_of(connection, packet);
+  message.forwarded = forwarded_without_via(packet.properties);
   return made;
 }
 
@@ -251,6 +246,7 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
     return answer(step, connection, packet, level, ReasonCode::success, {});
   }
   Publication publication{message_from(step, connection, packet), connection.session, may_wait};
+  if (connection.bridge && !arrival.via && !packet.retried) publication.ring_entry = &connection;
   publication.message->via = std::move(arrival.via);
   publication.site_digest = arrival.digest;
   publication.packet_id = packet.packet_id;

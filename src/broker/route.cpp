@@ -284,6 +284,9 @@ Routed route(Step& step, Publication& publication) {
     step.context.telemetry.unmatched.note(taken.topic, matched);
   if (!is_known && step.context.routing.matches.direct.size() > 1) split_by_identifier(step, taken);
   exclude_too_large(step, taken, excluded);
+  if (publication.ring_entry != nullptr)
+    for (const Session* bridge : withhold_from_rings(step, taken, *publication.ring_entry))
+      excluded.push_back({bridge, DropReason::ring});
   if (publication.busy_publisher != nullptr)
     grant_route(step, *publication.busy_publisher, taken,
                 excluded.empty() && (taken.qos != mqtt::QoS::at_most_once ||

@@ -20,6 +20,7 @@ struct Publication {
   std::optional<SiteDigest> site_digest{};  // Of one from another site, see broker/site.hpp.
   Connection* busy_publisher = nullptr;     // Optional. It may get a FastRoute for the topic.
   const FastRoute* route = nullptr;         // Optional. It is in force, and has the receivers.
+  const Connection* ring_entry = nullptr;   // The bridge that has brought it without tandemq-via.
 };
 
 enum class Routed : std::uint8_t {

@@ -57,6 +57,21 @@ std::uint64_t content_of(const std::string& topic, const std::string& payload) {
   return checksum(payload, checksum(topic));
 }
 
+bool is_untrusted_bridge(const Target& target) {
+  const Connection* const connection = target.connection;
+  return connection != nullptr && connection->bridge && !connection->trusted_bridge;
+}
+
+// The key in Sites::untrusted_loops.
+std::uint64_t content_for(const Target& target, std::uint64_t content) {
+  return content + index(target.session_id);
+}
+
+std::uint64_t next_unlogged_number(Sites& sites) {
+  constexpr std::uint64_t kUnlogged = 1ULL << 63U;  // Above those of the log.
+  return kUnlogged + ++sites.unlogged;
+}
+
 void note_repeated(Step& step, const Connection& connection, const std::string& topic,
                    HistoryKind what) {
   step.record_event(what, connection.session, mqtt::ReasonCode::success, topic);
@@ -159,8 +174,27 @@ void adopt_retained_site_name(Step& step) {
   step.apply(RetainedCleared{std::string(kName)});
 }
 
+std::vector<const Session*> withhold_from_rings(Step& step, const Message& message,
+                                                const Connection& publisher) {
+  std::vector<const Session*> withheld;
+  std::optional<std::uint64_t> content;
+  std::erase_if(step.context.routing.targets.list(), [&](const Target& target) {
+    if (!is_untrusted_bridge(target)) return false;
+    if (!content) content = content_of(message.topic, message.payload);
+    if (!step.context.sites.untrusted_loops.comes_back(content_for(target, *content),
+                                                       publisher.session, step.now,
+                                                       target.connection->change_habits().ring_out))
+      return false;
+    withheld.push_back(target.session);
+    return true;
+  });
+  if (!withheld.empty()) note_ring(step, publisher, message.topic);
+  return withheld;
+}
+
 void note_departure(Step& step, const Message& message, SessionId publisher) {
   std::optional<SessionId> to;
+  std::optional<std::uint64_t> content;
   for (const Target& target : step.context.routing.targets.list()) {
     const std::string& client_id = target.session->client_id;
     const bool is_away = target.connection == nullptr && client_id.starts_with(kBridgePrefix);
@@ -169,14 +203,19 @@ void note_departure(Step& step, const Message& message, SessionId publisher) {
       step.context.telemetry.notes.problems.see(
           {ProblemKind::not_carried, client_id, {}, kNoWait, message.topic}, step.now);
     const bool leaves = target.connection != nullptr ? target.connection->bridge : waits;
-    if (leaves) to = to ? SessionId::none : target.session_id;
+    if (!leaves) continue;
+    if (!content) content = content_of(message.topic, message.payload);
+    if (is_untrusted_bridge(target)) {
+      step.context.sites.untrusted_loops.leaves(content_for(target, *content), publisher,
+                                                target.session_id, step.now);
+    } else {
+      to = to ? SessionId::none : target.session_id;
+    }
   }
-  if (to)
-    step.context.sites.loops.leaves(content_of(message.topic, message.payload), publisher, *to,
-                                    step.now);
+  if (to) step.context.sites.loops.leaves(*content, publisher, *to, step.now);
 }
 
-Arrival arrive(Step& step, const Connection& connection, const mqtt::Publish& packet) {
+Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) {
   const auto& list = packet.properties.list();
   // The last one: a client there may have set another one itself.
   const auto found = std::find_if(list.rbegin(), list.rend(), is_via);
@@ -184,8 +223,10 @@ Arrival arrive(Step& step, const Connection& connection, const mqtt::Publish& pa
   if (!via) {
     Arrival arrival;
     if (packet.retried) return arrival;  // Each attempt would look like another round of a ring.
+    RingEvidence& evidence =
+        connection.trusted_bridge ? step.context.sites.ring : connection.change_habits().ring_in;
     arrival.repeated = step.context.sites.loops.comes_back(content_of(packet.topic, packet.payload),
-                                                           connection.session, step.now);
+                                                           connection.session, step.now, evidence);
     if (!arrival.repeated) return arrival;
     note_ring(step, connection, packet.topic);
     note_repeated(step, connection, packet.topic, HistoryKind::returned);
@@ -212,14 +253,20 @@ Arrival arrive(Step& step, const Connection& connection, const mqtt::Publish& pa
     step.note_drop({0, step.now, DropReason::too_late, 1, connection.client_id, packet.topic});
     arrival.repeated = true;
   }
+  if (arrival.repeated || connection.trusted_bridge) return arrival;
+  arrival.digest.reset();
+  arrival.via = std::make_shared<const std::string>(
+      mqtt::renewed_via(step.now.ms, next_unlogged_number(step.context.sites), sites.own, *via));
   return arrival;
 }
 
-mqtt::Properties without_via(const mqtt::Properties& properties) {
+std::string forwarded_without_via(const mqtt::Properties& properties) {
+  const auto& list = properties.list();
+  if (std::none_of(list.begin(), list.end(), is_via)) return forwarded_properties(properties);
   mqtt::Properties others;
-  for (const mqtt::Property& one : properties.list())
+  for (const mqtt::Property& one : list)
     if (!is_via(one)) others.add(one);
-  return others;
+  return forwarded_properties(others);
 }
 
 void take_site_message(Step& step, const SiteDigest& digest, const Message& message,
@@ -241,8 +288,7 @@ void take_site_message(Step& step, const SiteDigest& digest, const Message& mess
 }
 
 std::uint64_t identity_number(Sites& sites, const Message& message) {
-  constexpr std::uint64_t kUnlogged = 1ULL << 63U;  // Above those of the log.
-  return message.id != MessageId::none ? number(message.id) : kUnlogged + ++sites.unlogged;
+  return message.id != MessageId::none ? number(message.id) : next_unlogged_number(sites);
 }
 
 MessageRef with_via(BrokerContext& context, const MessageRef& message) {

@@ -1,9 +1,10 @@
 // Site: rules for messages from and to other sites, over a bridge of either side. Each site accepts
 // a message once, by the path on which it arrives first (mqtt/via.hpp).
 //
-// Any client may claim to be a bridge. That gives it no power over the messages of others: one is a
-// repetition only if its topic and payload are the same, too, so all that it could suppress is what
-// it has published here itself. For the same reason another site can suppress nothing.
+// Only a trusted bridge (broker/trust.hpp) can affect the messages of others. A message from an
+// untrusted one gets a new identity and time here. It keeps its list of sites, which can stop only
+// that message itself, so it never circulates. A ring without MQTT 5 that leaves by an untrusted
+// bridge is cut by withholding messages from that bridge alone.
 //
 // The window has 1,000,000 messages and 7 days: as many as a bridge queues by default, so that an
 // interrupted path delivers nothing twice when it works again. Each takes 24 to 32 bytes. A message
@@ -24,12 +25,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace tandemq {
 
 class Step;
 struct BrokerContext;
 struct Connection;
+struct Session;
 
 inline constexpr std::size_t kSiteMessagesMax = 1'000'000;
 inline constexpr std::int64_t kSiteMessageMax_ms = 7LL * 24 * 3'600 * 1'000;
@@ -40,7 +43,9 @@ struct Sites {
   SiteMessages unstored;  // Received ones that are not in the log,
   SiteMessages passing;   // and those of them with QoS 0.
   SiteOrder order;
-  SiteLoops loops;                // Of those without a tandemq-via.
+  SiteLoops loops;                // Of those without a tandemq-via that leave by trusted bridges,
+  SiteLoops untrusted_loops;      // and by each of the other bridges.
+  RingEvidence ring;              // From all trusted bridges.
   MessageRef last_unlogged;       // The last message to a bridge that is not in the log,
   std::uint64_t last_number = 0;  // and its number.
   std::uint64_t unlogged = 0;     // Such messages so far.
@@ -68,17 +73,22 @@ void adopt_retained_site_name(Step& step);
 // What the broker learns from a PUBLISH of a bridge.
 struct Arrival {
   std::shared_ptr<const std::string> via;  // Null: the sender does not support it.
-  std::optional<SiteDigest> digest;
-  bool repeated = false;  // It was received before, and is only acknowledged.
+  std::optional<SiteDigest> digest;        // Unset: the message is not remembered.
+  bool repeated = false;                   // It was received before, and is only acknowledged.
 };
-Arrival arrive(Step& step, const Connection& connection, const mqtt::Publish& packet);
-// Its properties without that one.
-mqtt::Properties without_via(const mqtt::Properties& properties);
+Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet);
+// Returns forwarded_properties() without tandemq-via. A broker of another make would pass a forged
+// one on to a site that believes it.
+std::string forwarded_without_via(const mqtt::Properties& properties);
 
 // The message was taken. The digest is in the log if the message is.
 void take_site_message(Step& step, const SiteDigest& digest, const Message& message,
                        SessionId publisher);
 
+// For a message that a bridge has brought without a tandemq-via: removes the untrusted bridges from
+// Routing::targets through which it goes round a ring, and returns their sessions.
+std::vector<const Session*> withhold_from_rings(Step& step, const Message& message,
+                                                const Connection& publisher);
 // Remembers a message if a bridge is among its Routing::targets, because it may come back.
 void note_departure(Step& step, const Message& message, SessionId publisher);
 

@@ -10,6 +10,16 @@ constexpr std::uint32_t kJudged = 200;      // Arrivals.
 constexpr std::uint32_t kChanceRounds = 2;  // Two devices with one value do not keep in step.
 constexpr std::int64_t kRemembered_ms = 600'000;
 
+void judge_arrival(RingEvidence& evidence, std::uint64_t content, bool goes_round, Instant now) {
+  if (goes_round) {
+    ++evidence.returns;
+    evidence.witness = content;
+  }
+  if (++evidence.arrivals < kJudged) return;
+  if (evidence.returns >= kJudged / 4) evidence.drops_until = now.plus_ms(kRemembered_ms);
+  evidence.arrivals = evidence.returns = 0;
+}
+
 }  // namespace
 
 SiteLoops::Departure* SiteLoops::find(std::uint64_t content, Instant now) {
@@ -28,30 +38,22 @@ void SiteLoops::leaves(std::uint64_t content, SessionId from, SessionId to, Inst
   }
 }
 
-void SiteLoops::judge(std::uint64_t content, bool goes_round, Instant now) {
-  if (goes_round) {
-    ++returns_;
-    witness_ = content;
-  }
-  if (++arrivals_ < kJudged) return;
-  if (returns_ >= kJudged / 4) drops_until_ = now.plus_ms(kRemembered_ms);
-  arrivals_ = returns_ = 0;
-}
-
-bool SiteLoops::comes_back(std::uint64_t content, SessionId from, Instant now) {
+bool SiteLoops::comes_back(std::uint64_t content, SessionId from, Instant now,
+                           RingEvidence& evidence) {
   Departure* const left = find(content, now);
-  if (left == nullptr && content == witness_) {  // A device has published it.
-    drops_until_ = {};
-    returns_ = 0;
+  if (left == nullptr && content == evidence.witness) {  // A device has published it.
+    evidence.drops_until = {};
+    evidence.returns = 0;
   }
   const bool may_be_ours = left != nullptr && left->to != from;
   const bool returns = may_be_ours && left->from != from;
   if (returns && left->back == SessionId::none) left->back = from;
-  judge(content, returns && left->back == from && ++left->rounds > kChanceRounds, now);
+  judge_arrival(evidence, content, returns && left->back == from && ++left->rounds > kChanceRounds,
+                now);
   // Once there is a ring, what was published at the other side goes round, too.
   const bool again = returns || (may_be_ours && ms_between(left->at, now) <= kUsualRound_ms);
-  if (now >= drops_until_ || !again) return false;
-  drops_until_ = now.plus_ms(kRemembered_ms);
+  if (now >= evidence.drops_until || !again) return false;
+  evidence.drops_until = now.plus_ms(kRemembered_ms);
   return true;
 }
 

@@ -17,13 +17,22 @@
 
 namespace tandemq {
 
+// The evidence for a ring. Trusted bridges share one. Each untrusted bridge has its own, so that it
+// cannot cause messages of others to be dropped.
+struct RingEvidence {
+  std::uint64_t witness = 0;  // The last content that went round.
+  std::uint32_t arrivals = 0;
+  std::uint32_t returns = 0;
+  Instant drops_until{};
+};
+
 class SiteLoops {
  public:
   // A message leaves over a bridge. `content`: a checksum of topic and payload. `from`: the session
   // that has published it. `to`: that of the bridge; none: several.
   void leaves(std::uint64_t content, SessionId from, SessionId to, Instant now);
   // A message without the property arrives from a bridge. True: drop it.
-  bool comes_back(std::uint64_t content, SessionId from, Instant now);
+  bool comes_back(std::uint64_t content, SessionId from, Instant now, RingEvidence& evidence);
 
  private:
   struct Departure {
@@ -36,13 +45,8 @@ class SiteLoops {
   };
 
   Departure* find(std::uint64_t content, Instant now);  // Null: it has not left lately.
-  void judge(std::uint64_t content, bool goes_round, Instant now);
 
   std::vector<Departure> departures_;  // By content; a later one takes the place of another.
-  std::uint64_t witness_ = 0;          // The last content that went round.
-  std::uint32_t arrivals_ = 0;
-  std::uint32_t returns_ = 0;
-  Instant drops_until_{};
 };
 
 }  // namespace tandemq

@@ -4,6 +4,7 @@
 #include "broker/audit.hpp"
 #include "broker/retain.hpp"
 #include "broker/route.hpp"
+#include "broker/site.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -33,7 +34,7 @@ void set_will(Step& step, Connection& connection, const mqtt::Will& will) {
   message.retain = will.retain;
   message.topic = will.topic;
   message.payload = will.payload;
-  message.forwarded = forwarded_properties(will.properties);
+  message.forwarded = forwarded_without_via(will.properties);
   WillSet set;
   set.client_id = connection.client_id;
   set.user_name = connection.user_name;

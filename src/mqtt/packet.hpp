@@ -32,6 +32,7 @@ struct Connect {
   Version version = Version::v311;
   bool bridge = false;      // Another broker, which says so by the high bit of its protocol level.
   bool clean_start = true;  // Clean Session of 3.1 and 3.1.1.
+  bool from_sink_user = false;  // Not on the wire: the Unix user of the sink has sent it.
   std::uint16_t keep_alive_s = 0;
   std::string client_id;
   std::unique_ptr<Will> will;  // Null if none.

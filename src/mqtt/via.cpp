@@ -50,4 +50,15 @@ std::string first_via(std::int64_t published_ms, std::uint64_t id, std::string_v
   return std::to_string(published_ms) + " " + std::to_string(id) + " " + std::string(site);
 }
 
+std::string renewed_via(std::int64_t now_ms, std::uint64_t id, std::string_view site,
+                        const Via& earlier) {
+  constexpr std::size_t kNameSize = 17;  // With its blank.
+  std::string text = first_via(now_ms, id, site);
+  if (earlier.sites.size() > kSitesMax * kNameSize) return text;
+  // A site that renews an identity is listed again when it sends the message. Once is enough.
+  Via later = earlier;
+  take_word(later.sites);
+  return text.append(" ").append(has_been_at(later, earlier.origin) ? later.sites : earlier.sites);
+}
+
 }  // namespace tandemq::mqtt

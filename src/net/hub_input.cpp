@@ -5,6 +5,8 @@
 #include "net/mount_point.hpp"
 #include "net/tls_stream.hpp"
 #include "net/websocket_stream.hpp"
+#include "topic/name.hpp"
+#include "transport/local_peer.hpp"
 
 #include <string>
 #include <system_error>
@@ -25,6 +27,14 @@ bool is_backed_up(const ClientSocket& socket, std::size_t bytes_max) {
   const Outbox& outbox = socket.outbox;
   return outbox.size() > bytes_max &&
          (outbox.owned_size() > bytes_max || outbox.shared_count() > socket.inflight_max);
+}
+
+// Notes in a CONNECT with a $sink/ id whether it comes from the Unix user of the sink.
+void identify_sink(const ClientSocket& socket, Event& event) {
+  auto* const received = std::get_if<Received>(&event);
+  auto* const connect = received ? std::get_if<mqtt::Connect>(&received->packet) : nullptr;
+  if (connect != nullptr && connect->client_id.starts_with(kSinkPrefix))
+    connect->from_sink_user = is_local_peer_of(socket.descriptor, kSinkUser);
 }
 
 }  // namespace
@@ -143,7 +153,9 @@ void Hub::take_packets(ClientSocket& socket, ByteView bytes) {
   add_to(counters_.bytes_received, bytes.size());
   const std::size_t count = events_.size();
   if (socket.gate) socket.gate->open(PublishThrottle::now());
+  const bool had_connect = socket.inbox.has_connect();
   cut_packets(socket, bytes);
+  if (!had_connect && events_.size() > count) identify_sink(socket, events_[count]);
   if (socket.gate && socket.gate->is_shut()) throttle(socket);
   if (const std::string& mount_point = limits_by_listener_.of(socket.listener).mount_point;
       !mount_point.empty())

@@ -26,8 +26,8 @@ std::string refusal(ReasonCode reason) {
            "passwd set'";
   if (reason == ReasonCode::client_identifier_not_valid)
     return text +
-           "; a client id that begins with $sink/ needs a broker on this machine, and "
-           "belongs to the user that had it first";
+           "; a client id that begins with $sink/ needs the Unix user tandemq-sink on the machine "
+           "of the broker, or broker.user and 'auth.trust = sink user NAME' in the broker";
   return text;
 }
 

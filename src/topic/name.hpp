@@ -36,8 +36,9 @@ inline constexpr std::string_view kReservedWhy =
 // The bridges of this broker have client ids that begin so, and no other client has.
 inline constexpr std::string_view kBridgePrefix = "$bridge/";
 
-// Programs on this machine that write messages to a database have client ids that begin so.
+// Programs that write messages to a database have client ids that begin so, see broker/trust.hpp.
 inline constexpr std::string_view kSinkPrefix = "$sink/";
+inline constexpr std::string_view kSinkUser = "tandemq-sink";  // The packaged sink runs as it.
 
 inline bool is_bridge_or_sink(std::string_view client_id) {
   return client_id.starts_with(kBridgePrefix) || client_id.starts_with(kSinkPrefix);

@@ -45,7 +45,8 @@ class Host(Node):
 
     def __init__(self, network, host, *options):
         self.name, self.is_away = host, False
-        Daemon.__init__(self, (f"--listener=mqtt://0.0.0.0:{PORT}", "--auth.anonymous=true", *options),
+        Daemon.__init__(self, (f"--listener=mqtt://0.0.0.0:{PORT}", "--auth.anonymous=true",
+                               "--auth.trust=bridge address 0.0.0.0/0", *options),
                         wrapper=lambda _: network.words(host))
 
 

@@ -46,7 +46,7 @@ def fill(port, payload):
 def measure(postgres, payload):
     """Rows a second; CPU of broker and sink, µs a row; bytes of table and indexes, a row."""
     postgres.sql("DROP TABLE IF EXISTS mqtt")
-    one = Daemon(["--limits.max_queued_messages=1000000"])
+    one = Daemon(["--limits.max_queued_messages=1000000", "--auth.trust=sink address 127.0.0.1"])
     try:
         with tempfile.TemporaryDirectory(prefix="bench-") as folder:
             sink = Sink(pathlib.Path(folder), one.port, postgres)

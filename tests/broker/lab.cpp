@@ -1,5 +1,6 @@
 #include "tests/broker/lab.hpp"
 
+#include "config/trust_rule.hpp"
 #include "mqtt/decode.hpp"
 #include "mqtt/encode.hpp"
 #include "recovery/recover.hpp"
@@ -40,6 +41,8 @@ std::string bytes_of(const Deliver& delivery, const Message& body, mqtt::Version
 Config quiet() {
   Config config;
   config.mqtt.sys_interval_s = 0;
+  config.trust_rules = {*parse_trust_rule("bridge address 198.51.100.1"),
+                        *parse_trust_rule("sink address 198.51.100.1")};
   return config;
 }
 
@@ -211,6 +214,16 @@ Client& Lab::open(Origin origin) {
     origin.entropy[i] = static_cast<std::uint8_t>(slot + i);
   step(Opened{id, std::make_unique<Origin>(std::move(origin))});
   return *clients_.back();
+}
+
+Client& Lab::join_trusted(mqtt::Connect packet) {
+  Origin origin;
+  origin.address = "198.51.100.1:5000";
+  Client& client = open(origin);
+  client.send(std::move(packet));
+  client.connack = client.take<mqtt::Connack>();
+  REQUIRE(client.connack.reason == mqtt::ReasonCode::success);
+  return client;
 }
 
 Client& Lab::connect(mqtt::Connect packet) {

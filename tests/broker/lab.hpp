@@ -23,7 +23,8 @@ namespace tandemq {
 
 class Lab;
 
-// The defaults without $SYS, so that a long time passes in few steps.
+// The defaults without $SYS, so that a long time passes in few steps. Clients of
+// Lab::join_trusted() may be bridges and sinks.
 Config quiet();
 
 // One connection, as its client sees it.
@@ -90,9 +91,10 @@ class Lab {
   Lab(const Lab&) = delete;
   ~Lab();
 
-  Client& open(Origin origin = {});       // Sends nothing.
-  Client& connect(mqtt::Connect packet);  // Sends CONNECT, whatever the answer.
-  Client& join(mqtt::Connect packet);     // Is accepted.
+  Client& open(Origin origin = {});            // Sends nothing.
+  Client& connect(mqtt::Connect packet);       // Sends CONNECT, whatever the answer.
+  Client& join(mqtt::Connect packet);          // Is accepted.
+  Client& join_trusted(mqtt::Connect packet);  // The same, from an address in auth.trust.
   void step(Event event);
   // Several steps as one batch.
   void batch(const std::function<void()>& steps);

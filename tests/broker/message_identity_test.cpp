@@ -28,14 +28,6 @@ std::vector<std::string> identities(Client& client) {
   return all;
 }
 
-Client& join_from(Lab& lab, const std::string& address, mqtt::Connect connect) {
-  Origin origin;
-  origin.address = address;
-  Client& client = lab.open(origin);
-  client.send(std::move(connect));
-  return client;
-}
-
 }  // namespace
 
 TEST_CASE("a client that asks for it gets the same identity of a message each time, others none") {
@@ -86,21 +78,19 @@ TEST_CASE("with its identity a message is never larger than the client takes") {
   CHECK(lab.drops(DropReason::packet_too_large) == 1);
 }
 
-TEST_CASE("only a program on this machine can be a sink, whose full queue stops no publisher") {
+TEST_CASE("the full queue of a sink stops no publisher") {
   Config config = quiet();
   config.limits.queue_full = QueueFull::reject;
   config.limits.max_queued_messages = 1;
   config.limits.bridge_queued_messages = 3;
   Lab lab(config);
-  CHECK(join_from(lab, "192.0.2.7:5000", v5("$sink/a", 100)).next().find("0x85") !=
-        std::string::npos);
-  Client& sink = join_from(lab, "127.0.0.1:5000", asking(v5("$sink/a", 100)));
+  Client& sink = lab.join_trusted(asking(v5("$sink/a", 100)));
   sink.drain();
   sink.subscribe("t", 1);
   sink.lose();
   Client& publisher = lab.join(v5("p"));
   for (const char* text : {"1", "2", "3", "4"})
     CHECK(publisher.publish("t", text, 1) == mqtt::ReasonCode::success);
-  Client& again = join_from(lab, "unix:uid=1,pid=2", asking(v5("$sink/a", 100)));
+  Client& again = lab.join_trusted(asking(v5("$sink/a", 100)));
   CHECK(identities(again).size() == 3);
 }

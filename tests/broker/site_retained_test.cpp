@@ -9,7 +9,7 @@ using namespace tandemq;
 namespace {
 
 struct TwoWays {
-  TwoWays() : bridge(lab.join(hello())), device(lab.join(v5("device"))) {}
+  TwoWays() : bridge(lab.join_trusted(hello())), device(lab.join(v5("device"))) {}
 
   static mqtt::Connect hello() {
     mqtt::Connect connect = v5("bridge", 1'000);
@@ -56,6 +56,20 @@ TEST_CASE("a retained message is later than the one that it replaces, whatever t
   const auto sent = sites.bridge.take<mqtt::Publish>();
   CHECK(mqtt::read_via(sent.properties.list().back().value)->published_ms >
         sites.lab.now.ms + 60'000);
+}
+
+TEST_CASE("a time far in the future does not keep later retained messages out") {
+  TwoWays sites;
+  sites.bridge.subscribe("t", 1);
+  mqtt::Publish forged = retained("t", "forged", 1);
+  forged.properties.add_user(mqtt::kViaProperty, mqtt::first_via(INT64_MAX, 1, "other"));
+  sites.bridge.publish(std::move(forged));
+  sites.from_there("real", 1);
+  CHECK(sites.value() == "real");
+  sites.from_there("an hour ahead", 3'600'000);
+  sites.device.publish(retained("t", "here", 1));  // Gets a time after that one.
+  sites.from_there("clock corrected", 1);
+  CHECK(sites.value() == "clock corrected");
 }
 
 TEST_CASE("the clock of a site that only sends does not matter") {

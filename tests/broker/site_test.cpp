@@ -14,7 +14,7 @@ namespace {
 Client& join_bridge(Lab& lab, std::string_view name) {
   mqtt::Connect connect = v5(name, 1'000);
   connect.properties.add_user(mqtt::kBridgeProperty, "1");
-  return lab.join(std::move(connect));
+  return lab.join_trusted(std::move(connect));
 }
 
 mqtt::Publish from_far(std::string_view payload, int qos, std::string_view via = "5 1 far") {
@@ -190,7 +190,7 @@ TEST_CASE("a message of a bridge that waits for room is not mistaken for a ring"
   away.lose();
   mqtt::Connect connect = v311("edge", false);
   connect.bridge = true;
-  Client& edge = lab.join(std::move(connect));
+  Client& edge = lab.join_trusted(std::move(connect));
   join_bridge(lab, "next").subscribe("t", 1);
   Client& device = lab.join(v5("device"));
   device.publish("t", "on", 1);
@@ -207,7 +207,7 @@ TEST_CASE("a ring without MQTT 5 is cut, and a problem names the bridge") {
   Lab lab;
   mqtt::Connect connect = v311("edge", false);
   connect.bridge = true;
-  Client& edge = lab.join(std::move(connect));
+  Client& edge = lab.join_trusted(std::move(connect));
   Client& next = join_bridge(lab, "next");
   next.subscribe("t", 1);
   lab.join(v5("device")).publish("t", "x", 1);

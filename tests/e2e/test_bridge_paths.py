@@ -14,7 +14,7 @@ from support.wire import V5
 ROUNDS = 30
 
 
-def start(daemon, folder, name, port, *others, rows=("t/# both 2", "state/# both 1")):
+def start(daemon, folder, name, port, *others, rows=("t/# both 2", "state/# both 1"), options=()):
     """A site with a bridge to each of the other ports."""
     lines = []
     for other in others:
@@ -23,7 +23,7 @@ def start(daemon, folder, name, port, *others, rows=("t/# both 2", "state/# both
     file = folder / f"{name}.conf"
     file.write_text("\n".join(lines) + "\n")
     return daemon(f"--bridge.file={file}", f"--listener=mqtt://127.0.0.1:{port}",
-                  f"--cluster.id={name}", ANY_PORT)
+                  f"--cluster.id={name}", ANY_PORT, *options)
 
 
 def bridges(one):
@@ -81,6 +81,27 @@ def test_a_ring_of_three_sites_takes_each_message_once(daemon, tmp_path):
     check_once(sites)
     assert sum(value(metrics(one), "tandemq_messages_repeated_total") for one in sites) > 0
     assert any(row["repeated"] > 0 for one in sites for row in bridges(one))
+
+
+def test_a_ring_without_trust_loses_nothing_and_comes_to_rest(daemon, tmp_path):
+    """As after an upgrade, before auth.trust is added."""
+    ports = [free_port() for _ in range(3)]
+    sites = [start(daemon, tmp_path, f"site{i}", ports[i], ports[(i + 1) % 3],
+                   options=["--auth.trust="]) for i in range(3)]
+    await_bridges(sites)
+    readers = [one.connected(V5) for one in sites]
+    for reader in readers:
+        reader.subscribe(("t/#", 1))
+    with sites[0].connected(V5) as device:
+        device.publish("t/a", "x", 1)
+    for reader in readers:
+        reader.take("x")
+    await_empty(sites)
+    readers[0].expect_silence()
+    for one, reader in zip(sites, readers):
+        reader.drop()
+        problems = Ctl(one.folder / "admin.sock").run("problems").stdout.decode()
+        assert "'auth.trust = bridge user plant'" in " ".join(problems.split())
 
 
 def test_bridges_in_both_directions_take_each_message_once(daemon, tmp_path):

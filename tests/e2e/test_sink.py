@@ -302,7 +302,8 @@ def test_the_login_of_the_broker_is_said_to_be_wrong(daemon, postgres, sink, tmp
     subprocess.run(["mosquitto_passwd", "-b", "-c", passwords, "sink", "right"], check=True,
                    stderr=subprocess.DEVNULL)
     secret.write_text("wrong\n")
-    one = daemon(f"--auth.password_file={passwords}", "--auth.anonymous=false")
+    one = daemon(f"--auth.password_file={passwords}", "--auth.anonymous=false",
+                 "--auth.trust=sink user sink")
     program = sink(one, "broker.user = sink", f"broker.password_file = {secret}")
     program.await_text("check broker.user and broker.password_file")
     program.stop()

@@ -22,6 +22,12 @@ TEST_CASE("a message has its identity and the sites that it was at, up to eight"
   CHECK(has_been_at(*read_via(text + " i"), "another"));
 }
 
+TEST_CASE("a renewed identity keeps the sites, and each renewal adds only one to them") {
+  CHECK(renewed_via(9, 8, "b", *read_via("1 2 a")) == "9 8 b a");
+  CHECK(renewed_via(9, 8, "c", *read_via("1 2 b a b")) == "9 8 c a b");
+  CHECK(renewed_via(9, 8, "b", *read_via("1 2 " + std::string(200, 'a'))) == "9 8 b");
+}
+
 TEST_CASE("what is not of the form of a tandemq-via is none") {
   for (const char* text : {"", " ", "1", "1 2", "1 2 ", "x 2 a", "1 x a", "1  a", "a b c"}) {
     INFO(std::string(text));

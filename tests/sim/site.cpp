@@ -1,6 +1,7 @@
 #include "tests/sim/site.hpp"
 
 #include "base/ensure.hpp"
+#include "config/trust_rule.hpp"
 
 #include <utility>
 
@@ -13,12 +14,14 @@ Site::Site(std::uint8_t number, Luck& luck, bool hasty)
       access_(std::make_shared<const Access>(Policy{Anonymous::everywhere, {}, {}})),
       term_{0, number} {
   config_.mqtt.sys_interval_s = 0;
+  config_.trust_rules = {*parse_trust_rule("bridge address 192.0.2.1")};
   config_.limits.max_inflight = static_cast<std::uint16_t>(1 + luck.below(8));
 }
 
 Link& Site::open(bool of_own_bridge) {
   Link& link = front_->open();
   link.origin.admin = link.origin.bridge = of_own_bridge;
+  link.origin.address = "192.0.2.1:5000";
   link.origin.entropy = entropy();
   return link;
 }

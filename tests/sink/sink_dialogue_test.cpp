@@ -109,7 +109,7 @@ TEST_CASE("it ends with a reason that says what to do") {
   }
   SUBCASE("a client id that is not ours") {
     dialogue.take(mqtt::Connack{false, ReasonCode::client_identifier_not_valid, {}}, kStart);
-    part = "needs a broker on this machine";
+    part = "auth.trust = sink user NAME";
     refused = true;
   }
   SUBCASE("another broker") {

@@ -1,9 +1,9 @@
 """The strict profile: daemons run as in a plant, with logins, access rules and network threads.
 
 Only the user `plant` may log in, and the clients of the tests do so by default. All other
-identities have no rights. A test that needs other logins or rules sets one of ACCESS_SETTINGS, in
-its options or its configuration file, and then gets none of the profile's. OPEN is the shortest way
-to do that.
+identities have no rights. This user is also trusted as a bridge and as a sink, unless the test sets
+auth.trust. A test that needs other logins or rules sets one of ACCESS_SETTINGS, in its options or
+its configuration file, and then gets none of the profile's. OPEN is the shortest way to do that.
 """
 
 import pathlib
@@ -47,6 +47,8 @@ def strict_options(folder, options):
     if own.intersection(ACCESS_SETTINGS):
         return added, None
     added.append("--auth.anonymous=false")
+    if "auth.trust" not in own:
+        added += [f"--auth.trust={role} user {USER}" for role in ("bridge", "sink")]
     for setting, name, text in (("password_file", "passwd", PASSWORDS), ("acl_file", "acl", RULES)):
         path = folder / name
         if not path.exists():  # A restart keeps the changes of the test.
