@@ -15,8 +15,8 @@ WITH_USERS = 'mount --bind "$1" /etc/passwd && shift && exec "$@"'
 
 
 def accepts(uid, port):
-    done = subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(port), "-i", "$sink/a", "-t", "t",
-                           "-n"], user=uid, cwd="/", capture_output=True, text=True,
+    done = subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(port), "-i", "$sink/a",
+                           "-t", "t", "-n"], user=uid, cwd="/", capture_output=True, text=True,
                           timeout=TIMEOUT_S)
     assert done.returncode == 0 or "identifier rejected" in done.stderr, done.stderr
     return done.returncode == 0
