@@ -18,6 +18,12 @@ std::size_t level_cost(std::string_view level) {
   return level.size() > kInlineSize ? level.size() + 1 : 0;
 }
 
+std::uint32_t edge_hash(std::uint32_t level_hash, std::uint32_t parent) {
+  constexpr std::uint64_t kOdd = 0x9E3779B97F4A7C15U;
+  const std::uint64_t product = (std::uint64_t{level_hash} << 32U | parent) * kOdd;
+  return static_cast<std::uint32_t>((product ^ (product >> 32U)) * kOdd >> 32U);
+}
+
 // Finds by a text member in a vector of pointers that is ordered by it.
 template <class Groups>
 auto group_place(Groups& groups, std::string_view name) {
@@ -38,6 +44,7 @@ void Matches::clear() {
   direct.clear();
   groups.clear();
   steps.clear();
+  levels.clear();
 }
 
 bool SubscriptionIndex::add(std::string_view filter, const Subscription& subscription) {
@@ -81,6 +88,7 @@ void SubscriptionIndex::match(std::string_view topic, Matches& out) const {
   if (nodes_[0].children == 0 && nodes_[0].below == 0) return;  // There are no wildcards.
   // Depth first with a stack of our own. Every node is visited at most once, since it has one
   // parent, so the work is bounded by the nodes that exist, however many "+" meet.
+  LevelsView rest(topic);
   out.steps.push_back({0, 0});
   while (!out.steps.empty()) {
     const Matches::Step step = out.steps.back();
@@ -89,20 +97,27 @@ void SubscriptionIndex::match(std::string_view topic, Matches& out) const {
     const Node& node = nodes_[step.node];
     const bool wildcards_apply = step.node != 0 || topic.front() != '$';  // [MQTT-4.7.2-1]
     if (node.below != 0 && wildcards_apply) report(node.below, out);
-    LevelsView levels(topic, step.position);
-    if (levels.at_end()) {
+    const bool is_new_level = step.depth == out.levels.size();
+    if (is_new_level && rest.at_end()) {
       if (node.here != 0) report(node.here, out);
       continue;
     }
     if (node.children == 0) continue;
-    const std::string_view level = levels.next();
-    const auto position = static_cast<std::uint32_t>(levels.position());
-    if (node.plus != 0 && wildcards_apply) out.steps.push_back({node.plus, position});
+    if (is_new_level) {
+      const std::string_view level = rest.next();
+      out.levels.push_back({level, table_hash(level)});
+    }
+    if (node.plus != 0 && wildcards_apply) out.steps.push_back({node.plus, step.depth + 1});
     if (node.children == (node.plus != 0 ? 1U : 0U)) continue;
-    if (const std::uint32_t child = find_child(step.node, level); child != 0) {
-      out.steps.push_back({child, position});
+    if (const std::uint32_t child = find_literal(step.node, out.levels[step.depth]); child != 0) {
+      out.steps.push_back({child, step.depth + 1});
     }
   }
+  out.levels.clear();
+}
+
+const std::string& SubscriptionIndex::shared_filter(std::uint64_t group_key) const {
+  return groups_.at(group_key)->filter;
 }
 
 const std::vector<Subscription>* SubscriptionIndex::shared_members(std::uint64_t group_key) const {
@@ -161,8 +176,13 @@ std::uint32_t SubscriptionIndex::find_exact(std::string_view text) const {
 
 std::uint32_t SubscriptionIndex::find_child(std::uint32_t parent, std::string_view level) const {
   if (level == "+") return nodes_[parent].plus;
-  return edges_.find(table_hash(level, parent), [&](std::uint32_t id) {
-    return nodes_[id].parent == parent && nodes_[id].level == level;
+  return find_literal(parent, {level, table_hash(level)});
+}
+
+std::uint32_t SubscriptionIndex::find_literal(std::uint32_t parent,
+                                              const Matches::Level& level) const {
+  return edges_.find(edge_hash(level.hash, parent), [&](std::uint32_t id) {
+    return nodes_[id].parent == parent && nodes_[id].level == level.text;
   });
 }
 
@@ -201,10 +221,12 @@ std::uint32_t SubscriptionIndex::obtain_child(std::uint32_t parent, std::string_
   const std::uint32_t id = nodes_.obtain();
   nodes_[id].level = level;
   nodes_[id].parent = parent;
+  nodes_[id].depth = nodes_[parent].depth + 1;
+  if (nodes_[id].depth > kShallowLevels) ++deep_nodes_;
   if (level == "+") {
     nodes_[parent].plus = id;
   } else {
-    edges_.insert(table_hash(level, parent), id);
+    edges_.insert(edge_hash(table_hash(level), parent), id);
   }
   ++nodes_[parent].children;
   text_size_ += level_cost(level);
@@ -241,11 +263,12 @@ void SubscriptionIndex::drop_unused_nodes(std::uint32_t node) {
     if (dead.level == "+") {
       nodes_[parent].plus = 0;
     } else {
-      edges_.erase(table_hash(dead.level, parent), node);
+      edges_.erase(edge_hash(table_hash(dead.level), parent), node);
     }
     --nodes_[parent].children;
     text_size_ -= level_cost(dead.level);
     --counts_.nodes;
+    if (dead.depth > kShallowLevels) --deep_nodes_;
     nodes_.release(node);
     node = parent;
   }
@@ -275,7 +298,8 @@ bool SubscriptionIndex::add_member(Filter& filter, std::string_view shared, std:
   auto& groups = obtain_crowd(filter).groups;
   auto place = group_place(groups, name);
   if (place == groups.end() || (*place)->name != name) {
-    auto group = std::make_unique<Group>(Group{unused_key(shared), std::string(name), {}});
+    auto group = std::make_unique<Group>(
+        Group{unused_key(shared), std::string(name), std::string(shared), {}});
     groups_.emplace(group->key, group.get());
     place = groups.insert(place, std::move(group));
     ++counts_.groups;

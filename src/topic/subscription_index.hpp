@@ -26,22 +26,31 @@ struct Matches {
     std::uint64_t key;
     const std::vector<Subscription>* members;  // Never null or empty; in order of joining.
   };
-  // The wildcard nodes still to be visited, each with the topic position it has reached.
+  // The wildcard nodes still to be visited, each with the number of levels above it.
   struct Step {
     std::uint32_t node;
-    std::uint32_t position;
+    std::uint32_t depth;
+  };
+  // A level of the topic, found and hashed once however many nodes compare it.
+  struct Level {
+    std::string_view text;
+    std::uint32_t hash;
   };
 
   std::vector<Subscription> direct;  // A session appears once for each of its matching filters.
   std::vector<Group> groups;
-  std::vector<Step> steps;  // Working memory of SubscriptionIndex::match; empty outside of it.
-  std::size_t visited = 0;  // Wildcard nodes; a measure of the work of the search.
+  std::vector<Step> steps;    // Working memory of SubscriptionIndex::match; empty outside of it.
+  std::vector<Level> levels;  // The same.
+  std::size_t visited = 0;    // Wildcard nodes; a measure of the work of the search.
 
   void clear();
 };
 
 class SubscriptionIndex {
  public:
+  // A match visits at most 2^17 nodes down to this level, and perhaps all deep_nodes() below it.
+  static constexpr std::uint32_t kShallowLevels = 16;
+
   struct Counts {
     std::size_t subscriptions = 0;
     std::size_t filters = 0;  // Distinct ones; a shared filter counts with its inner filter.
@@ -65,11 +74,15 @@ class SubscriptionIndex {
   const std::vector<Subscription>* shared_members(std::uint64_t group_key) const;
   // The same, by "$share/GROUP/FILTER".
   const std::vector<Subscription>* shared_members(std::string_view filter) const;
+  // "$share/GROUP/FILTER" of a group that has members.
+  const std::string& shared_filter(std::uint64_t group_key) const;
   // The subscription of this session to exactly this filter; null if there is none.
   const Subscription* find(std::string_view filter, SessionId session) const;
 
   std::size_t size() const { return counts_.subscriptions; }
   const Counts& counts() const { return counts_; }
+  // The levels of wildcard filters beyond kShallowLevels. Filters share those of a common prefix.
+  std::size_t deep_nodes() const { return deep_nodes_; }
   // Bytes held, about: capacity of tables and pools, text, lists; not the allocator's overhead.
   std::size_t memory_size() const;
 
@@ -78,6 +91,7 @@ class SubscriptionIndex {
   struct Group {
     std::uint64_t key;
     std::string name;
+    std::string filter;  // With "$share/GROUP/".
     std::vector<Subscription> members;
   };
   // What a filter needs that does not have exactly one plain subscriber.
@@ -103,11 +117,13 @@ class SubscriptionIndex {
     std::uint32_t here = 0;      // The filter that ends here.
     std::uint32_t below = 0;     // The filter that ends with "#" after this.
     std::uint32_t children = 0;  // Literal ones and plus.
+    std::uint32_t depth = 0;     // 1 for the first level.
   };
 
   std::uint32_t find_filter(std::string_view filter) const;
   std::uint32_t find_exact(std::string_view text) const;
   std::uint32_t find_child(std::uint32_t parent, std::string_view level) const;
+  std::uint32_t find_literal(std::uint32_t parent, const Matches::Level& level) const;
   std::uint32_t obtain_filter(std::string_view filter);
   std::uint32_t obtain_exact(std::string_view text);
   std::uint32_t obtain_child(std::uint32_t parent, std::string_view level);
@@ -130,6 +146,7 @@ class SubscriptionIndex {
   std::unordered_map<std::uint64_t, Group*> groups_;  // By key; the filters own them.
   Counts counts_;
   std::size_t crowds_ = 0;  // Filters that have one.
+  std::size_t deep_nodes_ = 0;
   std::size_t text_size_ = 0;
 };
 

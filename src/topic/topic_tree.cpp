@@ -22,6 +22,8 @@ enum class Verdict {
 constexpr std::size_t kInlineName = 15;
 // What std::map keeps beside a pair: color and three pointers.
 constexpr std::size_t kMapNodeSize = 32;
+// A longer topic counts as several visits, because a search compares it with many others.
+constexpr std::size_t kVisitBytes = 512;
 
 std::size_t text_cost(std::string_view topic) {
   return topic.size() > kInlineName ? topic.size() + 1 : 0;
@@ -135,11 +137,12 @@ void TopicTree::match(std::string_view filter, TopicCursor& cursor, std::size_t 
   ENSURE(!filter.empty() && visits_max > 0, "a search has a filter and gets somewhere");
   if (cursor.done) return;
   auto at = topics_.lower_bound(std::string_view(cursor.from));
-  for (std::size_t visits = 0; at != topics_.end(); ++visits) {
-    if (visits == visits_max) {
+  for (std::size_t visits = 0; at != topics_.end();) {
+    if (visits >= visits_max) {
       cursor.from = at->first;
       return;
     }
+    visits += 1 + at->first.size() / kVisitBytes;
     const Verdict verdict = judge(filter, at->first, cursor.from);
     if (verdict == Verdict::end) break;
     if (verdict == Verdict::match) {

@@ -46,6 +46,7 @@ class TopicTree {
   void match(std::string_view filter, std::vector<std::uint32_t>& out) const;
   // The same in pages: goes on at the cursor, looks at no more than `visits_max` topics (at least
   // 1), appends those that match and moves the cursor. A page may be empty before it is done.
+  // A very long topic counts as several.
   void match(std::string_view filter, TopicCursor& cursor, std::size_t visits_max,
              std::vector<Found>& out) const;
   // All topics in pages, those that begin with '$' too.

@@ -184,3 +184,15 @@ TEST_CASE("the memory of a tree returns to nothing when all topics are erased") 
   CHECK(tree.size() == 0);
   CHECK(tree.memory_size() == 0);
 }
+
+TEST_CASE("a very long topic uses up a page of a search") {
+  const std::string prefix(60'000, 'x');
+  const TopicTree tree = tree_of({prefix + "/1", prefix + "/2"});
+  TopicCursor cursor;
+  std::vector<TopicTree::Found> found;
+  tree.match("#", cursor, 100, found);
+  CHECK(found.size() == 1);
+  tree.match("#", cursor, 100, found);
+  CHECK(found.size() == 2);
+  CHECK(cursor.done);
+}
