@@ -18,7 +18,7 @@ bool is_much_parked(const Connection& connection) {
   const std::size_t first = connection.blocked ? 1 : 0;
   if (connection.parked->size() > first + kParkedMax) return true;
   std::size_t bytes = 0;
-  for (std::size_t i = first; i < connection.parked->size(); ++i)
+  for (std::size_t i = first; i < connection.parked->size() && bytes <= kParkedBytes; ++i)
     if (const auto* publish = std::get_if<mqtt::Publish>(&(*connection.parked)[i]))
       bytes += publish->topic.size() + publish->payload.size() +
                publish->properties.list().size() * sizeof(mqtt::Property) +
@@ -32,6 +32,20 @@ void bound_parked(Step& step, Connection& connection) {
   if (std::exchange(connection.unread, unread) == unread) return;
   if (!unread) connection.received_at = step.now;  // It may have sent something meanwhile.
   if (!connection.held) step.send(connection, ReadFrom{!unread});
+}
+
+void retry_publisher(Step& step, ConnectionId id) {
+  Connection* connection = step.context.clients.connections.find(id);
+  if (connection == nullptr || !connection->blocked) return;
+  const std::size_t parked = connection->parked->size();
+  connection->blocked = false;
+  unblock(step, *connection);
+  if (connection->blocked) {
+    // Another packet waits now, so the publisher makes progress.
+    if (connection->parked->size() < parked) connection->waits_since = step.now;
+  } else if (connection->phase == ConnectionPhase::ready) {
+    connection->waits_since = Instant::never();
+  }
 }
 
 }  // namespace
@@ -74,34 +88,29 @@ void block(Step& step, Connection& connection, mqtt::Packet packet) {
 }
 
 void unblock(Step& step, Connection& connection) {
-  while (connection.parked && !connection.parked->empty() && !connection.blocked &&
-         !connection.subscribing) {
+  const auto has_next = [&connection] {
+    return connection.parked && !connection.parked->empty() && !connection.blocked &&
+           !connection.subscribing;
+  };
+  while (has_next()) {
     mqtt::Packet packet = std::move(connection.parked->front());
     connection.parked->pop_front();
     handle(step, connection, std::move(packet));
+    if (!has_next() || !step.must_yield()) continue;
+    step.context.ongoing.deferred.emplace_back([id = connection.id](Step& later) {
+      if (Connection* same = later.context.clients.connections.find(id)) unblock(later, *same);
+    });
+    return;
   }
   if (connection.parked && connection.parked->empty()) connection.parked.reset();
   if (connection.phase == ConnectionPhase::ready) bound_parked(step, connection);
 }
 
 void retry_blocked(Step& step) {
-  if (!std::exchange(step.context.backpressure.room_made, false) ||
-      step.context.backpressure.blocked.empty())
-    return;
-  const std::vector<ConnectionId> waiting = std::exchange(step.context.backpressure.blocked, {});
-  for (const ConnectionId id : waiting) {
-    Connection* connection = step.context.clients.connections.find(id);
-    if (connection == nullptr || !connection->blocked) continue;
-    const std::size_t parked = connection->parked->size();
-    connection->blocked = false;
-    unblock(step, *connection);
-    if (connection->blocked) {
-      // Another packet waits now, so the publisher makes progress.
-      if (connection->parked->size() < parked) connection->waits_since = step.now;
-    } else if (connection->phase == ConnectionPhase::ready) {
-      connection->waits_since = Instant::never();
-    }
-  }
+  if (!step.context.ongoing.deferred.empty()) return;  // The previous attempts may be among it.
+  if (!std::exchange(step.context.backpressure.room_made, false)) return;
+  for (const ConnectionId id : std::exchange(step.context.backpressure.blocked, {}))
+    step.run_or_defer([id](Step& later) { retry_publisher(later, id); });
 }
 
 void forget_parked(Step& step, Connection& connection) {

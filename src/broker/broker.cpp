@@ -105,20 +105,35 @@ struct OnEvent {
 };
 
 // A dropped message may be kept for inspection under a topic that names the reason.
+void publish_dead_letter(Step& step, DropReason reason, const Message& dropped) {
+  Publication publication;
+  publication.message = std::make_shared<Message>(dropped);
+  Message& message = *publication.message;
+  message.id = MessageId::none;
+  message.retain = false;
+  message.expires_at = Instant::never();
+  message.topic = step.context.policy.config.mqtt.dead_letter_topic + "/" +
+                  std::string(name(reason)) + "/" + dropped.topic;
+  // The topic of a refused message may be none, or be too long with ours before it.
+  const TopicLimits limits{UINT32_MAX, UINT16_MAX};
+  if (is_valid_name(message.topic, limits)) route(step, publication);
+}
+
 void publish_dead_letters(Step& step) {
-  const auto letters = std::exchange(step.context.routing.dead_letters, {});
-  for (const auto& [reason, dropped] : letters) {
-    Publication publication;
-    publication.message = std::make_shared<Message>(*dropped);
-    Message& message = *publication.message;
-    message.id = MessageId::none;
-    message.retain = false;
-    message.expires_at = Instant::never();
-    message.topic = step.context.policy.config.mqtt.dead_letter_topic + "/" +
-                    std::string(name(reason)) + "/" + dropped->topic;
-    // The topic of a refused message may be none, or be too long with ours before it.
-    const TopicLimits limits{UINT32_MAX, UINT16_MAX};
-    if (is_valid_name(message.topic, limits)) route(step, publication);
+  for (const auto& letter : std::exchange(step.context.routing.dead_letters, {}))
+    step.run_or_defer(
+        [letter](Step& later) { publish_dead_letter(later, letter.first, *letter.second); });
+}
+
+void continue_deferred(BrokerContext& context, Instant now, Effects& effects) {
+  auto& deferred = context.ongoing.deferred;
+  while (!deferred.empty()) {
+    const auto work = std::move(deferred.front());
+    deferred.pop_front();
+    Step step(context, now, effects);
+    work(step);
+    if (!context.routing.dead_letters.empty()) publish_dead_letters(step);
+    if (step.must_yield() || effects.record.size() >= kTickBytes) return;
   }
 }
 
@@ -193,11 +208,12 @@ bool Broker::check_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes,
 
 Instant Broker::next_due() const {
   const bool goes_on = !context_.ongoing.sending.empty() || !context_.ongoing.leaving.empty() ||
-                       !context_.ongoing.subscribing.empty();
+                       !context_.ongoing.subscribing.empty() || has_deferred();
   return goes_on ? Instant{} : context_.deadlines.timers.next();
 }
 
 void Broker::tick(Instant now, Effects& effects) {
+  if (has_deferred()) return continue_deferred(context_, now, effects);
   Step pages(context_, now, effects);
   continue_sending(pages);
   continue_hand_overs(pages);
@@ -216,6 +232,7 @@ void Broker::tick(Instant now, Effects& effects) {
     expire(step, *due);
     work += before - std::min(before, deliveries());
     if (made() != made_before) work += kChangeWork;
+    if (step.must_yield()) break;
   }
   if (!context_.routing.dead_letters.empty()) publish_dead_letters(pages);
 }

@@ -34,6 +34,9 @@ class Broker {
   // events are served in between. To be called at next_due() or earlier.
   void tick(Instant now, Effects& effects);
   [[nodiscard]] Instant next_due() const;
+  // Whether a step has run out of time (OngoingWork::slice_is_over). Then tick() only continues it,
+  // and further events of clients have to wait.
+  [[nodiscard]] bool has_deferred() const { return !context_.ongoing.deferred.empty(); }
   // Tries blocked publishers again. To be called after each batch.
   void retry_blocked(Instant now, Effects& effects);
 

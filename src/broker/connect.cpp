@@ -145,6 +145,7 @@ bool open_session(Step& step, Connection& connection) {
                     connection.session, {}, connection.origin->address);
   step.context.clients.connections.bind(connection.session, &connection);
   step.context.policy.denied.forget(connection.session);
+  step.context.policy.denied.check_large(step, connection.session);
   return session != nullptr;
 }
 

@@ -60,6 +60,7 @@ void serve_connects(Step& step) {
     if (connection == nullptr || connection->phase != ConnectionPhase::queued) continue;
     ++queue.served;
     serve(step, *connection);
+    if (step.must_yield()) break;
   }
   if (!queue.empty())
     step.context.deadlines.timers.set(step.now.plus_ms(1), {Due::Kind::connects, 0, {}});

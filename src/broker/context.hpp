@@ -32,6 +32,7 @@
 
 #include <compare>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -113,6 +114,12 @@ struct OngoingWork {
   };
   std::vector<Fetch> fetching;   // Clients whose messages are read from disk.
   std::uint64_t next_fetch = 1;  // Number of the next request for bodies.
+  // The rest of steps that have run out of time, in order. See Step::run_or_defer().
+  std::deque<std::function<void(Step&)>> deferred;
+  // Set by the caller of Broker. Whether it needs its thread back; null: it never does.
+  std::function<bool()> slice_is_over;
+  // The same. Events that came after this time may still wait for their step.
+  Instant events_until = Instant::never();
 };
 
 // What operators see of the broker.

@@ -12,6 +12,12 @@ void DeniedSubscriptions::forget(SessionId session) {
   filters_.erase(session);
 }
 
+void DeniedSubscriptions::check_large(const Step& step, SessionId id) {
+  constexpr std::size_t kLargeFilters = 32;
+  const Session& session = *step.state.session(id);
+  if (session.filters.size() >= kLargeFilters) of(step, session);
+}
+
 const DeniedSubscriptions::Filters* DeniedSubscriptions::of(const Step& step,
                                                             const Session& session) {
   if (!step.context.policy.access->has_rules()) return nullptr;

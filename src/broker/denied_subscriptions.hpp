@@ -28,6 +28,9 @@ class DeniedSubscriptions {
   void forget(SessionId session);
   // Null: none, as for nearly all sessions. New ones are reported to the audit trail.
   const Filters* of(const Step& step, const Session& session);
+  // Checks a session with many subscriptions now. Otherwise a client could leave many such sessions
+  // unchecked, and then have one message check them all.
+  void check_large(const Step& step, SessionId id);
 
  private:
   std::vector<bool> known_;  // By session.

@@ -94,12 +94,13 @@ void continue_ending(Step& step) {
   if (!end_page(step, first->first, first->second)) return;
   const auto successors = std::move(first->second.successors);
   under_way.erase(first);
-  for (const auto& [id, data] : successors) {
-    Connection* connection = step.context.clients.connections.find(id);
-    if (connection == nullptr || connection->phase != ConnectionPhase::queued) continue;
-    connection->phase = ConnectionPhase::verifying;
-    accept(step, *connection, data);
-  }
+  for (const auto& successor : successors)
+    step.run_or_defer([successor](Step& later) {
+      Connection* connection = later.context.clients.connections.find(successor.first);
+      if (connection == nullptr || connection->phase != ConnectionPhase::queued) return;
+      connection->phase = ConnectionPhase::verifying;
+      accept(later, *connection, successor.second);
+    });
 }
 
 }  // namespace tandemq

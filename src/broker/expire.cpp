@@ -22,6 +22,7 @@ using mqtt::ReasonCode;
 // A timer outlives its connection. So the timer of a token that is valid for a year fires earlier,
 // and is set again.
 constexpr std::int64_t kLoginLookS = 3'600;
+constexpr std::int64_t kKeepAliveRetry_ms = 50;
 
 // [MQTT-3.1.2-22]: one and a half times the Keep Alive without a packet.
 void check_keep_alive(Step& step, Connection& connection, const Due& due) {
@@ -34,6 +35,8 @@ void check_keep_alive(Step& step, Connection& connection, const Due& due) {
   active_at = std::max(active_at, connection.habits().pauses.until);
   const Instant until = active_at.plus_ms(allowed_ms);
   if (until > step.now) return step.context.deadlines.timers.set(until, due);
+  if (until > step.context.ongoing.events_until)  // A packet of the client may wait for its step.
+    return step.context.deadlines.timers.set(step.now.plus_ms(kKeepAliveRetry_ms), due);
   const std::int64_t silent_ms = ms_between(active_at, step.now);
   note_silence(step, connection, silent_ms);
   refuse(step, connection, ReasonCode::keep_alive_timeout,

@@ -118,6 +118,7 @@ void detach(Step& step, Connection& connection, WillFate will_fate) {
   }
   step.apply(SessionSuspended{id, expiry_s, step.now});
   step.watch(step.state.session(id)->expires_at(), {Due::Kind::session, index(id), {}});
+  step.context.policy.denied.check_large(step, id);
   hand_over_shared(step, *step.state.session(id));
 }
 

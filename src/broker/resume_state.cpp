@@ -77,7 +77,8 @@ void resume_wills(Step& step, StateResumption& resumption, std::size_t& budget) 
   if (!clients.empty())
     step.context.deadlines.wills_wait_until =
         step.now.plus_s(step.context.policy.config.mqtt.will_grace_s);
-  for (const std::string& client_id : clients) resume_will(step, client_id);
+  for (const std::string& client_id : clients)
+    step.run_or_defer([client_id](Step& later) { resume_will(later, client_id); });
 }
 
 void resume_sessions(Step& step, StateResumption& resumption, std::size_t& budget) {

@@ -108,7 +108,7 @@ void continue_retained(Step& step, Connection& connection) {
                                kPageTopics - std::min(looked_at, kPageTopics - 1));
     const bool done = first->second.cursor.done;
     if (done) connection.walks->erase(first);
-    if (done && looked_at < kPageTopics) continue;
+    if (done && looked_at < kPageTopics && !step.must_yield()) continue;
     if (connection.walks->empty()) break;
     // The next page follows when the client has received this one.
     connection.page_sent = false;

@@ -146,7 +146,9 @@ void split_by_identifier(Step& step, const Message& message) {
     targets[i].retain_as_published = false;  // Each copy has that of its own subscriptions.
   }
   if (splits.empty()) return;
-  std::vector<Subscription> matched = step.context.routing.matches.direct;
+  std::vector<Subscription> matched;
+  for (const Subscription& one : step.context.routing.matches.direct)
+    if (one.identifier != 0 && splits.contains(one.session)) matched.push_back(one);
   std::stable_sort(matched.begin(), matched.end(),
                    [](const auto& a, const auto& b) { return a.options.qos > b.options.qos; });
   for (const Subscription& one : matched) {

@@ -23,15 +23,12 @@ constexpr std::size_t kAskedInWork = 8;      // and of this number of members th
 constexpr std::size_t kMoveWorkMax = 1'000;  // A page is enough for one message.
 
 // A member of a shared group that the rules in force do not let in any more.
-bool is_denied(Step& step, const Subscription& member) {
+bool is_denied(Step& step, std::uint64_t share, const Subscription& member) {
   const State& state = step.state;
   const DeniedSubscriptions::Filters* denied =
       step.context.policy.denied.of(step, *state.session(member.session));
-  return denied != nullptr &&
-         std::any_of(denied->begin(), denied->end(), [&](const std::string& filter) {
-           return is_shared(filter) &&
-                  state.subscriptions().find(filter, member.session) == &member;
-         });
+  return denied != nullptr && std::binary_search(denied->begin(), denied->end(),
+                                                 state.subscriptions().shared_filter(share));
 }
 
 SubscriptionIds ids_of(const Subscription& subscription) {
@@ -147,7 +144,7 @@ SharedChoice choose_member(Step& step, std::uint64_t share,
     const Subscription& member = members[place];
     const Connection* connection = step.context.clients.connections.of(member.session);
     const bool can_be_better = !best || connection != nullptr || best.taking > Taking::away;
-    if (!can_be_better || member.session == except || is_denied(step, member)) continue;
+    if (!can_be_better || member.session == except || is_denied(step, share, member)) continue;
     const Taking taking = taking_of(step, member, connection, offer);
     if (best && taking >= best.taking) continue;
     best = {&member, taking};

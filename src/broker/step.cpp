@@ -80,9 +80,12 @@ void Step::deliver(Connection& connection, const MessageRef& message, Deliver&& 
   const bool held = delivery.qos != mqtt::QoS::at_most_once && message->id != MessageId::none;
   Outputs& outputs = outputs_for(connection, held ? context.policy.level : CommitLevel::memory);
   if (connection.identified) {
-    outputs.bodies.push_back(with_identity(*message, context.policy.config.cluster_id));
+    if (with_identity_.original != message)
+      with_identity_ = {message, with_identity(*message, context.policy.config.cluster_id)};
+    outputs.bodies.push_back(with_identity_.copy);
   } else if (connection.bridge && connection.is_v5()) {
-    outputs.bodies.push_back(with_via(context, message));
+    if (with_via_.original != message) with_via_ = {message, with_via(context, message)};
+    outputs.bodies.push_back(with_via_.copy);
   } else if (outputs.bodies.empty() || outputs.bodies.back() != message) {
     outputs.bodies.push_back(message);
   }

@@ -24,6 +24,18 @@ class Step {
   const State& state;
   std::size_t members_asked = 0;  // By pass_on(), see broker/share.cpp.
 
+  // Whether a loop over costly work has to stop, so that heartbeats are served.
+  [[nodiscard]] bool must_yield() const {
+    return context.ongoing.slice_is_over && context.ongoing.slice_is_over();
+  }
+  // Calls work(step) now if there is time. Otherwise a later tick calls it, before any further
+  // event or timer, but perhaps behind a command of an operator. `work` must not hold references.
+  template <class Work>
+  void run_or_defer(Work work) {
+    if (context.ongoing.deferred.empty() && !must_yield()) return work(*this);
+    context.ongoing.deferred.emplace_back(std::move(work));
+  }
+
   // Changes the State, and records the change if it is durable.
   void apply(const Mutation& mutation);
 
@@ -91,6 +103,14 @@ class Step {
   [[nodiscard]] std::uint32_t lsn() const { return static_cast<std::uint32_t>(effects.next_lsn); }
   [[nodiscard]] HistoryText topic_of(const Message& message) const;
 
+  // A copy of a message with one more property, shared by all receivers that need it.
+  struct Extended {
+    MessageRef original;
+    MessageRef copy;
+  };
+
+  Extended with_identity_;
+  Extended with_via_;
   const Message* routed_ = nullptr;  // Alive as long as it is set.
   HistoryText topic_{};              // Where the history has its topic.
   bool recorded_ = false;            // This step has added to the record, or waits for it.

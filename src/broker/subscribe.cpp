@@ -25,6 +25,13 @@ using mqtt::ReasonCode;
 // Of limits.subscriptions_max a longer filter uses up more than one.
 constexpr std::size_t kUsualFilterBytes = 128;
 constexpr std::size_t kPageFilters = 250;  // About a millisecond.
+// One message may have to visit all deep levels of wildcard filters and all shared groups, in one
+// step. So they are limited for all clients together. A higher limits.subscriptions_max raises
+// both.
+constexpr std::size_t kDeepLevelsMax = 100'000;
+constexpr std::size_t kLevelsPerGroup = 4;  // So there may be 25,000 groups.
+// A session with fewer subscriptions may always create a group, whatever other clients have done.
+constexpr std::size_t kFewFilters = 32;
 
 // The filter that topics are matched with; empty if the whole is not well-formed.
 std::string_view inner_filter(std::string_view filter) {
@@ -56,6 +63,22 @@ struct Obstacle {
   std::string_view why;
 };
 
+// Returns why a new subscription would make the routing of one message too long; empty if not.
+std::string_view routing_limit(const Step& step, const Session& session, std::string_view filter) {
+  const SubscriptionIndex& all = step.state.subscriptions();
+  const std::size_t most =
+      std::max<std::size_t>(kDeepLevelsMax, step.context.policy.config.limits.subscriptions_max);
+  const std::string_view inner = inner_filter(filter);
+  if (all.deep_nodes() >= most && has_wildcard(inner) &&
+      !is_valid_filter(inner, {SubscriptionIndex::kShallowLevels, UINT16_MAX}))
+    return "the broker has too many wildcard filters with more than 16 levels "
+           "(limits.subscriptions_max)";
+  if (all.counts().groups >= most / kLevelsPerGroup && session.filters.size() >= kFewFilters &&
+      is_shared(filter) && all.shared_members(filter) == nullptr)
+    return "the broker has too many shared groups (limits.subscriptions_max)";
+  return {};
+}
+
 Obstacle obstacle(const Step& step, const Connection& connection,
                   const mqtt::SubscribeEntry& entry) {
   if (connection.origin->bridge) return {};  // A refusal would end the connection to its site.
@@ -78,11 +101,12 @@ Obstacle obstacle(const Step& step, const Connection& connection,
     return {ReasonCode::quota_exceeded, kDiskFull};
   const std::size_t count =
       std::max(session.filters.size(), session.filter_bytes / kUsualFilterBytes);
-  if (count >= limits.subscriptions_max && !session.filters.contains(entry.filter)) {
-    hits.add(Limit::subscriptions_max, connection.client_id);
-    return {ReasonCode::quota_exceeded, "limits.subscriptions_max is reached"};
-  }
-  return {};
+  const std::string_view why = count >= limits.subscriptions_max
+                                   ? std::string_view("limits.subscriptions_max is reached")
+                                   : routing_limit(step, session, entry.filter);
+  if (why.empty() || session.filters.contains(entry.filter)) return {};
+  hits.add(Limit::subscriptions_max, connection.client_id);
+  return {ReasonCode::quota_exceeded, why};
 }
 
 Subscription subscription_of(const Connection& connection, const mqtt::SubscribeEntry& entry,
@@ -126,6 +150,7 @@ void subscribe_to(Step& step, Connection& connection, Subscribing& all,
   const bool is_new = step.state.subscriptions().find(entry.filter, connection.session) == nullptr;
   step.apply(Subscribed{connection.session, entry.filter, encode_options(subscription.options),
                         all.identifier});
+  step.context.policy.denied.check_large(step, connection.session);
   if (is_new) note_demand(step, connection.session, entry.filter);
   // [MQTT-3.8.4-3]: retained messages are sent again. If the client has asked for those of new
   // subscriptions only, the rest of them must not be lost.
@@ -184,19 +209,32 @@ void begin(Step& step, Connection& connection, Subscribing all) {
   step.context.ongoing.subscribing.insert_or_assign(connection.id, std::move(all));
 }
 
+// Gives the options of a bridge to the subscriptions whose filters follow `after`.
+void set_bridge_options(Step& step, ConnectionId id, std::string after) {
+  const Connection* const connection = step.context.clients.connections.find(id);
+  if (connection == nullptr || connection->session == SessionId::none) return;
+  const auto& filters = step.state.session(connection->session)->filters;
+  for (auto next = filters.upper_bound(after); next != filters.end();
+       next = filters.upper_bound(after)) {
+    after = *next;
+    Subscription subscription = *step.state.subscriptions().find(after, connection->session);
+    SubscriptionOptions& options = subscription.options;
+    if (!is_shared(after) && !(options.no_local && options.retain_as_published)) {
+      options.no_local = options.retain_as_published = true;
+      step.apply(
+          Subscribed{connection->session, after, encode_options(options), subscription.identifier});
+    }
+    if (!step.must_yield()) continue;
+    step.context.ongoing.deferred.emplace_back(
+        [id, after](Step& later) { set_bridge_options(later, id, after); });
+    return;
+  }
+}
+
 }  // namespace
 
 void resume_bridge(Step& step, const Connection& connection) {
-  // A copy: a mutation may move what the State holds.
-  const auto filters = step.state.session(connection.session)->filters;
-  for (const std::string& filter : filters) {
-    Subscription subscription = *step.state.subscriptions().find(filter, connection.session);
-    SubscriptionOptions& options = subscription.options;
-    if (is_shared(filter) || (options.no_local && options.retain_as_published)) continue;
-    options.no_local = options.retain_as_published = true;
-    step.apply(
-        Subscribed{connection.session, filter, encode_options(options), subscription.identifier});
-  }
+  set_bridge_options(step, connection.id, "");
 }
 
 void subscribe(Step& step, Connection& connection, mqtt::Subscribe packet) {

@@ -195,8 +195,10 @@ void publish_sys(Step& step) {
     const auto& before = step.context.telemetry.sys.published;
     const bool same = i < before.size() && before[i].second == current[i].second;
     if (same) continue;
-    Publication publication{std::make_shared<Message>(message_of(step, current[i]))};
-    route(step, publication);
+    step.run_or_defer([value = current[i]](Step& later) {
+      Publication publication{std::make_shared<Message>(message_of(later, value))};
+      route(later, publication);
+    });
   }
   step.context.telemetry.sys.published = std::move(current);
 }

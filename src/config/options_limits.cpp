@@ -123,7 +123,10 @@ constexpr ConfigOption kLimitOptions[] = {
      number(1, 65'535), kLive, "Levels that a topic or a topic filter may have."},
     {"limits.subscriptions_max",
      [](Config& c) -> ConfigField { return &c.limits.subscriptions_max; },
-     number(1, 100 * kMillion), kLive, "Subscriptions that one session may have."},
+     number(1, 100 * kMillion), kLive,
+     "Subscriptions that one session may have. All clients together may have 25,000 shared groups, "
+     "and 100,000 levels beyond the 16th in filters with wildcards; a value above 100,000 raises "
+     "both in proportion."},
     {"limits.retained_messages_max",
      [](Config& c) -> ConfigField { return &c.limits.retained_messages_max; },
      number(0, 1'000 * kMillion), kLive,
