@@ -26,6 +26,8 @@ class Materialiser {
   void written();
 
   [[nodiscard]] bool under_way() const { return under_way_; }
+  // Whether the store is still writing a round while the next one has grown as large as it may be.
+  [[nodiscard]] bool is_behind() const;
 
  private:
   [[nodiscard]] bool has_backlog_grown() const;

@@ -51,6 +51,9 @@ class Primary {
   // To be written behind all records that were sealed before, then tables_written().
   std::optional<TableChanges> take_tables();
   void tables_written();
+  // Events and ticks have to wait for tables_written(), or collecting the next round takes too
+  // long.
+  [[nodiscard]] bool waits_for_tables() const { return materialiser_.is_behind(); }
   std::vector<LoginToCheck> take_login_checks();
   // To be answered by bodies_read().
   std::optional<BodyRequest> take_body_request();

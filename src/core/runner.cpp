@@ -19,6 +19,7 @@ constexpr std::size_t kOutputsMax = 16'384;  // Of a batch, about 2 MB.
 constexpr std::size_t kRecordBytes = 16U << 20U;
 // What the disk has not taken yet, at the most: then no more events are taken.
 constexpr std::uint64_t kBacklogBytes = 32U << 20U;
+constexpr std::chrono::milliseconds kPauseMin{1};  // See Runner::pause_.
 
 // The first record that an output waits for; UINT64_MAX: none does.
 Lsn first_held(const Gate& gate) {
@@ -30,17 +31,24 @@ Lsn first_held(const Gate& gate) {
 
 }  // namespace
 
+template <class Value>
+Runner::Backlog<Value>::Backlog(asio::io_context& io)
+    : mailbox(kNoBound, [this, &io] { asio::post(io, [this] { has_mail = true; }); }) {}
+
+template <class Value>
+void Runner::Backlog<Value>::drain() {
+  has_mail = false;
+  next = 0;
+  mailbox.drain(drained);
+}
+
 Runner::Runner(asio::io_context& io, const Clock& clock, ConnectionLog& log)
-    : io_(io),
-      clock_(clock),
-      log_(log),
-      batches_(kNoBound, [this] { asio::post(io_, [this] { drain(); }); }),
-      closures_(kNoBound, [this] { asio::post(io_, [this] { drain(); }); }),
-      timer_(io) {}
+    : io_(io), clock_(clock), log_(log), batches_(io), closures_(io), timer_(io) {}
 
 void Runner::lead(const Config& config, Role role) {
   ENSURE(!role_, "a node leads once");
   role_.emplace(std::move(role));
+  role_->primary.broker().context().ongoing.slice_is_over = [this] { return slice_.is_over(); };
   flushing_ = role_->feed.quorum().needs_flush();
   committer_.emplace(
       role_->store, config,
@@ -70,26 +78,31 @@ std::uint8_t Runner::add_sink(Sink sink) {
 }
 
 void Runner::put_events(std::uint8_t sink, std::vector<Event>& events) {
-  batches_.put({sink, true, std::exchange(events, {})});
+  batches_.mailbox.put({sink, true, std::exchange(events, {})});
 }
 
 void Runner::put_answer(PasswordChecked answer) {
   Batch batch{connection_sink(answer.connection), false, {}};
   batch.events.emplace_back(std::move(answer));
-  batches_.put(std::move(batch));
+  batches_.mailbox.put(std::move(batch));
 }
 
 void Runner::post(Closure closure, std::function<void()> otherwise) {
-  closures_.put({std::move(closure), std::move(otherwise)});
+  closures_.mailbox.put({std::move(closure), std::move(otherwise)});
 }
 
 void Runner::run_events(std::uint8_t sink, std::vector<Event>& events) {
-  if (role_->feed.switchover().is_under_way()) return put_events(sink, events);
-  const Instant now = clock_.now();
-  step_all(events, now);
-  finish_batch(now);
-  take_events(sink, events.size());
-  events.clear();
+  const bool is_busy = pause_.count() > 0 || batches_.has_any();
+  if (is_busy || role_->feed.switchover().is_under_way()) {
+    batches_.has_mail = true;  // At once, so that later events do not overtake these.
+    return put_events(sink, events);
+  }
+  const std::size_t count = events.size();
+  batches_.drain();
+  batches_.drained.push_back({sink, true, std::exchange(events, {})});
+  role_->primary.broker().context().ongoing.events_until = clock_.now();
+  run_slice();
+  events.reserve(count);
 }
 
 void Runner::run(const Closure& closure) {
@@ -98,39 +111,109 @@ void Runner::run(const Closure& closure) {
   finish_batch(now);
 }
 
-void Runner::turn_away() {
-  for (const Posted& posted : drained_closures_)
-    if (posted.otherwise) posted.otherwise();
-  drained_closures_.clear();
-  drained_batches_.clear();
-}
-
-void Runner::drain() {
-  // Clients wait while the leadership moves to the standby, and all else once that was offered.
-  held_ = role_ && role_->feed.switchover().is_under_way();
-  if (role_ && role_->feed.switchover().has_offered_lead()) return;
-  if (!held_) batches_.drain(drained_batches_);
-  closures_.drain(drained_closures_);
-  if (drained_batches_.empty() && drained_closures_.empty()) return;  // One wake-up too many.
-  if (!role_) return turn_away();
-  const Instant now = clock_.now();
-  for (Batch& batch : drained_batches_) step_all(batch.events, now);
-  for (const Posted& posted : drained_closures_) posted.closure(role_->primary, now);
-  finish_batch(now);
-  for (const Batch& batch : drained_batches_) {
-    if (batch.counted) take_events(batch.sink, batch.events.size());
+void Runner::loop() {
+  while (!io_.stopped()) {
+    if (pause_.count() > 0) {
+      serve_others();
+    } else if (!has_work()) {
+      io_.run_one();
+    } else if (role_) {
+      run_slice();
+    } else {
+      turn_away();
+    }
   }
-  drained_batches_.clear();
-  drained_closures_.clear();
 }
 
-void Runner::step_all(std::vector<Event>& events, Instant now) {
-  for (Event& event : events) {
-    step(event, now);
+// Clients wait while the leadership moves to the standby, and all else once that was offered.
+bool Runner::has_work() const {
+  if (!role_) return closures_.has_any() || batches_.has_any();
+  const Switchover& switchover = role_->feed.switchover();
+  if (switchover.has_offered_lead()) return false;
+  if (closures_.has_any()) return true;
+  if (role_->primary.waits_for_tables()) return false;
+  return tick_is_due_ || (batches_.has_any() && !switchover.is_under_way());
+}
+
+// One round of the io_context would not do: under TLS the link moves 16 KB in a round, and a
+// request to the witness takes several. The limit keeps the handlers from starving the slices in
+// turn.
+void Runner::serve_others() {
+  const auto until = std::chrono::steady_clock::now() + pause_;
+  while (io_.poll_one() > 0 && std::chrono::steady_clock::now() < until) {
+  }
+  pause_ = {};
+}
+
+void Runner::turn_away() {
+  batches_.drain();
+  batches_.drained.clear();
+  closures_.drain();
+  for (const Posted& posted : std::exchange(closures_.drained, {}))
+    if (posted.otherwise) posted.otherwise();
+}
+
+// Events, closures and the tick each get a slice, so that none of them starves another.
+void Runner::run_slice() {
+  const auto began = std::chrono::steady_clock::now();
+  Primary& primary = role_->primary;
+  const bool switches_over = role_->feed.switchover().is_under_way();
+  const auto may_tick = [&primary] {
+    return !primary.broker().has_deferred() && !primary.waits_for_tables();
+  };
+  Instant now = clock_.now();
+  slice_ = {};
+  if (primary.broker().has_deferred()) primary.tick(now);
+  if (!switches_over && !primary.waits_for_tables()) step_events(now);
+  run_closures(now);
+  now = clock_.now();
+  // Timers run behind the events that were drained together, which may prevent a timeout.
+  const bool events_remain = batches_.has_drained() && !switches_over;
+  if (!events_remain && may_tick() && primary.next_due() <= now) {
+    slice_ = {};
+    primary.tick(now);
+    now = clock_.now();
+  }
+  finish_batch(now);
+  const auto took = std::chrono::steady_clock::now() - began;
+  if (has_work() || took >= std::chrono::milliseconds(TimeSlice::kLength_ms))
+    pause_ = std::max<std::chrono::steady_clock::duration>(took, kPauseMin);
+}
+
+void Runner::step_events(Instant now) {
+  Broker& broker = role_->primary.broker();
+  if (!batches_.has_drained()) {
+    batches_.drain();
+    broker.context().ongoing.events_until = now;
+  }
+  while (batches_.has_drained() && !broker.has_deferred()) {
+    Batch& batch = batches_.drained[batches_.next];
+    if (next_event_ == batch.events.size()) {
+      batch = {};
+      next_event_ = 0;
+      ++batches_.next;
+      continue;
+    }
+    step(batch.events[next_event_++], now);
+    if (batch.counted) {
+      ++owed_[batch.sink];
+      owes_ = true;
+    }
     // A fan-out multiplies: its outputs leave, and are bounded by the outboxes, as they come.
     const Effects& effects = role_->primary.effects();
     if (effects.output_count() >= kOutputsMax || effects.record.size() >= kRecordBytes)
-      finish_batch(now);
+      finish_batch(clock_.now());
+    if (slice_.is_over()) return;
+  }
+}
+
+void Runner::run_closures(Instant now) {
+  if (!closures_.has_any()) return;
+  if (!closures_.has_drained()) closures_.drain();
+  slice_ = {};
+  while (closures_.has_drained()) {
+    std::exchange(closures_.drained[closures_.next++], {}).closure(role_->primary, now);
+    if (slice_.is_over()) return;
   }
 }
 
@@ -170,7 +253,6 @@ void Runner::finish_batch(Instant now) {
   Primary& primary = role_->primary;
   Feed& feed = role_->feed;
   primary.rest(feed.switchover().has_offered_lead());
-  if (primary.next_due() <= now) primary.tick(now);
   log_accepted(now);
   const std::size_t held_before = primary.gate().held_count();
   auto record =
@@ -190,7 +272,7 @@ void Runner::finish_batch(Instant now) {
   for (LoginToCheck& check : primary.take_login_checks()) role_->check_login(std::move(check));
   for (Outputs& outputs : primary.take_outputs()) carry_out(std::move(outputs));
   if (owes_) pay_events();
-  if (held_ && !feed.switchover().is_under_way()) asio::post(io_, [this] { drain(); });
+  tick_is_due_ = primary.next_due() <= now;
   set_timer(now);
 }
 
@@ -207,12 +289,6 @@ void Runner::commit() {
   }
   allowance_ = feed.log_allowance();  // Before what it belongs to.
   followed_ = feed.needed_from();
-}
-
-void Runner::take_events(std::uint8_t sink, std::size_t count) {
-  owed_[sink] += count;
-  owes_ = true;
-  pay_events();
 }
 
 // A disk that is slower than the clients slows them down, and so may a standby.
@@ -251,14 +327,17 @@ void Runner::carry_out(Outputs&& outputs) {
 void Runner::set_timer(Instant now) {
   // A timer that is set too early costs a tick that finds nothing; one for each change of the next
   // deadline would cost a system call a batch.
-  const Instant due = std::min(role_->primary.next_due(), role_->feed.next_due());
+  const Instant tick_at = tick_is_due_ ? Instant::never() : role_->primary.next_due();
+  const Instant due = std::min(tick_at, role_->feed.next_due());
   if (due >= timer_at_) return;
   timer_at_ = due;
   timer_.expires_after(std::chrono::milliseconds(std::max<std::int64_t>(0, ms_between(now, due))));
   timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;  // It was set again.
     timer_at_ = Instant::never();
-    finish_batch(clock_.now());
+    const Instant at = clock_.now();
+    tick_is_due_ = role_->primary.next_due() <= at;
+    if (pause_.count() > 0 || !has_work()) finish_batch(at);  // Otherwise a slice follows at once.
   });
 }
 

@@ -2,6 +2,10 @@
 // to the Primary. It forwards records and table changes to the committer and the feed, read
 // requests to the body reader, and outputs to the sinks that own the connections. It decides
 // nothing about MQTT. Only this thread calls the Primary, and there is none before lead().
+//
+// It works in time slices. Between two of them, all other handlers of the io_context come first:
+// heartbeats, the link to the peer, the witness. So a backlog of any size does not make this node
+// silent, while a step that never ends does.
 // Owned by node; the core's io_context. Any thread may call put_events() and post().
 #pragma once
 
@@ -12,10 +16,12 @@
 #include "core/committer.hpp"
 #include "core/connection_log.hpp"
 #include "core/primary.hpp"
+#include "core/time_slice.hpp"
 #include "replication/feed.hpp"
 #include "store/store.hpp"
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -47,15 +53,17 @@ class Runner {
   };
 
   Runner(asio::io_context& io, const Clock& clock, ConnectionLog& log);
+  // Runs the io_context and the time slices, until the io_context is stopped.
+  void loop();
   // From now on this node serves; core thread, once.
   void lead(const Config& config, Role role);
   [[nodiscard]] bool leads() const { return role_.has_value(); }
 
   // Core thread. The number that the sink's connection ids must carry.
   std::uint8_t add_sink(Sink sink);
-  // A batch of its own, at once; takes the content.
+  // Begins with the events at once, unless the core is busy; takes the content.
   void run_events(std::uint8_t sink, std::vector<Event>& events);
-  void run(const Closure& closure);
+  void run(const Closure& closure);  // A batch of its own, at once.
   // The disk is nearly full: see Store.
   void reclaim() {
     if (committer_) committer_->reclaim();
@@ -92,16 +100,33 @@ class Runner {
     std::function<void()> otherwise;
   };
 
-  void drain();
+  // Values from other threads, in order. They are drained together and processed over any number
+  // of slices.
+  template <class Value>
+  struct Backlog {
+    explicit Backlog(asio::io_context& io);
+    [[nodiscard]] bool has_drained() const { return next < drained.size(); }
+    [[nodiscard]] bool has_any() const { return has_mail || has_drained(); }
+    void drain();  // Only after all that were drained before have been processed.
+
+    Mailbox<Value> mailbox;
+    bool has_mail = false;  // The mailbox has woken the core thread since the last drain().
+    std::vector<Value> drained;
+    std::size_t next = 0;  // Index in `drained`.
+  };
+
+  [[nodiscard]] bool has_work() const;
+  void run_slice();
+  void serve_others();
   void turn_away();
-  void step_all(std::vector<Event>& events, Instant now);
+  void step_events(Instant now);
+  void run_closures(Instant now);
   void step(Event& event, Instant now);
   void log_accepted(Instant now);  // Clients that were let in since.
   [[nodiscard]] bool is_hidden(const Connection& connection) const;        // From the log.
   [[nodiscard]] const Connection* find_connection(ConnectionId id) const;  // Null: it is gone.
   void finish_batch(Instant now);
   void commit();
-  void take_events(std::uint8_t sink, std::size_t count);
   void pay_events();
   void carry_out(Outputs&& outputs);
   void set_timer(Instant now);
@@ -115,11 +140,13 @@ class Runner {
   std::atomic<std::uint64_t> allowance_{0};
   std::atomic<Lsn> site_followed_{UINT64_MAX};  // The same of followers at other sites.
   std::atomic<std::uint64_t> site_allowance_{0};
-  Mailbox<Batch> batches_;
-  Mailbox<Posted> closures_;
-  bool held_ = false;                   // Something may wait in them without another wake-up.
-  std::vector<Batch> drained_batches_;  // Kept for their capacity.
-  std::vector<Posted> drained_closures_;
+  Backlog<Batch> batches_;
+  std::size_t next_event_ = 0;  // Index in the next batch.
+  Backlog<Posted> closures_;
+  bool tick_is_due_ = false;
+  TimeSlice slice_;
+  // The time that other handlers may take before the next slice. Zero: the core is not busy.
+  std::chrono::steady_clock::duration pause_{};
   std::vector<Sink> sinks_;
   std::vector<Outputs> by_sink_;
   asio::steady_timer timer_;

@@ -2,7 +2,6 @@
 
 #include "config/files.hpp"
 #include "config/reload.hpp"
-#include "core/step_timer.hpp"
 #include "net/bridge_session.hpp"
 #include "net/entropy.hpp"
 
@@ -106,7 +105,7 @@ Result<void> Node::start() {
 }
 
 bool Node::run() {
-  for (StepTimer timer(runner_.timings().long_step_ns); io_.run_one() > 0;) timer.end_step();
+  runner_.loop();
   control_->stop_accepting();
   if (pair_) pair_->stop();
   runner_.finish();

@@ -182,7 +182,7 @@ void State::apply_to(const SessionEnded& m) {
   const bool has_row = session.row_checksum != 0;
   for (const std::string& filter : session.filters) {
     subscriptions_.remove(filter, m.session);
-    if (has_row) marks_.filters.emplace(m.session, filter);
+    if (has_row) marks_.add_filter(m.session, filter);
   }
   filter_bytes_ -= session.filter_bytes;
   queues_.end(session.outgoing.queued_count());
@@ -207,7 +207,7 @@ void State::apply_to(const Subscribed& m) {
   ENSURE(options, "a mutation holds options that were checked");
   add_filter(session, m.filter);
   subscriptions_.add(m.filter, {m.session, m.identifier, *options});
-  if (session.durable) marks_.filters.emplace(m.session, m.filter);
+  if (session.durable) marks_.add_filter(m.session, m.filter);
 }
 
 void State::apply_to(const Unsubscribed& m) {
@@ -217,7 +217,7 @@ void State::apply_to(const Unsubscribed& m) {
     filter_bytes_ -= m.filter.size();
   }
   subscriptions_.remove(m.filter, m.session);
-  if (session.durable) marks_.filters.emplace(m.session, m.filter);
+  if (session.durable) marks_.add_filter(m.session, m.filter);
 }
 
 MessageId State::next_message_id() const {
@@ -324,7 +324,7 @@ void State::apply_to(const IncomingReleased& m) {
 
 void State::apply_to(const RetainedSet& m) {
   StoredMessage& stored = refer(m.message);
-  marks_.retained.insert(stored.body->topic);
+  marks_.add_retained(stored.body->topic);
   set_retained(stored);
 }
 
@@ -346,7 +346,7 @@ void State::set_retained(StoredMessage& stored) {
 void State::apply_to(const RetainedCleared& m) {
   const auto slot = retained_topics_.erase(m.topic);
   if (!slot) return;
-  marks_.retained.insert(m.topic);
+  marks_.add_retained(m.topic);
   forget_retained(*slot);
 }
 
@@ -375,7 +375,7 @@ void State::forget_will(std::string_view client_id) {
 }
 
 void State::apply_to(const WillSet& m) {
-  marks_.wills.insert(m.client_id);
+  marks_.add_will(m.client_id, m.message->size());
   keep_will(m.client_id, StoredWill{m, Instant::never()});
 }
 
@@ -383,12 +383,12 @@ void State::apply_to(const WillScheduled& m) {
   const auto found = wills_.find(m.client_id);
   ENSURE(found != wills_.end(), "only a will that was set can become due");
   found->second.at = m.at;
-  marks_.wills.insert(m.client_id);
+  marks_.add_will(m.client_id, found->second.will.message->size());
 }
 
 void State::apply_to(const WillCleared& m) {
   forget_will(m.client_id);
-  marks_.wills.insert(m.client_id);
+  marks_.add_will(m.client_id, 0);
 }
 
 void State::apply_to(const TermStart& m) {

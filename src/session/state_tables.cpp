@@ -80,6 +80,7 @@ TableChanges State::collect_changes(const Position& at) {
     }
   }
   marks_.wills.clear();
+  marks_.single_bytes = 0;
   for (const std::uint64_t number : std::exchange(marks_.site_blocks, {}))
     if (const SiteBlock* const block = site_messages_.block(number))
       changes.puts.push_back(

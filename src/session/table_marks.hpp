@@ -38,10 +38,23 @@ struct TableMarks {
   std::unordered_set<std::string> wills;     // Client ids.
   std::set<std::uint64_t> site_blocks;       // Numbers.
   std::set<std::string> bridges;             // Names, and kSiteKey.
+  std::uint64_t single_bytes = 0;            // Of `filters`, `retained` and the wills, about.
   StoredList unwritten;                      // Messages without a row.
   std::uint64_t unwritten_bytes = 0;
   std::size_t waiting_deliveries = 0;  // Without a row, and in a queue and not in flight,
   std::uint64_t waiting_bytes = 0;     // and the size of their messages.
+
+  void add_filter(SessionId session, const std::string& filter) {
+    if (filters.emplace(session, filter).second) single_bytes += filter.size();
+  }
+  void add_retained(const std::string& topic) {
+    if (retained.insert(topic).second) single_bytes += topic.size();
+  }
+  // `size`: of the will's message; 0 if there is none.
+  void add_will(const std::string& client_id, std::size_t size) {
+    wills.insert(client_id);
+    single_bytes += client_id.size() + size;
+  }
 
   // Entries of which one each is left by what comes and goes.
   [[nodiscard]] std::size_t noted() const {

@@ -204,3 +204,25 @@ TEST_CASE("what was written may leave memory") {
   state.keep_bodies_within(0);
   CHECK(state.body_bytes() == 0);
 }
+
+TEST_CASE("long filters begin a round early, and make clients wait while the store is writing") {
+  State state;
+  open(state);
+  Materialiser materialiser(state, 0);
+  write_round(materialiser, 1);
+  int number = 0;
+  const auto subscribe = [&](int count) {
+    for (int i = 0; i < count; ++i)
+      state.apply(Subscribed{kAnn, std::to_string(++number) + std::string(50'000, 'x'), 0, 0});
+  };
+  subscribe(80);
+  REQUIRE(materialiser.due(2, kStart));
+  materialiser.collect(at(2), kStart);
+  CHECK(state.marks().single_bytes == 0);
+  subscribe(640);
+  CHECK_FALSE(materialiser.is_behind());  // The round waits for its commit.
+  REQUIRE(materialiser.take(2).has_value());
+  CHECK(materialiser.is_behind());
+  materialiser.written();
+  CHECK_FALSE(materialiser.is_behind());
+}
