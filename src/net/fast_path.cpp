@@ -89,6 +89,7 @@ bool FastPath::forward(Publisher& publisher, ByteView frame, std::size_t header_
     other.work +=
         entry.route->receivers.size() / entry.other_hubs.size() + payload.size() / kWorkBytes;
   }
+  work_ += entry.route->receivers.size() * (1 + payload.size() / kWorkBytes);
   deliver(*entry.route, payload);
   return true;
 }

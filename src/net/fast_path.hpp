@@ -78,6 +78,8 @@ class FastPath {
   bool forward(Publisher& publisher, ByteView frame, std::size_t header_size,
                mqtt::Version version);
   void report(Publisher& publisher);
+  // The deliveries that forward() has caused so far; one of a large payload counts as several.
+  [[nodiscard]] std::uint64_t work() const { return work_; }
   // For a publisher that does not forward. Nothing: the packet has to be decoded.
   static std::optional<ReceivedOnRoute> build(Publisher& publisher, ByteView frame,
                                               std::size_t header_size, mqtt::Version version);
@@ -101,6 +103,7 @@ class FastPath {
   std::unordered_map<ConnectionId, Publisher> publishers_;
   std::map<std::uint8_t, OtherHub> others_;  // By sink.
   std::size_t unconfirmed_ = 0;              // Work.
+  std::uint64_t work_ = 0;
   asio::steady_timer timer_;
   bool sweeps_ = false;  // The timer is set.
 };

@@ -1,5 +1,6 @@
 #include "net/hub.hpp"
 
+#include "core/time_slice.hpp"
 #include "net/tls_stream.hpp"
 #include "net/websocket_stream.hpp"
 
@@ -38,8 +39,10 @@ Hub::Hub(asio::io_context& io, std::uint8_t sink, const ListenerLimits& limits,
       limits_(limits.of(0)),
       callbacks_(std::move(callbacks)),
       counters_(limits.size()),
-      poller_(io, [this](std::uint64_t tag,
-                         Interest ready_for) { ready(static_cast<ConnectionId>(tag), ready_for); }),
+      poller_(io, callbacks_.on_core_thread,
+              [this](std::uint64_t tag, Interest ready_for) {
+                ready(static_cast<ConnectionId>(tag), ready_for);
+              }),
       slots_(sink),
       setup_(limits_, setup_callbacks()),
       throttle_(io, [this](ConnectionId id) { return resume(id); }),
@@ -181,8 +184,14 @@ void Hub::end_turn() {
 
 void Hub::flush_dirty() {
   // A flush may add to the list only what is to be sent in the next turn.
-  for (const ConnectionId id : std::exchange(dirty_, {})) {
-    ClientSocket* socket = find(id);
+  const std::vector<ConnectionId> dirty = std::exchange(dirty_, {});
+  const TimeSlice slice;
+  for (auto id = dirty.begin(); id != dirty.end(); ++id) {
+    if (callbacks_.on_core_thread && id != dirty.begin() && slice.is_over()) {
+      dirty_.insert(dirty_.begin(), id, dirty.end());
+      return schedule_turn();
+    }
+    ClientSocket* socket = find(*id);
     if (socket == nullptr) continue;
     socket->dirty = false;
     flush(*socket);

@@ -49,6 +49,8 @@ struct HubCallbacks {
   std::function<void(const std::string&)> handshake_failed = nullptr;
   // To Hub::take() of the hub with this sink, on its thread. Not needed if there is only one hub.
   std::function<void(std::uint8_t, ForwardBatch&&)> pass_on = nullptr;
+  // The hub shares the core thread, so it works in time slices (threads.net = 0).
+  bool on_core_thread = false;
 };
 
 // Written by the hub's thread alone; any thread may look.

@@ -19,6 +19,9 @@ constexpr int kLastReadsMax = 16;  // Of a client that has hung up, before it is
 // Before the login and after it.
 constexpr std::array<std::size_t, 2> kHeldBytesMax{32U << 20U, 256U << 20U};
 constexpr std::array<std::uint32_t, 2> kHeldBytesFree{4'096, 65'536};  // Of one client.
+// FastPath::work() for one read on the core thread, about 20 ms. The remaining messages of the read
+// go through the core, which works in time slices.
+constexpr std::uint64_t kReadWorkMax = 500'000;
 
 // Whether the client must take some of its output before it is read again. One window of large
 // payloads does not count: on a slow link it takes minutes, and the client's acknowledgements and
@@ -251,9 +254,12 @@ void Hub::cut_packets(ClientSocket& socket, ByteView bytes) {
                              std::ref(build));
   }
   const std::size_t count = events_.size();
+  const std::uint64_t work_max =
+      callbacks_.on_core_thread ? fast_path_.work() + kReadWorkMax : UINT64_MAX;
   const auto forward = [&](ByteView frame, std::size_t header_size) {
     const bool is_next = events_.size() == count && publisher->last_event <= events_taken_;
-    if (is_next && fast_path_.forward(*publisher, frame, header_size, socket.inbox.version()))
+    if (is_next && fast_path_.work() < work_max &&
+        fast_path_.forward(*publisher, frame, header_size, socket.inbox.version()))
       return true;
     fast_path_.report(*publisher);  // The packet may end the connection.
     return false;

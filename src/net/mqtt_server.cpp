@@ -102,6 +102,7 @@ HubCallbacks MqttServer::hub_callbacks(std::uint8_t sink, bool own_thread) {
       net_threads_[to]->pass_on(std::move(batch));
     };
   } else {
+    callbacks.on_core_thread = true;
     callbacks.put_events = [&runner, sink](std::vector<Event>& events) {
       runner.run_events(sink, events);
     };

@@ -1,17 +1,16 @@
 #include "net/poller.hpp"
 
 #include "base/ensure.hpp"
+#include "core/time_slice.hpp"
 
-#include <array>
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
-#include <sys/epoll.h>
+#include <asio/post.hpp>
 
 namespace tandemq {
 namespace {
-
-constexpr int kReadyMax = 256;  // Of one call; the others come with the next turn.
 
 int new_epoll() {
   const int set = ::epoll_create1(EPOLL_CLOEXEC);
@@ -21,8 +20,8 @@ int new_epoll() {
 
 }  // namespace
 
-Poller::Poller(asio::io_context& io, Ready ready)
-    : set_(io.get_executor(), new_epoll()), ready_(std::move(ready)) {
+Poller::Poller(asio::io_context& io, bool yields, Ready ready)
+    : set_(io.get_executor(), new_epoll()), yields_(yields), ready_(std::move(ready)) {
   wait();
 }
 
@@ -42,21 +41,23 @@ bool Poller::set(int socket, std::uint64_t tag, Interest now, Interest wanted) {
 void Poller::wait() {
   set_.async_wait(decltype(set_)::wait_read, [this](const asio::error_code& error) {
     if (error) return;  // The hub is going.
-    take();
-    wait();
+    const int count = ::epoll_wait(set_.native_handle(), found_.data(), kReadyMax, 0);
+    report(0, static_cast<std::size_t>(std::max(count, 0)));
   });
 }
 
-void Poller::take() {
-  std::array<epoll_event, kReadyMax> events;
-  const int count = ::epoll_wait(set_.native_handle(), events.data(), kReadyMax, 0);
-  for (int i = 0; i < count; ++i) {
-    const epoll_event& event = events[static_cast<std::size_t>(i)];
+void Poller::report(std::size_t first, std::size_t count) {
+  const TimeSlice slice;
+  for (std::size_t i = first; i < count; ++i) {
+    if (yields_ && i > first && slice.is_over())
+      return asio::post(set_.get_executor(), [this, i, count] { report(i, count); });
+    const epoll_event& event = found_[i];
     const bool failed = (event.events & (EPOLLERR | EPOLLHUP)) != 0;
     ready_(event.data.u64,
            {failed || (event.events & EPOLLIN) != 0, failed || (event.events & EPOLLOUT) != 0,
             failed || (event.events & EPOLLRDHUP) != 0});
   }
+  wait();
 }
 
 }  // namespace tandemq

@@ -6,11 +6,14 @@
 // Owned by a Hub; its thread.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 
 #include <asio/io_context.hpp>
 #include <asio/posix/basic_stream_descriptor.hpp>
+#include <sys/epoll.h>
 
 namespace tandemq {
 
@@ -27,18 +30,24 @@ class Poller {
   // Called with the tag of each socket that is ready; for one that has failed all hold.
   using Ready = std::function<void(std::uint64_t tag, Interest ready)>;
 
-  Poller(asio::io_context& io, Ready ready);
+  // `yields`: other handlers of the loop run after each TimeSlice, so a socket may be reported that
+  // is no longer ready or has been closed.
+  Poller(asio::io_context& io, bool yields, Ready ready);
 
   // `now` is what the socket was last set to. Closing a socket takes it out of the set. False: the
   // kernel has no room to watch one more (fs.epoll.max_user_watches).
   [[nodiscard]] bool set(int socket, std::uint64_t tag, Interest now, Interest wanted);
 
  private:
+  static constexpr int kReadyMax = 256;  // Of one call; the others come with the next turn.
+
   void wait();
-  void take();
+  void report(std::size_t first, std::size_t count);  // Of found_; then waits again.
 
   asio::posix::basic_stream_descriptor<asio::io_context::executor_type> set_;
+  const bool yields_;
   Ready ready_;
+  std::array<epoll_event, kReadyMax> found_{};
 };
 
 }  // namespace tandemq

@@ -54,7 +54,7 @@ struct Pair {
     return loop.run_until([&] { return receiver->read() && receiver->received == bytes; });
   }
 
-  Loopback loop{{}, false};
+  Loopback loop{{}, false, true};
   std::size_t taken = 0;
   ConnectionId from{};
   ConnectionId to{};
@@ -80,6 +80,20 @@ struct Path {
 };
 
 }  // namespace
+
+TEST_CASE("on the core thread, a read with too many deliveries leaves the rest to the core") {
+  Pair one;
+  one.loop.put_out(one.from, route_to(std::make_shared<RouteLease>(),
+                                      std::vector<ConnectionId>(1'000, ConnectionId::none)));
+  REQUIRE(one.loop.run_until([&] { return one.loop.count<Receiving>() == 2; }));
+  one.process_events();
+  std::string bytes;
+  for (int i = 0; i < 600; ++i) bytes += bytes_of(message("t", ""));
+  one.publisher->send(bytes);
+  REQUIRE(one.loop.run_until([&] { return one.to_core() > 0; }));
+  CHECK(one.to_core() == 100);
+  CHECK(one.loop.last<Forwarded>().count == 500);
+}
 
 TEST_CASE("messages on a route reach the receiver, and the core gets only their count") {
   Pair one;

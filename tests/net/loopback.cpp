@@ -58,7 +58,7 @@ std::pair<int, int> make_connection() {
   return {accepted, client};
 }
 
-Loopback::Loopback(const LimitsConfig& limits, bool answers_at_once)
+Loopback::Loopback(const LimitsConfig& limits, bool answers_at_once, bool on_core_thread)
     : hub(io, 0, limits,
           {[this, answers_at_once](std::vector<Event>& batch) {
              const std::size_t count = batch.size();
@@ -68,7 +68,7 @@ Loopback::Loopback(const LimitsConfig& limits, bool answers_at_once)
              if (answers_at_once) hub.events_taken(count);
            },
            [this](ConnectionId id, const FourTuple& two) { ends[id] = two; },
-           [this](ConnectionId id) { ends.erase(id); }}) {}
+           [this](ConnectionId id) { ends.erase(id); }, nullptr, nullptr, on_core_thread}) {}
 
 std::unique_ptr<Peer> Loopback::connect() {
   const auto [accepted, client] = make_connection();

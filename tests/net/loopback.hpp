@@ -39,7 +39,8 @@ std::pair<int, int> make_connection();
 
 class Loopback {
  public:
-  explicit Loopback(const LimitsConfig& limits = {}, bool answers_at_once = true);
+  explicit Loopback(const LimitsConfig& limits = {}, bool answers_at_once = true,
+                    bool on_core_thread = false);
 
   std::unique_ptr<Peer> connect();
   // Runs the loop until `done`; false if it has not come after a time that is long for a computer.
