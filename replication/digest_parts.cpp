@@ -7,7 +7,29 @@ namespace {
 
 constexpr std::int64_t kDigestEveryMs = 1'000;
 constexpr std::size_t kDigestSessionsMax = 256;
-constexpr std::size_t kDigestDeliveriesMax = 4'096;  // About.
+// The unit of work is the digest of one small delivery, well under a microsecond.
+constexpr std::size_t kDigestWork = 4'096;  // Of a part, about.
+// A larger session is a part of its own, and only in a comparison that an operator has asked for.
+constexpr std::size_t kLargeSessionWork = 65'536;
+constexpr std::size_t kFilterBytesOfWork = 16;  // The index is searched level by level.
+constexpr std::size_t kBodyBytesOfWork = 4'096;
+constexpr std::size_t kIdsOfWork = 64;  // Subscription Identifiers.
+
+// Estimates the work of State::digest() for the session in this slot.
+std::size_t digest_work(const State& state, std::size_t slot) {
+  const Session* session = state.session(static_cast<SessionId>(slot));
+  if (session == nullptr) return 0;
+  std::size_t work = session->filters.size() + session->filter_bytes / kFilterBytesOfWork +
+                     session->incoming.size();
+  const std::size_t count = session->outgoing.size();
+  for (std::size_t i = 0; i < count; ++i) {
+    if (i == kDigestedEnds && count > 2 * kDigestedEnds) i = count - kDigestedEnds;
+    const Delivery& delivery = session->outgoing[i];
+    work += 1 + (delivery.stored != nullptr ? delivery.stored->size / kBodyBytesOfWork : 0);
+    if (delivery.subscription_ids) work += delivery.subscription_ids->size() / kIdsOfWork;
+  }
+  return work;
+}
 
 }  // namespace
 
@@ -15,6 +37,10 @@ std::optional<StateDigest> DigestParts::next_due(Lsn lsn, Instant now) {
   if (now < due_at_) return std::nullopt;
   postpone(now);
   if (next_ >= state_.session_slots()) next_ = 0;
+  if (digest_work(state_, next_) > kLargeSessionWork) {
+    ++next_;
+    return std::nullopt;
+  }
   const StateDigest digest = part(lsn, next_);
   next_ = digest.last_session;
   return digest;
@@ -27,9 +53,10 @@ void DigestParts::postpone(Instant now) {
 StateDigest DigestParts::part(Lsn lsn, std::size_t first) const {
   const std::size_t last = std::min(state_.session_slots(), first + kDigestSessionsMax);
   std::size_t to = first;
-  for (std::size_t deliveries = 0; to < last && deliveries < kDigestDeliveriesMax; ++to) {
-    const Session* session = state_.session(static_cast<SessionId>(to));
-    if (session != nullptr) deliveries += std::min(session->outgoing.size(), 2 * kDigestedEnds);
+  for (std::size_t work = 0; to < last && work < kDigestWork; ++to) {
+    const std::size_t more = digest_work(state_, to);
+    if (more > kLargeSessionWork && to > first) break;
+    work += more;
   }
   return {lsn, static_cast<std::uint32_t>(first), static_cast<std::uint32_t>(to),
           state_.digest(first, to)};

@@ -16,7 +16,7 @@ class DigestParts {
  public:
   explicit DigestParts(const State& state) : state_(state) {}
 
-  // The next part in turn, a second after the last one.
+  // The next part in turn, a second after the last one. A very large session is left out.
   [[nodiscard]] std::optional<StateDigest> next_due(Lsn lsn, Instant now);
   void postpone(Instant now);
 

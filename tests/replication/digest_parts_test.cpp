@@ -58,3 +58,24 @@ TEST_CASE("a part has fewer sessions where much waits for them") {
   const State state = state_of(many);
   CHECK(DigestParts(state).part(1, 0).last_session == 4'096 / (2 * kDigestedEnds) + 1);
 }
+
+TEST_CASE("a part has fewer sessions where large messages wait for them") {
+  std::vector<Mutation> many = {stored(1, "t", std::string(2U << 20U, 'x'))};
+  for (std::uint32_t client = 1; client <= 20; ++client) {
+    many.emplace_back(opened(static_cast<SessionId>(client), "c" + std::to_string(client)));
+    many.emplace_back(queued(static_cast<SessionId>(client), 1, 0));
+  }
+  const State state = state_of(many);
+  CHECK(DigestParts(state).part(1, 0).last_session == 9);
+}
+
+TEST_CASE("a very large session is a part of its own, which is not sent every second") {
+  State state = with_sessions(3);
+  for (int i = 0; i < 20; ++i)
+    state.apply(Subscribed{kBob, std::to_string(i) + std::string(60'000, 'x'), 0, 0});
+  DigestParts parts(state);
+  CHECK(parts.part(1, 2).last_session == 3);
+  CHECK(parts.next_due(1, kNow).value().last_session == 2);
+  CHECK_FALSE(parts.next_due(1, kNow.plus_s(1)));
+  CHECK(parts.next_due(1, kNow.plus_s(2)).value().first_session == 3);
+}
