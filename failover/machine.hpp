@@ -38,8 +38,8 @@ struct Facts {
   Standing standing;        // Of a node that does not lead.
   bool tried_peer = false;  // It was dialled in vain, or has answered that it does not lead.
   Instant heard_at;         // The last contact in both directions; of a leader: when it was lost.
-  Instant
-      seen_at;  // The last heartbeat received, which does not prove that the peer receives ours.
+  // The last heartbeat or other input from the peer. It does not prove that the peer receives ours.
+  Instant seen_at;
   Instant awake_since;   // See Machine::wake().
   bool refused = false;  // Since then its port refuses connections, so its process is dead.
   // Of the gateways; see GatewayRecord.

@@ -37,6 +37,7 @@ struct PairView {
   bool has_link = false;       // To the standby; of a node that does not lead: to the primary.
   // ---- Of a node that does not lead.
   StandbyStatus standby;
+  Instant input_at;  // When the link last had input from the primary, perhaps not processed yet.
   bool takes_snapshot = false;  // A full sync is under way.
   bool restored = false;        // Its data are from a backup, and the operator has not decided yet.
   std::string obstacle;         // Why its listeners cannot be opened. Empty: they can be.

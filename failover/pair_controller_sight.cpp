@@ -189,6 +189,7 @@ Facts PairController::facts() const {
   } else {
     facts.standing = standing(view);
     facts.heard_at = view.standby.heard_at;
+    facts.seen_at = view.input_at;
   }
   add_paths(view, facts);
   // Equal times count, too: the last frame may come in the millisecond in which the process dies.

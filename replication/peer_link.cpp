@@ -116,6 +116,7 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   std::size_t written = 0;             // Of it.
   std::uint64_t sent_bytes = 0;
   std::uint64_t received_bytes = 0;
+  Clock::time_point read_at = Clock::now();
   std::array<char, kReadBytes> incoming;
 };
 
@@ -225,6 +226,7 @@ void PeerLink::Wire::on_read(const asio::error_code& error, std::size_t size) {
   if (phase == Phase::speaking && !error) {
     received_bytes += size;
     take({incoming.data(), size});
+    read_at = Clock::now();  // The time that the frames took is not silence of the peer.
   } else if (phase == Phase::speaking) {
     end(what_happened(error), is_tls_error(error) ? Phase::lingering : Phase::ended);
   } else if (error) {
@@ -413,6 +415,12 @@ std::uint64_t PeerLink::sent_bytes() const {
 
 std::uint64_t PeerLink::received_bytes() const {
   return wire_->received_bytes;
+}
+
+std::int64_t PeerLink::silent_ms() const {
+  asio::error_code closed;  // Then nothing is unread.
+  if (wire_->socket.available(closed) > 0) return 0;
+  return std::chrono::ceil<std::chrono::milliseconds>(Clock::now() - wire_->read_at).count();
 }
 
 }  // namespace tandemq

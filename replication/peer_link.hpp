@@ -56,6 +56,8 @@ class PeerLink {
   [[nodiscard]] const std::string& address() const;  // "127.0.0.1:7400".
   [[nodiscard]] std::uint64_t sent_bytes() const;    // Since the start.
   [[nodiscard]] std::uint64_t received_bytes() const;
+  // The time since the last bytes were processed, a whole frame or not; 0 while any are unread.
+  [[nodiscard]] std::int64_t silent_ms() const;
 
  private:
   struct Wire;  // Lives until its last bytes are sent.

@@ -74,6 +74,8 @@ class LogReceiver {
   // When the primary was noticed last: by what it has sent, or by the end of its connection, which
   // its kernel reports when the process dies. Zero: never.
   [[nodiscard]] Instant last_sign() const { return std::max(standby_.heard_at(), closed_at_); }
+  // See PeerLink::silent_ms(). Only with a link.
+  [[nodiscard]] std::int64_t silent_ms() const { return link_->silent_ms(); }
   // Why it does not take what the primary has; empty: it does.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
   [[nodiscard]] const std::string& peer() const { return peer_; }

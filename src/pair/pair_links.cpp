@@ -133,6 +133,11 @@ void PairLinks::add_to(failover::PairView& view) const {
   view.end = end();
   if (leads()) return;
   view.standby = receiver_->standby().status();
+  // Asks the kernel only if the primary seems to be late.
+  const bool is_late =
+      ms_between(view.standby.heard_at, view.now) >= node_.config().failover.silent_ms / 2;
+  if (is_late && view.has_link && !view.standby.greeting)
+    view.input_at = view.now.plus_ms(-receiver_->silent_ms());
   view.takes_snapshot = receiver_->snapshot().has_value();
 }
 

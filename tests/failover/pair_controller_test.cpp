@@ -101,6 +101,16 @@ TEST_CASE("a standby takes over from a primary that dies right after it has said
   CHECK(node.role() == Role::promoting);
 }
 
+TEST_CASE("a standby takes over only when no input from the primary waits or arrives") {
+  Node node;
+  node.view.now = node.view.input_at = node.view.now.plus_ms(Settings{}.silent_ms);
+  node.controller.look();
+  CHECK(node.role() == Role::insync);
+  node.view.now = node.view.now.plus_ms(Settings{}.silent_ms);
+  node.controller.look();
+  CHECK(node.role() == Role::promoting);
+}
+
 TEST_CASE("a standby that has let its peer lead again does not take over") {
   Node node;
   CHECK_FALSE(node.controller.greet("a").is_primary);

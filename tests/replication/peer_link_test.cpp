@@ -60,6 +60,23 @@ std::weak_ptr<PeerLink> start_ownerless(tcp::socket socket, Call last, std::vect
 
 }  // namespace
 
+TEST_CASE("a link is not silent while bytes of the peer are unread") {
+  TwoNodes nodes;
+  RawPeer peer(nodes, nodes.start_acceptor());
+  peer.open();
+  REQUIRE(nodes.run_until([&] { return nodes.acceptor.opened; }));
+  const PeerLink& link = *nodes.acceptor.link;
+  const auto becomes = [](const auto& condition) {
+    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+    while (!condition() && std::chrono::steady_clock::now() < until) {
+    }
+    return condition();
+  };
+  REQUIRE(becomes([&] { return link.silent_ms() > 1; }));
+  peer.send(peer.bytes_of(ping(1)).substr(0, 3));
+  CHECK(becomes([&] { return link.silent_ms() == 0; }));
+}
+
 TEST_CASE("two nodes that know the secret open a link, and frames go both ways") {
   TwoNodes nodes;
   nodes.open();
