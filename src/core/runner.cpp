@@ -112,9 +112,9 @@ void Runner::run(const Closure& closure) {
 }
 
 void Runner::loop() {
-  while (!io_.stopped()) {
+  for (StepTimer timer(timings_.long_step_ns); !io_.stopped(); timer.end_step()) {
     if (pause_.count() > 0) {
-      serve_others();
+      serve_others(timer);
     } else if (!has_work()) {
       io_.run_one();
     } else if (role_) {
@@ -138,10 +138,9 @@ bool Runner::has_work() const {
 // One round of the io_context would not do: under TLS the link moves 16 KB in a round, and a
 // request to the witness takes several. The limit keeps the handlers from starving the slices in
 // turn.
-void Runner::serve_others() {
+void Runner::serve_others(StepTimer& timer) {
   const auto until = std::chrono::steady_clock::now() + pause_;
-  while (io_.poll_one() > 0 && std::chrono::steady_clock::now() < until) {
-  }
+  while (io_.poll_one() > 0 && std::chrono::steady_clock::now() < until) timer.end_step();
   pause_ = {};
 }
 

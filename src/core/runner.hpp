@@ -16,6 +16,7 @@
 #include "core/committer.hpp"
 #include "core/connection_log.hpp"
 #include "core/primary.hpp"
+#include "core/step_timer.hpp"
 #include "core/time_slice.hpp"
 #include "replication/feed.hpp"
 #include "store/store.hpp"
@@ -117,7 +118,7 @@ class Runner {
 
   [[nodiscard]] bool has_work() const;
   void run_slice();
-  void serve_others();
+  void serve_others(StepTimer& timer);
   void turn_away();
   void step_events(Instant now);
   void run_closures(Instant now);
