@@ -65,7 +65,6 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 %files -n tandemq-sink-postgresql
 %config(noreplace) /etc/tandemq/sink-postgresql.conf
 /usr/sbin/tandemq-sink-postgresql
-/usr/share/tandemq-sink-postgresql
 /usr/lib/systemd/system/tandemq-sink-postgresql.service
 /usr/lib/sysusers.d/tandemq-sink-postgresql.conf
 /usr/share/tandemq-sink-postgresql
