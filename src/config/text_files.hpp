@@ -14,7 +14,7 @@ struct ServiceUser {
   const char* program = "tandemqd";
   const char* name = "tandemq";
 };
-inline constexpr ServiceUser kSinkUser{"the sink", "tandemq-sink"};
+inline constexpr ServiceUser kSinkServiceUser{"the sink", "tandemq-sink"};
 
 Result<std::string> read_text_file(const std::string& path);
 // A file that the settings of the service name. The error ends with denied_remedy().

@@ -53,7 +53,7 @@ Database::Database(const SinkSettings& settings)
 Result<void> Database::connect() {
   std::string password;
   if (!settings_.database_password_file.empty()) {
-    auto line = read_first_line(settings_.database_password_file, kSinkUser);
+    auto line = read_first_line(settings_.database_password_file, kSinkServiceUser);
     if (!line) return failure("database.password_file: " + line.error().text);
     password = std::move(*line);
   }

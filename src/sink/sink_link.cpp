@@ -174,7 +174,7 @@ void SinkLink::dial() {
 void SinkLink::begin(const std::shared_ptr<ClientStream>& stream) {
   std::optional<std::string> password;
   if (!settings_.password_file.empty()) {
-    auto line = read_first_line(settings_.password_file, kSinkUser);
+    auto line = read_first_line(settings_.password_file, kSinkServiceUser);
     if (!line) return ended("broker.password_file: " + line.error().text, true);
     password = std::move(*line);
   }
