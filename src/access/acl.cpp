@@ -278,11 +278,16 @@ std::string Acl::pattern_left_out(const PrincipalView& client) const {
     const std::string_view line = lines.line();
     const bool needs_client = holds(line, "%c") || !shared;
     const bool needs_user = holds(line, "%u") || !shared;
+    const auto why_unsafe = [](std::string_view name) {
+      return name.find_first_of("+#") == std::string_view::npos
+                 ? " has more than 1,024 bytes"
+                 : " holds + or #, which would match more";
+    };
     std::string why;
     if (needs_client && is_unsafe_name(client.client_id))
-      why = "the client id " + quoted(client.client_id) + " holds + or #, which would match more";
+      why = "the client id " + quoted(client.client_id) + why_unsafe(client.client_id);
     else if (needs_user && is_unsafe_name(client.user))
-      why = "the user name " + quoted(client.user) + " holds + or #, which would match more";
+      why = "the user name " + quoted(client.user) + why_unsafe(client.user);
     else if (client.user.empty() && holds(line, "%u"))
       why = "an anonymous client has no user name";
     if (!why.empty())

@@ -218,8 +218,10 @@ class RuleTree::Overlap {
 };
 
 bool is_unsafe_name(std::string_view name) {
-  // Not find_first_of(), which calls memchr for each byte of a name that may be very long.
-  return name.find('+') != std::string_view::npos || name.find('#') != std::string_view::npos;
+  constexpr std::size_t kNameBytesMax = 1'024;  // Each check of a pattern searches the name.
+  // Not find_first_of(), which calls memchr for each byte.
+  return name.size() > kNameBytesMax || name.find('+') != std::string_view::npos ||
+         name.find('#') != std::string_view::npos;
 }
 
 RuleTree::RuleTree() : nodes_(1) {}

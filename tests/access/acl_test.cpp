@@ -155,6 +155,14 @@ TEST_CASE("a user without rules learns that those above the first user line are 
   CHECK(parsed("user bob\ntopic hall/#\n").rules_left_out({"c1", "ann"}).empty());
 }
 
+TEST_CASE("a name of more than 1,024 bytes is not put into a pattern") {
+  const Acl acl = parsed("pattern dev/%c\n");
+  const std::string longest(1'024, 'a');
+  const std::string longer = longest + "a";
+  CHECK(acl.check({longest, ""}, publish, "dev/" + longest).allowed);
+  CHECK_FALSE(acl.check({longer, ""}, publish, "dev/" + longer).allowed);
+}
+
 TEST_CASE("a name that cannot be put into a deny pattern is denied everything") {
   const Acl acl = parsed("topic #\npattern deny secret/%c\npattern #\npattern deny mine/%u\n");
   check_rows(acl, {{kNobody, publish, "a", true, 1},
