@@ -186,7 +186,7 @@ void let_wait(Step& step, Connection& connection, const Login& login) {
 }
 
 // A check under way frees its place in the brake if its password is right. Returns one that `guess`
-// can wait for, or null. All logins behind a check are tried again in one step, so they are few.
+// can wait for, or null.
 LoginCheck* check_ahead_of(Logins& logins, const LoginBrake::Guess& guess) {
   constexpr std::size_t kBehindMax = 64;
   if (logins.brake.has_failed(guess)) return nullptr;
@@ -229,6 +229,7 @@ void begin_checks(Step& step) {
       const auto next = desk->waiting.take_next();
       if (!next) break;
       if (Connection* connection = waiting_connection(step, *next)) begin_check(step, *connection);
+      if (step.must_yield()) return step.run_or_defer(begin_checks);
     }
   }
 }
@@ -323,7 +324,9 @@ void login_checked(Step& step, PasswordChecked&& checked) {
     answer_checked(step, *connection, std::move(checked.result), pause_ms);
   }
   for (const ConnectionId id : check->behind)
-    if (Connection* other = waiting_connection(step, id)) log_in(step, *other);
+    step.run_or_defer([id](Step& later) {
+      if (Connection* other = waiting_connection(later, id)) log_in(later, *other);
+    });
   begin_checks(step);
 }
 

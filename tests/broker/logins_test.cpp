@@ -255,6 +255,18 @@ TEST_CASE("a client that gives up is not checked, and the same login is checked 
   CHECK(lab.context().logins.waiting() == 0);
 }
 
+TEST_CASE("logins behind one check are accepted in slices") {
+  Lab lab(quiet(), with_bob());
+  Client& first = begin(lab, "secret", v5("first"));
+  for (const char* id : {"1", "2", "3"}) begin(lab, "secret", v5(id));
+  lab.context().ongoing.slice_is_over = [] { return true; };
+  first.verify_password();
+  const std::uint64_t& accepted = lab.context().telemetry.counters.logins_remembered;
+  CHECK(accepted < 3);
+  for (int i = 0; i < 10 && lab.primary().broker().has_deferred(); ++i) lab.primary().tick(lab.now);
+  CHECK(accepted == 3);
+}
+
 TEST_CASE("a login that waits too long for its check is refused as busy, and not as wrong") {
   Lab lab(quiet(), with_bob());
   Client& client = begin(lab, "secret");
