@@ -83,8 +83,7 @@ struct Habits {
   Pauses pauses;
   mqtt::InboundAliases aliases;
   std::uint64_t received_qos2 = 0;  // PUBLISH packets.
-  RingEvidence ring_in;             // Of an untrusted bridge: from the messages that it sends,
-  RingEvidence ring_out;            // and from those that it receives.
+  RingEvidence ring_in;             // Of an untrusted bridge, from the messages that it sends.
 };
 inline const Habits kNoHabits;
 

@@ -181,9 +181,9 @@ std::vector<const Session*> withhold_from_rings(Step& step, const Message& messa
   std::erase_if(step.context.routing.targets.list(), [&](const Target& target) {
     if (!is_untrusted_bridge(target)) return false;
     if (!content) content = content_of(message.topic, message.payload);
-    if (!step.context.sites.untrusted_loops.comes_back(content_for(target, *content),
-                                                       publisher.session, step.now,
-                                                       target.connection->change_habits().ring_out))
+    SiteLoops& loops = step.context.sites.untrusted_loops;
+    if (!loops.comes_back(content_for(target, *content), publisher.session, step.now,
+                          loops.between(publisher.id, target.connection->id)))
       return false;
     withheld.push_back(target.session);
     return true;

@@ -38,6 +38,13 @@ void SiteLoops::leaves(std::uint64_t content, SessionId from, SessionId to, Inst
   }
 }
 
+// Closed connections stay in the table until it is full. A ring then gives its evidence again.
+RingEvidence& SiteLoops::between(ConnectionId from, ConnectionId to) {
+  constexpr std::size_t kPairsMax = 32'768;
+  if (between_.size() >= kPairsMax) between_.clear();
+  return between_[{from, to}];
+}
+
 bool SiteLoops::comes_back(std::uint64_t content, SessionId from, Instant now,
                            RingEvidence& evidence) {
   Departure* const left = find(content, now);

@@ -13,12 +13,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
 
-// The evidence for a ring. Trusted bridges share one. Each untrusted bridge has its own, so that it
-// cannot cause messages of others to be dropped.
+// The evidence for a ring. Trusted bridges share one. An untrusted bridge has its own, so that it
+// cannot cause messages between others to be dropped.
 struct RingEvidence {
   std::uint64_t witness = 0;  // The last content that went round.
   std::uint32_t arrivals = 0;
@@ -33,6 +35,9 @@ class SiteLoops {
   void leaves(std::uint64_t content, SessionId from, SessionId to, Instant now);
   // A message without the property arrives from a bridge. True: drop it.
   bool comes_back(std::uint64_t content, SessionId from, Instant now, RingEvidence& evidence);
+  // Returns the evidence from the messages that one connection publishes and another receives.
+  // The reference is valid until the next call.
+  RingEvidence& between(ConnectionId from, ConnectionId to);
 
  private:
   struct Departure {
@@ -47,6 +52,7 @@ class SiteLoops {
   Departure* find(std::uint64_t content, Instant now);  // Null: it has not left lately.
 
   std::vector<Departure> departures_;  // By content; a later one takes the place of another.
+  std::map<std::pair<ConnectionId, ConnectionId>, RingEvidence> between_;
 };
 
 }  // namespace tandemq

@@ -86,6 +86,17 @@ TEST_CASE("a guest that fakes a ring causes no message of others to be dropped")
   CHECK(count_received(next) == 6);
 }
 
+TEST_CASE("a guest that fakes a ring through an untrusted bridge withholds nothing from it") {
+  Lab lab;
+  Client& next = lab.join(claiming("next"));
+  run_ring(lab, lab.join(claiming("guest")), next, "guest");
+  REQUIRE(lab.drops(DropReason::ring) == 1);
+  next.subscribe("t", 1);
+  for (Client* edge : {&lab.join_trusted(claiming("one")), &lab.join(claiming("two"))})
+    for (int i = 0; i < 3; ++i) edge->publish("t", "on", 1);
+  CHECK(count_received(next) == 6);
+}
+
 TEST_CASE("a guest that subscribes as a bridge causes no message of others to be dropped") {
   Lab lab;
   Client& reader = lab.join(v5("reader"));
