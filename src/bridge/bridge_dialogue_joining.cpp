@@ -1,4 +1,5 @@
 // BridgeDialogue until it serves: the greetings and the subscriptions of both sides.
+#include "base/excerpt.hpp"
 #include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "mqtt/via.hpp"
@@ -198,7 +199,8 @@ void BridgeDialogue::compared(const std::set<std::string>& both) {
   if (end_ || phase_ != Phase::comparing) return;
   if (!both.empty())
     warnings_.push_back(std::to_string(both.size()) +
-                        " retained topics exist on both sides, such as '" + *both.begin() +
+                        " retained topics exist on both sides, such as '" +
+                        excerpt(*both.begin(), 200) +
                         "'; each side keeps its message until the next one is published");
   for (auto& [topic, message] : std::exchange(compare_.theirs, {}))
     if (!both.contains(topic)) early_.packets.emplace_back(std::move(message));

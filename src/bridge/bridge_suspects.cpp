@@ -57,7 +57,8 @@ void BridgeSuspects::convict(const mqtt::Publish& packet, Instant now) {
 bool BridgeSuspects::ban(Bans& bans, const Shape& shape, Instant now) const {
   for (std::size_t i = 0; i < shape.size(); ++i) {
     if (shape[i] <= accepted_[i]) continue;
-    bans[i] = {shape[i], now.plus_ms(kBan_ms)};
+    // A second culprit below a ban shows that the limit is unknown: send only proven sizes.
+    bans[i] = {now < bans[i].until ? accepted_[i] + 1 : shape[i], now.plus_ms(kBan_ms)};
     return true;
   }
   return false;

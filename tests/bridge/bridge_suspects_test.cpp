@@ -48,6 +48,14 @@ TEST_CASE("one search holds back all messages that are unusual in the same way, 
   CHECK(passes(suspects, kDeep, 1, kNow.plus_s(60)));
 }
 
+TEST_CASE("ever smaller culprits need two searches in all") {
+  BridgeSuspects suspects(100);
+  CHECK(search(suspects, kDeep) > 0);
+  CHECK(search(suspects, kDeep.substr(0, 40)) > 0);
+  CHECK(search(suspects, kDeep.substr(0, 20)) == 0);
+  CHECK(passes(suspects, "alarm"));
+}
+
 TEST_CASE("an ordinary culprit bans its topic only if the other site has blamed the topic") {
   BridgeSuspects suspects(100);
   CHECK(search(suspects, "a") == 9);
