@@ -96,6 +96,11 @@ class Checker {
     if (prefix.size() > kDeadLetterTopicSizeMax)
       error("mqtt.dead_letter_topic: expected at most 1024 bytes, it has " +
             std::to_string(prefix.size()));
+    // MQTT encodes the length of a string in two bytes.
+    if (config_.mqtt.server_reference.size() > UINT16_MAX)
+      error("mqtt.server_reference: expected at most 65,535 bytes");
+    if (config_.mqtt.response_information.size() > UINT16_MAX)
+      error("mqtt.response_information: expected at most 65,535 bytes");
   }
 
   void check_listeners() {

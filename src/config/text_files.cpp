@@ -123,7 +123,11 @@ Result<std::string> read_first_line(const std::string& path, const ServiceUser& 
   const auto text = read_service_file(path, user);
   if (!text) return tl::unexpected(text.error());
   std::string_view rest = *text;
-  return take_line(rest);
+  std::string line = take_line(rest);
+  // The line is a password, and MQTT encodes its length in two bytes.
+  if (line.size() > UINT16_MAX)
+    return failure("the first line of '" + path + "' has more than 65,535 bytes");
+  return line;
 }
 
 }  // namespace tandemq

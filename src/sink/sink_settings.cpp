@@ -72,6 +72,7 @@ Result<void> take_batch(SinkSettings& settings, std::string_view value) {
 template <std::string SinkSettings::*kMember>
 Result<void> take_words(SinkSettings& settings, std::string_view value) {
   if (value.empty() || !is_mqtt_utf8(value)) return failure("the value is empty or not UTF-8");
+  if (value.size() > UINT16_MAX) return failure("the value has more than 65,535 bytes");
   settings.*kMember = value;
   return {};
 }

@@ -80,6 +80,14 @@ TEST_CASE("a dead letter topic is a topic that a client could publish to") {
   }
 }
 
+TEST_CASE("text that the broker sends must fit into an MQTT string") {
+  Config config = config_with({"mqtt://localhost"});
+  config.mqtt.server_reference = config.mqtt.response_information = std::string(65'536, 'a');
+  CHECK(report(config) ==
+        "error: mqtt.server_reference: expected at most 65,535 bytes\n"
+        "error: mqtt.response_information: expected at most 65,535 bytes\n");
+}
+
 TEST_CASE("two listeners on one address are an error") {
   CHECK(report(config_with({"mqtt://localhost:1", "mqtt://localhost:2", "mqtt://localhost:1/"})) ==
         "error: listener = 'mqtt://localhost:1/': another listener has this address\n");

@@ -108,6 +108,11 @@ def test_a_missing_file(daemon, site):
     assert steps[0]["step"] == "files" and str(site.secret) in text
 
 
+def test_a_password_that_mqtt_cannot_send(daemon, site):
+    site.secret.write_text("x" * 65_536 + "\n")
+    failure_of(daemon, site.file(), "files", "more than 65,535 bytes")
+
+
 def test_a_wrong_password(daemon, site):
     site.secret.write_text("wrong\n")
     failure_of(daemon, site.file(), "CONNECT", "check user, password_file and client_id")
