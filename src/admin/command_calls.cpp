@@ -1,6 +1,7 @@
 #include "admin/command_calls.hpp"
 
 #include "base/ensure.hpp"
+#include "base/excerpt.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -60,7 +61,9 @@ CommandCalls::CommandCalls(CommandHandlers handlers, CallReport report_call, con
 
 void CommandCalls::answer(HttpConnection& connection, httplib::Response& response, AdminCall call,
                           const CallerRights& rights) {
-  call.error = carry_out(connection, call, response, rights);
+  // The caller chooses parts of both texts, and the audit trail keeps them.
+  call.error = excerpt(carry_out(connection, call, response, rights));
+  call.command = excerpt(call.command);
   report(std::move(call));
 }
 
@@ -88,6 +91,9 @@ std::string CommandCalls::carry_out(HttpConnection& connection, AdminCall& call,
                   "The body is longer than " + std::to_string(rights.body_max) + " bytes.");
   if (!connection.read_body())
     return refuse(response, 400, "The body is shorter than its Content-Length.");
+  // The session may have ended while a long body arrived.
+  if (request.content_length > kSmallBodyMax && rights.lasts && !rights.lasts())
+    return refuse(response, 401, "This session has ended.");
   const Result<Json> arguments = request.body.empty() ? Json::object() : parse_json(request.body);
   if (!arguments) return refuse(response, 400, arguments.error().text);
   const Result<void> checked = check_arguments(*command, *arguments);

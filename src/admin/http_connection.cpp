@@ -244,9 +244,12 @@ bool HttpConnection::read_body() {
 }
 
 bool HttpConnection::complete(Progress (HttpConnection::*step)()) {
+  // A client that moves a byte now and then must not keep a worker for ever.
+  constexpr int kTimeoutsMax = 10;
+  const auto end = std::chrono::steady_clock::now() + kTimeoutsMax * timeout_;
   Progress progress = (this->*step)();
   for (; progress == Progress::waiting; progress = (this->*step)()) {
-    const auto deadline = std::chrono::steady_clock::now() + timeout_;
+    const auto deadline = std::min(end, std::chrono::steady_clock::now() + timeout_);
     pollfd ready{socket_, awaited_, 0};
     do {
       if (stopping_ || std::chrono::steady_clock::now() >= deadline) return false;

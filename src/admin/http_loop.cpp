@@ -104,12 +104,16 @@ void HttpLoop::poll_once() {
     if (is_costly) handshakes.push_back(&client);
     advance(client, is_ready && !is_costly);
   }
-  // The address with the fewest connections goes first, and of these the newest connection.
+  // The address with the fewest connections goes first. Of these the newest and the oldest
+  // connection take turns, so that neither stalled nor fresh ones starve the others.
   std::erase_if(handshakes, [](const Client* client) { return !client->connection; });
   for (std::size_t i = 0; i < kHandshakesPerPoll && !handshakes.empty(); ++i) {
-    Client* const next = *std::min_element(
-        handshakes.rbegin(), handshakes.rend(),
-        [this](const Client* one, const Client* other) { return load_of(*one) < load_of(*other); });
+    const auto is_less_loaded = [this](const Client* one, const Client* other) {
+      return load_of(*one) < load_of(*other);
+    };
+    Client* const next =
+        i % 2 == 0 ? *std::min_element(handshakes.rbegin(), handshakes.rend(), is_less_loaded)
+                   : *std::min_element(handshakes.begin(), handshakes.end(), is_less_loaded);
     std::erase(handshakes, next);
     advance(*next, true);
   }
