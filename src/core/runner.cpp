@@ -303,6 +303,14 @@ void Runner::pay_events() {
 void Runner::finish() {
   if (!role_) return;
   const Instant now = clock_.now();
+  const bool rests = role_->feed.switchover().has_offered_lead();
+  role_->primary.rest(rests);
+  // Deferred work includes dead letters, whose messages are already dropped.
+  while (!rests && role_->primary.broker().has_deferred() &&
+         role_->primary.effects().record.size() < kRecordBytes) {
+    slice_ = {};
+    role_->primary.tick(now);
+  }
   if (auto record = role_->primary.seal(now)) {
     role_->feed.append(*record, now);
     committer_->append(std::move(*record));
