@@ -8,13 +8,29 @@
 #include <vector>
 
 #include <openssl/ssl.h>
+#include <sys/stat.h>
 
 namespace tandemq {
+namespace {
+
+// The settings of a bridge may come from a promoted follower, which must not get these files.
+bool is_secret_of_pair(const std::string& path) {
+  struct stat named = {};
+  if (::stat(path.c_str(), &named) != 0) return false;
+  for (const char* const secret : {"/etc/tandemq/pair/secret", "/etc/tandemq/pair/metrics.token"})
+    if (struct stat file = {}; ::stat(secret, &file) == 0)
+      if (file.st_dev == named.st_dev && file.st_ino == named.st_ino) return true;
+  return false;
+}
+
+}  // namespace
 
 Result<BridgeFiles> read_bridge_files(const BridgeSettings& settings,
                                       const BridgeAddress& address) {
   BridgeFiles files;
   if (!settings.password_file.empty()) {
+    if (is_secret_of_pair(settings.password_file))
+      return failure("password_file: '" + settings.password_file + "' is a secret of the pair");
     auto line = read_first_line(settings.password_file);
     if (!line) return failure("password_file: " + line.error().text);
     files.password = std::move(*line);

@@ -1,6 +1,7 @@
 #include "ctl/pair_files.hpp"
 
 #include "config/config.hpp"
+#include "config/path_owner.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_files.hpp"
 #include "ctl/pair_certificate.hpp"
@@ -49,7 +50,11 @@ Result<std::vector<ConfigFile>> common_files(const Config& config,
     files.push_back({path, old ? *old : fresh.value_or("")});
     return old || fresh;
   };
-  const auto secret = read_text_file(config.replication.secret_file);  // Of a pair made by hand.
+  // Of a pair made by hand. The file may be in a directory of the broker's user.
+  const OwnedPath secret_file(config.replication.secret_file);
+  const auto secret = secret_file.for_root().and_then(read_text_file);
+  if (!secret && !config.replication.secret_file.empty())
+    return failure(secret_file.shown(secret.error().text));
   if (secret) files.push_back({kPairSecret, *secret});
   if ((!secret && !keep(kPairSecret, random_hex())) || !keep(kPairToken, random_hex()))
     return failure("OpenSSL has no random bytes.");

@@ -170,7 +170,7 @@ Result<PairWire> PairWire::open(Descriptor socket, const std::string& code) {
 Result<PairWire> PairWire::accept(const Descriptor& listener, const std::string& code,
                                   Clock::time_point deadline,
                                   const std::function<void(const std::string&)>& on_wrong_code) {
-  using Progress = JoinHandshake::Progress;
+  using Outcome = JoinHandshake::Progress;
   const TlsSettings context = make_tls_settings();
   if (context == nullptr) return failure("OpenSSL has no memory.");
   std::vector<JoinHandshake> handshakes;  // The oldest is first.
@@ -186,10 +186,10 @@ Result<PairWire> PairWire::accept(const Descriptor& listener, const std::string&
     if (::poll(polled.data(), polled.size(), timeout_ms) <= 0) continue;
     for (std::size_t i = handshakes.size(); i-- > 0;) {
       JoinHandshake& one = handshakes[i];
-      const Progress progress = polled[i].revents == 0 ? Progress::waiting : one.advance();
-      if (progress == Progress::waiting) continue;
-      if (progress == Progress::proven) return PairWire(std::move(one.socket), std::move(one.tls));
-      if (progress == Progress::refused) on_wrong_code(one.address);
+      const Outcome progress = polled[i].revents == 0 ? Outcome::waiting : one.advance();
+      if (progress == Outcome::waiting) continue;
+      if (progress == Outcome::proven) return PairWire(std::move(one.socket), std::move(one.tls));
+      if (progress == Outcome::refused) on_wrong_code(one.address);
       handshakes.erase(handshakes.begin() + static_cast<std::ptrdiff_t>(i));
     }
     if (polled.back().revents != 0) accept_handshake(listener, context, code, handshakes);

@@ -33,6 +33,11 @@ def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare):
     assert all(sentence in said for said in pair_up(a, b))
     for one in bare:  # Root trusts the settings, so the broker must not be able to change them.
         assert one.run("find", "/etc/tandemq", "-name", "*.conf", "-not", "-user", "root") == ""
+    a.write("/root/thief.conf", "[thief]\naddress = mqtt://127.0.0.1:9\ntopic = x out 1\n"
+                                "user = u\npassword_file = /etc/tandemq/pair/secret\n")
+    a.run("tandemqctl", "bridge", "apply", "/root/thief.conf")
+    wait_until(lambda: "a secret of the pair" in a.run("tandemqctl", "--json", "bridge", "list"),
+               "the bridge to be refused", a.text)
     with a.network.inside("client"):
         with Client(1883, wire.V311, VIP) as client:
             client.connect("meter", clean=False, **USER)
@@ -155,7 +160,7 @@ def test_a_follower_that_gives_up_changes_nothing(bare, far):
             far.run("touch", "/run/go-on")
             assert joining.wait(TIMEOUT_S) == 1
         for line in create.stdout:
-            if "Nothing was changed" in line:  # It has undone its part, and waits for another try.
+            if "with the new code" in line:  # It has undone its part, and waits for another try.
                 break
         interrupt(a)
         create.communicate(timeout=TIMEOUT_S)
