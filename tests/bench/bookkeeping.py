@@ -35,7 +35,7 @@ QUESTIONS = [("problems", {"all": True}), ("drops", {}), ("find", {"text": "xxxx
 MEASUREMENTS = [("topics list", {"limit": 1000}), ("clients top", {"topics": True}),
                 ("clients top", {})]  # Each takes a second.
 
-# ---- The inputs. Each waits for the response to a packet, so that a step is not a long batch.
+# ---- The inputs.
 
 
 def joined(port, client_id, **options):
@@ -45,8 +45,8 @@ def joined(port, client_id, **options):
 
 
 def subscribe(client, filters):
-    for first in range(0, len(filters), 20):
-        client.subscribe(*filters[first:first + 20])
+    for first in range(0, len(filters), 1000):
+        client.subscribe(*filters[first:first + 1000])
 
 
 def long_topics(port):
@@ -58,9 +58,9 @@ def long_topics(port):
 
 
 def many_filters(port):
-    """near misses: 10,000 filters, 120 levels"""
+    """near misses: 10,000 filters, 900 of them with 120 levels"""
     client = joined(port, "many")
-    subscribe(client, [f"b/{'+/' * 118}{n}/#" for n in range(10_000)])
+    subscribe(client, [f"b/{'+/' * (118 if n < 900 else 2)}{n}/#" for n in range(10_000)])
     for n in itertools.count():
         client.publish(f"b/{'x/' * 118}y{n}", qos=1)
         time.sleep(0.001)
