@@ -59,7 +59,7 @@ TEST_CASE("a follower at another site has no virtual address, witness or policy 
   const std::string pair =
       "vip.address = 192.0.2.10\nvip.role_file = /run/role\n"
       "witness.etcd = http://etcd:2379\nfailover.policy = heartbeat\n"
-      "replication.secret_file = /secret\n";
+      "follower.key_file = /key\n";
   const LoadedConfig loaded =
       make_config(parse_config_text(pair + "follower.of = a:7402\n", "conf"), {});
   CHECK(report_of(loaded.findings).empty());
