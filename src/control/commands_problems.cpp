@@ -204,6 +204,9 @@ Result<RowSource> show_top(const CommandCallbacks& callbacks, const Json& argume
 Result<RowSource> list_topics(const CommandCallbacks& callbacks, const Json& arguments) {
   std::string branch = arguments.value("branch", std::string());
   while (branch.ends_with('/')) branch.pop_back();
+  // A wildcard would make one step of the core thread visit all retained topics.
+  if (branch.find_first_of("+#") != std::string::npos)
+    return failure("BRANCH is the beginning of a topic, and cannot contain + or #.");
   const auto look = [view = std::make_shared<TopicView>(callbacks.runner),
                      &runner = callbacks.runner, branch,
                      limit = arguments.value("limit", kBranchesUsual)] {

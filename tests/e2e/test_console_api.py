@@ -237,6 +237,7 @@ def test_names_are_found_by_a_part_of_them(consoles):
         assert [row.get("client") or row["topic"] for row in rows] == ["Press-4", "hall/PRESS/4"]
         assert len(browser.call("find", text="press", limit=1)[1]) == 1
         assert browser.call("find", text="lathe")[1] == []
+        assert browser.call("topics list", branch="+/PRESS")[0] == 409  # It would scan all topics.
 
 
 def test_the_status_comes_each_second_until_the_session_ends(consoles):
