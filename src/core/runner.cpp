@@ -311,7 +311,7 @@ void Runner::finish() {
     slice_ = {};
     role_->primary.tick(now);
   }
-  if (auto record = role_->primary.seal(now)) {
+  if (auto record = role_->primary.seal(now, true)) {
     role_->feed.append(*record, now);
     committer_->append(std::move(*record));
   }
