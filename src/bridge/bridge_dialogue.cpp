@@ -224,7 +224,7 @@ void BridgeDialogue::take_message(mqtt::Publish&& packet) {
   } else if (packet.too_large) {
     drop(packet.topic, "it came from the other site, and is larger than limits.max_packet_size");
   } else if (size_on_wire(packet, mqtt::Version::v5) > greeting_.bounds.encoded_size) {
-    drop(packet.topic, "with its topic at this site it is larger than MQTT allows");
+    drop(packet.topic, "with the local prefix it exceeds the maximum packet size of MQTT");
   } else {
     // A retained copy would go stale when the demand ends, and replace newer values later.
     if (topic->row->demand) packet.retain = false;

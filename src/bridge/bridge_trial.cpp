@@ -127,7 +127,7 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
       auto packet = input.next();
       if (!packet) return dialogue.fail(packet.error().text);
       if (!*packet) return;
-      if (std::holds_alternative<mqtt::Ping>(**packet)) take_pong();
+      if (dialogue.serves() && std::holds_alternative<mqtt::Ping>(**packet)) take_pong();
       dialogue.from_there(std::move(**packet), trial->now_());
     }
   }
