@@ -17,7 +17,8 @@ namespace {
 bool is_secret_of_pair(const std::string& path) {
   struct stat named = {};
   if (::stat(path.c_str(), &named) != 0) return false;
-  for (const char* const secret : {"/etc/tandemq/pair/secret", "/etc/tandemq/pair/metrics.token"})
+  for (const char* const secret :
+       {"/etc/tandemq/secret", "/etc/tandemq/pair/secret", "/etc/tandemq/pair/metrics.token"})
     if (struct stat file = {}; ::stat(secret, &file) == 0)
       if (file.st_dev == named.st_dev && file.st_ino == named.st_ino) return true;
   return false;
