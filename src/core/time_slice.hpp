@@ -10,7 +10,7 @@ namespace tandemq {
 class TimeSlice {
  public:
   // The clock advances with the timer interrupt, so a slice may end up to 10 ms later.
-  static constexpr std::int64_t kLength_ms = 5;
+  static constexpr std::int64_t kLength_ms = 2;
 
   [[nodiscard]] bool is_over() const { return coarse_ms() >= end_ms_; }
 
