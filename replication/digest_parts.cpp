@@ -8,7 +8,7 @@ namespace {
 constexpr std::int64_t kDigestEveryMs = 1'000;
 constexpr std::size_t kDigestSessionsMax = 256;
 // The unit of work is the digest of one small delivery, well under a microsecond.
-constexpr std::size_t kDigestWork = 4'096;  // Of a part, about.
+constexpr std::size_t kDigestWork = 4'096;  // Approximate work of one part.
 // A larger session is a part of its own, and only in a comparison that an operator has asked for.
 constexpr std::size_t kLargeSessionWork = 65'536;
 constexpr std::size_t kFilterBytesOfWork = 16;  // The index is searched level by level.

@@ -21,7 +21,7 @@ namespace tandemq {
 namespace {
 
 constexpr int kStopPoll_ms = 50;  // How often a blocked worker checks whether the server stops.
-constexpr int kUnreadReads = 16;  // Of a buffer each.
+constexpr int kUnreadReads = 16;  // Each read fills one buffer.
 constexpr std::size_t kReadSize = 4'096;
 constexpr char kHandshake = 0x16;  // The type of the first record (RFC 8446, section 5.1).
 constexpr std::string_view kHeadEnd = "\r\n\r\n";

@@ -108,7 +108,7 @@ struct BridgeBounds {
 struct BridgeGreeting {
   BridgeDialect dialect;
   std::optional<std::string> password;
-  std::uint32_t packet_size_max = 0;   // What this broker takes.
+  std::uint32_t packet_size_max = 0;   // The largest packet that this broker accepts.
   std::uint16_t window = UINT16_MAX;   // Less than that of the settings for a site that is crowded.
   BridgeSuspects* suspects = nullptr;  // Outlives the dialogue; null: nothing is held back.
   bool wants_retained = true;          // False: of a trial, which keeps nothing.
@@ -132,13 +132,13 @@ class BridgeDialogue {
     bool proved = false;         // It has acknowledged a window of messages or more.
     std::uint16_t only_unanswered = 0;  // The packet id, if one PUBLISH alone is unanswered.
     bool closed_there = false;          // The other site has ended the connection.
-    mqtt::ReasonCode reason{};          // Of its DISCONNECT; success without one.
+    mqtt::ReasonCode reason{};          // From the remote DISCONNECT, or success.
     bool taken_over = false;            // Another client has our client id.
     std::string elsewhere;              // The server that it names instead; empty: none.
   };
   struct Dropped {         // Messages that were neither carried nor kept, for one reason.
     std::string_view why;  // A constant clause.
-    std::string topic;     // Of the last one, shortened.
+    std::string topic;     // The topic of the last dropped message, shortened.
     std::uint32_t count = 0;
   };
   struct Packets {
@@ -184,7 +184,7 @@ class BridgeDialogue {
     BridgeComparison question;
     std::map<std::string, mqtt::Publish> theirs;  // By the names that they have here.
     std::size_t theirs_bytes = 0;
-    std::size_t topics_bytes = 0;  // Of `question.there`.
+    std::size_t topics_bytes = 0;  // The memory of `question.there`.
     bool more = false;             // Since the last PINGREQ.
     bool complete = false;         // The last retained message has arrived.
     bool asks = false;
@@ -197,10 +197,10 @@ class BridgeDialogue {
   struct Answers {          // Of the other site, to messages of QoS 1 and 2.
     std::size_t count = 0;  // Since the connection began.
     std::size_t missing = 0;
-    std::uint16_t last_id = 0;  // Of the last PUBLISH.
+    std::uint16_t last_id = 0;  // The packet id of the last PUBLISH.
     Instant at;                 // The last one, or when it got the first message.
     std::bitset<65'536> ids;    // Packet ids of this connection, and what was in flight before.
-    std::bitset<65'536> open;   // Of them those that are missing.
+    std::bitset<65'536> open;   // The ids that are still unacknowledged.
     std::deque<mqtt::Publish> behind;  // Messages that go out when one has come.
     std::string no_room;               // Why it takes no more; empty: it does.
   };

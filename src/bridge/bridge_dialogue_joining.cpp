@@ -20,8 +20,8 @@ constexpr std::size_t kFiltersOfPacket = 8;       // AWS takes no more.
 constexpr std::size_t kDemandedAtOnce = 1'000;    // Filters that wait for their SUBACK.
 constexpr std::size_t kDeniedLogged = 20;         // Filters.
 constexpr std::uint16_t kAheadMax = 1'000;        // Messages that wait here for room in the window.
-constexpr std::size_t kNodeBytes =
-    96;  // Of an element of a std::set or std::map, besides its text.
+// The memory of an element of a std::set or std::map, without its text.
+constexpr std::size_t kNodeBytes = 96;
 
 // Returns the bytes of memory that the packet takes, roughly.
 std::size_t memory_of(const mqtt::Publish& packet) {

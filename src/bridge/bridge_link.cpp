@@ -68,8 +68,8 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
     mqtt::Version version;
     BridgeInput input;
     std::string sending;             // Under way.
-    std::string unsent;              // What goes next.
-    std::size_t response_bytes = 0;  // Of `unsent`: the packets that this side can provoke.
+    std::string unsent;              // The bytes of the next write.
+    std::size_t response_bytes = 0;  // The responses to the remote side in `unsent`.
     bool reading = false;
     std::array<char, kReadBytes> buffer{};
   };

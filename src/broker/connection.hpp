@@ -83,7 +83,7 @@ struct Habits {
   Pauses pauses;
   mqtt::InboundAliases aliases;
   std::uint64_t received_qos2 = 0;  // PUBLISH packets.
-  RingEvidence ring_in;             // Of an untrusted bridge, from the messages that it sends.
+  RingEvidence ring_in;             // From the messages that an untrusted bridge sends.
 };
 inline const Habits kNoHabits;
 

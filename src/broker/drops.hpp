@@ -43,7 +43,7 @@ struct Drop {
   std::string client_id;  // The client that did not get it; the publisher if there was no receiver.
   std::string topic;
   // Facts that the excerpts may no longer show.
-  SessionId session = SessionId::none;  // Of the client at that time; none: it had no session.
+  SessionId session = SessionId::none;  // The client's session at that time, or none.
   bool invalid_topic = false;
 };
 

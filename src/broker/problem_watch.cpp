@@ -19,7 +19,7 @@ constexpr std::size_t kQueuesMax = 100;  // Full ones, of a look.
 constexpr std::size_t kBlockedMax = 50;  // Publishers, of a look.
 constexpr std::size_t kSessionsMax = 1'000;
 constexpr std::size_t kFrontsMax = 1'000;
-constexpr std::size_t kSightingCost = 20 * SearchBudget::kItem;  // Of Problems::see().
+constexpr std::size_t kSightingCost = 20 * SearchBudget::kItem;  // One Problems::see().
 constexpr std::int64_t kMsPerS = 1'000;
 
 // "12 days": the largest unit.

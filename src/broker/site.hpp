@@ -43,7 +43,7 @@ struct Sites {
   SiteMessages unstored;  // Received ones that are not in the log,
   SiteMessages passing;   // and those of them with QoS 0.
   SiteOrder order;
-  SiteLoops loops;                // Of those without a tandemq-via that leave by trusted bridges,
+  SiteLoops loops;                // Messages without tandemq-via that leave by trusted bridges,
   SiteLoops untrusted_loops;      // and by each of the other bridges.
   RingEvidence ring;              // From all trusted bridges.
   MessageRef last_unlogged;       // The last message to a bridge that is not in the log,

@@ -64,7 +64,7 @@ class OwnedPath {
 
   const std::string path_;
   UnixUser owner_;
-  int descriptor_ = -1;         // Of the last component that was resolved.
+  int descriptor_ = -1;         // The last component that was resolved.
   std::string rest_;            // The components after it, each with a leading slash.
   bool is_exposed_ = false;     // Another user can change a part of the path.
   bool has_user_link_ = false;  // rest_ begins with a link of another user.

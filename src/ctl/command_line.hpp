@@ -22,7 +22,7 @@ struct Request {
   std::string socket;    // --socket; empty: not given.
   bool json = false;     // --json
   bool verbose = false;  // --verbose, with --version: list the libraries too.
-  std::string topic;     // Of help.
+  std::string topic;     // The subject of help.
   const Command* command = nullptr;
   Json arguments = Json::object();  // As check_arguments() wants them.
   std::string file;                 // --file; empty: not given.

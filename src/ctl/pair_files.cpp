@@ -50,7 +50,7 @@ Result<std::vector<ConfigFile>> common_files(const Config& config,
     files.push_back({path, old ? *old : fresh.value_or("")});
     return old || fresh;
   };
-  // Of a pair made by hand. The file may be in a directory of the broker's user.
+  // A pair that was made by hand has a secret, perhaps in a directory of the broker's user.
   const OwnedPath secret_file(config.replication.secret_file);
   const auto secret = secret_file.for_root().and_then(read_text_file);
   if (!secret && !config.replication.secret_file.empty())

@@ -21,7 +21,7 @@ namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kSyncEvery{100};
-// What belongs to the data of one node and cluster. A node without replication.secret_file, such as
+// The files that belong to one node and cluster. A node without replication.secret_file, such as
 // a follower, keeps its own keys in the last two.
 constexpr std::array kData = {"store", "node.state", "console", "decoy.key"};
 constexpr const char* kDataAside = "/before-pair/";

@@ -38,8 +38,8 @@ std::string system_text() {
 }
 
 // False: the time is over, or a signal came.
-bool wait_for(int socket, short what, milliseconds patience, bool interruptible = true) {
-  const Clock::time_point end = Clock::now() + patience;
+bool wait_for(int socket, short what, milliseconds timeout, bool interruptible = true) {
+  const Clock::time_point end = Clock::now() + timeout;
   while (!interruptible || !is_interrupted()) {
     const auto left = std::chrono::duration_cast<milliseconds>(end - Clock::now());
     pollfd one{socket, what, 0};
@@ -54,7 +54,7 @@ bool wait_for(int socket, short what, milliseconds patience, bool interruptible 
 // Does `step` of TLS again until it is done; the socket does not block. 0: time is over or the
 // connection has ended.
 template <class Step>
-int repeat(SSL* tls, int socket, milliseconds patience, bool interruptible, Step step) {
+int repeat(SSL* tls, int socket, milliseconds timeout, bool interruptible, Step step) {
   while (true) {
     ERR_clear_error();
     const int done = step();
@@ -62,7 +62,7 @@ int repeat(SSL* tls, int socket, milliseconds patience, bool interruptible, Step
     const int why = SSL_get_error(tls, done);
     const bool reads = why == SSL_ERROR_WANT_READ;
     if (!reads && why != SSL_ERROR_WANT_WRITE) return 0;
-    if (!wait_for(socket, reads ? POLLIN : POLLOUT, patience, interruptible)) return 0;
+    if (!wait_for(socket, reads ? POLLIN : POLLOUT, timeout, interruptible)) return 0;
   }
 }
 
@@ -210,7 +210,7 @@ Result<void> PairWire::send(const Json& message) {
   return {};
 }
 
-Result<Json> PairWire::receive(milliseconds patience) {
+Result<Json> PairWire::receive(milliseconds timeout) {
   while (true) {
     if (const std::size_t end = input_.find('\n'); end != std::string::npos) {
       const std::string line = input_.substr(0, end);
@@ -218,7 +218,7 @@ Result<Json> PairWire::receive(milliseconds patience) {
       return parse_json(line);
     }
     std::array<char, 16'384> bytes{};
-    const int size = repeat(tls_.get(), socket_.number(), patience, interruptible_, [&] {
+    const int size = repeat(tls_.get(), socket_.number(), timeout, interruptible_, [&] {
       return SSL_read(tls_.get(), bytes.data(), static_cast<int>(bytes.size()));
     });
     if (size == 0 || input_.size() > kMessageSizeMax) return tl::unexpected(no_answer());

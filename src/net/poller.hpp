@@ -39,10 +39,10 @@ class Poller {
   [[nodiscard]] bool set(int socket, std::uint64_t tag, Interest now, Interest wanted);
 
  private:
-  static constexpr int kReadyMax = 256;  // Of one call; the others come with the next turn.
+  static constexpr int kReadyMax = 256;  // Sockets of one call; others wait for the next turn.
 
   void wait();
-  void report(std::size_t first, std::size_t count);  // Of found_; then waits again.
+  void report(std::size_t first, std::size_t count);  // Reports a range of found_, then waits.
 
   asio::posix::basic_stream_descriptor<asio::io_context::executor_type> set_;
   const bool yields_;
