@@ -253,6 +253,33 @@ def test_the_status_comes_each_second_until_the_session_ends(consoles):
     wait_until(lambda: not stream.readline(), "the stream to end with its session")
 
 
+def test_a_command_whose_body_arrives_after_the_end_of_the_session_is_refused(consoles):
+    pair, browser_at = consoles
+    browser = browser_at(pair.primary)
+    browser.log_in(code_of(pair.primary))
+    body = b"{}".ljust(8_000)
+    head = (f"POST /v1/status HTTP/1.1\r\nHost: 127.0.0.1\r\nExpect: 100-continue\r\n"
+            f"Authorization: Bearer {browser.token}\r\nContent-Length: {len(body)}\r\n\r\n")
+    tls = ssl.create_default_context(cafile=str(browser.cert))
+    with tls.wrap_socket(socket.create_connection(("127.0.0.1", browser.port), TIMEOUT_S),
+                         server_hostname="127.0.0.1") as line:
+        line.sendall(head.encode())
+        assert line.recv(100).startswith(b"HTTP/1.1 100")  # The token has been accepted.
+        assert ctl_of(pair.primary).record("console", "--end")["ended"]
+        line.sendall(body)
+        assert line.recv(100).startswith(b"HTTP/1.1 401")
+
+
+def test_the_audit_trail_keeps_only_the_beginning_of_a_long_path(consoles, tmp_path):
+    pair, browser_at = consoles
+    browser = browser_at(pair.primary)
+    browser.log_in(code_of(pair.primary, "--view"))
+    assert browser.call("q" * 8_000)[0] == 404
+    audit = tmp_path / f"{pair.primary.name}.audit"
+    pair.until(lambda: "q" * 100 in audit.read_text(), "the command in the audit trail")
+    assert "q" * 513 not in audit.read_text()
+
+
 def test_both_nodes_show_what_the_doctor_has_found_on_both(consoles):
     require(STORING_DOCTOR)
     pair, browser_at = consoles
