@@ -30,11 +30,17 @@ TEST_CASE("a pool starts threads on demand up to its limit, and queues further j
 }
 
 TEST_CASE("an idle worker exits, and the next job starts a new one") {
+  // ThreadSanitizer cannot see how libstdc++ synchronises set_value_at_thread_exit().
+  struct ExitSignal {
+    std::promise<void>& exited;
+    ~ExitSignal() { exited.set_value(); }
+  };
   std::promise<void> exited;
+  std::future<void> has_exited = exited.get_future();
   std::promise<void> ran_again;
   WorkerPool pool(1, [] {});
-  CHECK(pool.run([&] { exited.set_value_at_thread_exit(); }));
-  exited.get_future().wait();
+  CHECK(pool.run([&] { thread_local const ExitSignal at_exit{exited}; }));
+  has_exited.wait();
   CHECK(pool.threads() == 0);
   CHECK(pool.run([&] { ran_again.set_value(); }));
   ran_again.get_future().wait();
