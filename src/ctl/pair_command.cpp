@@ -3,6 +3,7 @@
 #include "config/files.hpp"
 #include "config/listener_url.hpp"
 #include "config/shared_settings.hpp"
+#include "config/text_files.hpp"
 #include "config/vip_addresses.hpp"
 #include "ctl/add_follower.hpp"
 #include "ctl/doctor.hpp"
@@ -326,6 +327,9 @@ int run_plan(const Request& request) {
 int run_follower_key(const Request& request) {
   Config config;
   config.replication.secret_file = text_of(request.arguments, "secret_file");
+  // Otherwise the error would advise the owner of a running pair to make a new secret.
+  if (const auto file = read_text_file(config.replication.secret_file); !file)
+    return complain(kRefused, file.error().text + "; name the pair's replication.secret_file");
   auto text = follower_key_text(config);
   if (!text) return complain(kRefused, text.error().text);
   text->pop_back();  // say() ends the line.
