@@ -39,8 +39,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "wait here: 'tandemqctl bridge list'."},
     {Kind::not_carried, "not_carried", 1, kMinute, 10 * kMinute,
      "This bridge does not carry some messages, such as one to '{other}': {detail}.",
-     "Check its lines with 'tandemqctl bridge settings'. 'bridge show' counts the messages that "
-     "are kept, 'bridge retry' sends them again, and 'drops' lists those that are not kept."},
+     "Check the access rules of the other site, and 'tandemqctl bridge settings'. 'bridge show' "
+     "counts the kept messages, 'bridge retry' sends them again, and 'drops' lists the others."},
     {Kind::follower_away, "follower_away", 20, 30, 30,
      "No follower at another site is connected here: {detail}.",
      "Start tandemqd there and look at the network between the sites. If this site were lost now, "
@@ -168,7 +168,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "here: with several paths between sites they can arrive twice, and retained messages that "
      "cross can swap.",
      "If it is the bridge of a site that you trust, add 'auth.trust = bridge {detail}' to the "
-     "configuration, in a pair on both nodes, and reload."},
+     "configuration, in a pair on both nodes, and reload. An address trusts all clients there."},
     {Kind::near_miss, "near_miss", 1, kMinute, 10 * kMinute,
      "Does not get '{detail}': its subscription '{other}.",
      "Correct the subscription, or the topic in the device that publishes it."},

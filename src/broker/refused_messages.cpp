@@ -55,7 +55,9 @@ void note_not_carried(Step& step, const std::string& bridge, const std::string& 
 
 void report_refused(BrokerContext& context, const std::string& bridge, Instant now) {
   const Session* const kept = context.state.find_session(refused_session_of(bridge));
-  if (kept == nullptr || kept->outgoing.size() == 0) return;
+  if (kept == nullptr || kept->outgoing.size() == 0)
+    return context.telemetry.notes.problems.solve(ProblemKind::not_carried,
+                                                  refused_session_of(bridge));
   const MessageRef newest = kept->outgoing[kept->outgoing.size() - 1].message();
   const std::string topic = newest ? newest->topic : "(a topic on the disk)";
   const std::string why =

@@ -219,6 +219,9 @@ Result<Json> retry_bridge(const CommandCallbacks& callbacks, const std::string& 
         return count_refused(step.state, client_id);
       });
   if (!kept) return tl::unexpected(kept.error());
+  if (*kept == 0)
+    if (const auto known = find_bridge(callbacks, name); !known)
+      return tl::unexpected(known.error());
   std::size_t moved = 0;
   std::size_t page = kOperatePage;
   // Messages that are refused again come back, so the loop ends at the initial count.

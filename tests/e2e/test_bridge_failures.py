@@ -99,6 +99,7 @@ def test_what_a_site_refuses_is_kept_and_sent_again(daemon, tmp_path):
         rules.write_text("topic readwrite #\n")
         assert Ctl(other.folder / "admin.sock").run("config", "reload").returncode == 0
         assert act(one, "retry")["result"] == "sent again: 2"
+        assert one.ask("bridge retry", name="misspelt") is None
         assert {there.take().payload for _ in range(2)} == {b"1", b"2"}
         assert show(one)["refused_kept"] == 0
 
