@@ -92,7 +92,8 @@ HistoryText History::put_text(std::string_view text) {
   const std::uint64_t at = texts_size_;
   const std::size_t size = std::min(text.size(), kTextMax);
   texts_size_ += size;
-  std::memmove(&texts_[at & text_mask_], text.data(), size);
+  // `text` may lie in `texts_`, and the data of an empty one may be null.
+  if (size != 0) std::memmove(&texts_[at & text_mask_], text.data(), size);
   return static_cast<HistoryText>((at << kTextBits) | size);
 }
 
