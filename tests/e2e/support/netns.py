@@ -257,8 +257,7 @@ class Network:
         return words[words.index("lladdr") + 1] if "lladdr" in words else None
 
     def forget_vip(self, host):
-        if host in self.holders():
-            self.ip(host, f"addr del {VIP}/24 dev clients")
+        self.ip(host, f"addr flush dev clients to {VIP}/32")
 
     # --- the end
 
@@ -510,10 +509,12 @@ class NetPair(Pair):
         self.network.heal()
 
     def lose_host(self, node):
-        """All processes of the node at once, and its cables."""
+        """Ends all processes of the node at once, and pulls its cables. keepalived may be killed
+        before it has removed the virtual IP, which a host without power does not have."""
         self.network.unplug(node.name)
         node.kill()
         self.keepalived[node.name].kill()
+        self.network.forget_vip(node.name)
 
     def pause_host(self, node):
         """All processes of the node at once; its network goes on answering."""
