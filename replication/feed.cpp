@@ -9,6 +9,10 @@
 namespace tandemq {
 namespace {
 
+// In the modes whose commits wait for the standby. That wait does not slow down a client that sends
+// without reading its responses, so such a client would outrun the standby until it counts as lost.
+constexpr std::uint64_t kLagBytesMax = 4U << 20U;
+
 std::uint64_t records_between(Lsn from, Lsn to) {
   return to - std::min(from, to);
 }
@@ -250,8 +254,9 @@ void Feed::confirm_change(Instant now) {
 // ---------------------------------------------------------------- what follows from it
 
 bool Feed::is_lagging() const {
-  return config_.mode == ReplicationMode::async && quorum_.phase() != CommitPoint::Phase::solo &&
-         stream_.lag_bytes() > config_.max_lag_bytes;
+  const bool is_async = config_.mode == ReplicationMode::async;
+  return quorum_.phase() != CommitPoint::Phase::solo &&
+         stream_.lag_bytes() > (is_async ? config_.max_lag_bytes : kLagBytesMax);
 }
 
 Feed::Status Feed::status(Instant now) const {

@@ -76,7 +76,7 @@ class Feed {
   [[nodiscard]] Lsn committed() const { return quorum_.committed(); }  // At the node's level.
   // The Hello of the standby, or of the last one if none is connected.
   [[nodiscard]] const Hello& standby_hello() const { return link_.hello(); }
-  // In async the standby is too far behind: publishers are to be slowed.
+  // A standby that commits need is too far behind: clients are to be slowed.
   [[nodiscard]] bool is_lagging() const;
   // The first record that is needed. The log is kept up to replication.log_bytes_max plus an
   // allowance: the size of a snapshot, until the standby also has the log after it. Otherwise a

@@ -77,6 +77,8 @@ class Hub {
  public:
   // Events that may be under way to the core; while there are more, nothing is read.
   static constexpr std::size_t kEventsMax = 16'384;
+  // The same in bytes. Input is counted in windows of this size, and at most two are under way.
+  static constexpr std::size_t kWindowBytes = 2U << 20U;
 
   Hub(asio::io_context& io, std::uint8_t sink, const ListenerLimits& limits,
       HubCallbacks callbacks);
@@ -118,7 +120,10 @@ class Hub {
 
   // Input, in hub_input.cpp.
   [[nodiscard]] std::uint64_t event_count() const { return events_put_ + events_.size(); }
-  [[nodiscard]] bool congested() const { return event_count() - events_taken_ >= kEventsMax; }
+  [[nodiscard]] bool congested() const {
+    return event_count() - events_taken_ >= kEventsMax || events_taken_ < window_ends_[0];
+  }
+  void end_window();
   void resume_deferred();
   [[nodiscard]] bool wants_input(const ClientSocket& socket) const;
   void update_interest(ClientSocket& socket);  // Whatever it depends on has changed.
@@ -192,11 +197,13 @@ class Hub {
   FastPath fast_path_;
   std::unique_ptr<char[]> buffer_;  // What every socket reads into.
   PendingPool pool_;
-  std::vector<Event> events_;                // Of this turn.
-  std::vector<Event> batch_;                 // Being handed on; kept for its capacity.
-  std::uint64_t events_put_ = 0;             // Handed to the core since the start,
-  std::uint64_t events_taken_ = 0;           // and processed by it.
-  std::array<std::size_t, 2> held_bytes_{};  // Before the login and after it.
+  std::vector<Event> events_;                   // Of this turn.
+  std::vector<Event> batch_;                    // Being handed on; kept for its capacity.
+  std::uint64_t events_put_ = 0;                // Handed to the core since the start,
+  std::uint64_t events_taken_ = 0;              // and processed by it.
+  std::array<std::size_t, 2> held_bytes_{};     // Before the login and after it.
+  std::size_t window_bytes_ = 0;                // Read for the core since the last window ended.
+  std::array<std::uint64_t, 2> window_ends_{};  // event_count() at the last two, the older first.
   bool turn_scheduled_ = false;
   bool in_turn_ = false;
   std::vector<ConnectionId> dirty_;     // Have something to send.

@@ -167,7 +167,10 @@ void Hub::take_packets(ClientSocket& socket, ByteView bytes) {
         add_mount_point(received->packet, mount_point);
   const bool is_busy = events_.size() == count && socket.logged_in && socket.inbox.is_in_packet();
   if (is_busy) events_.emplace_back(Receiving{socket.id});
-  if (events_.size() > count) schedule_turn();
+  if (events_.size() > count) {
+    if (window_bytes_ >= kWindowBytes) end_window();
+    schedule_turn();
+  }
   const std::size_t decoded = (events_.size() - count) * sizeof(mqtt::Packet);
   hold(socket,
        socket.logged_in ? socket.inbox.kept_bytes() : socket.held_bytes + bytes.size() + decoded);
@@ -187,6 +190,12 @@ void Hub::hold(ClientSocket& socket, std::size_t bytes) {
 bool Hub::holds_too_much(const ClientSocket& socket) const {
   const std::size_t of = socket.logged_in ? 1 : 0;
   return held_bytes_[of] > kHeldBytesMax[of] && socket.held_bytes > kHeldBytesFree[of];
+}
+
+void Hub::end_window() {
+  window_bytes_ = 0;
+  window_ends_ = {window_ends_[1], event_count()};
+  counters_.events_awaited = event_count();
 }
 
 void Hub::events_taken(std::size_t count) {
@@ -242,6 +251,7 @@ void Hub::cut_packets(ClientSocket& socket, ByteView bytes) {
                                      ? mqtt::kPacketSizeMax
                                      : limits_by_listener_.of(socket.listener).max_packet_size;
   FastPath::Publisher* const publisher = routes_of(socket);
+  if (publisher == nullptr || !publisher->forwards()) window_bytes_ += bytes.size();
   if (publisher == nullptr)
     return socket.inbox.take(bytes, socket.id, size_max, events_, socket.gate.get());
   if (!publisher->forwards()) {

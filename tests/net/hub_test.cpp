@@ -265,6 +265,27 @@ TEST_CASE("nothing is read while the core has too many events to work through") 
   REQUIRE(loop.run_until([&] { return loop.count<Received>() == Hub::kEventsMax + 1; }));
 }
 
+TEST_CASE("nothing is read while the core has too many bytes to work through") {
+  Loopback loop({}, false);
+  auto peer = loop.connect();
+  mqtt::Publish publish;
+  publish.topic = "t";
+  publish.payload = std::string(32'761, 'x');
+  const std::string packet = encoded(std::move(publish));
+  REQUIRE(Hub::kWindowBytes % packet.size() == 0);
+  const std::size_t count = 2 * Hub::kWindowBytes / packet.size();
+  for (std::size_t sent = 1; sent <= count; ++sent) {
+    peer->send(packet);
+    REQUIRE(loop.run_until([&] { return loop.count<Received>() == sent; }));
+  }
+  peer->send(packet);
+  auto first = loop.connect();  // Their Opened show that the loop has turned meanwhile.
+  auto second = loop.connect();
+  CHECK(loop.count<Received>() == count);
+  loop.hub.events_taken(loop.events.size());
+  REQUIRE(loop.run_until([&] { return loop.count<Received>() == count + 1; }));
+}
+
 TEST_CASE("the last packet reaches a client that still sends when it is closed") {
   Loopback loop;
   auto peer = loop.connect();

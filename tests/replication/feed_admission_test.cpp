@@ -393,7 +393,18 @@ TEST_CASE("in async the standby lags when more than max_lag_bytes are on their w
   CHECK_FALSE(lab.feed.is_lagging());
 }
 
-TEST_CASE("a standby that catches up slows nobody down, nor does one in another mode") {
+TEST_CASE("clients that do not wait for their commits cannot outrun the standby") {
+  FeedLab lab(feed_config(Mode::written));
+  lab.pair();
+  for (int i = 0; i < 3; ++i) lab.append(kMegabyte);
+  CHECK_FALSE(lab.feed.is_lagging());
+  for (int i = 0; i < 2; ++i) lab.append(kMegabyte);
+  CHECK(lab.feed.is_lagging());
+  lab.acknowledge();
+  CHECK_FALSE(lab.feed.is_lagging());
+}
+
+TEST_CASE("replication.max_lag_bytes applies only to a standby in sync, and only in async") {
   ReplicationConfig config = feed_config(Mode::async);
   config.max_lag_bytes = 1'000;
   FeedLab lab(config);
