@@ -9,6 +9,7 @@
 // Owned by node. store.hpp has the threading rules. Any thread may call the methods added here.
 #pragma once
 
+#include "store/damage_report.hpp"
 #include "store/log_files.hpp"
 #include "store/store.hpp"
 
@@ -88,6 +89,7 @@ class RocksStore final : public Store {
   [[nodiscard]] std::uint64_t rows_about(Table table) const override;
   [[nodiscard]] TableRow find(Table table, ByteView key) const override;
   [[nodiscard]] std::unique_ptr<TableSnapshot> snapshot() const override;
+  [[nodiscard]] DamageReport& damage() const override { return damage_; }
 
   // A consistent copy in a new folder; files are shared as hard links, or copied to another disk.
   Result<void> checkpoint(const std::string& folder) const;
@@ -109,6 +111,7 @@ class RocksStore final : public Store {
   Result<void> walk(Family family, std::string from, const Visit& visit,
                     const Damaged& damaged) const;
 
+  mutable DamageReport damage_;
   RocksOptions options_;
   std::unique_ptr<LogFiles> log_;
   std::unique_ptr<rocksdb::DB> db_;

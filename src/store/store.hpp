@@ -19,6 +19,8 @@
 
 namespace tandemq {
 
+class DamageReport;
+
 // A point-in-time view of the tables. It uses disk space while it exists, and must not outlive its
 // store. One thread at a time.
 class TableSnapshot {
@@ -71,6 +73,9 @@ class Store {
   // The last row whose key is at most `key`. Empty if there is none or it cannot be read.
   [[nodiscard]] virtual TableRow find(Table table, ByteView key) const = 0;
   [[nodiscard]] virtual std::unique_ptr<TableSnapshot> snapshot() const = 0;
+
+  // What has turned out to be unreadable since the store was opened.
+  [[nodiscard]] virtual DamageReport& damage() const = 0;
 };
 
 }  // namespace tandemq

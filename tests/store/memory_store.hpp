@@ -5,6 +5,7 @@
 // one thread writes, as they may on disk; `visit` is called under it and must not call back.
 #pragma once
 
+#include "store/damage_report.hpp"
 #include "store/store.hpp"
 
 #include <array>
@@ -41,6 +42,7 @@ class MemoryStore final : public Store {
   [[nodiscard]] std::uint64_t rows_about(Table table) const override;
   [[nodiscard]] TableRow find(Table table, ByteView key) const override;
   [[nodiscard]] std::unique_ptr<TableSnapshot> snapshot() const override;  // A copy.
+  [[nodiscard]] DamageReport& damage() const override { return damage_; }
 
   // Undoes the writes of the log since the last sync(), but for the first `survivors` of them; what
   // is left is durable then. The tables lose as much as in a crash.
@@ -72,6 +74,7 @@ class MemoryStore final : public Store {
   void undo_tables();
   void set_row(Table table, const std::string& key, std::optional<std::string> value);
 
+  mutable DamageReport damage_;
   mutable std::mutex mutex_;
   std::deque<std::string> records_;  // The back has last_lsn_.
   Lsn last_lsn_ = 0;
