@@ -159,7 +159,7 @@ Result<void> RocksStore::walk(Family family, std::string from, const Visit& visi
     }
     const rocksdb::Status status = rows->status();
     if (status.ok()) return {};
-    if (!options_.skipped) return damage(unreadable(family->GetName(), from, status));
+    if (!options_.skipped) return tandemq::damage(unreadable(family->GetName(), from, status));
     if (!last.empty()) from = last + '\0';
     const std::optional<std::string> next = next_readable(new_rows, from);
     damaged(from, next ? ByteView(*next) : ByteView(), status.ToString());
