@@ -19,6 +19,7 @@ Result<OfflineAnswer> show_store(const std::string& folder) {
   RocksOptions options;
   options.folder = folder;
   options.create_if_missing = false;
+  options.may_rebuild = false;
   const auto store = RocksStore::open(std::move(options));
   if (!store) return tl::unexpected(store.error());
   OfflineAnswer answer{to_json((*store)->info(), tables_at_of(**store)), {}};

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <string_view>
+#include <utility>
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -14,151 +14,237 @@ namespace tandemq {
 namespace {
 
 constexpr std::string_view kLogFileMagic = "TQWAL";
-constexpr std::uint32_t kGroupMark = 0xFFFFFFFF;
+constexpr std::uint64_t kFormat1HeaderBytes = 14;
+constexpr std::uint64_t kFormat2HeaderBytes = 38;
+constexpr std::string_view kGroupMark = "\xff\xff\xff\xff";
 constexpr std::uint64_t kGroupHeaderBytes = 24;
 constexpr std::uint64_t kRecordHeaderBytes = 8;
 constexpr std::uint64_t kReadBytes = 256U << 10U;
+constexpr std::uint64_t kBlockBytes = 4'096;  // The unit in which reads fail.
+constexpr std::uint64_t kSectorBytes = 512;   // The smallest unit that a disk writes atomically.
+constexpr char kUnreadableByte = '\x55';      // Not zero: an unreadable block must not look torn.
 
-std::uint32_t short_checksum(ByteView bytes, std::uint64_t seed) {
+std::uint32_t salted_checksum(ByteView bytes, std::uint64_t salt, std::uint64_t offset, Lsn lsn) {
+  constexpr std::uint64_t kSpread = 0x9E3779B97F4A7C15;  // So that offset and lsn cannot cancel.
+  const std::uint64_t seed = salt == kNoSalt ? lsn : salt + offset * kSpread + lsn;
   return static_cast<std::uint32_t>(checksum(bytes, seed));
 }
 
 }  // namespace
 
-std::string log_file_header(Lsn first) {
-  std::string header;
-  Writer writer(header);
-  writer.bytes(kLogFileMagic);
-  writer.u8(kLogFileFormat);
-  writer.u64(first);
-  return header;
+std::uint64_t log_header_bytes(std::uint64_t salt) {
+  return salt == kNoSalt ? kFormat1HeaderBytes : kFormat2HeaderBytes;
 }
 
-void put_group_header(std::string& out, Lsn first, Lsn synced) {
+std::string log_file_header(Lsn first, const LogFileHeader& header) {
+  std::string bytes;
+  Writer writer(bytes);
+  writer.bytes(kLogFileMagic);
+  writer.u8(header.salt == kNoSalt ? 1 : kLogFileFormat);
+  writer.u64(first);
+  if (header.salt == kNoSalt) return bytes;
+  writer.u64(header.salt);
+  writer.u64(header.previous_salt);
+  writer.u64(checksum(bytes));
+  return bytes;
+}
+
+void put_group_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn first,
+                      Lsn synced) {
   const std::size_t begin = out.size();
   Writer writer(out);
-  writer.u32(kGroupMark);
+  writer.bytes(kGroupMark);
   writer.u64(first);
   writer.u64(synced);
-  writer.u32(short_checksum(ByteView(out).substr(begin), 0));
+  writer.u32(salted_checksum(ByteView(out).substr(begin), salt, offset, 0));
 }
 
-void put_record_header(std::string& out, Lsn lsn, ByteView bytes) {
+void put_record_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn lsn,
+                       ByteView bytes) {
   Writer writer(out);
   writer.u32(static_cast<std::uint32_t>(bytes.size()));
-  writer.u32(short_checksum(bytes, lsn));
+  writer.u32(salted_checksum(bytes, salt, offset, lsn));
 }
 
-LogFileReader::LogFileReader(const std::string& path, std::uint64_t offset, Lsn lsn,
-                             std::uint64_t end)
-    : file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)),
-      at_(offset),
-      behind_(offset),
-      lsn_(lsn),
-      end_(end) {
-  if (file_ < 0) damage_ = std::strerror(errno);
+// File systems report their own failed checksums as EBADMSG or EUCLEAN.
+bool is_disk_damage(int error) {
+  return error == EIO || error == EBADMSG || error == EUCLEAN || error == ENODATA ||
+         error == ENOENT;
 }
+
+LogFileReader::LogFileReader(const Place& place, ReadAt read_at)
+    : read_at_(std::move(read_at)),
+      path_(place.path),
+      file_(::open(path_.c_str(), O_RDONLY | O_CLOEXEC)),
+      error_(file_ < 0 ? errno : 0),
+      salt_(place.salt),
+      at_(place.offset),
+      behind_(place.offset),
+      lsn_(place.lsn),
+      end_(place.end) {}
 
 LogFileReader::~LogFileReader() {
   if (file_ >= 0) ::close(file_);
 }
 
-bool LogFileReader::has_header(Lsn first) {
-  return peek(0, kLogFileHeaderBytes) == log_file_header(first);
+Result<std::optional<LogFileHeader>> LogFileReader::header(Lsn first) {
+  const ByteView bytes = peek(0, kFormat2HeaderBytes);
+  if (bytes.starts_with(log_file_header(first, {}))) return std::optional(LogFileHeader{});
+  Reader reader(bytes);
+  const bool is_log = reader.bytes(kLogFileMagic.size()) == kLogFileMagic;
+  const std::uint8_t format = reader.u8();
+  reader.u64();
+  const LogFileHeader found{reader.u64(), reader.u64()};
+  const std::string expected = log_file_header(first, found);
+  if (bytes == expected) return std::optional(found);
+  // If the checksum fits our format, the format byte itself is damaged.
+  const bool is_ours = reader.ok() && bytes.ends_with(expected.substr(kLogFileMagic.size() + 1));
+  if (!is_log || format <= kLogFileFormat || is_ours) return std::nullopt;
+  return failure(path_ + " was written by a newer version of tandemq: its format is " +
+                 std::to_string(format) + ", and this version reads formats up to " +
+                 std::to_string(kLogFileFormat) + ". Install the newer version again");
 }
 
 std::optional<ByteView> LogFileReader::next() {
-  if (!damage_.empty()) return std::nullopt;
+  if (invalid_at_) return std::nullopt;
   at_ = behind_;
   std::uint64_t begin = at_;
   Lsn first = 0;
-  for (Lsn synced = 0; read_group(begin, first, synced); begin += kGroupHeaderBytes) {
-    if (first != lsn_) return damaged("it goes on with another record");
-    synced_ = synced;
-  }
+  for (Lsn synced = 0; read_group(begin, first, synced) && first == lsn_;
+       begin += kGroupHeaderBytes)
+    synced_ = std::max(synced_, synced);
   if (begin >= end_) return std::nullopt;
   const std::optional<ByteView> record = record_at(begin, lsn_);
-  if (!record) return damaged("its checksum does not match");
+  if (!record) {
+    invalid_at_ = begin;
+    return std::nullopt;
+  }
   ++lsn_;
   behind_ = begin + kRecordHeaderBytes + record->size();
   return record;
 }
 
-// Only the record itself may be damaged, or its size, or more.
-bool LogFileReader::skip_damage() {
-  damage_.clear();
-  Reader size(peek(at_, sizeof(std::uint32_t)));
-  const std::uint64_t behind = at_ + kRecordHeaderBytes + size.u32();
-  if (size.ok() && behind < end_ && record_at(behind, lsn_ + 1)) {
-    at_ = behind_ = behind;
-    ++lsn_;
+// An interrupted write leaves zeros from some byte of the item to the end of a sector. That byte is
+// the first of the item or of a sector, or the write stopped there and nothing follows.
+bool LogFileReader::looks_torn() {
+  const auto zeros_from = [this](std::uint64_t offset) {
+    return peek(offset, kSectorBytes - offset % kSectorBytes).find_first_not_of('\0') ==
+           ByteView::npos;
+  };
+  const std::uint64_t begin = invalid_at_.value_or(end_);
+  const std::uint64_t end = end_of_item(begin);
+  if (end > end_) return true;
+  for (std::uint64_t at = begin; at < end; at += kSectorBytes - at % kSectorBytes)
+    if (zeros_from(at)) return true;
+  return data_bytes_from(end - 1) == 0;
+}
+
+// First assumes that only the item itself is invalid, then searches for a group.
+bool LogFileReader::skip_invalid_data() {
+  const std::uint64_t invalid = std::exchange(invalid_at_, std::nullopt).value_or(end_);
+  const auto resume = [this](std::uint64_t offset, Lsn lsn) {
+    at_ = behind_ = offset;
+    lsn_ = lsn;
     return true;
-  }
-  constexpr char kMarkByte = '\xff';
-  for (std::uint64_t at = at_ + 1; at + kGroupHeaderBytes <= end_;) {
-    const ByteView part = peek(at, kReadBytes);
-    const std::size_t mark = part.find(kMarkByte);
-    if (part.empty()) break;
-    at += std::min(mark, part.size());
+  };
+  if (file_ < 0) return false;
+  const Lsn following = is_group_header(invalid) ? lsn_ : lsn_ + 1;
+  const std::uint64_t behind = end_of_item(invalid);
+  if (salt_ != kNoSalt && record_at(behind, following)) return resume(behind, following);
+  for (std::uint64_t at = invalid + 1; at + kGroupHeaderBytes <= end_;) {
+    const std::size_t mark = peek(at, kBlockBytes + kGroupMark.size() - 1).find(kGroupMark);
+    if (mark == ByteView::npos) {
+      at += kBlockBytes;
+      continue;
+    }
+    at += mark;
     Lsn first = 0;
     Lsn synced = 0;
-    // The search passes payloads, and one of them may be a part of another log.
-    if (mark < part.size() && read_group(at, first, synced) && first >= lsn_ && synced < first &&
-        first - lsn_ <= (at - at_) / kRecordHeaderBytes) {
-      at_ = behind_ = at;
-      lsn_ = first;
-      return true;
+    if (read_group(at, first, synced) && first >= lsn_ && synced < first &&
+        first - lsn_ <= (at - invalid) / kRecordHeaderBytes) {
+      synced_ = std::max(synced_, synced);
+      if (salt_ != kNoSalt) return resume(at, first);
     }
-    if (mark < part.size()) ++at;
+    ++at;
   }
   return false;
 }
 
-std::optional<ByteView> LogFileReader::damaged(const char* what) {
-  damage_ = what;
-  return std::nullopt;
-}
-
-bool LogFileReader::read_group(std::uint64_t offset, Lsn& first, Lsn& synced) {
-  const ByteView header = peek(offset, kGroupHeaderBytes);
-  Reader reader(header);
-  if (reader.u32() != kGroupMark) return false;
-  first = reader.u64();
-  synced = reader.u64();
-  const std::uint32_t sealed = reader.u32();
-  return reader.ok() && sealed == short_checksum(header.substr(0, kGroupHeaderBytes - 4), 0);
-}
-
-std::optional<ByteView> LogFileReader::record_at(std::uint64_t offset, Lsn lsn) {
-  Reader header(peek(offset, kRecordHeaderBytes));
-  const std::uint32_t size = header.u32();
-  const std::uint32_t sealed = header.u32();
-  if (size == 0 && sealed == 0) return std::nullopt;  // Zeros, whatever the checksum of nothing is.
-  if (!header.ok() || size > end_ - offset - kRecordHeaderBytes) return std::nullopt;
-  const ByteView bytes = peek(offset, kRecordHeaderBytes + size).substr(kRecordHeaderBytes);
-  if (bytes.size() != size || sealed != short_checksum(bytes, lsn)) return std::nullopt;
+std::uint64_t LogFileReader::data_bytes_from(std::uint64_t offset) {
+  std::uint64_t bytes = 0;
+  for (std::uint64_t at = offset; at < end_; at += kBlockBytes) {
+    const std::size_t last = peek(at, kBlockBytes).find_last_not_of('\0');
+    if (last != ByteView::npos) bytes = at + last + 1 - offset;
+  }
   return bytes;
 }
 
-// The part of the file, as far as it goes.
+bool LogFileReader::read_group(std::uint64_t offset, Lsn& first, Lsn& synced) {
+  const ByteView bytes = peek(offset, kGroupHeaderBytes);
+  Reader reader(bytes);
+  if (reader.bytes(kGroupMark.size()) != kGroupMark) return false;
+  first = reader.u64();
+  synced = reader.u64();
+  const std::uint32_t sealed = reader.u32();
+  return reader.ok() &&
+         sealed == salted_checksum(bytes.substr(0, kGroupHeaderBytes - 4), salt_, offset, 0);
+}
+
+std::optional<ByteView> LogFileReader::record_at(std::uint64_t offset, Lsn lsn) {
+  Reader reader(peek(offset, kRecordHeaderBytes));
+  const std::uint32_t size = reader.u32();
+  const std::uint32_t sealed = reader.u32();
+  if (size == 0 && sealed == 0) return std::nullopt;  // Zeros, whatever the checksum of nothing is.
+  if (!reader.ok() || size > end_ - offset - kRecordHeaderBytes) return std::nullopt;
+  const ByteView bytes = peek(offset, kRecordHeaderBytes + size).substr(kRecordHeaderBytes);
+  if (sealed != salted_checksum(bytes, salt_, offset, lsn)) return std::nullopt;
+  return bytes;
+}
+
+// Recognises a damaged group header by its mark or by its lsn.
+bool LogFileReader::is_group_header(std::uint64_t offset) {
+  Reader reader(peek(offset, kGroupHeaderBytes));
+  return reader.bytes(kGroupMark.size()) == kGroupMark || reader.u64() == lsn_;
+}
+
+// Returns where the group header or record at `offset` claims to end.
+std::uint64_t LogFileReader::end_of_item(std::uint64_t offset) {
+  if (is_group_header(offset)) return offset + kGroupHeaderBytes;
+  return offset + kRecordHeaderBytes + Reader(peek(offset, kRecordHeaderBytes)).u32();
+}
+
+// Returns that part of the file, shortened only by `end_`.
 ByteView LogFileReader::peek(std::uint64_t offset, std::uint64_t size) {
-  size = std::min(size, end_ - std::min(offset, end_));
-  const bool there = offset >= buffer_at_ && offset + size <= buffer_at_ + buffer_.size();
-  if (!there && file_ >= 0) {
+  if (offset >= end_) return {};
+  size = std::min(size, end_ - offset);
+  if (offset < buffer_at_ || offset + size > buffer_at_ + buffer_.size()) {
     buffer_at_ = offset;
     buffer_.resize(std::min(std::max(size, kReadBytes), end_ - offset));
-    std::size_t done = 0;
-    while (done < buffer_.size()) {
-      const ssize_t count = ::pread(file_, buffer_.data() + done, buffer_.size() - done,
-                                    static_cast<off_t>(offset + done));
-      if (count < 0 && errno == EINTR) continue;
-      if (count <= 0) break;
-      done += static_cast<std::size_t>(count);
+    // After a failure, each block is read separately, so that only the bad ones are lost.
+    for (std::size_t at = fill(0, buffer_.size()); at < buffer_.size();) {
+      const std::size_t block_end =
+          std::min<std::size_t>(at + kBlockBytes - (offset + at) % kBlockBytes, buffer_.size());
+      const std::size_t filled = fill(at, block_end);
+      std::fill_n(buffer_.data() + filled, block_end - filled, kUnreadableByte);
+      at = block_end;
     }
-    buffer_.resize(done);
   }
-  if (offset < buffer_at_ || offset > buffer_at_ + buffer_.size()) return {};
   return ByteView(buffer_).substr(offset - buffer_at_, size);
+}
+
+// Reads a range of the buffer from the file. Returns `end`, or the place of the error.
+std::size_t LogFileReader::fill(std::size_t begin, std::size_t end) {
+  while (begin < end && file_ >= 0) {
+    const ssize_t count = read_at_(file_, buffer_.data() + begin, end - begin,
+                                   static_cast<off_t>(buffer_at_ + begin));
+    if (count < 0 && errno == EINTR) continue;
+    if (count <= 0) {
+      if (error_ == 0) error_ = count < 0 ? errno : EIO;
+      break;
+    }
+    begin += static_cast<std::size_t>(count);
+  }
+  return begin;
 }
 
 }  // namespace tandemq

@@ -1,67 +1,113 @@
 // The format of a log file, which LogFiles writes, and its reader.
 //
-//   "TQWAL" | u8 format | u64 lsn of the first record | group | group | ...
+//   file:   header | group | group | ...
+//   header: "TQWAL" | u8 format | u64 lsn of the first record | u64 salt | u64 salt of the previous
+//           file | u64 checksum
 //   group:  u32 0xFFFFFFFF | u64 lsn of its first record | u64 synced | u32 checksum | record | ...
 //   record: u32 size | u32 checksum of its lsn and bytes | the bytes
 //
-// A group is one write. `synced` is the last record that was on disk at the time. It distinguishes
-// damage from a tail torn by a power loss: a record that was synced before a later write cannot be
-// torn. The newest file may end with zeros, which read as a torn tail. Plain functions and a
-// reader; one thread at a time.
+// A group is one write. `synced` is the last record that was on disk at the time, so that record
+// cannot have been torn by a power loss. The newest file may end with zeros.
+//
+// The checksums of groups and records are seeded with the file's random salt and their own offset.
+// A payload therefore never passes for a record, even if it is a copy of the same file. Format 1 is
+// only read: its header ends after the first lsn, and it has no salt.
+// Plain functions and a reader; one thread at a time.
 #pragma once
 
+#include "base/result.hpp"
 #include "base/wire.hpp"
 #include "journal/record.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
+#include <sys/types.h>
+
 namespace tandemq {
 
-inline constexpr std::uint8_t kLogFileFormat = 1;
-inline constexpr std::uint64_t kLogFileHeaderBytes = 14;
+inline constexpr std::uint8_t kLogFileFormat = 2;
+inline constexpr std::uint64_t kNoSalt = 0;  // The salt of format 1, and of a file that is absent.
 
-std::string log_file_header(Lsn first);
-void put_group_header(std::string& out, Lsn first, Lsn synced);
-void put_record_header(std::string& out, Lsn lsn, ByteView bytes);
+using ReadAt = std::function<ssize_t(int, void*, std::size_t, off_t)>;  // Behaves like pread().
+
+struct LogFileHeader {
+  std::uint64_t salt = kNoSalt;
+  std::uint64_t previous_salt = kNoSalt;
+};
+
+// Returns the size of the header, which is the offset of the first group.
+std::uint64_t log_header_bytes(std::uint64_t salt);
+std::string log_file_header(Lsn first, const LogFileHeader& header);
+// `offset` is the place in the file at which the header will be written.
+void put_group_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn first,
+                      Lsn synced);
+void put_record_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn lsn,
+                       ByteView bytes);
+
+// Returns whether an errno means that stored data are lost. Errors such as EACCES or EMFILE do not.
+bool is_disk_damage(int error);
 
 class LogFileReader {
  public:
-  // Begins at `offset`, where a group or record of `lsn` begins, and ends before `end`.
-  LogFileReader(const std::string& path, std::uint64_t offset, Lsn lsn, std::uint64_t end);
+  struct Place {
+    std::string path;
+    std::uint64_t salt = kNoSalt;
+    std::uint64_t offset = 0;  // Of the record `lsn`, or of the group that begins with it.
+    Lsn lsn = 0;
+    std::uint64_t end = 0;  // The offset at which reading ends.
+  };
+  LogFileReader(const Place& place, ReadAt read_at);
   ~LogFileReader();
   LogFileReader(const LogFileReader&) = delete;
   LogFileReader& operator=(const LogFileReader&) = delete;
 
-  // Whether the file begins as one whose first record is `first`.
-  bool has_header(Lsn first);
-  // The next record; the bytes are valid until the next call. Nothing at the end and at damage.
+  // Returns the header of a file that begins with record `first`, or nothing if the header is
+  // damaged or unreadable. Fails if a newer version wrote the file.
+  Result<std::optional<LogFileHeader>> header(Lsn first);
+  // Returns the next record, valid until the next call, or nothing at the end and at invalid data.
   std::optional<ByteView> next();
-  [[nodiscard]] const std::string& damage() const { return damage_; }  // Empty: there is none.
-  // Skips damage and resumes at the next record or group. False if no valid data follows.
-  bool skip_damage();
+  [[nodiscard]] bool at_invalid_data() const { return invalid_at_.has_value(); }
+  // Returns whether an interrupted write can explain the invalid data. A sector that was not
+  // written reads as zeros or lies beyond the end of the file.
+  bool looks_torn();
+  // Skips invalid data and resumes at the next record or group. Returns false if none follows, and
+  // always in format 1, where a payload can imitate records; synced() is updated even there.
+  bool skip_invalid_data();
+  // Returns the number of bytes from `offset` to the last byte that is not zero.
+  std::uint64_t data_bytes_from(std::uint64_t offset);
 
+  // The errno of the first failed open() or read, or 0. A file that ends early counts as EIO. The
+  // reader continues after such an error, and treats unreadable blocks as invalid data.
+  [[nodiscard]] int error() const { return error_; }
   [[nodiscard]] Lsn lsn() const { return lsn_; }  // Of the next record.
   // The start (including a group header) and the end of the record that was returned last.
   [[nodiscard]] std::uint64_t offset() const { return at_; }
   [[nodiscard]] std::uint64_t end_offset() const { return behind_; }
-  [[nodiscard]] Lsn synced() const { return synced_; }  // What the last group says.
+  [[nodiscard]] Lsn synced() const { return synced_; }  // The highest of all groups so far.
 
  private:
   ByteView peek(std::uint64_t offset, std::uint64_t size);
+  std::size_t fill(std::size_t begin, std::size_t end);
   bool read_group(std::uint64_t offset, Lsn& first, Lsn& synced);
   std::optional<ByteView> record_at(std::uint64_t offset, Lsn lsn);
-  std::optional<ByteView> damaged(const char* what);
+  bool is_group_header(std::uint64_t offset);
+  std::uint64_t end_of_item(std::uint64_t offset);
 
-  int file_;
+  const ReadAt read_at_;
+  const std::string path_;
+  const int file_;
+  int error_;
+  const std::uint64_t salt_;
   std::uint64_t at_;
-  std::uint64_t behind_;  // The record that was given last ends here.
+  std::uint64_t behind_;
   Lsn lsn_;
   const std::uint64_t end_;
   Lsn synced_ = 0;
-  std::string damage_;
-  std::string buffer_;  // A part of the file.
+  std::optional<std::uint64_t> invalid_at_;  // The offset of the invalid group header or record.
+  std::string buffer_;                       // A part of the file.
   std::uint64_t buffer_at_ = 0;
 };
 

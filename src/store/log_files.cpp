@@ -2,14 +2,13 @@
 
 #include "base/ensure.hpp"
 #include "store/disk_failure.hpp"
-#include "store/log_file.hpp"
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
-#include <string_view>
+#include <random>
 #include <system_error>
 #include <tuple>
 #include <utility>
@@ -23,9 +22,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view kFilePrefix = "records-";
-constexpr std::size_t kFileDigits = 20;  // Of the greatest lsn.
-constexpr std::uint64_t kMarkEveryBytes = 64U << 10U;
 constexpr std::size_t kPartsMax = 1'024;  // That one pwritev() takes.
 constexpr std::size_t kClosingMax = 4;    // Deleted files that are still open.
 constexpr mode_t kLogFileMode = 0600;
@@ -49,111 +45,40 @@ void sync_path(const std::string& path) {
   ensure_done(::fsync(*own(::open(path.c_str(), O_RDONLY | O_CLOEXEC))) == 0);
 }
 
-std::optional<Lsn> first_lsn_of(std::string_view name) {
-  if (!name.starts_with(kFilePrefix) || name.size() != kFilePrefix.size() + kFileDigits)
-    return std::nullopt;
-  Lsn first = 0;
-  const char* const end = name.data() + name.size();
-  const auto parsed = std::from_chars(name.data() + kFilePrefix.size(), end, first);
-  return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(first) : std::nullopt;
+// Creates or replaces a small file atomically. The caller syncs the directory. Returns false and
+// sets errno on failure.
+bool put_whole_file(const std::string& path, ByteView bytes) {
+  const std::string part = path + ".part";
+  const int file = ::open(part.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, kLogFileMode);
+  if (file < 0) return false;
+  const auto owned = own(file);
+  return ::write(file, bytes.data(), bytes.size()) == std::ssize(bytes) && ::fdatasync(file) == 0 &&
+         ::rename(part.c_str(), path.c_str()) == 0;
 }
 
-std::string records_text(Lsn first, Lsn end) {
-  return "the log lacks its records " + std::to_string(first) + " to " + std::to_string(end - 1);
+std::uint64_t new_salt() {
+  std::random_device device;
+  return std::uniform_int_distribution<std::uint64_t>()(device) | 1U;
+}
+
+std::string unreadable_record(const std::string& path, Lsn lsn, const LogFileReader& reader) {
+  const char* const why = reader.error() != 0        ? std::strerror(reader.error())
+                          : reader.at_invalid_data() ? "its checksum does not match"
+                                                     : "the file ends before it";
+  return "record " + std::to_string(lsn) + " of the log cannot be read (" + why + ") in " + path;
 }
 
 }  // namespace
 
-// ---------------------------------------------------------------- opening
-
-Result<std::unique_ptr<LogFiles>> LogFiles::open(Options options) {
-  std::unique_ptr<LogFiles> log(new LogFiles(std::move(options)));
-  if (auto found = log->find_files(); !found) return tl::unexpected(found.error());
-  const Result<Lsn> last = log->find_end();
-  if (!last) return tl::unexpected(last.error());
-  if (log->files_.empty()) return log;
-  log->first_lsn_ = log->files_.front().first;
-  log->open_newest();
-  log->publish(*last);
-  log->sync();
-  return log;
-}
-
-// If this fails, the next open() removes the zeros.
+// Failures are harmless here: the next open() removes the zeros and accepts an older log-end.
 LogFiles::~LogFiles() {
   if (newest_ && zeroed_end_ > files_.back().size)
     std::ignore = ::ftruncate(*newest_, static_cast<off_t>(files_.back().size));
+  if (end_file_ && write_end()) ::fdatasync(*end_file_);
 }
 
-bool LogFiles::is_file_of_log(const std::string& path) {
-  return first_lsn_of(fs::path(path).filename().native()).has_value();
-}
-
-Result<void> LogFiles::find_files() {
-  std::error_code error;
-  for (fs::directory_iterator entry(options_.folder, error), end; !error && entry != end;
-       entry.increment(error)) {
-    const auto first = first_lsn_of(entry->path().filename().native());
-    if (first) files_.push_back({*first, entry->file_size(error), {}});
-  }
-  if (error) return failure(options_.folder + " cannot be read: " + error.message());
-  std::sort(files_.begin(), files_.end(),
-            [](const File& a, const File& b) { return a.first < b.first; });
-  return {};
-}
-
-// Of the older files, which were on the disk before the next one was begun, only the sizes count.
-Result<Lsn> LogFiles::find_end() {
-  while (!files_.empty()) {
-    sizes_.start(files_.front().first);
-    for (std::size_t i = 0; i + 1 < files_.size(); ++i)
-      sizes_.add(files_[i + 1].first, files_[i].size);
-    const Lsn first = files_.back().first;
-    const Result<Lsn> last = scan_newest();
-    if (!last) return last;
-    const bool is_begun =
-        *last >= first ||
-        LogFileReader(path_of(first), 0, first, files_.back().size).has_header(first);
-    if (is_begun) return last;
-    // The power was lost before anything was in it.
-    options_.keeps_tail ? files_.pop_back() : drop_newest();
-  }
-  return 0;
-}
-
-// The last record. What follows it is cut off if it was not on the disk before a later write.
-Result<Lsn> LogFiles::scan_newest() {
-  File& newest = files_.back();
-  const std::string path = path_of(newest.first);
-  LogFileReader reader(path, kLogFileHeaderBytes, newest.first, newest.size);
-  std::optional<std::pair<Lsn, std::uint64_t>> torn;
-  while (true) {
-    if (const auto record = reader.next()) {
-      const std::uint64_t marked = newest.marks.empty() ? 0 : newest.marks.back().offset;
-      if (reader.offset() - marked >= kMarkEveryBytes)
-        newest.marks.push_back({reader.lsn() - 1, reader.offset()});
-      sizes_.add(reader.lsn(), record->size());
-      continue;
-    }
-    if (reader.damage().empty()) break;
-    if (!torn) torn = {reader.lsn(), reader.end_offset()};
-    if (!reader.skip_damage()) break;
-  }
-  if (!torn) return reader.lsn() - 1;
-  auto [end, size] = *torn;
-  if (reader.synced() >= end) {
-    const auto reported =
-        damage_found(path + " is damaged behind record " + std::to_string(end - 1));
-    if (!reported) return tl::unexpected(reported.error());
-    end = reader.lsn();
-    size = reader.end_offset();
-  }
-  while (!newest.marks.empty() && newest.marks.back().lsn >= end) newest.marks.pop_back();
-  sizes_.forget_from(end);
-  newest.size = std::max(size, kLogFileHeaderBytes);
-  if (!options_.keeps_tail && ::truncate(path.c_str(), static_cast<off_t>(newest.size)) != 0)
-    return failure(path + " cannot be written: " + std::strerror(errno));
-  return end - 1;
+std::string LogFiles::missing_records(Lsn first, Lsn end) {
+  return "the log lacks its records " + std::to_string(first) + " to " + std::to_string(end - 1);
 }
 
 Result<void> LogFiles::damage_found(const std::string& sentence) const {
@@ -176,7 +101,10 @@ void LogFiles::append(std::span<const Record> records) {
     first_lsn_ = first;
   }
   ENSURE(last_lsn() == 0 || first == last_lsn() + 1, "the log has no gap");
-  if (files_.empty() || files_.back().size >= options_.file_bytes) begin_file(first);
+  if (!newest_ || files_.back().salt == kNoSalt || files_.back().size >= options_.file_bytes)
+    begin_file(first);
+  const std::uint64_t salt = files_.back().salt;
+  const std::uint64_t offset = files_.back().size;
 
   constexpr std::size_t kHeaderBytes = 32;  // More than any.
   headers_.clear();
@@ -188,19 +116,19 @@ void LogFiles::append(std::span<const Record> records) {
     parts.push_back({const_cast<char*>(begin), size});
     bytes += size;
   };
-  put_group_header(headers_, first, synced_lsn());
+  put_group_header(headers_, salt, offset, first, synced_lsn());
   add_part(headers_.data(), headers_.size());
   Lsn next = first;
   for (const Record& record : records) {
     ENSURE(record.position.lsn == next, "the log has no gap");
     const std::size_t begin = headers_.size();
-    put_record_header(headers_, next, record.bytes);
+    put_record_header(headers_, salt, offset + bytes, next, record.bytes);
     add_part(headers_.data() + begin, headers_.size() - begin);
     add_part(record.bytes.data(), record.bytes.size());
     sizes_.add(++next, record.bytes.size());
   }
-  write_all(std::move(parts), files_.back().size);
-  if (bytes <= kSmallGroupBytes) zero_ahead(files_.back().size + bytes);
+  write_all(std::move(parts), offset);
+  if (bytes <= kSmallGroupBytes) zero_ahead(offset + bytes);
   {
     const std::scoped_lock lock(mutex_);
     File& newest = files_.back();
@@ -210,6 +138,7 @@ void LogFiles::append(std::span<const Record> records) {
   }
   appended_bytes_ += bytes;
   publish(next - 1);
+  ensure_done(write_end());
 }
 
 // A sync of a file that has grown must write its size as well: a second write to the disk, or a
@@ -251,11 +180,23 @@ void LogFiles::sync() {
   ensure_done(::fdatasync(*newest) == 0);
   Lsn before = synced_lsn_.load();
   while (before < last && !synced_lsn_.compare_exchange_weak(before, last)) continue;
+  ensure_done(write_end());
+}
+
+// Updates log-end, but claims no record after `limit`. Returns false and sets errno on failure.
+bool LogFiles::write_end(Lsn limit) {
+  const std::scoped_lock lock(end_mutex_);
+  if (!end_file_) return true;
+  const Lsn written = std::min(last_lsn(), limit);
+  const std::string bytes =
+      encode_log_end({options_.boot, written, std::min(synced_lsn(), written), newest_salt_});
+  return ::pwrite(*end_file_, bytes.data(), bytes.size(), 0) == std::ssize(bytes);
 }
 
 void LogFiles::trim(Lsn before) {
   before = std::min(before, last_lsn() + 1);
   if (before <= first_lsn()) return;
+  first_lsn_ = before;  // First, so that a reader does not take a deleted file for damage.
   std::vector<std::string> ended;
   {
     const std::scoped_lock lock(mutex_);
@@ -265,7 +206,6 @@ void LogFiles::trim(Lsn before) {
     }
   }
   sizes_.forget_before(before);
-  first_lsn_ = before;
   publish(last_lsn());
   if (!ended.empty()) delete_files(ended);
 }
@@ -282,20 +222,23 @@ void LogFiles::delete_files(const std::vector<std::string>& paths) {
   closing_ = std::async([files = std::move(open)]() mutable { files.clear(); });
 }
 
-// The newest file goes first: a crash on the way leaves a log without a hole.
-void LogFiles::cut(Lsn from) {
+// Lowers log-end first and deletes the newest file first, so a crash leaves an intact log.
+Result<void> LogFiles::cut(Lsn from) {
   ENSURE(from > 0, "the first lsn is 1");
-  if (from > last_lsn()) return;
-  while (!files_.empty() && files_.back().first >= from) drop_newest();
-  if (files_.empty()) {
-    begin_file(from);
-  } else {
-    shorten_newest(from);
-  }
+  if (from > last_lsn()) return {};
   sizes_.forget_from(from);
   first_lsn_ = std::min(first_lsn(), from);
   synced_lsn_ = std::min(synced_lsn(), from - 1);
   publish(from - 1);
+  open_end();
+  ensure_done(write_end(files_.front().first < from ? from - 1 : 0) &&
+              ::fdatasync(*end_file_) == 0);
+  while (!files_.empty() && files_.back().first >= from) drop_newest();
+  Result<void> shortened = files_.empty() ? Result<void>() : shorten_newest(from);
+  // The new file also hides the surplus records of a file that could not be shortened.
+  if (files_.empty() || !shortened) begin_file(from);
+  ensure_done(write_end());
+  return shortened;
 }
 
 void LogFiles::publish(Lsn last) {
@@ -305,34 +248,42 @@ void LogFiles::publish(Lsn last) {
 
 // ---------------------------------------------------------------- files
 
-std::string LogFiles::path_of(Lsn first) const {
-  const std::string digits = std::to_string(first);
-  return options_.folder + "/" + std::string(kFilePrefix) +
-         std::string(kFileDigits - digits.size(), '0') + digits;
-}
-
+// A file appears with its complete header, and only after log-end, so a crash explains neither a
+// bad header nor a missing log-end. It replaces a file of the same name, which has no valid record.
 void LogFiles::begin_file(Lsn first) {
   sync();
-  const std::string path = path_of(first);
-  ::unlink(path.c_str());  // A backup may share it.
-  const auto file =
-      own(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kLogFileMode));
-  std::string header = log_file_header(first);
+  open_end();
+  const bool replaces = !files_.empty() && files_.back().first == first;
+  const std::size_t older = files_.size() - (replaces ? 1 : 0);
+  const LogFileHeader header{new_salt(), older > 0 ? files_[older - 1].salt : kNoSalt};
+  ensure_done(put_whole_file(path_of(first), log_file_header(first, header)));
+  sync_path(options_.folder);
   {
     const std::scoped_lock lock(mutex_);
-    newest_ = file;
-    files_.push_back({first, header.size(), {}});
+    files_.resize(older);
+    files_.push_back({first, log_header_bytes(header.salt), header.salt, {}});
   }
-  zeroed_end_ = 0;
-  write_all({{header.data(), header.size()}}, 0);
-  sync_path(options_.folder);
+  open_newest();
 }
 
 void LogFiles::open_newest() {
   const auto file = own(::open(path_of(files_.back().first).c_str(), O_WRONLY | O_CLOEXEC));
   zeroed_end_ = 0;
-  const std::scoped_lock lock(mutex_);
+  const std::scoped_lock lock(mutex_, end_mutex_);
   newest_ = file;
+  newest_salt_ = files_.back().salt;
+}
+
+void LogFiles::open_end() {
+  if (end_file_) return;
+  const std::string path = end_path();
+  if (::access(path.c_str(), F_OK) != 0) {
+    ensure_done(put_whole_file(path, encode_log_end({})));
+    sync_path(options_.folder);
+  }
+  const auto file = own(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  const std::scoped_lock lock(end_mutex_);
+  end_file_ = file;
 }
 
 void LogFiles::drop_newest() {
@@ -346,13 +297,18 @@ void LogFiles::drop_newest() {
 }
 
 // By a copy, because a backup may share the file and others may be reading it.
-void LogFiles::shorten_newest(Lsn from) {
-  const Place place = place_of(from);
-  LogFileReader reader(place.path, place.mark.offset, place.mark.lsn, place.size);
-  while (reader.lsn() < from) ENSURE(reader.next(), "what is to be kept of the log can be read");
+Result<void> LogFiles::shorten_newest(Lsn from) {
+  const LogFileReader::Place place = place_of(from).begin;
+  LogFileReader reader(place, options_.read_at);
+  while (reader.lsn() < from)
+    if (!reader.next()) return failure(unreadable_record(place.path, reader.lsn(), reader));
   const std::string copy = place.path + ".part";
   std::error_code error;
   fs::copy_file(place.path, copy, fs::copy_options::overwrite_existing, error);
+  if (is_disk_damage(error.value())) {
+    ::unlink(copy.c_str());
+    return failure(place.path + " cannot be read: " + error.message());
+  }
   if (!error) fs::resize_file(copy, reader.end_offset(), error);
   if (error) end_for_disk(error.message());
   sync_path(copy);
@@ -366,15 +322,20 @@ void LogFiles::shorten_newest(Lsn from) {
     while (!newest.marks.empty() && newest.marks.back().lsn >= from) newest.marks.pop_back();
   }
   open_newest();
+  return {};
 }
 
 Result<void> LogFiles::copy_to(const std::string& folder) const {
   std::vector<std::string> paths;
   std::uint64_t newest_size = 0;  // What lies behind it may change during the copy.
+  LogEnd end;
   {
     const std::scoped_lock lock(mutex_);
     for (const File& file : files_) paths.push_back(path_of(file.first));
-    if (!files_.empty()) newest_size = files_.back().size;
+    if (files_.empty()) return {};
+    newest_size = files_.back().size;
+    end.written = end.synced = last_lsn();
+    end.salt = files_.back().salt;
   }
   std::error_code error;
   for (std::size_t i = 0; i < paths.size() && !error; ++i) {
@@ -387,6 +348,8 @@ Result<void> LogFiles::copy_to(const std::string& folder) const {
     if (!error && grows) fs::resize_file(copy, newest_size, error);
     if (!error) sync_path(copy);
   }
+  if (!error && !put_whole_file(folder + "/" + kLogEndFile, encode_log_end(end)))
+    error.assign(errno, std::generic_category());
   if (error) return failure("the log cannot be copied to " + folder + ": " + error.message());
   return {};
 }
@@ -412,36 +375,48 @@ LogFiles::Place LogFiles::place_of(Lsn lsn) const {
                              [lsn](const File& file) { return file.first > lsn; });
   if (behind == files_.begin()) return {};  // It was deleted just now.
   const File& file = *(behind - 1);
-  Place place{path_of(file.first), {file.first, kLogFileHeaderBytes}, file.size, UINT64_MAX};
-  if (behind != files_.end()) place.end = behind->first;
+  Mark begin{file.first, log_header_bytes(file.salt)};
   for (const Mark& mark : file.marks)
-    if (mark.lsn <= lsn) place.mark = mark;
+    if (mark.lsn <= lsn) begin = mark;
+  Place place{{path_of(file.first), file.salt, begin.offset, begin.lsn, file.size}, UINT64_MAX};
+  if (behind != files_.end()) place.end = behind->first;
   return place;
 }
 
 Result<bool> LogFiles::read_file_from(Lsn& next, Lsn end, const Visit& visit) const {
   const Place place = place_of(next);
   const Lsn stop = std::min(end, place.end);
-  LogFileReader reader(place.path, place.mark.offset, place.mark.lsn, place.size);
+  const std::string& path = place.begin.path;
+  LogFileReader reader(place.begin, options_.read_at);
+  // A scrub must find a damaged header too. With `skipped`, open() has reported it.
+  const bool at_start =
+      next == place.begin.lsn && place.begin.offset == log_header_bytes(place.begin.salt);
+  if (at_start && !options_.skipped && !reader.header(next).value_or(std::nullopt) &&
+      reader.error() == 0)
+    return damage_found("the header of " + path + " is damaged").map([] { return true; });
   while (next < stop) {
     const auto bytes = reader.next();
     if (!bytes) {
-      if (reader.damage().empty() || !options_.skipped || !reader.skip_damage()) break;
+      if (!reader.at_invalid_data() || !options_.skipped || !reader.skip_invalid_data()) break;
       continue;
     }
     const Lsn lsn = reader.lsn() - 1;
     if (lsn < next) continue;
-    if (lsn > next) options_.skipped(records_text(next, lsn));
+    if (lsn >= stop) break;
+    if (lsn > next) options_.skipped(missing_records(next, lsn) + " in " + path);
     next = lsn + 1;
     if (!visit(lsn, *bytes)) return false;
   }
-  if (next == stop || next < first_lsn()) return true;  // Or it was deleted meanwhile.
-  if (next <= last_lsn()) {
-    if (!options_.skipped)
-      return damage_found("record " + std::to_string(next) + " of the log cannot be read (" +
-                          reader.damage() + ")")
-          .map([] { return true; });
-    options_.skipped(records_text(next, stop));
+  if (next < first_lsn()) return true;  // The file was deleted meanwhile.
+  const bool lacks = next < stop && next <= last_lsn();
+  if (lacks && reader.error() != 0 && !is_disk_damage(reader.error()))
+    return failure(unreadable_record(path, next, reader));
+  if (!options_.skipped) {
+    if (lacks) return damage_found(unreadable_record(path, next, reader)).map([] { return true; });
+  } else {
+    if (reader.error() != 0)
+      options_.skipped(path + " cannot be read: " + std::strerror(reader.error()));
+    if (lacks) options_.skipped(missing_records(next, stop) + " in " + path);
   }
   next = stop;
   return true;

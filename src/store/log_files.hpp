@@ -1,11 +1,13 @@
 // LogFiles: the log of a store, as files of its folder (log_file.hpp), each of which is written
 // once and deleted as a whole. records-00000000000000000017 begins with record 17 and ends before
-// the first record of the next file. One thread appends, trims and cuts. sync(), read() and
-// copy_to() are for any thread.
+// the first record of the next file. The file log-end (log_end.hpp) says how far the log must
+// reach. One thread appends, trims and cuts. sync(), read() and copy_to() are for any thread.
 #pragma once
 
 #include "base/result.hpp"
 #include "journal/record.hpp"
+#include "store/log_end.hpp"
+#include "store/log_file.hpp"
 #include "store/log_sizes.hpp"
 
 #include <atomic>
@@ -18,6 +20,8 @@
 #include <span>
 #include <string>
 #include <vector>
+
+#include <unistd.h>
 
 struct iovec;
 
@@ -33,9 +37,13 @@ class LogFiles {
     // Gets a sentence for each part that cannot be read and is skipped. Null: damage is an error.
     std::function<void(const std::string&)> skipped;
     std::uint64_t file_bytes = kFileBytes;
-    bool keeps_tail = false;  // For a check: open() changes no file. Nothing may be appended.
+    bool keeps_tail = false;  // For a check: open() changes no file.
+    std::uint64_t boot = this_boot();
+    ReadAt read_at = ::pread;
   };
-  // Truncates a tail that a power loss left incomplete.
+  // Removes an interrupted write from the end of the log. Changes no file if it finds damage, which
+  // includes read errors and missing files. A file of a newer format and an error such as EACCES
+  // are no damage, and make it fail even with `skipped`.
   static Result<std::unique_ptr<LogFiles>> open(Options options);
   static bool is_file_of_log(const std::string& path);
   ~LogFiles();
@@ -46,7 +54,8 @@ class LogFiles {
   void sync();
   Result<void> read(Lsn from, const Visit& visit) const;
   void trim(Lsn before);
-  void cut(Lsn from);
+  // Always removes the records. The error says that a part of the remaining log is unreadable.
+  Result<void> cut(Lsn from);
   // No file is deleted while it exists.
   [[nodiscard]] std::shared_ptr<const void> hold() const { return held_; }
   // To another folder, held meanwhile. The same files where the file system can share them.
@@ -57,39 +66,48 @@ class LogFiles {
   [[nodiscard]] Lsn synced_lsn() const { return synced_lsn_.load(); }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_.load(); }
   [[nodiscard]] std::uint64_t appended_bytes() const { return appended_bytes_.load(); }  // Ever.
+  // The size of the interrupted write that open() found at the end of the log, or 0.
+  [[nodiscard]] std::uint64_t torn_bytes() const { return torn_bytes_; }
 
  private:
-  struct Mark {  // Where a record begins, or the group that begins with it.
+  static constexpr std::uint64_t kMarkEveryBytes = 64U << 10U;
+
+  struct Findings;  // Of open().
+  struct Mark {     // Where a record begins, or the group that begins with it.
     Lsn lsn = 0;
     std::uint64_t offset = 0;
   };
   struct File {
     Lsn first = 0;
     std::uint64_t size = 0;
+    std::uint64_t salt = kNoSalt;
     std::vector<Mark> marks;
   };
   struct Place {  // Where to begin to read a file.
-    std::string path;
-    Mark mark;
-    std::uint64_t size = 0;
+    LogFileReader::Place begin;
     Lsn end = 0;  // The first record of the next file.
   };
 
   explicit LogFiles(Options options) : options_(std::move(options)) {}
-  Result<void> find_files();
-  Result<Lsn> find_end();
-  Result<Lsn> scan_newest();
+  void find_files(Findings& findings);
+  std::optional<LogEnd> read_end(Findings& findings) const;
+  void read_headers(const std::optional<LogEnd>& end, Findings& findings);
+  Lsn scan_newest(Lsn required, Findings& findings);
+  static std::string missing_records(Lsn first, Lsn end);
   Result<void> damage_found(const std::string& sentence) const;
 
   [[nodiscard]] std::string path_of(Lsn first) const;
+  [[nodiscard]] std::string end_path() const { return options_.folder + "/" + kLogEndFile; }
   [[nodiscard]] Place place_of(Lsn lsn) const;
   // Visits the records of one file from `next` on, and advances it. False if the visitor stopped.
   Result<bool> read_file_from(Lsn& next, Lsn end, const Visit& visit) const;
   void begin_file(Lsn first);
   void open_newest();
+  void open_end();
+  bool write_end(Lsn limit = UINT64_MAX);
   void drop_newest();
   void delete_files(const std::vector<std::string>& paths);
-  void shorten_newest(Lsn from);
+  Result<void> shorten_newest(Lsn from);
   void write_all(std::vector<iovec> parts, std::uint64_t offset);
   void zero_ahead(std::uint64_t end);
   void publish(Lsn last);
@@ -98,12 +116,17 @@ class LogFiles {
   const std::shared_ptr<const int> held_ = std::make_shared<const int>(0);
   std::string headers_;           // Of the records of one append().
   std::uint64_t zeroed_end_ = 0;  // Of the newest file: zeros follow its records up to here.
+  std::uint64_t torn_bytes_ = 0;
   LogSizes sizes_;
   std::future<void> closing_;  // See delete_files().
 
   mutable std::mutex mutex_;           // Guards the next two.
   std::vector<File> files_;            // Oldest first.
-  std::shared_ptr<const int> newest_;  // Its descriptor, for appending.
+  std::shared_ptr<const int> newest_;  // Its descriptor. Null: the next append starts a new file.
+
+  std::mutex end_mutex_;                 // Guards the next two, and orders the writes of log-end.
+  std::shared_ptr<const int> end_file_;  // The descriptor of log-end.
+  std::uint64_t newest_salt_ = kNoSalt;
 
   std::atomic<Lsn> first_lsn_{1};
   std::atomic<Lsn> last_lsn_{0};

@@ -75,7 +75,9 @@ class RocksStore final : public Store {
     return log_->read(from, visit);
   }
   void trim(Lsn before) override { log_->trim(before); }
-  void cut(Lsn from) override { log_->cut(from); }
+  void cut(Lsn from) override {
+    if (const Result<void> done = log_->cut(from); !done) damage_.report(done.error().text);
+  }
   [[nodiscard]] Lsn first_lsn() const override { return log_->first_lsn(); }
   [[nodiscard]] Lsn last_lsn() const override { return log_->last_lsn(); }
   [[nodiscard]] std::uint64_t log_bytes() const override { return log_->bytes(); }
@@ -94,6 +96,8 @@ class RocksStore final : public Store {
   // A consistent copy in a new folder; files are shared as hard links, or copied to another disk.
   Result<void> checkpoint(const std::string& folder) const;
   [[nodiscard]] StoreInfo info() const;
+  // The size of the interrupted write that open() found at the end of the log, or 0.
+  [[nodiscard]] std::uint64_t torn_bytes() const { return log_->torn_bytes(); }
 
  private:
   using Family = rocksdb::ColumnFamilyHandle*;

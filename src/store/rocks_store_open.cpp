@@ -129,7 +129,12 @@ Result<void> RocksStore::take_old_log() {
   constexpr std::size_t kStepBytes = 1U << 20U;
   const Family family = families_.back();
   std::string from;  // What is before it was forgotten.
-  db_->Get(rocksdb::ReadOptions(), families_.front(), "log_first", &from);
+  const rocksdb::Status got =
+      db_->Get(rocksdb::ReadOptions(), families_.front(), "log_first", &from);
+  if (!got.ok() && !got.IsNotFound() && !options_.skipped)
+    return failure(sentence(got, options_.folder));
+  Lsn next = 0;
+  bool has_gap = false;
   std::vector<Record> records;
   std::size_t bytes = 0;
   const auto append = [&] {
@@ -140,8 +145,9 @@ Result<void> RocksStore::take_old_log() {
   const auto visit = [&](ByteView key, ByteView value) {
     Record record;
     record.position.lsn = Reader(key).u64();
-    // After a gap the log would start again: what is before it ends there.
-    if (!records.empty() && record.position.lsn != records.back().position.lsn + 1) return false;
+    has_gap = next != 0 && record.position.lsn != next;
+    if (has_gap) return false;
+    next = record.position.lsn + 1;
     record.bytes = value;
     bytes += value.size();
     records.push_back(std::move(record));
@@ -152,6 +158,12 @@ Result<void> RocksStore::take_old_log() {
     options_.skipped("a part of the log cannot be read (" + why + ")");
   };
   if (auto read = walk(family, from, visit, skipped); !read) return read;
+  if (has_gap) {
+    const std::string lost = "the log cannot be read from record " + std::to_string(next) + " on";
+    if (!options_.skipped)
+      return failure(sentence(rocksdb::Status::Corruption(lost), options_.folder));
+    options_.skipped(lost);
+  }
   append();
   log_->sync();
   rocksdb::Status done = db_->DropColumnFamily(family);

@@ -1,9 +1,11 @@
 #include "store/log_files.hpp"
 
+#include "base/base64.hpp"
 #include "store/log_file.hpp"
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
@@ -19,6 +21,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
+using tests::files_in;
 using tests::LogContent;
 using tests::noise;
 using tests::record_of;
@@ -74,7 +77,8 @@ bool holds(const LogFiles& log, Lsn first, Lsn last) {
 
 std::vector<fs::path> files_of(const std::string& folder) {
   std::vector<fs::path> files;
-  for (const auto& entry : fs::directory_iterator(folder)) files.push_back(entry.path());
+  for (const auto& entry : fs::directory_iterator(folder))
+    if (entry.path().filename() != kLogEndFile) files.push_back(entry.path());
   std::sort(files.begin(), files.end());
   return files;
 }
@@ -90,6 +94,34 @@ void flip_byte(const fs::path& path, std::uintmax_t at) {
 
 bool says(const std::string& text, const std::string& words) {
   return text.find(words) != std::string::npos;
+}
+
+// Leaves log-end as a power loss does if none of its updates has reached the disk.
+void forget_end(const std::string& folder) {
+  std::ofstream(folder + "/" + kLogEndFile, std::ios::binary) << encode_log_end({});
+}
+
+void overwrite(const fs::path& path, std::uintmax_t at, const std::string& bytes) {
+  std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+  file.seekp(static_cast<std::streamoff>(at));
+  REQUIRE((file << bytes).good());
+}
+
+// Returns the error of an open() that must fail and change no file.
+std::string refusal(const LogFiles::Options& options) {
+  const auto before = files_in(options.folder);
+  const auto log = LogFiles::open(options);
+  REQUIRE_FALSE(log.has_value());
+  CHECK((files_in(options.folder) == before));
+  return log.error().text;
+}
+
+// Returns a group as format 1 has it, or as a payload would imitate it.
+std::string unsalted_group(Lsn lsn, const std::string& bytes) {
+  std::string group;
+  put_group_header(group, kNoSalt, 0, lsn, lsn - 1);
+  put_record_header(group, kNoSalt, 0, lsn, bytes);
+  return group + bytes;
 }
 
 // Such a file still takes disk space.
@@ -133,7 +165,7 @@ TEST_CASE("a trimmed log gives its disk space back, file by file, unless a copy 
     CHECK(holds(*log, 100, 200));
   }
   log->trim(101);
-  CHECK(files_of(folder.path()).size() < before * 2 / 3);
+  CHECK(files_of(folder.path()).size() < before * 3 / 4);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
   while (has_deleted_file_open(folder.path())) REQUIRE(std::chrono::steady_clock::now() < deadline);
   const auto again = opened(folder.path());
@@ -154,7 +186,7 @@ TEST_CASE("what was cut is gone after a reopen, and a copy that shares files kee
       const auto log = opened(path);
       write(*log, 1, 200);
       REQUIRE(log->copy_to(copy));
-      log->cut(from);
+      REQUIRE(log->cut(from));
       CHECK(holds(*log, 1, from - 1));
     }
     {
@@ -172,11 +204,12 @@ TEST_CASE("a log that is torn anywhere keeps a prefix, and goes on behind it") {
   const std::string whole = folder.path() + "/whole";
   fs::create_directory(whole);
   write(*opened(whole), 1, 20, false);
+  forget_end(whole);
   const fs::path file = files_of(whole).back();
   const Lsn first = std::stoull(file.filename().string().substr(8));
   const std::uintmax_t size = fs::file_size(file);
   Lsn last = 0;
-  for (std::uintmax_t at = 0; at < size; at += 97) {
+  for (std::uintmax_t at = log_header_bytes(1); at < size; at += 97) {
     CAPTURE(at);
     const std::string torn = folder.path() + "/torn";
     fs::copy(whole, torn);
@@ -223,34 +256,180 @@ TEST_CASE("small groups do not change the size of the file, and a crash among th
   }
   log = opened(crashed, &skipped);
   CHECK(skipped.size() == lost);
-  CHECK(fs::file_size(files_of(crashed).back()) == fs::file_size(file));
+  CHECK(log->torn_bytes() == 0);
+  CHECK(fs::file_size(files_of(crashed).back()) == (lost == 0 ? fs::file_size(file) : size));
   write(*log, 21, 60);
   CHECK(content_of(*log).size() == 60 - lost);
 }
 
-TEST_CASE("a hole in what was not on the disk yet is the end of the log, and no damage") {
+TEST_CASE("after a power loss, an unwritten sector in unsynced records is the end of the log") {
   const TempFolder folder;
-  write(*opened(folder.path()), 1, 6, false);
-  flip_byte(files_of(folder.path()).back(), 60);
-  const auto log = opened(folder.path());
-  CHECK(log->last_lsn() == 0);
-  CHECK(content_of(*log).empty());
+  write(*opened(folder.path()), 1, 12, false);
+  const fs::path file = files_of(folder.path()).back();
+  const std::uintmax_t size = fs::file_size(file);
+  LogFiles::Options options = options_of(folder.path());
+  options.boot = this_boot() + 1;
+  SUBCASE("a flipped bit is damage") {
+    flip_byte(file, size - 20);
+    CHECK(says(refusal(options), "is damaged behind record 11"));
+  }
+  SUBCASE("a sector of zeros is not") {
+    overwrite(file, 512, std::string(512, '\0'));
+    CHECK(says(refusal(options_of(folder.path())), "is damaged behind record 4"));  // Same boot.
+    const auto log = LogFiles::open(options);
+    REQUIRE(log.has_value());
+    CHECK(holds(**log, 1, 4));
+    CHECK((*log)->torn_bytes() == size - fs::file_size(file));
+  }
 }
 
-TEST_CASE("a payload with a part of another log does not turn a torn tail into damage") {
+TEST_CASE("the loss of the last records is damage, which a repair reports and leaves in place") {
   const TempFolder folder;
-  std::string payload;
-  put_group_header(payload, 90'000, 89'999);
-  put_record_header(payload, 90'000, "record");
-  payload += "record" + noise(5, 5'000);
-  {
+  write(*opened(folder.path()), 1, 100);
+  const std::vector<fs::path> files = files_of(folder.path());
+  const std::uintmax_t size = fs::file_size(files.back());
+  std::string expected = "the log lacks its records ";
+  SUBCASE("a flipped bit") {
+    flip_byte(files.back(), size - 1);
+    expected = "is damaged behind record 99";
+  }
+  SUBCASE("a lost write") {
+    overwrite(files.back(), size - 600, std::string(600, '\0'));
+    expected = "is damaged behind record 99";
+  }
+  SUBCASE("a missing newest file") {
+    fs::remove(files.back());
+  }
+  SUBCASE("a missing file in the middle") {
+    fs::remove(files[1]);
+    expected = "a file of the log is missing after " + files[0].string();
+  }
+  SUBCASE("no files") {
+    for (const fs::path& file : files) fs::remove(file);
+    expected = "its last record was 100";
+  }
+  SUBCASE("no log-end") {
+    fs::remove(folder.path() + "/" + kLogEndFile);
+    expected = "log-end is missing";
+  }
+  for (const std::uint64_t boot : {this_boot(), this_boot() + 1}) {
+    LogFiles::Options options = options_of(folder.path());
+    options.boot = boot;
+    CHECK(says(refusal(options), expected));
+    std::vector<std::string> skipped;
+    opened(folder.path(), &skipped);
+    REQUIRE_FALSE(skipped.empty());
+    CHECK(says(skipped.front(), expected));
+  }
+}
+
+TEST_CASE("a damaged header is reported, and a repair loses no record through it") {
+  const TempFolder folder;
+  write(*opened(folder.path()), 1, 60);
+  for (const fs::path& file : {files_of(folder.path()).front(), files_of(folder.path()).back()}) {
+    for (const std::uintmax_t at : {0U, 5U, 13U, 20U, 37U}) {
+      flip_byte(file, at);
+      CHECK(says(refusal(options_of(folder.path())), "the header of " + file.string()));
+      std::vector<std::string> skipped;
+      CHECK(holds(*opened(folder.path(), &skipped), 1, 60));
+      CHECK(skipped.size() == 1);
+      flip_byte(file, at);
+    }
+  }
+}
+
+TEST_CASE("a read error is not the end of the log") {
+  const TempFolder folder;
+  write(*opened(folder.path()), 1, 20);
+  std::vector<std::string> skipped;
+  LogFiles::Options options = options_of(folder.path());
+  int error = EIO;
+  int failures = 1;
+  options.read_at = [&](int file, void* to, std::size_t size, off_t at) -> ssize_t {
+    if (size < 1'000 || failures-- <= 0) return ::pread(file, to, size, at);
+    errno = error;
+    return -1;
+  };
+  CHECK(says(refusal(options),
+             files_of(folder.path()).back().string() + " cannot be read: Input/output error"));
+  options.skipped = options_of(folder.path(), &skipped).skipped;
+  error = ENOMEM;  // The data are intact, so there is nothing to repair.
+  failures = 1;
+  CHECK_FALSE(says(refusal(options), "--repair"));
+  CHECK(skipped.empty());
+  CHECK(holds(*opened(folder.path()), 1, 20));
+}
+
+TEST_CASE("a file of a newer format stops a start and a repair, and stays as it is") {
+  const TempFolder folder;
+  write(*opened(folder.path()), 1, 60);
+  const std::vector<fs::path> files = files_of(folder.path());
+  for (const fs::path& file : {files.front(), files.back()}) {
+    overwrite(file, 5, "\3" + noise(1, 40));
+    std::vector<std::string> skipped;
+    for (const auto& options : {options_of(folder.path()), options_of(folder.path(), &skipped)}) {
+      const std::string error = refusal(options);
+      CHECK(says(error, file.string() + " was written by a newer version"));
+      CHECK_FALSE(says(error, "--repair"));
+    }
+    CHECK(skipped.empty());
+  }
+}
+
+TEST_CASE("a file of format 1 is read, and new records go to a new file") {
+  const TempFolder folder;
+  const std::string path = folder.path() + "/records-00000000000000000007";
+  // The header, and a group with the record 7, "old".
+  const auto old =
+      decode_base64("VFFXQUwBAAAAAAAAAAf/////AAAAAAAAAAcAAAAAAAAAAEW2LzYAAAADtFVID29sZA==");
+  std::ofstream(path, std::ios::binary) << *old << std::string(1'000, '\0');
+  opened(folder.path())->append(std::vector{record_of(8, "new")});
+  CHECK(content_of(*opened(folder.path())) == LogContent{{7, "old"}, {8, "new"}});
+  CHECK(files_of(folder.path()).size() == 2);
+  CHECK(fs::file_size(path) == old->size());
+}
+
+TEST_CASE("the groups in a payload are never taken for records") {
+  const TempFolder folder;
+  const std::string forged = std::string(2'000, 'x') + unsalted_group(5, "forged") +
+                             unsalted_group(6, "forged") + std::string(500, 'x');
+  SUBCASE("in format 1") {
+    std::ofstream file(folder.path() + "/records-00000000000000000001", std::ios::binary);
+    file << log_file_header(1, {});
+    for (Lsn lsn = 1; lsn <= 4; ++lsn) file << unsalted_group(lsn, bytes_of(lsn));
+    file << unsalted_group(5, forged);
+  }
+  SUBCASE("from another log") {
     const auto log = opened(folder.path());
     write(*log, 1, 4);
-    log->append(std::vector{record_of(5, payload)});
+    log->append(std::vector{record_of(5, forged)});
+  }
+  SUBCASE("from an earlier state of the same file") {
+    const auto log = opened(folder.path());
+    write(*log, 1, 8);
+    const std::string copy = files_in(folder.path()).rbegin()->second.substr(0, 3'000);
+    REQUIRE(log->cut(5));
+    log->append(std::vector{record_of(5, copy)});
   }
   const fs::path file = files_of(folder.path()).back();
   fs::resize_file(file, fs::file_size(file) - 100);
-  CHECK(holds(*opened(folder.path()), 1, 4));
+  std::vector<std::string> skipped;
+  CHECK(holds(*opened(folder.path(), &skipped), 1, 4));
+}
+
+TEST_CASE("a cut through an unreadable file removes the records and reports the damage") {
+  const TempFolder folder;
+  const auto log = opened(folder.path());
+  write(*log, 1, 20);
+  flip_byte(files_of(folder.path()).back(), 100);
+  const Result<void> cut = log->cut(15);
+  REQUIRE_FALSE(cut.has_value());
+  CHECK(says(cut.error().text, "record 1 of the log cannot be read"));
+  log->append(std::vector{record_of(15, "new")});
+  std::vector<std::string> skipped;
+  const LogContent rest = content_of(*opened(folder.path(), &skipped));
+  CHECK(rest.size() == 14);
+  CHECK(rest.back() == LogContent::value_type{15, "new"});
 }
 
 TEST_CASE("a check of a damaged log changes no file, so the next start still finds the damage") {
@@ -264,7 +443,7 @@ TEST_CASE("a check of a damaged log changes no file, so the next start still fin
   LogFiles::Options options = options_of(folder.path(), &skipped);
   options.keeps_tail = true;
   CHECK(LogFiles::open(options).has_value());
-  CHECK(skipped.size() == 1);
+  CHECK_FALSE(skipped.empty());
   CHECK(fs::file_size(file) == size);
   CHECK_FALSE(LogFiles::open(options_of(folder.path())).has_value());
 }

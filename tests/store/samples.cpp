@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <random>
 
 #include <doctest/doctest.h>
@@ -16,6 +17,16 @@ TempFolder::TempFolder()
 TempFolder::~TempFolder() {
   std::error_code ignored;
   std::filesystem::remove_all(path_, ignored);
+}
+
+std::map<std::string, std::string> files_in(const std::string& folder) {
+  std::map<std::string, std::string> files;
+  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+    std::string& bytes = files[entry.path().filename()];
+    bytes.resize(entry.file_size());
+    std::ifstream(entry.path(), std::ios::binary).read(bytes.data(), std::ssize(bytes));
+  }
+  return files;
 }
 
 Record record_of(Lsn lsn, std::string bytes) {

@@ -3,6 +3,7 @@
 
 #include "store/store.hpp"
 
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,6 +24,9 @@ class TempFolder {
 
 using LogContent = std::vector<std::pair<Lsn, std::string>>;
 using TableContent = std::vector<std::pair<std::string, std::string>>;
+
+// Returns the content of each file in a directory, by name.
+std::map<std::string, std::string> files_in(const std::string& folder);
 
 Record record_of(Lsn lsn, std::string bytes);
 void append(Store& store, Lsn lsn, std::string bytes);

@@ -1,0 +1,42 @@
+// LogEnd: the content of the file `log-end`, which says how far the log must reach. With it a start
+// can distinguish a write that was interrupted from records that were lost later.
+//
+//   u64 boot | u64 written | u64 synced | u64 salt | u64 checksum
+//
+// LogFiles overwrites the file after each append and each sync, and forces it to the disk only at a
+// clean stop and before a cut. Until the machine restarts, the page cache keeps it exact. After a
+// power loss it may be out of date, but it never claims too much. It lies within one sector, so a
+// write cannot tear it. Plain value and functions; any thread.
+#pragma once
+
+#include "base/wire.hpp"
+#include "journal/record.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace tandemq {
+
+inline constexpr const char* kLogEndFile = "log-end";
+inline constexpr std::size_t kLogEndBytes = 40;
+
+struct LogEnd {
+  std::uint64_t boot = 0;  // this_boot() of the writer.
+  Lsn written = 0;         // The last record that was written completely.
+  Lsn synced = 0;          // The last record that was forced to the disk.
+  std::uint64_t salt = 0;  // Of the newest log file, in case its header is damaged.
+
+  // Returns the last record that must exist. Only a restart of the machine loses unsynced writes.
+  [[nodiscard]] Lsn required(std::uint64_t current_boot) const {
+    return boot != 0 && boot == current_boot ? written : synced;
+  }
+};
+
+std::string encode_log_end(const LogEnd& end);
+std::optional<LogEnd> decode_log_end(ByteView bytes);  // Returns nothing for damaged bytes.
+
+// Returns a digest of the kernel's boot id, or 0 if the id is not available.
+std::uint64_t this_boot();
+
+}  // namespace tandemq

@@ -1,0 +1,204 @@
+// Opening a log: finds its files and its end, and distinguishes an interrupted write from damage.
+// No file is changed until everything has been checked.
+#include "store/log_files.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <cstring>
+#include <filesystem>
+#include <string_view>
+#include <system_error>
+#include <tuple>
+#include <utility>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::string_view kFilePrefix = "records-";
+constexpr std::size_t kFileDigits = 20;  // Of the greatest lsn.
+// For a file whose salt is lost. Real salts are odd, so no record matches this one.
+constexpr std::uint64_t kLostSalt = 2;
+
+std::optional<Lsn> first_lsn_of(std::string_view name) {
+  if (!name.starts_with(kFilePrefix) || name.size() != kFilePrefix.size() + kFileDigits)
+    return std::nullopt;
+  Lsn first = 0;
+  const char* const end = name.data() + name.size();
+  const auto parsed = std::from_chars(name.data() + kFilePrefix.size(), end, first);
+  const bool valid = parsed.ec == std::errc() && parsed.ptr == end && first > 0;
+  return valid ? std::optional(first) : std::nullopt;
+}
+
+}  // namespace
+
+struct LogFiles::Findings {
+  std::vector<std::string> damage;
+  std::string blocker;  // An error that a repair must not bypass, because no data are lost.
+
+  void add_error(const std::string& path, int error) {
+    if (error == 0) return;
+    const std::string text = path + " cannot be read: " + std::strerror(error);
+    if (!is_disk_damage(error)) {
+      blocker = text;
+    } else if (std::find(damage.begin(), damage.end(), text) == damage.end()) {
+      damage.push_back(text);
+    }
+  }
+};
+
+Result<std::unique_ptr<LogFiles>> LogFiles::open(Options options) {
+  std::unique_ptr<LogFiles> log(new LogFiles(std::move(options)));
+  Findings findings;
+  log->find_files(findings);
+  const std::optional<LogEnd> end = log->read_end(findings);
+  log->read_headers(end, findings);
+  if (!findings.blocker.empty()) return failure(findings.blocker);
+  const Lsn last = log->scan_newest(end ? end->required(log->options_.boot) : 0, findings);
+  if (!findings.blocker.empty()) return failure(findings.blocker);
+  for (const std::string& text : findings.damage)
+    if (auto reported = log->damage_found(text); !reported) return tl::unexpected(reported.error());
+  if (log->files_.empty()) return log;
+  log->first_lsn_ = log->files_.front().first;
+  log->publish(last);
+  if (log->options_.keeps_tail || !findings.damage.empty()) return log;
+  const File& newest = log->files_.back();
+  const std::string path = log->path_of(newest.first);
+  if (::truncate(path.c_str(), static_cast<off_t>(newest.size)) != 0)
+    return failure(path + " cannot be written: " + std::strerror(errno));
+  log->open_newest();
+  if (end) log->open_end();
+  log->sync();
+  return log;
+}
+
+bool LogFiles::is_file_of_log(const std::string& path) {
+  const std::string name = std::filesystem::path(path).filename();
+  return name == kLogEndFile || first_lsn_of(name).has_value();
+}
+
+std::string LogFiles::path_of(Lsn first) const {
+  const std::string digits = std::to_string(first);
+  return options_.folder + "/" + std::string(kFilePrefix) +
+         std::string(kFileDigits - digits.size(), '0') + digits;
+}
+
+void LogFiles::find_files(Findings& findings) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(options_.folder, error), end;
+       !error && entry != end; entry.increment(error)) {
+    const auto first = first_lsn_of(entry->path().filename().native());
+    if (!first) continue;
+    std::error_code unknown;
+    const std::uint64_t size = entry->file_size(unknown);
+    findings.add_error(entry->path(), unknown.value());
+    files_.push_back({*first, unknown ? 0 : size, kLostSalt, {}});
+  }
+  if (error) findings.blocker = options_.folder + " cannot be read: " + error.message();
+  std::sort(files_.begin(), files_.end(),
+            [](const File& a, const File& b) { return a.first < b.first; });
+}
+
+// Returns nothing if the file is damaged or absent. A new log and one of format 1 have none.
+std::optional<LogEnd> LogFiles::read_end(Findings& findings) const {
+  const std::string path = end_path();
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) {
+    if (errno != ENOENT) findings.add_error(path, errno);
+    return std::nullopt;
+  }
+  std::string bytes(kLogEndBytes, '\0');
+  const int error = options_.read_at(file, bytes.data(), bytes.size(), 0) < 0 ? errno : 0;
+  ::close(file);
+  findings.add_error(path, error);
+  const std::optional<LogEnd> end = decode_log_end(bytes);
+  if (!end && error == 0) findings.damage.push_back(path + " is damaged");
+  return end;
+}
+
+// Goes from the newest file to the oldest, because each salt has a copy in the following file.
+void LogFiles::read_headers(const std::optional<LogEnd>& end, Findings& findings) {
+  std::uint64_t copy = end ? end->salt : kLostSalt;
+  for (auto file = files_.rbegin(); file != files_.rend(); ++file) {
+    const std::string path = path_of(file->first);
+    const std::uint64_t size = std::min(file->size, log_header_bytes(kLostSalt));
+    LogFileReader reader({path, kNoSalt, 0, file->first, size}, options_.read_at);
+    const auto header = reader.header(file->first);
+    findings.add_error(path, reader.error());
+    if (!header) {
+      findings.blocker = header.error().text;
+      return;
+    }
+    if (!*header) {
+      findings.damage.push_back("the header of " + path + " is damaged");
+      // After a power loss, log-end may still describe an older file of format 1.
+      file->salt = copy == kNoSalt ? kLostSalt : copy;
+      copy = kLostSalt;
+      continue;
+    }
+    file->salt = (*header)->salt;
+    if (file != files_.rbegin() && copy != kLostSalt && copy != file->salt)
+      findings.damage.push_back("a file of the log is missing after " + path);
+    if (file->salt != kNoSalt && !end && findings.damage.empty())
+      findings.damage.push_back(end_path() + " is missing");
+    copy = (*header)->previous_salt;
+  }
+}
+
+// Returns the last valid record. The older files were synced before the next one was created, so
+// only the newest can end with an interrupted write. The log must reach the record `required`.
+Lsn LogFiles::scan_newest(Lsn required, Findings& findings) {
+  if (files_.empty()) {
+    if (required > 0)
+      findings.damage.push_back("all files of the log in " + options_.folder +
+                                " are missing; its last record was " + std::to_string(required));
+    return 0;
+  }
+  sizes_.start(files_.front().first);
+  for (std::size_t i = 0; i + 1 < files_.size(); ++i)
+    sizes_.add(files_[i + 1].first, files_[i].size);
+  File& newest = files_.back();
+  const Place place = place_of(newest.first);
+  LogFileReader reader(place.begin, options_.read_at);
+  Mark end{newest.first, place.begin.offset};  // After the last valid record.
+  std::optional<Mark> invalid;                 // The first invalid data.
+  bool torn = true;
+  while (true) {
+    if (const auto record = reader.next()) {
+      const std::uint64_t marked = newest.marks.empty() ? 0 : newest.marks.back().offset;
+      if (reader.offset() - marked >= kMarkEveryBytes)
+        newest.marks.push_back({reader.lsn() - 1, reader.offset()});
+      sizes_.add(reader.lsn(), record->size());
+      end = {reader.lsn(), reader.end_offset()};
+      continue;
+    }
+    if (!reader.at_invalid_data()) break;
+    if (!invalid) std::tie(invalid, torn) = std::pair(end, reader.looks_torn());
+    if (!reader.skip_invalid_data()) break;
+  }
+  required = std::max(required, reader.synced());
+  if (invalid && torn && invalid->lsn > required && reader.error() == 0) {
+    end = *invalid;
+    invalid.reset();
+  }
+  const std::uint64_t torn_bytes = invalid ? 0 : reader.data_bytes_from(end.offset);
+  const std::string& path = place.begin.path;
+  findings.add_error(path, reader.error());
+  // If only zeros follow, the next message says what is missing.
+  if (invalid && reader.data_bytes_from(invalid->offset) > 0)
+    findings.damage.push_back(path + " is damaged behind record " +
+                              std::to_string(invalid->lsn - 1));
+  if (end.lsn <= required)
+    findings.damage.push_back(missing_records(end.lsn, required + 1) + ", which belong at the " +
+                              "end of " + path + " or in a later file");
+  if (findings.damage.empty()) torn_bytes_ = torn_bytes;
+  while (!newest.marks.empty() && newest.marks.back().lsn >= end.lsn) newest.marks.pop_back();
+  sizes_.forget_from(end.lsn);
+  newest.size = end.offset;
+  return end.lsn - 1;
+}
+
+}  // namespace tandemq
