@@ -104,6 +104,7 @@ class Recoverer {
 
   void replay() {
     const Lsn from = result_.position.lsn + 1;
+    check_log_joins(from);
     if (store_.last_lsn() < from) return;
     const auto read =
         store_.read(std::max(from, store_.first_lsn()), [this](Lsn lsn, ByteView bytes) {
@@ -112,6 +113,18 @@ class Recoverer {
         });
     if (!read) add({"the log", read.error().text, {}});
     state_.keep_bodies_within(options_.bodies_max_bytes);
+  }
+
+  // The log must continue from the tables. Only a store that was written whole has no log yet.
+  void check_log_joins(Lsn from) {
+    const Lsn first = store_.first_lsn();
+    const Lsn last = store_.last_lsn();
+    if (last == 0 || (first <= from && from <= last + 1)) return;
+    add({"the log",
+         (first > from ? "it begins with record " + std::to_string(first)
+                       : "it ends with record " + std::to_string(last)) +
+             ", but the tables end with record " + std::to_string(from - 1),
+         {}});
   }
 
   void replay_record(Lsn lsn, ByteView bytes) {
@@ -154,6 +167,16 @@ class Recoverer {
 
 Recovery recover(const Store& store, State& state, const RecoverOptions& options) {
   return Recoverer(store, state, options).run();
+}
+
+Result<void> check_formats(const Recovery& recovery) {
+  // open_row() and open_record() say this only about bytes whose checksum on the disk matches.
+  for (const Damage& one : recovery.damage)
+    if (one.what.find("format ") != std::string::npos &&
+        one.what.find(" is not known") != std::string::npos)
+      return failure("the data were written by a newer version of tandemq (" + one.where + ": " +
+                     one.what + "). Install the newer version again");
+  return {};
 }
 
 void write_whole(Store& fresh, State& state, const Position& at) {

@@ -39,6 +39,10 @@ struct RecoverOptions {
 
 Recovery recover(const Store& store, State& state, const RecoverOptions& options);
 
+// Fails if a row or record has the format of a newer version. Such data are intact, so the caller
+// must neither repair nor replace them.
+Result<void> check_formats(const Recovery& recovery);
+
 // Writes the whole State at position `at` into a new store. After damage was set aside, the old log
 // has a gap and its files are no longer trusted.
 void write_whole(Store& fresh, State& state, const Position& at);

@@ -201,6 +201,33 @@ TEST_CASE("a record that stands in the place of a missing one is taken, and the 
   CHECK(recovered.result.position == original.position);
 }
 
+TEST_CASE("a log that does not continue from the tables is damage") {
+  Sample sample;
+  CHECK(Recovered(sample.store).report.empty());
+  SUBCASE("it ends before them") {
+    sample.store.cut(3);
+    CHECK(Recovered(sample.store).report ==
+          "the log: it ends with record 2, but the tables end with record 3\n");
+  }
+  SUBCASE("it begins after them, and has no record") {
+    sample.store.trim(7);
+    CHECK(Recovered(sample.store).report ==
+          "the log: it begins with record 7, but the tables end with record 3\n");
+  }
+}
+
+TEST_CASE("a record of a newer format is distinguished from damage") {
+  Sample sample;
+  damage_row(sample.store, Table::wills, "ann");
+  CHECK(check_formats(Recovered(sample.store).result).has_value());
+  Record record = RecordDraft().seal(sample.history.position, Term{1, 0}, Instant{1'000});
+  record.bytes[0] = kRecordFormat + 1;
+  sample.store.append({&record, 1});
+  const Result<void> known = check_formats(Recovered(sample.store).result);
+  REQUIRE_FALSE(known.has_value());
+  CHECK(known.error().text.find("written by a newer version") != std::string::npos);
+}
+
 TEST_CASE("a mutation with a correct checksum that cannot be applied is damage") {
   Sample sample;
   RecordDraft draft;
