@@ -40,6 +40,9 @@ class Opener {
       };
     auto store = RocksStore::open(std::move(options));
     if (!store) return tl::unexpected(std::move(store.error()));
+    if (const std::uint64_t torn = (*store)->torn_bytes(); torn > 0)
+      log_.warn("recovery: cut {} bytes of an interrupted write off the log after record {}", torn,
+                (*store)->last_lsn());
     Data data;
     take(data, std::move(*store));
     data.state = std::make_unique<State>();
@@ -48,6 +51,7 @@ class Opener {
     how.bodies_max_bytes = tolerant ? UINT64_MAX : config_.memory.bodies_max_bytes;
     how.progress = [this](const std::string& text) { tell(text); };
     Recovery recovery = recover(*data.store, *data.state, how);
+    if (auto known = check_formats(recovery); !known) return tl::unexpected(known.error());
     recovery.damage.insert(recovery.damage.begin(), skipped_.begin(), skipped_.end());
     data.position = recovery.position;
     data.tables_at = recovery.tables_at;

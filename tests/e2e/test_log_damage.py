@@ -1,0 +1,72 @@
+"""A start distinguishes an interrupted write at the end of the log from damage."""
+
+import pytest
+
+from support.ctl import TIMEOUT_S, Ctl
+
+
+def log_files(one):
+    return sorted((one.folder / "data" / "store").glob("records-*"))
+
+
+def queued(one):
+    return [row["payload"] for row in one.ask_rows("queue peek", client="away", limit=100)]
+
+
+@pytest.fixture
+def one(daemon):
+    """A running broker with three acknowledged messages for a persistent session."""
+    broker = daemon()
+    with broker.connected(client_id="away", clean=False, props={"session_expiry": 9999}) as client:
+        client.subscribe(("t", 1))
+        client.disconnect()
+    with broker.connected() as client:
+        for n, payload in enumerate(("first", "second", "third"), 1):
+            client.publish("t", payload, 1, n)
+    return broker
+
+
+@pytest.mark.parametrize("stop", ["stop", "kill"])
+def test_a_flipped_bit_in_the_last_record_is_damage(one, stop, tmp_path):
+    getattr(one, stop)()
+    path = log_files(one)[-1]
+    content = bytearray(path.read_bytes())
+    content[len(content.rstrip(b"\0")) - 10] ^= 1
+    path.write_bytes(content)
+    verify = Ctl(tmp_path / "none.sock").run("store", "verify", f"--data-dir={one.folder / 'data'}")
+    assert verify.returncode == 1
+    one.launch()
+    assert one.process.wait(TIMEOUT_S) == 1
+    assert f"{path.name} is damaged behind record" in one.text()
+    assert path.read_bytes() == content
+    one.options = ("--repair",)
+    one.start()
+    assert "the log lacks its records" in one.text()
+    with one.connected() as client:
+        client.publish("t", "fourth", 1, 1)
+    assert [p for p in queued(one) if p != "third"] == ["first", "second", "fourth"]
+
+
+def test_an_interrupted_write_is_cut_off_with_a_warning(one):
+    one.stop()
+    with log_files(one)[-1].open("ab") as file:
+        file.write(b"\xff" * 4)
+    one.start()
+    assert "cut 4 bytes of an interrupted write off the log" in one.text()
+    assert queued(one) == ["first", "second", "third"]
+
+
+def test_a_repair_leaves_a_log_of_a_newer_format_alone(one):
+    one.kill()
+    path = log_files(one)[-1]
+    original = path.read_bytes()
+    content = b"TQWAL\x03" + b"a newer layout" * 10
+    path.write_bytes(content)
+    one.options = ("--repair",)
+    one.launch()
+    assert one.process.wait(TIMEOUT_S) == 1
+    assert "was written by a newer version" in one.text()
+    assert path.read_bytes() == content
+    path.write_bytes(original)
+    one.start()
+    assert queued(one) == ["first", "second", "third"]
