@@ -30,6 +30,10 @@ Result<Json> parse_json(std::string_view text) {
   return value;
 }
 
+bool is_json(std::string_view text) {
+  return Json::accept(text);
+}
+
 std::string json_text(const Json& value, int indent) {
   return harmless_json(value.dump(indent, ' ', false, Json::error_handler_t::replace));
 }

@@ -16,6 +16,8 @@ using Json = nlohmann::ordered_json;
 
 // Fails for text that is not JSON or has more than 64 levels.
 Result<Json> parse_json(std::string_view text);
+// Returns whether the text is JSON, of any depth, in linear time. A zero byte ends the text.
+bool is_json(std::string_view text);
 // On one line, unless `indent` says by how many spaces each level is indented. Replaces bytes that
 // are not UTF-8, and escapes all control characters, so that logs and terminals can take the text.
 std::string json_text(const Json& value, int indent = -1);
