@@ -301,7 +301,8 @@ std::size_t packet_size(const Connection& connection, const Message& message, mq
   if (connection.sends_aliases) parts.topic_alias = 1;
   const bool identified = connection.identified || connection.bridge;  // See broker/site.hpp.
   const std::size_t identity = identified ? mqtt::kIdentitySizeMax : 0;
-  return mqtt::publish_size(parts, connection.version) + identity;
+  const std::size_t published = connection.identified ? mqtt::kPublishedSizeMax : 0;
+  return mqtt::publish_size(parts, connection.version) + identity + published;
 }
 
 bool is_full(const BrokerContext& context, const Session& session, std::size_t message_size) {

@@ -5,6 +5,7 @@
 #include "broker/block.hpp"
 #include "broker/connect_queue.hpp"
 #include "broker/leave.hpp"
+#include "broker/message_identity.hpp"
 #include "broker/publish.hpp"
 #include "broker/subscribe.hpp"
 
@@ -21,7 +22,10 @@ struct Ready {
   Step& step;
   Connection& connection;
 
-  void operator()(mqtt::Publish& packet) { publish(step, connection, std::move(packet)); }
+  void operator()(mqtt::Publish& packet) {
+    if (connection.sink && note_sink_report(step, connection, packet)) return;
+    publish(step, connection, std::move(packet));
+  }
   void operator()(mqtt::Ack& packet) {
     if (packet.type == PacketType::pubrel) return pubrel(step, connection, packet);
     acknowledge(step, connection, packet);

@@ -11,7 +11,9 @@ namespace tandemq {
 bool asks_for_identity(const mqtt::Connect& packet);
 // Adds to CONNACK that the client gets identities, and the filters of its session.
 void announce_identity(const Step& step, const Connection& connection, mqtt::Properties& connack);
-// A copy with the property.
+// Returns a copy with the identity, and with the time of publication at another site.
 MessageRef with_identity(const Message& message, const std::string& cluster);
+// Returns whether a sink's packet reports a problem. If so, lists or ends that problem.
+bool note_sink_report(Step& step, const Connection& connection, const mqtt::Publish& packet);
 
 }  // namespace tandemq

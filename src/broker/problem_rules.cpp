@@ -41,6 +41,18 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "This bridge does not carry some messages, such as one to '{other}': {detail}.",
      "Check the access rules of the other site, and 'tandemqctl bridge settings'. 'bridge show' "
      "counts the kept messages, 'bridge retry' sends them again, and 'drops' lists the others."},
+    {Kind::sink_stalled, "sink_stalled", 1, kMinute, kMinute,
+     "This sink cannot write to its database: {detail}.",
+     "Correct the database or the table; the sink then continues by itself. Until then messages "
+     "wait here: 'tandemqctl queue list'."},
+    {Kind::sink_unsubscribed, "sink_unsubscribed", 1, kMinute, kMinute,
+     "This sink misses messages, because it cannot subscribe to {detail}.",
+     "Check the access rules and limits of its user, or 'topic' in its settings. The sink keeps "
+     "trying."},
+    {Kind::sink_refused_rows, "sink_refused_rows", 1, kMinute, kMinute,
+     "The database of this sink has refused single messages: {detail}.",
+     "See the column 'reason' there, then replay or delete the rows: docs/SINKS.md, 'Refused "
+     "rows'."},
     {Kind::follower_away, "follower_away", 20, 30, 30,
      "No follower at another site is connected here: {detail}.",
      "Start tandemqd there and look at the network between the sites. If this site were lost now, "

@@ -20,6 +20,9 @@ enum class ProblemKind : std::uint8_t {
   queue_full,           // The client that does not fetch its messages.
   bridge_down,          // The client id of a bridge of this broker.
   not_carried,          // The same.
+  sink_stalled,         // The client id of a sink, which reports this itself (mqtt/identity.hpp).
+  sink_unsubscribed,    // The same.
+  sink_refused_rows,    // The same.
   follower_away,        // A follower at another site, or follower.listen.
   follower_behind,      // The same.
   loop,

@@ -331,6 +331,9 @@ void ProblemWatch::look_at_sessions(BrokerContext& context, Instant now) {
     if (front.sequence != sequence) front = {sequence, now};
     const std::int64_t ms = ms_between(front.since, now);
     if (ms < kUnconfirmedS * kMsPerS) continue;
+    // A stalled sink waits on purpose, and a restart would not help.
+    if (context.telemetry.notes.problems.goes_on(ProblemKind::sink_stalled, session->client_id))
+      continue;
     const std::string since = age_of(ms);
     const std::string count = std::to_string(session->outgoing.size());
     context.telemetry.notes.problems.see(

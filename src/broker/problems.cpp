@@ -11,10 +11,10 @@ namespace {
 
 constexpr std::int64_t kReportS = 60;
 
-// Why a bridge is down may name files, and ends with advice.
+// Why a bridge is down or a sink is stalled may name files, and ends with advice.
 std::string_view cut_detail(ProblemKind kind, std::string_view text) {
-  return kind == ProblemKind::bridge_down ? text.substr(0, 4 * Problems::kTextMax)
-                                          : Problems::cut(text);
+  const bool is_long = kind == ProblemKind::bridge_down || kind == ProblemKind::sink_stalled;
+  return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
 }
 
 // Puts the fields of the problem in the places that the rule names.

@@ -1,6 +1,7 @@
 #include "broker/message_identity.hpp"
 
 #include "mqtt/identity.hpp"
+#include "mqtt/via.hpp"
 #include "tests/broker/lab.hpp"
 
 using namespace tandemq;
@@ -93,4 +94,59 @@ TEST_CASE("the full queue of a sink stops no publisher") {
     CHECK(publisher.publish("t", text, 1) == mqtt::ReasonCode::success);
   Client& again = lab.join_trusted(asking(v5("$sink/a", 100)));
   CHECK(identities(again).size() == 3);
+}
+
+TEST_CASE("only a trusted bridge sets the time of publication, and only to the past") {
+  Lab lab;
+  lab.join(asking(v5("c", 100))).subscribe("t", 1);
+  const auto bridge = [](std::string_view client_id) {
+    mqtt::Connect connect = v5(client_id, 100);
+    connect.properties.add_user(mqtt::kBridgeProperty, "1");
+    return connect;
+  };
+  const auto publish_at = [](Client& client, std::int64_t time_ms) {
+    mqtt::Publish packet = message("t", "x", 1);
+    packet.properties.add_user(mqtt::kViaProperty, mqtt::first_via(time_ms, 1, "far"));
+    client.publish(std::move(packet));
+  };
+  Client& trusted = lab.join_trusted(bridge("trusted"));
+  publish_at(trusted, 5'000);
+  publish_at(trusted, lab.now.ms + 1);
+  publish_at(lab.join(bridge("guest")), 6'000);
+  publish_at(lab.join(v5("device")), 7'000);
+  lab.advance_s(5);
+  lab.restart();
+  Client& client = lab.join(asking(v5("c", 100)));
+  for (const std::vector<std::string>& expected : {std::vector<std::string>{"5000"}, {}, {}, {}}) {
+    const auto packet = client.take<mqtt::Publish>();
+    CHECK(user_values(packet.properties, mqtt::kPublishedProperty) == expected);
+    CHECK(user_values(packet.properties, mqtt::kIdentityProperty)
+              .at(0)
+              .starts_with("1700000000000 "));
+  }
+}
+
+TEST_CASE("a sink can report its own problems, and no other client can") {
+  Lab lab;
+  Problems& problems = lab.context().telemetry.notes.problems;
+  const auto report = [&](Client& client, std::string_view kind, std::string_view text) {
+    mqtt::Publish packet = message("$SYS/sink", text);
+    packet.properties.add_user(mqtt::kReportProperty, kind);
+    client.send(std::move(packet));
+    problems.look(lab.now);
+  };
+  Client& sink = lab.join_trusted(asking(v5("$sink/a", 100)));
+  CHECK(user_values(sink.connack.properties, mqtt::kReportProperty).size() == 1);
+  report(sink, "disk_full", "why");
+  report(lab.join(v5("device")), "sink_stalled", "why");
+  CHECK(problems.list().empty());
+  CHECK(lab.drops(DropReason::reserved_topic) == 1);
+  for (const std::string_view kind : mqtt::kSinkReports) {
+    report(sink, kind, "why");
+    const auto open = problems.open(problem_kind_of(kind));
+    REQUIRE(open.size() == 1);
+    CHECK(open.front().detail == "why");
+    report(sink, kind, "");
+    CHECK_FALSE(problems.goes_on(problem_kind_of(kind), "$sink/a"));
+  }
 }
