@@ -1,7 +1,6 @@
 #include "sink/database.hpp"
 
 #include "config/text_files.hpp"
-#include "sink/sink_columns.hpp"
 #include "sink/sink_errors.hpp"
 
 #include <array>
@@ -47,7 +46,9 @@ void Database::Close::operator()(pg_conn* connection) const {
 }
 
 Database::Database(const SinkSettings& settings)
-    : settings_(settings), insert_(insert_statement(settings.table)) {}
+    : settings_(settings),
+      insert_(insert_statement(settings.table)),
+      refused_table_(refused_table(settings.table)) {}
 
 // The password is read each time, so that a new one needs no restart.
 Result<void> Database::connect() {
@@ -83,52 +84,107 @@ Result<void> Database::connect() {
   return failure(std::move(why));
 }
 
-Result<void> Database::find_table() {
-  const std::string name = quoted_table(settings_.table);
+void Database::close_if_lost() {
+  if (PQstatus(connection_.get()) != CONNECTION_OK) connection_ = nullptr;
+}
+
+Result<bool> Database::exists(const std::string& table) {
+  const std::string name = quoted_table(table);
   const char* const value = name.c_str();
   const Answer found(PQexecParams(connection_.get(), "SELECT to_regclass($1)", 1, nullptr, &value,
                                   nullptr, nullptr, 0));
-  if (PQresultStatus(found.get()) != PGRES_TUPLES_OK)
-    return failure(judge(found, connection_.get()).why);
-  if (PQgetisnull(found.get(), 0, 0) == 0) return {};
-  const Answer made(PQexec(connection_.get(), create_statement(settings_.table).c_str()));
+  if (PQresultStatus(found.get()) == PGRES_TUPLES_OK) return PQgetisnull(found.get(), 0, 0) == 0;
+  std::string why = judge(found, connection_.get()).explained();
+  close_if_lost();
+  return failure(std::move(why));
+}
+
+Result<void> Database::create_if_missing(const std::string& table, const std::string& statement) {
+  const auto found = exists(table);
+  if (!found) return failure(found.error().text);
+  if (*found) return {};
+  const Answer made(PQexec(connection_.get(), statement.c_str()));
   if (PQresultStatus(made.get()) == PGRES_COMMAND_OK) return {};
-  return failure("the table " + settings_.table +
-                 " cannot be created: " + judge(made, connection_.get()).why);
+  const std::string why = judge(made, connection_.get()).explained();
+  close_if_lost();
+  return failure("the table " + table + " cannot be created: " + why);
 }
 
 Result<void> Database::check() {
   if (!connection_)
     if (auto connected = connect(); !connected) return connected;
-  if (auto found = find_table(); !found) {
-    if (PQstatus(connection_.get()) != CONNECTION_OK) connection_ = nullptr;
+  if (auto found = create_if_missing(settings_.table, create_statement(settings_.table)); !found)
     return found;
-  }
   const Insertion tried = insert({});
   ready_ = tried.kind == Insertion::Kind::done;
-  return tried.kind == Insertion::Kind::done ? Result<void>() : failure(tried.why);
+  return ready_ ? Result<void>() : failure(tried.explained());
 }
 
 StoredRows Database::write(std::span<SinkRow> rows) {
   if (!ready_ || rows.empty())
     if (const auto checked = check(); !checked) return {checked.error().text, 0, {}};
-  StoredRows all = store_rows(rows, [this](std::span<const SinkRow> part) { return insert(part); });
+  const SinkTables tables{[this](std::span<const SinkRow> part) { return insert(part); },
+                          [this](std::int64_t time_ms) { return probe(time_ms); },
+                          [this](const RefusedRows& refused) { return keep(refused); }};
+  StoredRows all = store_rows(rows, tables, failures_);
   ready_ = all.failure.empty();
+  if (!ready_) ++failures_;
+  if (!all.refused.empty() || std::chrono::steady_clock::now() >= count_due_) count_refused();
   return all;
+}
+
+// After an error the last count stays.
+void Database::count_refused() {
+  if (!connection_) return;
+  count_due_ = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  const auto found = exists(refused_table_);
+  if (found && !*found) refused_count_ = 0;
+  if (!found || !*found) return;
+  const std::string query = "SELECT count(*) FROM (SELECT FROM " + quoted_table(refused_table_) +
+                            " LIMIT " + std::to_string(kCountMax) + ") AS first_rows";
+  const Answer counted(PQexec(connection_.get(), query.c_str()));
+  if (PQresultStatus(counted.get()) == PGRES_TUPLES_OK)
+    refused_count_ = std::strtoull(PQgetvalue(counted.get(), 0, 0), nullptr, 10);
+  close_if_lost();
 }
 
 // The server may have restarted since the last insert. In that case, retry without waiting.
 Insertion Database::insert(std::span<const SinkRow> rows) {
+  const ColumnArrays columns = make_columns(rows);
   const bool was_connected = connection_ != nullptr;
-  Insertion result = insert_once(rows);
-  return was_connected && !connection_ ? insert_once(rows) : result;
+  Insertion result = execute(insert_, columns);
+  return was_connected && !connection_ ? execute(insert_, columns) : result;
 }
 
-Insertion Database::insert_once(std::span<const SinkRow> rows) {
+// store_rows() calls probe() and keep() only while the connection is open.
+Insertion Database::probe(std::int64_t time_ms) {
+  const Answer answer(PQexec(connection_.get(), probe_statement(settings_.table, time_ms).c_str()));
+  Insertion result{Insertion::Kind::done, {}, 1};
+  const std::string_view state = field(answer, PG_DIAG_SQLSTATE);
+  if (PQresultStatus(answer.get()) == PGRES_TUPLES_OK) {
+    result.rows = static_cast<std::uint64_t>(PQntuples(answer.get()));
+  } else if (state != "23505" && state != "23P01") {  // A copy may well break a unique key.
+    result = judge(answer, connection_.get());
+  }
+  const Answer ended(PQexec(connection_.get(), "ROLLBACK"));
+  if (PQresultStatus(ended.get()) == PGRES_COMMAND_OK) return result;
+  // Later rows must not join the open transaction: they would be acknowledged without a commit.
+  if (result.kind != Insertion::Kind::failed)
+    result = {Insertion::Kind::failed, judge(ended, connection_.get()).why};
+  connection_ = nullptr;
+  return result;
+}
+
+Insertion Database::keep(const RefusedRows& refused) {
+  const auto found = create_if_missing(refused_table_, create_refused_statement(refused_table_));
+  if (!found) return {Insertion::Kind::failed, found.error().text};
+  return execute(keep_statement(refused_table_), make_columns(refused));
+}
+
+Insertion Database::execute(const std::string& statement, const ColumnArrays& columns) {
   if (!connection_)
     if (const auto connected = connect(); !connected)
       return {Insertion::Kind::failed, connected.error().text, 0};
-  const ColumnArrays columns = make_columns(rows);
   std::array<const char*, kSinkColumns> values{};
   std::array<int, kSinkColumns> sizes{};
   std::array<int, kSinkColumns> formats{};
@@ -137,12 +193,12 @@ Insertion Database::insert_once(std::span<const SinkRow> rows) {
     sizes[i] = static_cast<int>(columns[i].size());
     formats[i] = 1;  // Binary.
   }
-  const Answer answer(PQexecParams(connection_.get(), insert_.c_str(), kSinkColumns, nullptr,
+  const Answer answer(PQexecParams(connection_.get(), statement.c_str(), kSinkColumns, nullptr,
                                    values.data(), sizes.data(), formats.data(), 0));
   if (PQresultStatus(answer.get()) == PGRES_COMMAND_OK)
     return {Insertion::Kind::done, {}, std::strtoull(PQcmdTuples(answer.get()), nullptr, 10)};
   Insertion result = judge(answer, connection_.get());
-  if (PQstatus(connection_.get()) != CONNECTION_OK) connection_ = nullptr;
+  close_if_lost();
   return result;
 }
 

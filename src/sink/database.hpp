@@ -4,9 +4,12 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "sink/sink_columns.hpp"
 #include "sink/sink_settings.hpp"
 #include "sink/sink_store.hpp"
 
+#include <chrono>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
@@ -17,10 +20,15 @@ namespace tandemq {
 
 class Database {
  public:
+  static constexpr std::uint64_t kCountMax = 10'000;
+
   explicit Database(const SinkSettings& settings);
 
   // Without rows it only looks whether it could write some.
   StoredRows write(std::span<SinkRow> rows);
+  // Returns the number of rows in the table of refused rows, up to kCountMax. write() updates it
+  // every few seconds.
+  [[nodiscard]] std::uint64_t refused_count() const { return refused_count_; }
 
  private:
   struct Close {
@@ -31,14 +39,23 @@ class Database {
   // Connects, creates the table if there is none, and tries an INSERT without rows: it finds a
   // column that is missing, and rights, before a message comes. The error is a clause.
   Result<void> check();
-  Result<void> find_table();
+  Result<bool> exists(const std::string& table);
+  Result<void> create_if_missing(const std::string& table, const std::string& statement);
   Insertion insert(std::span<const SinkRow> rows);
-  Insertion insert_once(std::span<const SinkRow> rows);
+  Insertion probe(std::int64_t time_ms);
+  Insertion keep(const RefusedRows& refused);
+  Insertion execute(const std::string& statement, const ColumnArrays& columns);
+  void count_refused();
+  void close_if_lost();
 
   const SinkSettings& settings_;
   const std::string insert_;
+  const std::string refused_table_;
   std::unique_ptr<pg_conn, Close> connection_;  // Null, or it was connected.
   bool ready_ = false;                          // The last INSERT has worked.
+  std::size_t failures_ = 0;                    // Batches that have failed.
+  std::uint64_t refused_count_ = 0;
+  std::chrono::steady_clock::time_point count_due_;
 };
 
 }  // namespace tandemq

@@ -29,7 +29,7 @@ constexpr std::string_view kHelp =
     "Writes the messages of the tandemq on this machine to a table of PostgreSQL.\n\n"
     "  --config=FILE   read the settings from FILE, not from /etc/tandemq/sink-postgresql.conf\n"
     "  --check-config  say all that is wrong with the settings; exit 1 on an error\n"
-    "  --print-schema  print the SQL that creates the table\n"
+    "  --print-schema  print the SQL that creates the tables\n"
     "  --version       show the version; with --verbose, also the libraries and their licences\n"
     "  --help          show this text\n";
 
@@ -95,8 +95,11 @@ int run(int argc, char** argv) {
   const auto settings = parse_sink_settings(*text, path);
   if (!settings) return fail(settings.error().text);
   if (action == "--check-config") return std::puts("The configuration is valid.") < 0 ? 1 : 0;
-  if (action == "--print-schema")
-    return std::fputs(create_statement(settings->table).c_str(), stdout) < 0 ? 1 : 0;
+  if (action == "--print-schema") {
+    const std::string schema = create_statement(settings->table) +
+                               create_refused_statement(refused_table(settings->table));
+    return std::fputs(schema.c_str(), stdout) < 0 ? 1 : 0;
+  }
   return serve(*settings);
 }
 

@@ -15,14 +15,13 @@ constexpr std::uint32_t kBigint = 20;
 constexpr std::uint32_t kText = 25;
 constexpr std::uint32_t kDouble = 701;
 constexpr std::uint32_t kTimestamptz = 1'184;
-constexpr std::uint32_t kJsonb = 3'802;
 
 constexpr std::int64_t kEpoch_ms = 946'684'800'000;          // PostgreSQL counts time from 2000 on,
 constexpr std::int64_t kTimeMax_ms = 9'000'000'000'000'000;  // in microseconds.
 
 // `write` appends the bytes of an element, or returns false for null.
-template <class Write>
-std::string array_of(std::uint32_t type, std::span<const SinkRow> rows, Write write) {
+template <class Rows, class Write>
+std::string array_of(std::uint32_t type, const Rows& rows, Write write) {
   std::string array;
   Writer writer(array);
   writer.u32(1);
@@ -31,7 +30,7 @@ std::string array_of(std::uint32_t type, std::span<const SinkRow> rows, Write wr
   writer.u32(static_cast<std::uint32_t>(rows.size()));
   writer.u32(1);
   std::string element;
-  for (const SinkRow& row : rows) {
+  for (const auto& row : rows) {
     element.clear();
     Writer to(element);
     if (write(row, to)) {
@@ -50,45 +49,58 @@ std::string quoted(std::string_view name) {
   return text + "\"";
 }
 
+bool write_text(const std::string& value, Writer& writer) {
+  writer.bytes(value);
+  return true;
+}
+
+bool write_time(std::int64_t time_ms, Writer& writer) {
+  const std::int64_t ms = std::clamp(time_ms, -kTimeMax_ms, kTimeMax_ms) - kEpoch_ms;
+  writer.u64(static_cast<std::uint64_t>(ms * 1'000));
+  return true;
+}
+
+constexpr std::string_view kColumnNames = "time, topic, value, json, payload, cluster, id";
+constexpr std::string_view kColumnArrays =
+    "$1::timestamptz[], $2::text[], $3::float8[], $4::text[], $5::bytea[], $6::text[], $7::int8[]";
+constexpr std::string_view kOnlyOnce = " ON CONFLICT (time, cluster, id) DO NOTHING";
+
 }  // namespace
 
 ColumnArrays make_columns(std::span<const SinkRow> rows) {
-  constexpr char kJsonbVersion = 1;
-  const auto text = [](Writer& writer, const std::string& value) {
-    writer.bytes(value);
-    return true;
-  };
   return {
       array_of(kTimestamptz, rows,
-               [](const SinkRow& row, Writer& writer) {
-                 const std::int64_t ms =
-                     std::clamp(row.time_ms, -kTimeMax_ms, kTimeMax_ms) - kEpoch_ms;
-                 writer.u64(static_cast<std::uint64_t>(ms * 1'000));
-                 return true;
-               }),
+               [](const SinkRow& row, Writer& writer) { return write_time(row.time_ms, writer); }),
       array_of(kText, rows,
-               [&](const SinkRow& row, Writer& writer) { return text(writer, row.topic); }),
+               [](const SinkRow& row, Writer& writer) { return write_text(row.topic, writer); }),
       array_of(kDouble, rows,
                [](const SinkRow& row, Writer& writer) {
                  if (row.value) writer.u64(std::bit_cast<std::uint64_t>(*row.value));
                  return row.value.has_value();
                }),
-      array_of(kJsonb, rows,
-               [&](const SinkRow& row, Writer& writer) {
-                 if (!row.json) return false;
-                 writer.u8(kJsonbVersion);
-                 return text(writer, row.payload);
+      array_of(kText, rows,
+               [](const SinkRow& row, Writer& writer) {
+                 return !row.json.empty() && write_text(row.json, writer);
                }),
       array_of(kBytea, rows,
-               [&](const SinkRow& row, Writer& writer) { return text(writer, row.payload); }),
+               [](const SinkRow& row, Writer& writer) { return write_text(row.payload, writer); }),
       array_of(kText, rows,
-               [&](const SinkRow& row, Writer& writer) { return text(writer, row.cluster); }),
+               [](const SinkRow& row, Writer& writer) { return write_text(row.cluster, writer); }),
       array_of(kBigint, rows,
                [](const SinkRow& row, Writer& writer) {
                  writer.u64(static_cast<std::uint64_t>(row.id));
                  return true;
                }),
+      array_of(
+          kTimestamptz, rows,
+          [](const SinkRow& row, Writer& writer) { return write_time(row.arrived_ms, writer); }),
   };
+}
+
+ColumnArrays make_columns(const RefusedRows& refused) {
+  ColumnArrays columns = make_columns(std::span(refused.rows));
+  columns.back() = array_of(kText, refused.reasons, write_text);
+  return columns;
 }
 
 std::string quoted_table(std::string_view table) {
@@ -97,12 +109,56 @@ std::string quoted_table(std::string_view table) {
   return quoted(table.substr(0, dot)) + "." + quoted(table.substr(dot + 1));
 }
 
+// Older versions wrote a bridged message with its time of arrival. After an upgrade it may come
+// again, and the unique key alone would not recognise it.
 std::string insert_statement(std::string_view table) {
-  return "INSERT INTO " + quoted_table(table) +
-         " (time, topic, value, json, payload, cluster, id)"
-         " SELECT * FROM unnest($1::timestamptz[], $2::text[], $3::float8[], $4::jsonb[],"
-         " $5::bytea[], $6::text[], $7::int8[])"
-         " ON CONFLICT (time, cluster, id) DO NOTHING";
+  const std::string name = quoted_table(table);
+  const std::string columns(kColumnNames);
+  return "INSERT INTO " + name + " (" + columns +
+         ")"
+         " SELECT m.time, topic, value, m.json::jsonb, payload, cluster, id FROM unnest(" +
+         std::string(kColumnArrays) + ", $8::timestamptz[]) AS m (" + columns +
+         ", arrived)"
+         " WHERE m.time = arrived OR NOT EXISTS (SELECT FROM " +
+         name +
+         " AS t WHERE t.time = m.arrived AND t.cluster = m.cluster AND t.id = m.id OFFSET 0)" +
+         std::string(kOnlyOnce);
+}
+
+std::string probe_statement(std::string_view table, std::int64_t time_ms) {
+  const std::string name = quoted_table(table);
+  const std::string columns(kColumnNames);
+  return "BEGIN; SET CONSTRAINTS ALL IMMEDIATE; WITH newest_row AS (SELECT " + columns + " FROM " +
+         name + " ORDER BY time DESC LIMIT 1), probe AS (INSERT INTO " + name + " (" + columns +
+         ") SELECT greatest(now(), to_timestamp(" + std::to_string(time_ms) +
+         " / 1000.0)), topic, value, json, payload, cluster, " + std::to_string(INT64_MAX) +
+         " FROM newest_row) SELECT FROM newest_row";
+}
+
+std::string refused_table(std::string_view table) {
+  return std::string(table) + "_refused";
+}
+
+std::string keep_statement(std::string_view refused) {
+  return "INSERT INTO " + quoted_table(refused) + " (" + std::string(kColumnNames) +
+         ", reason) SELECT * FROM unnest(" + std::string(kColumnArrays) + ", $8::text[])" +
+         std::string(kOnlyOnce);
+}
+
+// It must accept every row, so json is text, and topic has no index.
+std::string create_refused_statement(std::string_view refused) {
+  return "CREATE TABLE " + quoted_table(refused) +
+         " (\n"
+         "  time timestamptz NOT NULL,\n"
+         "  topic text NOT NULL,\n"
+         "  value double precision,\n"
+         "  json text,\n"
+         "  payload bytea NOT NULL,\n"
+         "  cluster text NOT NULL,\n"
+         "  id bigint NOT NULL,\n"
+         "  reason text NOT NULL,       -- why the first table has refused the row\n"
+         "  UNIQUE (time, cluster, id)\n"
+         ");\n";
 }
 
 std::string create_statement(std::string_view table) {

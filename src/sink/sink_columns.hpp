@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "sink/sink_row.hpp"
+#include "sink/sink_store.hpp"
 
 #include <array>
 #include <span>
@@ -15,14 +15,26 @@
 
 namespace tandemq {
 
-inline constexpr std::size_t kSinkColumns = 7;
+inline constexpr std::size_t kSinkColumns = 8;
 using ColumnArrays = std::array<std::string, kSinkColumns>;
 
+// Return the parameters of insert_statement() and of keep_statement(). The last one is the time of
+// arrival in the first case, and the reason in the second.
 ColumnArrays make_columns(std::span<const SinkRow> rows);
+ColumnArrays make_columns(const RefusedRows& refused);
 
 // `table` as in the settings: NAME or SCHEMA.NAME.
 std::string quoted_table(std::string_view table);
 std::string insert_statement(std::string_view table);
 std::string create_statement(std::string_view table);
+// Begins a transaction for SinkTables::probe, which the caller must roll back. Its result has a row
+// unless the table is empty.
+std::string probe_statement(std::string_view table, std::int64_t time_ms);
+
+// Returns the name of the table that keeps the rows which `table` refuses.
+std::string refused_table(std::string_view table);
+// These two take that name.
+std::string keep_statement(std::string_view refused);
+std::string create_refused_statement(std::string_view refused);
 
 }  // namespace tandemq

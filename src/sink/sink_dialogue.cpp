@@ -1,6 +1,6 @@
 #include "sink/sink_dialogue.hpp"
 
-#include "mqtt/identity.hpp"
+#include "base/excerpt.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,6 +17,8 @@ constexpr std::int64_t kGreetingMax_ms = 30'000;  // The broker may have many lo
 constexpr std::uint32_t kBatchesOnTheWay = 2;     // One is being written, one is coming.
 constexpr std::uint16_t kSubscribeId = 1;
 constexpr std::uint16_t kUnsubscribeId = 2;
+constexpr std::uint32_t kSubscribePauseMax = 30;  // Ticks.
+constexpr std::uint32_t kReportInterval = 10;     // Ticks.
 
 std::string refusal(ReasonCode reason) {
   const std::string text = "the broker refuses the connection: " + std::string(name(reason));
@@ -31,10 +33,10 @@ std::string refusal(ReasonCode reason) {
   return text;
 }
 
-bool has_identity(const mqtt::Connack& packet) {
+bool announces(const mqtt::Connack& packet, std::string_view property) {
   const auto& list = packet.properties.list();
-  return std::any_of(list.begin(), list.end(), [](const mqtt::Property& one) {
-    return one.id == PropertyId::user_property && one.text == mqtt::kIdentityProperty;
+  return std::any_of(list.begin(), list.end(), [property](const mqtt::Property& one) {
+    return one.id == PropertyId::user_property && one.text == property;
   });
 }
 
@@ -67,7 +69,7 @@ void SinkDialogue::take(mqtt::Packet&& packet, Instant now) {
 }
 
 void SinkDialogue::take_connack(const mqtt::Connack& packet) {
-  refused_ = is_error(packet.reason) || !has_identity(packet);
+  refused_ = is_error(packet.reason) || !announces(packet, mqtt::kIdentityProperty);
   if (is_error(packet.reason)) return fail(refusal(packet.reason));
   if (refused_)
     return fail("the server at " + settings_.broker + " is not a tandemq that identifies messages");
@@ -79,28 +81,66 @@ void SinkDialogue::take_connack(const mqtt::Connack& packet) {
     if (is_filter && std::find(wanted.begin(), wanted.end(), one.value) == wanted.end())
       old.filters.push_back(one.value);
   }
-  mqtt::Subscribe subscribe;
-  subscribe.packet_id = kSubscribeId;
-  for (const std::string& topic : settings_.topics) {
-    mqtt::SubscribeEntry& entry = subscribe.entries.emplace_back();
+  ungranted_ = settings_.topics;
+  subscribe();
+  if (!old.filters.empty()) packets_.emplace_back(std::move(old));
+  phase_ = Phase::subscribing;
+  may_report_ = announces(packet, mqtt::kReportProperty);
+}
+
+void SinkDialogue::subscribe() {
+  mqtt::Subscribe packet;
+  packet.packet_id = kSubscribeId;
+  for (const std::string& topic : ungranted_) {
+    mqtt::SubscribeEntry& entry = packet.entries.emplace_back();
     entry.filter = topic;
     entry.qos = mqtt::QoS::at_least_once;
     entry.retain_handling = 1;  // Retained messages come once, with a new subscription.
   }
-  packets_.emplace_back(std::move(subscribe));
-  if (!old.filters.empty()) packets_.emplace_back(std::move(old));
-  phase_ = Phase::subscribing;
+  packets_.emplace_back(std::move(packet));
 }
 
 void SinkDialogue::take_suback(const mqtt::SubscriptionAck& packet) {
   if (packet.type != PacketType::suback) return;
-  if (packet.reasons.size() != settings_.topics.size())
+  if (packet.reasons.size() != ungranted_.size())
     return fail("the broker answers SUBSCRIBE with another number of reasons");
-  for (std::size_t i = 0; i < packet.reasons.size(); ++i)
-    if (is_error(packet.reasons[i]))
-      warnings_.push_back("The broker refuses the subscription to '" + settings_.topics[i] + "': " +
-                          std::string(name(packet.reasons[i])) + ". Nothing of it is written.");
-  phase_ = Phase::serving;
+  const std::vector<std::string> requested = std::exchange(ungranted_, {});
+  std::string problem;
+  for (std::size_t i = 0; i < requested.size(); ++i) {
+    const ReasonCode reason = packet.reasons[i];
+    if (reason == ReasonCode::granted_qos1) continue;
+    ungranted_.push_back(requested[i]);
+    if (!problem.empty()) continue;
+    problem = "'" + excerpt(requested[i], 80) + "' (" +
+              std::string(is_error(reason) ? name(reason) : "only QoS 0 is granted") + ")";
+  }
+  if (ungranted_.size() > 1) problem += " and " + std::to_string(ungranted_.size() - 1) + " more";
+  if (!ungranted_.empty())
+    subscribe_in_ = subscribe_pause_ = std::clamp(2 * subscribe_pause_, 1U, kSubscribePauseMax);
+  if (!problem.empty() && problem != unsubscribed())
+    warnings_.push_back("The broker refuses the subscription to " + problem +
+                        ". These messages are missing until it is granted.");
+  report(mqtt::SinkReport::unsubscribed, problem);
+  // All reports, because an earlier connection may have left a problem that is over.
+  if (std::exchange(phase_, Phase::serving) != Phase::serving)
+    for (std::size_t kind = 0; kind < reports_.size(); ++kind) send_report(kind);
+}
+
+void SinkDialogue::report(mqtt::SinkReport kind, std::string_view text) {
+  const auto index = static_cast<std::size_t>(kind);
+  std::string shortened = excerpt(text);
+  if (shortened == reports_[index]) return;
+  reports_[index] = std::move(shortened);
+  send_report(index);
+}
+
+void SinkDialogue::send_report(std::size_t kind) {
+  if (!may_report_ || !serves()) return;
+  mqtt::Publish packet;
+  packet.topic = "$SYS/sink";
+  packet.payload = reports_[kind];
+  packet.properties.add_user(mqtt::kReportProperty, mqtt::kSinkReports[kind]);
+  packets_.emplace_back(std::move(packet));
 }
 
 void SinkDialogue::take_message(mqtt::Publish&& packet) {
@@ -128,6 +168,10 @@ void SinkDialogue::tick(Instant now, bool reads) {
   constexpr std::int64_t kSilenceMax_ms = kKeepAlive_s * 1'500;
   if (ms_between(received_at_, now) > kSilenceMax_ms)
     return fail("the broker has sent nothing for " + std::to_string(kSilenceMax_ms / 1'000) + " s");
+  if (subscribe_in_ > 0 && --subscribe_in_ == 0) subscribe();
+  if (++ticks_ % kReportInterval == 0)
+    for (std::size_t kind = 0; kind < reports_.size(); ++kind)
+      if (!reports_[kind].empty()) send_report(kind);
   constexpr std::int64_t kInterval_ms = kKeepAlive_s * 500;
   if (phase_ != Phase::serving || ms_between(pinged_at_, now) < kInterval_ms) return;
   pinged_at_ = now;

@@ -14,10 +14,14 @@ constexpr std::string_view kCompareTable =
     "compare the table with the output of 'tandemq-sink-postgresql --print-schema'";
 // The first that fits.
 constexpr std::array kAdvice = {
-    Advice{"42501", "grant the user INSERT and SELECT on the table, or CREATE on the schema"},
+    Advice{"42501",
+           "grant the user INSERT and SELECT on the table, or CREATE on the schema, and check the "
+           "policies of row security"},
     Advice{"3F000", "create the schema"},
     Advice{"42", kCompareTable},
-    Advice{"23", "create a partition for the time of these messages"},
+    Advice{"22", kCompareTable},
+    Advice{"23", "check the constraints of the table"},
+    Advice{"P0", "check the triggers of the table"},
     Advice{"53100", "free disk space on the database server"},
     Advice{"53300", "raise max_connections of the database server"},
     Advice{"25006",
@@ -25,22 +29,25 @@ constexpr std::array kAdvice = {
            "target_session_attrs=read-write"},
 };
 
-// Errors of these classes are about what is in a row: data exceptions, limits such as the size of
-// a key, and what a trigger raises.
-constexpr std::array<std::string_view, 3> kOfValues = {"22", "54", "P0"};
+// No row causes these errors: connection, transaction state, deadlock, resources, locks, shutdown,
+// I/O and corruption. Any other code may come from a trigger that dislikes one row.
+constexpr std::array<std::string_view, 9> kOfServer = {"08", "25", "40",    "53",   "55",
+                                                       "57", "58", "XX001", "XX002"};
 
 }  // namespace
 
 Insertion judge(const DatabaseError& error) {
   const auto begins = [&](std::string_view prefix) { return error.state.starts_with(prefix); };
-  const bool of_value = std::any_of(kOfValues.begin(), kOfValues.end(), begins) ||
-                        (begins("23") && error.names_constraint);
-  if (of_value) return {Insertion::Kind::bad_value, std::string(error.text), 0};
+  Insertion result{Insertion::Kind::refused, std::string(error.text)};
+  if (error.state == "22P05") result.kind = Insertion::Kind::untranslatable;
+  if (error.state.empty() || std::any_of(kOfServer.begin(), kOfServer.end(), begins))
+    result.kind = Insertion::Kind::failed;
   const auto advice = std::find_if(kAdvice.begin(), kAdvice.end(),
                                    [&](const Advice& one) { return begins(one.state); });
-  std::string why(error.text);
-  if (!error.state.empty() && advice != kAdvice.end()) why += "; " + std::string(advice->text);
-  return {Insertion::Kind::failed, std::move(why), 0};
+  if (advice != kAdvice.end()) result.advice = advice->text;
+  if (error.state == "23514" && !error.names_constraint)
+    result.advice = "create a partition for the time of these messages";
+  return result;
 }
 
 }  // namespace tandemq

@@ -56,7 +56,11 @@ struct SinkLink::Wire : std::enable_shared_from_this<Wire> {
     for (const mqtt::Packet& packet : dialogue.take_packets())
       mqtt::encode(packet, mqtt::Version::v5, unsent);
     for (const std::string& warning : dialogue.take_warnings()) link->callbacks_.warn(warning);
-    if (dialogue.serves() && !std::exchange(served, true)) link->callbacks_.changed();
+    if (dialogue.serves() && (!served || unsubscribed != dialogue.unsubscribed())) {
+      served = true;
+      unsubscribed = dialogue.unsubscribed();
+      link->callbacks_.changed();
+    }
     if (!dialogue.end().empty()) {
       SinkLink* const owner = link;
       close();
@@ -131,6 +135,7 @@ struct SinkLink::Wire : std::enable_shared_from_this<Wire> {
   std::string unsent;   // What goes next.
   bool reading = false;
   bool served = false;
+  std::string unsubscribed;  // At the last call of Callbacks::changed.
 };
 
 SinkLink::SinkLink(asio::io_context& io, const SinkSettings& settings, Callbacks callbacks)
@@ -153,6 +158,16 @@ void SinkLink::acknowledge(const std::vector<std::uint16_t>& packet_ids) {
   if (!wire_) return;
   wire_->dialogue.acknowledge(packet_ids);
   wire_->go_on();
+}
+
+void SinkLink::report(mqtt::SinkReport kind, const std::string& text) {
+  if (std::exchange(reports_[kind], text) == text || !wire_) return;
+  wire_->dialogue.report(kind, text);
+  wire_->go_on();
+}
+
+std::string SinkLink::unsubscribed() const {
+  return wire_ ? wire_->unsubscribed : std::string();
 }
 
 void SinkLink::dial() {
@@ -179,6 +194,7 @@ void SinkLink::begin(const std::shared_ptr<ClientStream>& stream) {
     password = std::move(*line);
   }
   wire_ = std::make_shared<Wire>(*this, stream, std::move(password));
+  for (const auto& [kind, text] : reports_) wire_->dialogue.report(kind, text);
   wire_->run();
 }
 

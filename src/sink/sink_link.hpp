@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -27,7 +28,7 @@ class SinkLink {
     std::function<void(std::vector<SinkRow>&&)> rows;  // The broker has sent them.
     std::function<bool()> has_room;                    // For more.
     std::function<void()> lost;     // The connection: the broker sends again what it has sent.
-    std::function<void()> changed;  // connected(), or why().
+    std::function<void()> changed;  // connected(), unsubscribed() or why().
     std::function<void(const std::string&)> warn;  // A sentence for the log.
   };
 
@@ -39,7 +40,10 @@ class SinkLink {
   void start();
   // Of the present connection. Also reads on if there was no room.
   void acknowledge(const std::vector<std::uint16_t>& packet_ids);
+  // Reports the problem to the broker, also on later connections. An empty text ends it.
+  void report(mqtt::SinkReport kind, const std::string& text);
   [[nodiscard]] bool connected() const;
+  [[nodiscard]] std::string unsubscribed() const;  // See SinkDialogue::unsubscribed().
   [[nodiscard]] const std::string& why() const { return why_; }  // It is not connected.
 
  private:
@@ -57,6 +61,7 @@ class SinkLink {
   std::shared_ptr<Dialer> dialer_;
   std::shared_ptr<Wire> wire_;
   std::string why_;
+  std::map<mqtt::SinkReport, std::string> reports_;
 };
 
 }  // namespace tandemq

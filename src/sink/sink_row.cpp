@@ -2,6 +2,7 @@
 
 #include "base/json.hpp"
 #include "mqtt/identity.hpp"
+#include "sink/sink_json.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -10,8 +11,6 @@
 
 namespace tandemq {
 namespace {
-
-constexpr int kDepthMax = 500;  // PostgreSQL takes some thousands.
 
 template <class Number>
 bool take_number(std::string_view& text, Number& number) {
@@ -22,24 +21,12 @@ bool take_number(std::string_view& text, Number& number) {
   return true;
 }
 
-// PostgreSQL has no U+0000 in text, and a limit for what is nested.
-bool can_be_stored(const Json& json, int depth = 0) {
-  if (json.is_string()) return json.get_ref<const std::string&>().find('\0') == std::string::npos;
-  if (!json.is_structured()) return true;
-  if (depth == kDepthMax) return false;
-  for (const auto& [key, value] : json.items())
-    if (key.find('\0') != std::string::npos || !can_be_stored(value, depth + 1)) return false;
-  return true;
-}
-
 void read_payload(SinkRow& row) {
-  constexpr std::string_view kBegins = "{[\"-0123456789tfn \t\r\n";
-  if (row.payload.empty() || kBegins.find(row.payload.front()) == std::string_view::npos) return;
-  const auto json = parse_json(row.payload);
-  if (!json || !can_be_stored(*json)) return;
-  row.json = true;
-  if (json->is_number()) row.value = json->get<double>();
-  if (json->is_boolean()) row.value = json->get<bool>() ? 1 : 0;
+  row.json = storable_json(row.payload);
+  if (row.json.empty() || row.json.find_first_of("{[\"") != std::string::npos) return;
+  const auto scalar = parse_json(row.json);
+  if (scalar && scalar->is_number()) row.value = scalar->get<double>();
+  if (scalar && scalar->is_boolean()) row.value = scalar->get<bool>() ? 1 : 0;
 }
 
 }  // namespace
@@ -53,8 +40,15 @@ std::optional<SinkRow> make_row(mqtt::Publish&& message) {
   if (found == list.rend()) return std::nullopt;
   SinkRow row;
   std::string_view identity = found->value;
-  if (!take_number(identity, row.time_ms) || !take_number(identity, row.id)) return std::nullopt;
+  if (!take_number(identity, row.arrived_ms) || !take_number(identity, row.id)) return std::nullopt;
   row.cluster = identity;
+  row.time_ms = row.arrived_ms;
+  // Only the broker can put a property after the identity.
+  for (auto later = found.base(); later != list.end(); ++later) {
+    const std::string& time = later->value;
+    if (later->text == mqtt::kPublishedProperty)
+      std::from_chars(time.data(), time.data() + time.size(), row.time_ms);
+  }
   row.packet_id = message.packet_id;
   row.topic = std::move(message.topic);
   row.payload = std::move(message.payload);

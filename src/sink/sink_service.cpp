@@ -14,6 +14,8 @@ constexpr std::size_t kHeldBytes = 64U << 20U;  // Then no more is read from the
 constexpr std::int64_t kPauseMin_ms = 500;
 constexpr std::int64_t kPauseMax_ms = 10'000;
 constexpr std::int64_t kLook_ms = 30'000;  // Also on the standby: it finds a wrong password early.
+constexpr std::int64_t kRefusedPoll_ms = 3'000;  // So that the problem ends soon after a replay.
+constexpr std::int64_t kSlowWrite_s = 15;        // Longer than the timeout of a connection.
 
 }  // namespace
 
@@ -30,7 +32,8 @@ SinkService::SinkService(asio::io_context& io, const SinkSettings& settings, Cal
              },
              [this] { return queue_.bytes() < kHeldBytes; }, [this] { queue_.connection_lost(); },
              [this] { tell_broker_state(); }, callbacks_.warn}),
-      timer_(io) {}
+      timer_(io),
+      slow_timer_(io) {}
 
 void SinkService::start() {
   link_.start();
@@ -45,25 +48,52 @@ void SinkService::feed() {
 
 void SinkService::write(std::vector<SinkRow>&& batch) {
   writing_ = true;
+  slow_timer_.expires_after(std::chrono::seconds(kSlowWrite_s));
+  slow_timer_.async_wait([this](const asio::error_code& error) {
+    if (error || !writing_ || slow_timer_.expiry() > std::chrono::steady_clock::now()) return;
+    if (database_why_.value_or("") != "") return;  // That reason is more precise.
+    set_database_state("a write has not finished within " + std::to_string(kSlowWrite_s) +
+                       " s; look for a lock on the table in pg_stat_activity");
+  });
   asio::post(pool_, [this, rows = std::move(batch)]() mutable {
     StoredRows result = database_.write(rows);
-    asio::post(io_, [this, rows = std::move(rows), result = std::move(result)]() mutable {
-      take_result(std::move(rows), result);
+    asio::post(io_, [this, rows = std::move(rows), result = std::move(result),
+                     refused = database_.refused_count()]() mutable {
+      take_result(std::move(rows), result, refused);
     });
   });
 }
 
-void SinkService::take_result(std::vector<SinkRow>&& batch, const StoredRows& result) {
-  writing_ = false;
+void SinkService::take_result(std::vector<SinkRow>&& batch, const StoredRows& result,
+                              std::uint64_t refused_count) {
   rows_ += result.rows;
-  for (const std::string& sentence : result.refused) callbacks_.warn(sentence);
+  if (!result.refused.empty())
+    callbacks_.warn(result.refused + ". They are kept in " + refused_table(settings_.table) + ".");
+  // While writing_ is set, a report cannot start the next batch.
+  set_refused_count(refused_count);
   set_database_state(result.failure);
+  writing_ = false;
   if (!batch.empty() && result.failure.empty()) {
     link_.acknowledge(queue_.written());
   } else if (!batch.empty()) {
     queue_.failed(std::move(batch));
   }
   feed();
+}
+
+void SinkService::set_refused_count(std::uint64_t count) {
+  const std::string text = count == 0 ? ""
+                                      : "the table " + refused_table(settings_.table) + " holds " +
+                                            std::to_string(count) +
+                                            (count == Database::kCountMax ? " or more" : "");
+  if (std::exchange(refused_, text) == text) return;
+  link_.report(mqtt::SinkReport::refused_rows, text);
+  look_in(poll_interval_ms());
+  tell_status();
+}
+
+std::int64_t SinkService::poll_interval_ms() const {
+  return refused_.empty() ? kLook_ms : kRefusedPoll_ms;
 }
 
 void SinkService::set_database_state(const std::string& why) {
@@ -75,7 +105,8 @@ void SinkService::set_database_state(const std::string& why) {
     callbacks_.warn("The database takes no rows, so messages wait in the broker: " + why);
   pause_ms_ = why.empty() ? 0 : std::clamp(pause_ms_ * 2, kPauseMin_ms, kPauseMax_ms);
   if (!is_new && why.empty()) return;
-  look_in(why.empty() ? kLook_ms : pause_ms_);
+  link_.report(mqtt::SinkReport::stalled, why);
+  look_in(why.empty() ? poll_interval_ms() : pause_ms_);
   tell_status();
 }
 
@@ -85,7 +116,7 @@ void SinkService::look_in(std::int64_t ms) {
     if (error) return;
     tell_status();
     if (!writing_) write(queue_.begin());
-    if (database_why_ == "") look_in(kLook_ms);
+    if (database_why_ == "") look_in(poll_interval_ms());
   });
 }
 
@@ -101,6 +132,9 @@ void SinkService::tell_broker_state() {
 
 void SinkService::tell_status() {
   std::string status = "Writes to " + settings_.table + ": " + std::to_string(rows_) + " rows.";
+  if (!refused_.empty()) status += " Refused rows: " + refused_ + ".";
+  if (const std::string filter = link_.unsubscribed(); !filter.empty())
+    status += " Cannot subscribe to " + filter + ".";
   if (!link_.connected()) status = "Waits for the broker: " + link_.why();
   if (database_why_.value_or("") != "")
     status = "Messages wait, the database takes none: " + *database_why_;

@@ -35,7 +35,10 @@ class SinkService {
  private:
   void feed();
   void write(std::vector<SinkRow>&& batch);
-  void take_result(std::vector<SinkRow>&& batch, const StoredRows& result);
+  void take_result(std::vector<SinkRow>&& batch, const StoredRows& result,
+                   std::uint64_t refused_count);
+  void set_refused_count(std::uint64_t count);
+  [[nodiscard]] std::int64_t poll_interval_ms() const;
   void set_database_state(const std::string& why);
   void look_in(std::int64_t ms);
   void tell_broker_state();
@@ -48,10 +51,12 @@ class SinkService {
   SinkQueue queue_;
   SinkLink link_;
   asio::steady_timer timer_;                 // Of the next look at the database.
+  asio::steady_timer slow_timer_;            // Expires when a write takes too long.
   bool writing_ = false;                     // The thread is busy.
   std::optional<std::string> database_why_;  // It takes nothing; empty: it does. None: not known.
   std::int64_t pause_ms_ = 0;                // Before the next try.
   std::uint64_t rows_ = 0;                   // Written since the start.
+  std::string refused_;  // How many refused rows are kept, and where; empty: none.
   std::string status_;
   asio::thread_pool pool_{1};  // Last: it ends first.
 };

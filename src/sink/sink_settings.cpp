@@ -55,6 +55,10 @@ Result<void> take_table(SinkSettings& settings, std::string_view value) {
   const bool is_name = !value.empty() && dot != 0 && dot != value.size() - 1 &&
                        dot == value.rfind('.') && is_mqtt_utf8(value);
   if (!is_name) return failure(in_marks(value) + ": expected NAME or SCHEMA.NAME");
+  constexpr std::size_t kNameMax = 55;  // PostgreSQL cuts names to 63 bytes.
+  if (value.substr(dot + 1).size() > kNameMax)
+    return failure(in_marks(value) +
+                   ": use a name of at most 55 bytes, so that '_refused' can be appended");
   settings.table = value;
   return {};
 }

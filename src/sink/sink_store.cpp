@@ -1,37 +1,103 @@
 #include "sink/sink_store.hpp"
 
+#include "base/excerpt.hpp"
+
+#include <algorithm>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-std::string sentence_of(const SinkRow& row, const std::string& why) {
-  return "A message of '" + row.topic + "' with " + std::to_string(row.payload.size()) +
-         " bytes is not written, because the database refuses it: " + why;
+using Outcome = Insertion::Kind;
+
+std::string percent_encoded(std::string_view topic) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  std::string text;
+  for (const char letter : topic) {
+    const auto byte = static_cast<unsigned char>(letter);
+    if (byte < 0x80 && letter != '%') {
+      text += letter;
+    } else {
+      text += {'%', kDigits[byte >> 4U], kDigits[byte & 0x0FU]};
+    }
+  }
+  return text;
 }
 
-void store_part(std::span<SinkRow> rows, const Insert& insert, StoredRows& all) {
-  Insertion result = insert(rows);
-  if (result.kind == Insertion::Kind::done) {
-    all.rows += result.rows;
-  } else if (result.kind == Insertion::Kind::failed) {
-    all.failure = std::move(result.why);
-  } else if (rows.size() > 1) {
-    const std::size_t half = rows.size() / 2;
-    store_part(rows.first(half), insert, all);
-    if (all.failure.empty()) store_part(rows.subspan(half), insert, all);
-  } else if (std::exchange(rows.front().json, false)) {  // The payload is in another column, too.
-    store_part(rows, insert, all);
-  } else {
-    all.refused.push_back(sentence_of(rows.front(), result.why));
+// Halves the rows until each refused one stands alone. Returns false after a failure.
+bool store_part(std::span<SinkRow> rows, const SinkTables& tables, StoredRows& all,
+                RefusedRows& refused) {
+  Insertion result = tables.insert(rows);
+  all.rows += result.rows;
+  if (result.kind == Outcome::done) return true;
+  if (result.kind == Outcome::failed) {
+    all.failure = result.explained();
+    return false;
   }
+  if (const std::size_t half = rows.size() / 2; half > 0)
+    return store_part(rows.first(half), tables, all, refused) &&
+           store_part(rows.subspan(half), tables, all, refused);
+  const bool untranslatable = result.kind == Outcome::untranslatable;
+  if (untranslatable && !rows.front().json.empty()) {
+    rows.front().json.clear();  // The payload is in another column, too.
+    return store_part(rows, tables, all, refused);
+  }
+  SinkRow& kept = refused.rows.emplace_back(rows.front());
+  if (untranslatable) kept.topic = percent_encoded(kept.topic);
+  refused.reasons.push_back(std::move(result.why));
+  return true;
+}
+
+// Returns whether the table accepts rows at all. Otherwise sets the failure.
+bool accepts_rows(std::span<SinkRow> rows, const SinkTables& tables, std::size_t attempt,
+                  const Insertion& refusal, StoredRows& all) {
+  constexpr std::size_t kSamples = 16;
+  const std::int64_t time_ms = std::ranges::max_element(rows, {}, &SinkRow::time_ms)->time_ms;
+  Insertion probed = tables.probe(time_ms);
+  if (probed.rows == 0 && probed.kind != Outcome::failed) {
+    // A trigger may refuse the probe only. If the last row passes, the table works now.
+    const Insertion last = tables.insert(rows.last(1));
+    all.rows += last.rows;
+    if (last.kind == Outcome::done) return true;
+    if (last.kind == Outcome::failed) {
+      all.failure = last.explained();
+      return false;
+    }
+    // The table may be empty, or its newest row may break a new rule. Give it another one.
+    RefusedRows ignored;
+    for (std::size_t i = 0; i < std::min(kSamples, rows.size()) && all.rows == 0; ++i)
+      if (!store_part(rows.subspan((attempt * kSamples + i) % rows.size(), 1), tables, all,
+                      ignored))
+        return false;
+    if (all.rows > 0) probed = tables.probe(time_ms);
+  }
+  if (probed.rows > 0) return true;
+  all.failure = (probed.kind == Outcome::done ? refusal : probed).explained();
+  return false;
 }
 
 }  // namespace
 
-StoredRows store_rows(std::span<SinkRow> rows, const Insert& insert) {
+StoredRows store_rows(std::span<SinkRow> rows, const SinkTables& tables, std::size_t attempt) {
   StoredRows all;
-  if (!rows.empty()) store_part(rows, insert, all);
+  if (rows.empty()) return all;
+  const Insertion whole = tables.insert(rows);
+  if (whole.kind == Outcome::done) return {{}, whole.rows, {}};
+  if (whole.kind == Outcome::failed) return {whole.explained(), 0, {}};
+  RefusedRows refused;
+  if (!accepts_rows(rows, tables, attempt, whole, all) || !store_part(rows, tables, all, refused) ||
+      refused.rows.empty())
+    return all;
+  // The table may have begun to refuse everything in the meantime.
+  if (!accepts_rows(rows, tables, attempt, whole, all)) return all;
+  if (const Insertion kept = tables.keep(refused); kept.kind != Outcome::done) {
+    all.failure = "a refused row (" + excerpt(refused.reasons.front(), 200) +
+                  ") cannot be kept: " + kept.explained();
+    return all;
+  }
+  all.refused = "The database refuses " + std::to_string(refused.rows.size()) +
+                " of the messages, such as one to '" + excerpt(refused.rows.front().topic) +
+                "': " + excerpt(refused.reasons.front());
   return all;
 }
 

@@ -22,7 +22,8 @@ TOPICS = 100
 WINDOW = 1_000
 PAYLOADS = {"a number": b"21.5",
             "JSON of 100 bytes": b'{"temperature": 21.5, "humidity": 0.43, "unit": "C", "note": "%s"}' % (
-                b"x" * 33)}
+                b"x" * 33),
+            "JSON that ends in a zero byte": b'{"temperature": 21.5}\0'}
 METHOD = """\
 ## Messages to PostgreSQL
 

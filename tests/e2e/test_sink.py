@@ -3,13 +3,16 @@
 import collections
 import os
 import random
+import re
 import subprocess
 import threading
 
 import pytest
 
-from support import wire
+from support import profile, wire
 from support.client import Client
+from support.logins import reload
+from support.paths import ROOT
 from support.ports import is_listening
 from support.postgres import SINK, Postgres, Sink
 from support.scale import scaled
@@ -33,7 +36,7 @@ def server():
 @pytest.fixture
 def postgres(server):
     """Without a table."""
-    server.sql("DROP TABLE IF EXISTS mqtt")
+    server.sql("DROP TABLE IF EXISTS mqtt, mqtt_refused")
     return server
 
 
@@ -55,6 +58,23 @@ def sink(postgres, tmp_path):
 def subscribed(broker):
     rows = broker.ask_rows("subscriptions list")
     return any(row.get("client") == "$sink/postgresql" for row in rows)
+
+
+def problem(broker, kind):
+    """Returns the row of the open problem as text, or an empty text."""
+    return "".join(str(row) for row in broker.ask_rows("problems")
+                   if row.get("kind") == kind and not row.get("over"))
+
+
+def await_empty_queues(broker):
+    wait_until(lambda: not any(row.get("messages") for row in broker.ask_rows("queue list")),
+               "empty queues")
+
+
+def create_table(postgres):
+    postgres.sql("""SET ROLE sink; CREATE TABLE mqtt (time timestamptz NOT NULL, topic text NOT NULL,
+        value float8, json jsonb, payload bytea NOT NULL, cluster text NOT NULL, id bigint NOT NULL,
+        UNIQUE (time, cluster, id))""")
 
 
 class Publisher(threading.Thread):
@@ -146,8 +166,7 @@ def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_pat
         publisher.join()
     wait_until(lambda: postgres.count() >= MESSAGES, "all rows",
                lambda: f"{postgres.count()} rows\n{sinks[one.primary].text()}")
-    wait_until(lambda: not any(row.get("messages") for row in one.primary.ask_rows("queue list")),
-               "empty queues")
+    await_empty_queues(one.primary)
 
     for publisher in publishers:
         seen = collections.Counter()
@@ -176,6 +195,7 @@ def test_any_payload_is_in_the_table_and_stops_none_behind_it(daemon, postgres, 
         "bytes": bytes(range(256)), "null": b'{"a": "\\u0000"}', "mark": b"\xef\xbb\xbf{}",
         "deep": b"[" * 20_000 + b"]" * 20_000, "large": b"x" * 1_000_000,
         "huge": b"1" * 200_000,  # No number that PostgreSQL has.
+        "zero": b'{"t": 21.5}\0', "latin": b'{"t": "21 \xb0C"}', "tiny": b'{"t": 1e-20000}',
         "last": b"ON"}
     with one.connected() as client:
         for topic, payload in payloads.items():
@@ -192,20 +212,132 @@ def test_any_payload_is_in_the_table_and_stops_none_behind_it(daemon, postgres, 
     assert rows["number"][1:] == ["21.5", "", "f"]
     assert rows["truth"][1] == "1"
     assert rows["json"][2:] == ["21.5", "f"]
-    assert all(rows[topic][3] == "t" for topic in ("empty", "bytes", "null", "mark", "deep", "last"))
+    assert [rows[topic][2] for topic in ("zero", "latin", "tiny")] == ["21.5", "21 \ufffdC", "0.0"]
+    assert {topic for topic, row in rows.items() if row[3] == "t"} == {
+        "empty", "bytes", "deep", "large", "huge", "last"}
+    assert postgres.sql("SELECT to_regclass('mqtt_refused') IS NULL") == [["t"]]
 
 
-def test_a_topic_that_no_index_takes_is_left_out_and_named(daemon, postgres, sink):
+def test_refused_rows_are_kept_and_reported_until_they_are_replayed(daemon, postgres, sink):
+    one = daemon()
+    program = sink(one)
+    program.await_text("The database takes rows")
+    postgres.sql("""ALTER TABLE mqtt ADD CONSTRAINT small CHECK (value < 100);
+        CREATE UNIQUE INDEX ON mqtt (payload); ALTER TABLE mqtt ENABLE ROW LEVEL SECURITY,
+        FORCE ROW LEVEL SECURITY; CREATE POLICY open ON mqtt USING (topic <> 'closed')""")
+    wait_until(lambda: subscribed(one), "the subscription")
+    with one.connected() as client:
+        # Random letters, for others are compressed.
+        long_topic = random.Random(1).randbytes(4_500).hex()
+        for topic, payload in (("a", "100"), ("a", "1"), (long_topic, "2"), ("closed", "3"),
+                               ("a", "4"), ("a", "101")):
+            client.publish(topic, payload, 1)
+    await_empty_queues(one)
+    assert postgres.sql("SELECT value FROM mqtt ORDER BY id") == [["1"], ["4"]]
+    kept = dict(postgres.sql("SELECT value, reason FROM mqtt_refused"))
+    assert len(kept) == 4 and '"small"' in kept["100"] and '"small"' in kept["101"]
+    assert "index row" in kept["2"] and "row-level security" in kept["3"]
+    wait_until(lambda: "mqtt_refused holds 4" in problem(one, "sink_refused_rows"), "the problem")
+
+    postgres.sql("ALTER TABLE mqtt DROP CONSTRAINT small; DELETE FROM mqtt_refused WHERE value = 2")
+    postgres.sql(re.search(r"```\n(WITH replayed.*?)```", (ROOT / "docs/SINKS.md").read_text(),
+                           re.DOTALL)[1])
+    assert postgres.sql("SELECT json FROM mqtt ORDER BY id") == [["100"], ["1"], ["3"], ["4"], ["101"]]
+    wait_until(lambda: not problem(one, "sink_refused_rows"), "the end of the problem")
+
+
+RAISE = """CREATE OR REPLACE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS
+    $$ BEGIN RAISE 'out of order'; END $$;"""
+# The fault, its repair, and a part of the problem.
+TABLE_FAULTS = [
+    (RAISE + "CREATE TRIGGER t BEFORE INSERT ON mqtt FOR EACH ROW EXECUTE FUNCTION fail()",
+     "DROP TRIGGER t ON mqtt", "out of order; check the triggers"),
+    ("""CREATE CONSTRAINT TRIGGER t AFTER INSERT ON mqtt INITIALLY DEFERRED FOR EACH ROW
+        EXECUTE FUNCTION fail()""", "DROP TRIGGER t ON mqtt", "out of order"),
+    ("ALTER TABLE mqtt ADD CONSTRAINT c CHECK (false) NOT VALID",
+     "ALTER TABLE mqtt DROP CONSTRAINT c", "check the constraints"),
+    ("ALTER TABLE mqtt ADD site text NOT NULL DEFAULT ''; ALTER TABLE mqtt ALTER site DROP DEFAULT",
+     "ALTER TABLE mqtt DROP site", "not-null"),
+    ("ALTER TABLE mqtt ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY",
+     "ALTER TABLE mqtt DISABLE ROW LEVEL SECURITY", "row security")]
+
+
+def test_messages_wait_while_the_table_refuses_everything(daemon, postgres, sink):
+    create_table(postgres)
     one = daemon()
     program = sink(one)
     wait_until(lambda: subscribed(one), "the subscription")
     with one.connected() as client:
-        client.publish("a", b"1", 1)
-        # Random letters, for others are compressed.
-        client.publish(random.Random(1).randbytes(4_500).hex(), b"1", 1)
-        client.publish("b", b"1", 1)
-    wait_until(lambda: postgres.count("topic IN ('a', 'b')") == 2, "the rows", program.text)
-    program.await_text("is not written, because the database refuses it: index row")
+        for done, (fault, repair, text) in enumerate(TABLE_FAULTS, 1):
+            postgres.sql(fault)
+            for number in range(50):
+                client.publish("a", str(number), 1)
+            wait_until(lambda t=text: t in problem(one, "sink_stalled"), text, program.text)
+            postgres.sql(repair)
+            wait_until(lambda: not problem(one, "sink_stalled"), "the end of the problem")
+            await_empty_queues(one)
+            assert postgres.count() == 50 * done
+    assert postgres.sql("SELECT to_regclass('mqtt_refused') IS NULL") == [["t"]]
+
+
+def test_a_refused_subscription_is_reported_and_repeated(daemon, postgres, sink):
+    one = daemon()
+    program = sink(one, "topic = restricted/a")
+    wait_until(lambda: "restricted/a" in problem(one, "sink_unsubscribed"), "the problem")
+    (one.folder / "acl").write_text(profile.RULES.replace("topic deny restricted/#\n", ""))
+    reload(one)
+    wait_until(lambda: not problem(one, "sink_unsubscribed"), "the subscription", program.text)
+    with one.connected() as client:
+        client.publish("restricted/a", b"1", 1)
+    wait_until(lambda: postgres.count() == 1, "the row", program.text)
+
+
+def test_a_bridged_message_has_its_time_of_publication_and_one_row(pair, postgres, tmp_path):
+    one = pair()
+    one.await_sync()
+    first = Sink(tmp_path / "first", one.primary.port, postgres)
+    first.await_text("The database takes rows")
+    wait_until(lambda: subscribed(one.primary), "the subscription")
+    first.stop()
+    with Client(one.port) as bridge, Client(one.port) as device, Client(one.port) as reader:
+        reader.connect(props={"user_property": [("tandemq-message", "1")]})
+        reader.subscribe(("#", 1))
+        bridge.connect(props={"user_property": [("tandemq-bridge", "1")]})
+        device.connect()
+        for number, client in enumerate((bridge, bridge, bridge, device)):
+            client.publish("a", str(number), 1, props={"user_property": [
+                ("tandemq-via", f"5000 {number} far"), ("tandemq-published", "6000")]})
+        identities = [dict(reader.expect(wire.PUBLISH).props["user_property"])["tandemq-message"]
+                      for _ in range(2)]
+    # Rows that were written but not acknowledged: by an older version, and by this one.
+    for number, identity in enumerate(identities):
+        arrived_ms, message_id, cluster = identity.split(" ", 2)
+        postgres.sql(f"""INSERT INTO mqtt VALUES (
+            timestamptz 'epoch' + interval '{(arrived_ms, 5000)[number]} milliseconds', 'a',
+            {number}, NULL, '', '{cluster}', {message_id})""")
+    one.kill()
+    one.launch()
+    second = Sink(tmp_path / "second", one.port, postgres)
+    await_empty_queues(one.primary)
+    second.stop()
+    assert postgres.sql("SELECT value, time = to_timestamp(5), time > to_timestamp(6) FROM mqtt "
+                        "ORDER BY id") == [
+        ["0", "f", "t"], ["1", "t", "f"], ["2", "t", "f"], ["3", "f", "t"]]
+
+
+@pytest.mark.parametrize("encoding, stored", [("SQL_ASCII", "2"), ("LATIN1", "1")])
+def test_a_database_without_unicode_stops_at_no_character(daemon, postgres, sink, encoding, stored):
+    name = encoding.lower()
+    postgres.sql(f"CREATE DATABASE {name} OWNER sink ENCODING {encoding} TEMPLATE template0")
+    one = daemon()
+    sink(one, f"database = host=127.0.0.1 port={postgres.port} dbname={name} user=sink")
+    wait_until(lambda: subscribed(one), "the subscription")
+    with one.connected() as client:
+        for topic, payload in (("a", '"\\u00b0"'), ("a", '"\\u20ac"'), ("\u20ac", "text")):
+            client.publish(topic, payload, 1)
+    await_empty_queues(one)
+    assert postgres.sql("SELECT count(*), count(json) FROM mqtt WHERE topic = 'a'", name) == [
+        ["2", stored]]
 
 
 def test_messages_wait_while_the_database_is_away(daemon, postgres, sink):

@@ -152,3 +152,48 @@ TEST_CASE("it sends pings, and silence ends it only while it reads") {
   dialogue.tick(kStart.plus_s(180), true);
   CHECK(dialogue.end() == "the broker has sent nothing for 90 s");
 }
+
+TEST_CASE("a refused filter is requested again, at growing intervals, until it has QoS 1") {
+  const SinkSettings settings = settings_of({"a", "b"});
+  SinkDialogue dialogue(settings, {}, kStart);
+  dialogue.take(welcome(), kStart);
+  dialogue.take(suback({ReasonCode::granted_qos1, ReasonCode::not_authorized}), kStart);
+  dialogue.take_packets();
+  std::vector<int> times;
+  for (int tick = 1; tick <= 200; ++tick) {
+    dialogue.tick(kStart, true);
+    for (const mqtt::Packet& packet : dialogue.take_packets()) {
+      const auto& entries = std::get<mqtt::Subscribe>(packet).entries;
+      REQUIRE(entries.size() == 1);
+      CHECK(entries.front().filter == "b");
+      CHECK(dialogue.unsubscribed().starts_with("'b' ("));
+      times.push_back(tick);
+      // Success means QoS 0.
+      dialogue.take(suback({tick < 90 ? ReasonCode::success : ReasonCode::granted_qos1}), kStart);
+    }
+  }
+  CHECK(times == std::vector<int>{1, 3, 7, 15, 31, 61, 91});
+  CHECK(dialogue.unsubscribed().empty());
+  CHECK(dialogue.take_warnings().size() == 2);
+}
+
+TEST_CASE("problems are reported on connecting, when they change, and while they last") {
+  const SinkSettings settings = settings_of({"#"});
+  SinkDialogue dialogue(settings, {}, kStart);
+  dialogue.report(mqtt::SinkReport::stalled, "why");
+  sole<mqtt::Connect>(dialogue);
+  mqtt::Connack connack = welcome();
+  connack.properties.add_user(mqtt::kReportProperty, "1");
+  dialogue.take(connack, kStart);
+  sole<mqtt::Subscribe>(dialogue);
+  dialogue.take(suback({ReasonCode::granted_qos1}), kStart);
+  CHECK(dialogue.take_packets().size() == mqtt::kSinkReports.size());
+  for (int i = 0; i < 10; ++i) dialogue.tick(kStart, true);
+  const auto report = sole<mqtt::Publish>(dialogue);
+  CHECK(report.payload == "why");
+  CHECK(report.properties.list().front().value == "sink_stalled");
+  dialogue.report(mqtt::SinkReport::stalled, "");
+  CHECK(sole<mqtt::Publish>(dialogue).payload.empty());
+  for (int i = 0; i < 10; ++i) dialogue.tick(kStart, true);
+  CHECK(dialogue.take_packets().empty());
+}

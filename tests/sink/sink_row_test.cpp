@@ -49,6 +49,7 @@ TEST_CASE("a message without an identity that can be read gives no row") {
 TEST_CASE("numbers and truth values have a value") {
   CHECK(row_of("21.5").value == 21.5);
   CHECK(row_of(" -3e2\n").value == -300);
+  CHECK(row_of(std::string_view("21.5\0", 5)).value == 21.5);
   CHECK(row_of("true").value == 1);
   CHECK(row_of("false").value == 0);
   for (const char* text :
@@ -56,13 +57,14 @@ TEST_CASE("numbers and truth values have a value") {
     CHECK_FALSE(row_of(text).value);
 }
 
-TEST_CASE("JSON is what PostgreSQL can store as such") {
-  for (const char* text : {"{\"a\":[1,null]}", "21.5", "\"x\"", "null", "true", "{\"\\u00e4\":1}"})
-    CHECK(row_of(text).json);
-  const std::string deep(10'000, '[');
-  for (const std::string& text :
-       {std::string("{\"a\":"), std::string("\"\\u0000\""), std::string("{\"\\u0000\":1}"),
-        std::string("[{\"a\":\"x\\u0000\"}]"), std::string("\"\\ud800\""), std::string("\"\xFF\""),
-        std::string("ON"), std::string(), deep + std::string(10'000, ']')})
-    CHECK_FALSE(row_of(text).json);
+TEST_CASE("only a time of publication that follows the identity is believed") {
+  mqtt::Publish message;
+  message.properties.add_user(mqtt::kPublishedProperty, "5");
+  message.properties.add_user(mqtt::kIdentityProperty, "1000 7 plant");
+  CHECK(make_row(mqtt::Publish(message))->time_ms == 1'000);
+  message.properties.add_user(mqtt::kPublishedProperty, "900");
+  const auto row = make_row(std::move(message));
+  REQUIRE(row);
+  CHECK(row->time_ms == 900);
+  CHECK(row->arrived_ms == 1'000);
 }

@@ -68,3 +68,8 @@ TEST_CASE("all that is wrong is named, each with its line, its key and what is a
     CHECK(text.find(part) != std::string::npos);
   }
 }
+
+TEST_CASE("the name of the table leaves room for that of the table of refused rows") {
+  CHECK(parse_sink_settings("database.table = s." + std::string(55, 'x'), "f"));
+  CHECK_FALSE(parse_sink_settings("database.table = " + std::string(56, 'x'), "f"));
+}
