@@ -72,7 +72,8 @@ def await_empty_queues(broker):
 
 
 def create_table(postgres):
-    postgres.sql("""SET ROLE sink; CREATE TABLE mqtt (time timestamptz NOT NULL, topic text NOT NULL,
+    postgres.sql("""SET ROLE sink;
+        CREATE TABLE mqtt (time timestamptz NOT NULL, topic text NOT NULL,
         value float8, json jsonb, payload bytea NOT NULL, cluster text NOT NULL, id bigint NOT NULL,
         UNIQUE (time, cluster, id))""")
 
@@ -242,7 +243,8 @@ def test_refused_rows_are_kept_and_reported_until_they_are_replayed(daemon, post
     postgres.sql("ALTER TABLE mqtt DROP CONSTRAINT small; DELETE FROM mqtt_refused WHERE value = 2")
     postgres.sql(re.search(r"```\n(WITH replayed.*?)```", (ROOT / "docs/SINKS.md").read_text(),
                            re.DOTALL)[1])
-    assert postgres.sql("SELECT json FROM mqtt ORDER BY id") == [["100"], ["1"], ["3"], ["4"], ["101"]]
+    assert postgres.sql("SELECT json FROM mqtt ORDER BY id") == [
+        ["100"], ["1"], ["3"], ["4"], ["101"]]
     wait_until(lambda: not problem(one, "sink_refused_rows"), "the end of the problem")
 
 
