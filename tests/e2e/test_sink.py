@@ -67,8 +67,11 @@ def problem(broker, kind):
 
 
 def await_empty_queues(broker):
-    wait_until(lambda: not any(row.get("messages") for row in broker.ask_rows("queue list")),
-               "empty queues")
+    def is_empty():
+        session = broker.ask("sessions show", client="$sink/postgresql")
+        return session and session["inflight"] + session["queued"] == 0
+
+    wait_until(is_empty, "the sink to acknowledge everything", broker.text)
 
 
 def create_table(postgres):
@@ -315,7 +318,7 @@ def test_a_bridged_message_has_its_time_of_publication_and_one_row(pair, postgre
     for number, identity in enumerate(identities):
         arrived_ms, message_id, cluster = identity.split(" ", 2)
         postgres.sql(f"""INSERT INTO mqtt VALUES (
-            timestamptz 'epoch' + interval '{(arrived_ms, 5000)[number]} milliseconds', 'a',
+            timestamptz 'epoch' + {(arrived_ms, 5000)[number]} * interval '1 ms', 'a',
             {number}, NULL, '', '{cluster}', {message_id})""")
     one.kill()
     one.launch()
