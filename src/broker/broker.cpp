@@ -188,9 +188,9 @@ void Broker::step(Event&& event, Instant now, Effects& effects) {
 }
 
 void Broker::bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,
-                         const std::vector<MessageId>& lost, Instant now, Effects& effects) {
+                         const std::vector<MessageId>& failed, Instant now, Effects& effects) {
   Step step(context_, now, effects);
-  receive_bodies(step, request, bodies, lost);
+  receive_bodies(step, request, bodies, failed);
   if (!context_.routing.dead_letters.empty()) publish_dead_letters(step);
 }
 
@@ -209,12 +209,14 @@ bool Broker::check_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes,
 Instant Broker::next_due() const {
   const bool goes_on = !context_.ongoing.sending.empty() || !context_.ongoing.leaving.empty() ||
                        !context_.ongoing.subscribing.empty() || has_deferred();
-  return goes_on ? Instant{} : context_.deadlines.timers.next();
+  return goes_on ? Instant{}
+                 : std::min(context_.deadlines.timers.next(), next_fetch_retry(context_));
 }
 
 void Broker::tick(Instant now, Effects& effects) {
   if (has_deferred()) return continue_deferred(context_, now, effects);
   Step pages(context_, now, effects);
+  retry_fetches(pages);
   continue_sending(pages);
   continue_hand_overs(pages);
   continue_ending(pages);

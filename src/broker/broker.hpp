@@ -42,7 +42,7 @@ class Broker {
 
   // The answer to Effects::wanted of this number, see broker/fetch.hpp.
   void bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,
-                   const std::vector<MessageId>& lost, Instant now, Effects& effects);
+                   const std::vector<MessageId>& failed, Instant now, Effects& effects);
 
   // Whether the disk has no room for anything new (store.low_bytes).
   void set_disk_low(bool low);

@@ -109,7 +109,7 @@ struct Connection {
   bool held : 1 = false;                 // Not read from for lack of memory.
   bool hung_up : 1 = false;              // Its client, before its CONNECT was answered.
   bool refused : 1 = false;              // Its refusal waits; further packets are ignored.
-  bool fetching : 1 = false;             // It is in OngoingWork::fetching.
+  bool fetching : 1 = false;             // It is in OngoingWork::fetching or fetch_retry.
   mqtt::QoS plain_qos : 2 = mqtt::QoS::at_most_once;  // See plain_count.
   CommitLevel held_level{};                           // Of held_until.
   CommitLevel ack{};               // Of its PUBACKs and PUBRECs, unless its topic has a rule.

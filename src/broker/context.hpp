@@ -114,6 +114,12 @@ struct OngoingWork {
   };
   std::vector<Fetch> fetching;   // Clients whose messages are read from disk.
   std::uint64_t next_fetch = 1;  // Number of the next request for bodies.
+  struct FetchRetry {
+    std::vector<ConnectionId> connections;  // Clients with a message that could not be read.
+    Instant at;                             // The next attempt; the last one if no client waits.
+    std::int64_t delay_ms = 0;              // The backoff that led to `at`.
+  };
+  FetchRetry fetch_retry;
   // The rest of steps that have run out of time, in order. See Step::run_or_defer().
   std::deque<std::function<void(Step&)>> deferred;
   // Set by the caller of Broker. Whether it needs its thread back; null: it never does.

@@ -75,11 +75,6 @@ Queued queued_of(const Session& session, const MessageRef& message, const Assign
   return queued;
 }
 
-// The delivery needs its body, which is still on the disk.
-bool waits_for_body(const Delivery& delivery) {
-  return delivery.on_disk() && !delivery.stored->lost;
-}
-
 // Why the delivery must not be sent to this connection; `count`: it may be sent.
 DropReason obstacle(const Step& step, const Connection& connection, const Delivery& delivery,
                     const Deliver& out) {
@@ -113,7 +108,7 @@ void resend(Step& step, Connection& connection, Page& page) {
   while (page.has_room() && connection.resent < outgoing.inflight_count() &&
          can_send_next(step, connection, outgoing)) {
     const Delivery& delivery = outgoing[connection.resent];
-    if (waits_for_body(delivery)) return;
+    if (delivery.on_disk()) return;
     page.add(delivery);
     ++connection.resent;
     ++connection.outstanding;
@@ -124,16 +119,13 @@ void resend(Step& step, Connection& connection, Page& page) {
       continue;
     }
     const MessageRef message = delivery.message();
-    DropReason reason = DropReason::damaged;
-    if (message) {
-      Deliver out = delivery_of(delivery, step.now, true);
-      reason = obstacle(step, connection, delivery, out);
-      if (reason == DropReason::count) {
-        step.deliver(connection, message, std::move(out));
-        continue;
-      }
+    Deliver out = delivery_of(delivery, step.now, true);
+    const DropReason reason = obstacle(step, connection, delivery, out);
+    if (reason == DropReason::count) {
+      step.deliver(connection, message, std::move(out));
+      continue;
     }
-    const bool passed_on = message && pass_on(step, connection.session, delivery);
+    const bool passed_on = pass_on(step, connection.session, delivery);
     step.apply(Acknowledged{connection.session, delivery.packet_id});
     --connection.resent, --connection.outstanding;
     if (!passed_on) step.drop(reason, connection.client_id, message);
@@ -148,14 +140,11 @@ void send_next(Step& step, Connection& connection) {
   Deliver out;
   DropReason reason = DropReason::expired;  // [MQTT-3.3.2-5]
   if (!delivery.expired_at(step.now)) {
-    reason = DropReason::damaged;
-    if (message) {
-      out = delivery_of(delivery, step.now, false);
-      reason = obstacle(step, connection, delivery, out);
-    }
+    out = delivery_of(delivery, step.now, false);
+    reason = obstacle(step, connection, delivery, out);
   }
   if (reason != DropReason::count) {
-    const bool can_pass_on = message && reason != DropReason::expired;
+    const bool can_pass_on = reason != DropReason::expired;
     const bool passed_on = can_pass_on && pass_on(step, connection.session, delivery);
     step.apply(Discarded{connection.session, delivery.sequence});
     if (!passed_on) step.drop(reason, connection.client_id, message);
@@ -179,7 +168,7 @@ std::size_t send_page(Step& step, Connection& connection) {
   while (page.has_room() && connection.resent == outgoing.inflight_count() &&
          can_send_next(step, connection, outgoing)) {
     const Delivery& next = outgoing[connection.resent];
-    if (waits_for_body(next) && !next.expired_at(step.now)) break;
+    if (next.on_disk() && !next.expired_at(step.now)) break;
     page.add(next);
     send_next(step, connection);
   }

@@ -16,6 +16,13 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::disk_full, "disk_full", 1, kMinute, kMinute,
      "Its disk is nearly full, so no new messages are stored.",
      "Make room on the disk of {detail}. 'tandemqctl doctor' shows how much is free."},
+    {Kind::store_damaged, "store_damaged", 1, 10, 10, "Its stored data are damaged: {detail}.",
+     "Check the disk (dmesg). {other}."},
+    {Kind::unreadable_message, "unreadable_message", 1, 10, 10,
+     "One of its messages cannot be read from the disk. The broker retries and drops nothing; "
+     "messages waiting: {detail}.",
+     "Repair the store as the problem of the node describes. If the node has no such problem, it "
+     "is out of files or memory: 'tandemqctl doctor'."},
     {Kind::certificate_expired, "certificate_expired", 1, kMinute, kMinute,
      "The certificate of this listener has expired, so clients refuse to connect.",
      "Renew it, then run 'tandemqctl tls reload'; in a pair, on both nodes."},

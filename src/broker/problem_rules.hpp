@@ -11,8 +11,10 @@ namespace tandemq {
 
 // The worst first. The subject is a client id unless another one is named.
 enum class ProblemKind : std::uint8_t {
-  no_primary,           // A node that does not lead and sees no other one that does.
-  disk_full,            // A node.
+  no_primary,     // A node that does not lead and sees no other one that does.
+  disk_full,      // A node.
+  store_damaged,  // A node.
+  unreadable_message,
   certificate_expired,  // A listener.
   no_standby,           // The other node of the pair.
   two_sites,            // A node that leads at another site.

@@ -11,9 +11,10 @@ namespace {
 
 constexpr std::int64_t kReportS = 60;
 
-// Why a bridge is down or a sink is stalled may name files, and ends with advice.
+// The details of these problems may name files, and may end with advice.
 std::string_view cut_detail(ProblemKind kind, std::string_view text) {
-  const bool is_long = kind == ProblemKind::bridge_down || kind == ProblemKind::sink_stalled;
+  const bool is_long = kind == ProblemKind::bridge_down || kind == ProblemKind::sink_stalled ||
+                       kind == ProblemKind::store_damaged;
   return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
 }
 

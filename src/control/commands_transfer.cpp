@@ -45,6 +45,10 @@ class ExportRows {
     const std::vector<MessageId> wanted = text_->wanted(page->lines);
     BodiesRead read;
     if (!wanted.empty()) read = read_bodies(*callbacks_.store, wanted);
+    if (!read.error.empty()) {
+      rows.push_back(Json{{"error", "The export is incomplete: " + read.error + "."}});
+      return false;
+    }
     for (const Line& line : text_->lines(std::move(page->lines), read.bodies))
       rows.push_back(line_json(line));
     if (cursor_.stage != ExportCursor::Stage::done) return true;

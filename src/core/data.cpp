@@ -52,6 +52,10 @@ class Opener {
     how.progress = [this](const std::string& text) { tell(text); };
     Recovery recovery = recover(*data.store, *data.state, how);
     if (auto known = check_formats(recovery); !known) return tl::unexpected(known.error());
+    // Recovery reads only the end of the log, but the scrub reports damage in all of it.
+    if (tolerant && recovery.damage.empty() && skipped_.empty())
+      static_cast<void>(
+          data.store->read(data.store->first_lsn(), [](Lsn, ByteView) { return true; }));
     recovery.damage.insert(recovery.damage.begin(), skipped_.begin(), skipped_.end());
     data.position = recovery.position;
     data.tables_at = recovery.tables_at;
@@ -61,6 +65,12 @@ class Opener {
         return failure("a part of the data cannot be read:\n" + report_of(recovery) + kAdvice);
       if (auto replaced = set_aside(data, recovery); !replaced)
         return tl::unexpected(std::move(replaced.error()));
+    } else if (tolerant) {
+      // A running node must not skip damage, and `options.skipped` does not outlive this object.
+      data.store.reset();
+      auto strict = RocksStore::open(options_of("store"));
+      if (!strict) return tl::unexpected(std::move(strict.error()));
+      take(data, std::move(*strict));
     }
     tell_outcome(recovery, *data.state, std::chrono::steady_clock::now() - begin);
     return data;

@@ -152,8 +152,8 @@ std::optional<BodyRequest> Primary::take_body_request() {
 }
 
 void Primary::bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,
-                          const std::vector<MessageId>& lost, Instant now) {
-  broker_.bodies_read(request, bodies, lost, now, effects_);
+                          const std::vector<MessageId>& failed, Instant now) {
+  broker_.bodies_read(request, bodies, failed, now, effects_);
 }
 
 }  // namespace tandemq

@@ -58,7 +58,7 @@ class Primary {
   // To be answered by bodies_read().
   std::optional<BodyRequest> take_body_request();
   void bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,
-                   const std::vector<MessageId>& lost, Instant now);
+                   const std::vector<MessageId>& failed, Instant now);
 
   // For administration, between batches; what it changes is sealed with the next batch.
   Broker& broker() { return broker_; }

@@ -2,6 +2,7 @@
 
 #include "base/ensure.hpp"
 #include "core/split_outputs.hpp"
+#include "store/damage_report.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -27,6 +28,14 @@ Lsn first_held(const Gate& gate) {
   for (std::size_t level = 0; level < kCommitLevels; ++level)
     first = std::min(first, gate.awaited(static_cast<CommitLevel>(level)));
   return first;
+}
+
+// A body leaves memory only after its row is written, so the tables must have each one in use.
+void report_absent(const std::vector<MessageId>& absent, const State& state, DamageReport& damage) {
+  for (const MessageId id : absent)
+    if (const StoredMessage* stored = state.stored(id); stored != nullptr && !stored->body)
+      damage.report_permanent("message " + std::to_string(number(id)) +
+                              " is missing from the tables");
 }
 
 }  // namespace
@@ -63,8 +72,9 @@ void Runner::lead(const Config& config, Role role) {
           [this] { return std::max(allowance_.load(), site_allowance_.load()); }, &timings_});
   committer_->set_flush(flushing_);
   body_reader_.emplace(role_->store, [this](const BodiesRead& read) {
-    post([read](Primary& p, Instant now) {
-      p.bodies_read(read.request, read.bodies, read.lost, now);
+    post([this, read](Primary& p, Instant now) {
+      report_absent(read.absent, p.broker().state(), role_->store.damage());
+      p.bodies_read(read.request, read.bodies, read.failed, now);
     });
   });
   finish_batch(clock_.now());

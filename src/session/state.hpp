@@ -128,7 +128,6 @@ class State {
   // Evicts bodies that are in the tables until those in memory take at most `bytes_max`.
   void keep_bodies_within(std::uint64_t bytes_max);
   void take_body(const MessageRef& message);  // Read back.
-  void give_up_body(MessageId id);            // It cannot be read back.
 
   // See Outgoing::find_expired().
   std::vector<std::uint64_t> find_expired(SessionId session, Instant now, std::size_t count) {

@@ -32,9 +32,4 @@ void State::take_body(const MessageRef& message) {
   evictable_.push_front(*found);
 }
 
-void State::give_up_body(MessageId id) {
-  StoredMessage* const found = messages_.find(id);
-  if (found != nullptr && !found->body) found->lost = true;
-}
-
 }  // namespace tandemq

@@ -25,7 +25,6 @@ struct StoredMessage
   mutable std::uint32_t counted = 0;  // State::check()'s own.
   bool tabled = false;                // It has a row, or the changes under way give it one.
   bool retained = false;              // A topic's: stays in memory, subscribers get it at once.
-  bool lost = false;                  // Its row cannot be read.
 };
 
 // In the order of their ids, if nothing else is said.

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -16,9 +17,24 @@ class DamageReport {
   // `sentence` names the file or the record, and the error. The first one is kept.
   void report(std::string sentence) {
     const std::scoped_lock lock(mutex_);
+    ++count_;
     if (!found_.exchange(true)) sentence_ = std::move(sentence);
   }
+  // The same for wrong content in a file whose checksums match. A scrub cannot see such damage, so
+  // clear() has no effect from now on.
+  void report_permanent(std::string sentence) {
+    permanent_ = true;
+    report(std::move(sentence));
+  }
+  // Withdraws the report after a clean scrub, unless count() has risen since the scrub began.
+  void clear(std::uint64_t count_before) {
+    const std::scoped_lock lock(mutex_);
+    if (permanent_ || count_ != count_before) return;
+    found_ = false;
+    sentence_.clear();
+  }
 
+  [[nodiscard]] std::uint64_t count() const { return count_.load(); }  // Of all reports.
   [[nodiscard]] bool found() const { return found_.load(); }
   [[nodiscard]] std::string sentence() const {  // Empty: none was found.
     const std::scoped_lock lock(mutex_);
@@ -27,6 +43,8 @@ class DamageReport {
 
  private:
   std::atomic<bool> found_{false};
+  std::atomic<bool> permanent_{false};
+  std::atomic<std::uint64_t> count_{0};
   mutable std::mutex mutex_;
   std::string sentence_;
 };

@@ -2,6 +2,7 @@
 
 #include "base/ensure.hpp"
 #include "store/disk_failure.hpp"
+#include "store/read_failure.hpp"
 #include "store/rocks_store_options.hpp"
 
 #include <algorithm>
@@ -33,6 +34,18 @@ RocksStore::~RocksStore() {
   for (const Family family : families_) db_->DestroyColumnFamilyHandle(family);
 }
 
+void RocksStore::trim(Lsn before) {
+  trimmed_before_ = std::max(trimmed_before_.load(), std::min(before, last_lsn() + 1));
+  log_->trim(before);
+}
+
+void RocksStore::cut(Lsn from) {
+  ++cuts_;
+  if (const Result<void> done = log_->cut(from); !done) damage_.report(done.error().text);
+  trimmed_before_ = first_lsn();
+  ++cuts_;
+}
+
 void RocksStore::settle() {
   sync();
   ensure_written(db_->Flush(rocksdb::FlushOptions(), families_));
@@ -48,13 +61,20 @@ void RocksStore::reclaim() {
 }
 
 void RocksStore::write_tables(const TableChanges& changes) {
+  pause_compactions_while_damaged();
   if (log_->synced_lsn() < changes.at.lsn) sync();
   for (const TableKey& row : changes.deletes) batch_->Delete(table(row.table), slice(row.key));
   for (const KeptMessages& kept : changes.kept) {
     const std::string key = message_key(kept.row);
     rocksdb::PinnableSlice value;
-    if (db_->Get(rocksdb::ReadOptions(), table(Table::messages), slice(key), &value).ok())
+    const rocksdb::Status read =
+        db_->Get(rocksdb::ReadOptions(), table(Table::messages), slice(key), &value);
+    // A row that cannot be read keeps all its messages. The next start removes the unused ones.
+    if (read.ok()) {
       batch_->Put(table(Table::messages), slice(key), slice(keep_messages(kept, view(value))));
+    } else if (!read.IsNotFound()) {
+      report_read_failure(damage_, "table messages cannot be read: " + read.ToString());
+    }
   }
   for (const TableRow& row : changes.puts)
     batch_->Put(table(row.table), slice(row.key), slice(row.value));

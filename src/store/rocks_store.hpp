@@ -25,6 +25,7 @@
 namespace rocksdb {
 class ColumnFamilyHandle;
 class DB;
+class EventListener;
 class WriteBatch;
 }  // namespace rocksdb
 
@@ -71,13 +72,9 @@ class RocksStore final : public Store {
 
   void append(std::span<const Record> records) override { log_->append(records); }
   void sync() override { log_->sync(); }
-  Result<void> read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const override {
-    return log_->read(from, visit);
-  }
-  void trim(Lsn before) override { log_->trim(before); }
-  void cut(Lsn from) override {
-    if (const Result<void> done = log_->cut(from); !done) damage_.report(done.error().text);
-  }
+  Result<void> read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const override;
+  void trim(Lsn before) override;
+  void cut(Lsn from) override;
   [[nodiscard]] Lsn first_lsn() const override { return log_->first_lsn(); }
   [[nodiscard]] Lsn last_lsn() const override { return log_->last_lsn(); }
   [[nodiscard]] std::uint64_t log_bytes() const override { return log_->bytes(); }
@@ -89,7 +86,7 @@ class RocksStore final : public Store {
   Result<void> read_table(
       Table table, const std::function<bool(ByteView key, ByteView value)>& visit) const override;
   [[nodiscard]] std::uint64_t rows_about(Table table) const override;
-  [[nodiscard]] TableRow find(Table table, ByteView key) const override;
+  [[nodiscard]] Result<TableRow> find(Table table, ByteView key) const override;
   [[nodiscard]] std::unique_ptr<TableSnapshot> snapshot() const override;
   [[nodiscard]] DamageReport& damage() const override { return damage_; }
 
@@ -98,6 +95,14 @@ class RocksStore final : public Store {
   [[nodiscard]] StoreInfo info() const;
   // The size of the interrupted write that open() found at the end of the log, or 0.
   [[nodiscard]] std::uint64_t torn_bytes() const { return log_->torn_bytes(); }
+
+  // Receives the bytes that a scrub has just read, and may block to slow it down. Returns false to
+  // cancel the scrub.
+  using ScrubPace = std::function<bool(std::uint64_t bytes)>;
+  // Reads the log, the table files and the MANIFEST from the disk, not from the page cache, and
+  // verifies their checksums. Files that are deleted meanwhile are skipped. Returns false if the
+  // scrub was cancelled or a read failed; damage is reported to damage().
+  bool scrub(const ScrubPace& pace) const;
 
  private:
   using Family = rocksdb::ColumnFamilyHandle*;
@@ -115,7 +120,18 @@ class RocksStore final : public Store {
   Result<void> walk(Family family, std::string from, const Visit& visit,
                     const Damaged& damaged) const;
 
+  // rocks_store_damage.cpp
+  std::shared_ptr<rocksdb::EventListener> compaction_listener();
+  void pause_compactions_while_damaged();
+  [[nodiscard]] bool scrub_log(const ScrubPace& pace) const;
+  [[nodiscard]] bool scrub_tables(const ScrubPace& pace) const;
+  [[nodiscard]] bool scrub_manifest() const;
+
   mutable DamageReport damage_;
+  std::atomic<bool> compaction_failed_{false};  // Because it could not read a file.
+  // A read of the log that fails because of a concurrent trim() or cut() has found no damage.
+  std::atomic<Lsn> trimmed_before_{0};
+  std::atomic<std::uint64_t> cuts_{0};  // Odd during a cut().
   RocksOptions options_;
   std::unique_ptr<LogFiles> log_;
   std::unique_ptr<rocksdb::DB> db_;
@@ -126,6 +142,7 @@ class RocksStore final : public Store {
   std::uint64_t unfiled_bytes_ = 0;             // About what the rows in memory take.
   std::uint64_t filed_bytes_ = 0;               // Appended to the log when they went to files.
   Lsn written_at_ = 0;                          // Where the tables stand.
+  bool compactions_paused_ = false;
 
   std::atomic<Lsn> kept_at_{0};  // Where they stand on the disk.
 };

@@ -77,9 +77,8 @@ rocksdb::Status open_database(const RocksOptions& options, const rocksdb::DBOpti
 }
 
 // From the gentlest to the last resort; what it does about damage is reported.
-rocksdb::Status open_or_rebuild(const RocksOptions& options, std::unique_ptr<rocksdb::DB>& db,
-                                Families& families) {
-  rocksdb::DBOptions settings = database_options(options);
+rocksdb::Status open_or_rebuild(const RocksOptions& options, rocksdb::DBOptions settings,
+                                std::unique_ptr<rocksdb::DB>& db, Families& families) {
   rocksdb::Status status = open_database(options, settings, db, families);
   if (!is_damage(status) || !options.skipped || !options.may_rebuild) return status;
 
@@ -101,7 +100,10 @@ rocksdb::Status open_or_rebuild(const RocksOptions& options, std::unique_ptr<roc
 
 Result<std::unique_ptr<RocksStore>> RocksStore::open(RocksOptions options) {
   std::unique_ptr<RocksStore> store(new RocksStore(std::move(options)));
-  const rocksdb::Status status = open_or_rebuild(store->options_, store->db_, store->families_);
+  rocksdb::DBOptions settings = database_options(store->options_);
+  settings.listeners.push_back(store->compaction_listener());
+  const rocksdb::Status status =
+      open_or_rebuild(store->options_, std::move(settings), store->db_, store->families_);
   if (!status.ok()) return failure(sentence(status, store->options_.folder));
   if (const Result<void> found = store->open_log(); !found) return tl::unexpected(found.error());
   return store;
@@ -119,7 +121,8 @@ Result<void> RocksStore::open_log() {
   log_ = std::move(*log);
   if (is_old)
     if (auto taken = take_old_log(); !taken) return taken;
-  const TableRow at = find(Table::meta, "state");
+  // If the row cannot be read, the whole log is kept, and recovery reports the error.
+  const TableRow at = find(Table::meta, "state").value_or(TableRow());
   if (const auto found = read_tables_at(at.key, at.value))
     kept_at_ = written_at_ = found->position.lsn;
   return {};

@@ -3,6 +3,7 @@
 #include "store/rocks_store.hpp"
 
 #include "base/ensure.hpp"
+#include "store/read_failure.hpp"
 #include "store/rocks_store_options.hpp"
 
 #include <algorithm>
@@ -85,7 +86,8 @@ std::optional<std::string> next_readable(const NewRows& rows, std::string low) {
   return high;
 }
 
-tl::unexpected<Error> damage(const std::string& sentence) {
+tl::unexpected<Error> table_failure(DamageReport& damage, const std::string& sentence) {
+  report_read_failure(damage, sentence);
   return failure(sentence +
                  "; start tandemqd once with --repair, which keeps all that can be read");
 }
@@ -111,8 +113,9 @@ class RocksSnapshot final : public TableSnapshot {
  public:
   using Families = std::array<rocksdb::ColumnFamilyHandle*, kTableCount>;
 
-  RocksSnapshot(rocksdb::DB& db, const Families& families, const TableInfo& size)
-      : db_(db), families_(families), size_(size), snapshot_(db.GetSnapshot()) {}
+  RocksSnapshot(rocksdb::DB& db, const Families& families, const TableInfo& size,
+                DamageReport& damage)
+      : db_(db), damage_(damage), families_(families), size_(size), snapshot_(db.GetSnapshot()) {}
   ~RocksSnapshot() override { db_.ReleaseSnapshot(snapshot_); }
   RocksSnapshot(const RocksSnapshot&) = delete;
   RocksSnapshot& operator=(const RocksSnapshot&) = delete;
@@ -131,19 +134,34 @@ class RocksSnapshot final : public TableSnapshot {
     for (; rows->Valid(); rows->Next())
       if (!visit(view(rows->key()), view(rows->value()))) return {};
     if (rows->status().ok()) return {};
-    return damage(unreadable(family->GetName(), after, rows->status()));
+    return table_failure(damage_, unreadable(family->GetName(), after, rows->status()));
   }
   [[nodiscard]] std::uint64_t rows() const override { return size_.rows; }
   [[nodiscard]] std::uint64_t bytes() const override { return size_.bytes; }
 
  private:
   rocksdb::DB& db_;
+  DamageReport& damage_;
   Families families_;
   TableInfo size_;
   const rocksdb::Snapshot* snapshot_;  // Owned.
 };
 
 }  // namespace
+
+Result<void> RocksStore::read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const {
+  const std::uint64_t cuts = cuts_;
+  Lsn next = from;
+  Result<void> done = log_->read(from, [&](Lsn lsn, ByteView record) {
+    next = lsn + 1;
+    return visit(lsn, record);
+  });
+  if (done) return done;
+  const bool was_trimmed = next < std::max(first_lsn(), trimmed_before_.load());
+  const bool was_cut = cuts % 2 == 1 || cuts != cuts_;
+  if (!was_trimmed && !was_cut) report_read_failure(damage_, done.error().text);
+  return done;
+}
 
 Result<void> RocksStore::walk(Family family, std::string from, const Visit& visit,
                               const Damaged& damaged) const {
@@ -159,7 +177,8 @@ Result<void> RocksStore::walk(Family family, std::string from, const Visit& visi
     }
     const rocksdb::Status status = rows->status();
     if (status.ok()) return {};
-    if (!options_.skipped) return tandemq::damage(unreadable(family->GetName(), from, status));
+    if (!options_.skipped)
+      return table_failure(damage_, unreadable(family->GetName(), from, status));
     if (!last.empty()) from = last + '\0';
     const std::optional<std::string> next = next_readable(new_rows, from);
     damaged(from, next ? ByteView(*next) : ByteView(), status.ToString());
@@ -182,11 +201,17 @@ std::uint64_t RocksStore::rows_about(Table table) const {
   return table_info(table).rows;
 }
 
-TableRow RocksStore::find(Table of, ByteView key) const {
+Result<TableRow> RocksStore::find(Table of, ByteView key) const {
   const Rows rows(db_->NewIterator(rocksdb::ReadOptions(), table(of)));
   rows->SeekForPrev(slice(key));
-  if (!rows->Valid()) return {};
-  return {of, rows->key().ToString(), rows->value().ToString()};
+  if (!rows->status().ok()) {
+    const std::string why =
+        "table " + std::string(name(of)) + " cannot be read: " + rows->status().ToString();
+    report_read_failure(damage_, why);
+    return failure(why);
+  }
+  if (!rows->Valid()) return TableRow();
+  return TableRow{of, rows->key().ToString(), rows->value().ToString()};
 }
 
 std::unique_ptr<TableSnapshot> RocksStore::snapshot() const {
@@ -199,7 +224,7 @@ std::unique_ptr<TableSnapshot> RocksStore::snapshot() const {
     size.bytes +=
         static_cast<std::uint64_t>(static_cast<double>(info.bytes) * unpacked(*db_, families[i]));
   }
-  return std::make_unique<RocksSnapshot>(*db_, families, size);
+  return std::make_unique<RocksSnapshot>(*db_, families, size, damage_);
 }
 
 }  // namespace tandemq

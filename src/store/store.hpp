@@ -70,8 +70,9 @@ class Store {
       Table table, const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;
   // How many rows read_table() would visit, as far as that is known without reading them.
   [[nodiscard]] virtual std::uint64_t rows_about(Table table) const = 0;
-  // The last row whose key is at most `key`. Empty if there is none or it cannot be read.
-  [[nodiscard]] virtual TableRow find(Table table, ByteView key) const = 0;
+  // The last row whose key is at most `key`. The row is empty if there is none. An error means that
+  // the table cannot be read, and says nothing about whether the row exists.
+  [[nodiscard]] virtual Result<TableRow> find(Table table, ByteView key) const = 0;
   [[nodiscard]] virtual std::unique_ptr<TableSnapshot> snapshot() const = 0;
 
   // What has turned out to be unreadable since the store was opened.

@@ -77,7 +77,7 @@ bool answer_request(Lab& lab) {
   const auto request = lab.primary().take_body_request();
   if (!request) return false;
   const BodiesRead read = read_bodies(lab.store(), request->ids);
-  REQUIRE(read.lost.empty());
+  REQUIRE(read.failed.empty());
   lab.primary().bodies_read(request->number, read.bodies, {}, lab.now);
   lab.settle();
   return true;
@@ -197,32 +197,54 @@ TEST_CASE("what has expired on disk is dropped without being read") {
   CHECK(lab.state().message_count() == 0);
 }
 
-TEST_CASE("a message that cannot be read is dropped and counted, and the others come") {
+TEST_CASE("a session waits at a message that cannot be read, and gets all in order after a retry") {
   Lab lab(tiny());
   leave_queue(lab, 5, 1);
   lab.reads_bodies = false;
   Client& client = lab.join(v5("c", 100'000));
-  std::size_t lost_index = 0;
-  std::vector<std::string> left;
-  SUBCASE("the first") {
-    left = {"2", "3", "4", "5"};
-  }
+  int readable = 0;
+  SUBCASE("the first") {}
   SUBCASE("one between") {
-    lost_index = 2;
-    left = {"1", "2", "4", "5"};
+    readable = 2;
   }
   SUBCASE("the last") {
-    lost_index = 4;
-    left = {"1", "2", "3", "4"};
+    readable = 4;
   }
-  answer_with_loss(lab, lost_index);
-  CHECK(lab.drops(DropReason::damaged) == 1);
-  CHECK(payloads(client) == left);
-  CHECK(lab.state().message_count() == 0);
+  answer_with_loss(lab, static_cast<std::size_t>(readable));
+  CHECK(payloads(client) == numbers(1, readable));
   CHECK_FALSE(lab.primary().take_body_request().has_value());
+  CHECK(lab.context().telemetry.notes.problems.goes_on(ProblemKind::unreadable_message, "c"));
+  lab.reads_bodies = true;
+  lab.advance_s(1);
+  lab.settle();
+  CHECK(payloads(client) == numbers(readable + 1, 5));
+  CHECK(lab.context().telemetry.drops.total() == 0);
+  CHECK(next_fetch_retry(lab.context()).is_never());
 }
 
-TEST_CASE("in flight, a message that cannot be read is over and counted") {
+TEST_CASE("a read that keeps failing is retried less often, and other sessions continue") {
+  Lab lab(tiny());
+  Client& away = lab.join(v5("other", 100'000));
+  away.subscribe("u", 1);
+  away.lose();
+  lab.join(v5("p2")).publish("u", "1", 1);
+  leave_queue(lab, 1, 1);
+  lab.reads_bodies = false;
+  lab.join(v5("c", 100'000));
+  for (const std::int64_t delay_ms : {100, 200, 400, 800, 1'600, 2'000, 2'000}) {
+    answer_with_loss(lab, 0);
+    CHECK(ms_between(lab.now, next_fetch_retry(lab.context())) == delay_ms);
+    if (delay_ms == 800) {
+      Client& other = lab.join(v5("other", 100'000));
+      CHECK(answer_request(lab));
+      CHECK(payloads(other) == numbers(1, 1));
+    }
+    lab.advance_s(2);
+  }
+  CHECK(lab.state().find_session("c")->outgoing.size() == 1);
+}
+
+TEST_CASE("a message in flight that cannot be read stays in flight") {
   Lab lab(tiny());
   Client& client = lab.join(v5("c", 100'000));
   client.subscribe("t", 1);
@@ -234,9 +256,10 @@ TEST_CASE("in flight, a message that cannot be read is over and counted") {
   lab.reads_bodies = false;
   Client& back = lab.join(v5("c", 100'000));
   answer_with_loss(lab, 1);
-  CHECK(back.all() == Lines{"t 1 q1 #1 dup", "t 3 q1 #3 dup"});
-  CHECK(lab.drops(DropReason::damaged) == 1);
-  CHECK(lab.state().find_session("c")->outgoing.size() == 2);
+  CHECK(back.all() == Lines{"t 1 q1 #1 dup"});
+  lab.advance_s(1);
+  CHECK(answer_request(lab));
+  CHECK(back.all() == Lines{"t 2 q1 #2 dup", "t 3 q1 #3 dup"});
 }
 
 TEST_CASE("the answer to a connection that was taken over helps the one that took over") {

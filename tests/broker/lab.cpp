@@ -270,7 +270,7 @@ void Lab::commit() {
 void Lab::answer_body_request() {
   while (auto request = primary_->take_body_request()) {
     const BodiesRead read = read_bodies(store_, request->ids);
-    primary_->bodies_read(request->number, read.bodies, read.lost, now);
+    primary_->bodies_read(request->number, read.bodies, read.failed, now);
     settle();
   }
 }

@@ -66,7 +66,7 @@ TEST_CASE("each request gets one answer with its number, in order") {
     CHECK(answer.request == number);
     REQUIRE(answer.bodies.size() == 1);
     CHECK(answer.bodies[0]->id == id_of(number));
-    CHECK(answer.lost == std::vector<MessageId>{id_of(99)});
+    CHECK(answer.failed == std::vector<MessageId>{id_of(99)});
   }
 }
 

@@ -236,7 +236,7 @@ class Server {
     }
     while (const auto request = primary_->take_body_request()) {
       const BodiesRead found = read_bodies(store_, request->ids);
-      ENSURE(found.lost.empty(), "a body that has left memory is in the tables");
+      ENSURE(found.failed.empty(), "a body that has left memory is in the tables");
       primary_->bodies_read(request->number, found.bodies, {}, now_);
       read = true;
     }

@@ -148,8 +148,6 @@ TEST_CASE("where a body is makes no difference to the digest") {
   CHECK(state.digest() == before);
   state.take_body(second);
   CHECK(state.digest() == before);
-  state.give_up_body(MessageId{3});
-  CHECK(state.digest() == before);
 }
 
 TEST_CASE("what decisions need of a delivery is there without its body") {
@@ -200,19 +198,7 @@ TEST_CASE("an answer for a message that is gone meanwhile changes nothing") {
   state.keep_bodies_within(kNothing);
   state.apply(Discarded{kAnn, 0});
   state.take_body(body);
-  state.give_up_body(MessageId{1});
   CHECK(state.message_count() == 0);
   CHECK(state.body_bytes() == 0);
-  CHECK(state.check().empty());
-}
-
-TEST_CASE("only a body that is away can be lost") {
-  State state = waiting(2);
-  write_tables(state);
-  state.keep_bodies_within(cost(state, 1));
-  state.give_up_body(MessageId{1});
-  state.give_up_body(MessageId{2});
-  CHECK_FALSE(state.stored(MessageId{1})->lost);
-  CHECK(state.stored(MessageId{2})->lost);
   CHECK(state.check().empty());
 }

@@ -107,7 +107,7 @@ class Books {
   }
 
   [[nodiscard]] bool has_row(Table table, const std::string& key) const {
-    return store.find(table, key).key == key;
+    return store.find(table, key)->key == key;
   }
   [[nodiscard]] std::size_t rows(Table table) const {
     std::size_t count = 0;

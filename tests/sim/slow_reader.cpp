@@ -15,7 +15,7 @@ Instant SlowReader::next_due() const {
 bool SlowReader::act(Primary& primary, Instant now) {
   Reading& reading = readings_.front();
   if (reading.read) {
-    primary.bodies_read(reading.request.number, reading.read->bodies, reading.read->lost, now);
+    primary.bodies_read(reading.request.number, reading.read->bodies, reading.read->failed, now);
     readings_.pop_front();
     return true;
   }

@@ -73,6 +73,7 @@ Result<void> MemoryStore::read(Lsn from, const std::function<bool(Lsn, ByteView)
                    std::to_string(first()));
   }
   for (Lsn lsn = from; lsn <= last_lsn_; ++lsn) {
+    if (lsn == damaged_record_) return failure("record " + std::to_string(lsn) + " is damaged");
     if (!visit(lsn, records_[lsn - first()])) break;
   }
   return {};
@@ -166,12 +167,12 @@ std::uint64_t MemoryStore::rows_about(Table table) const {
   return tables_[index(table)].size();
 }
 
-TableRow MemoryStore::find(Table table, ByteView key) const {
+Result<TableRow> MemoryStore::find(Table table, ByteView key) const {
   const Lock lock(mutex_);
   const Rows& rows = tables_[index(table)];
   const auto behind = rows.upper_bound(std::string(key));
-  if (behind == rows.begin()) return {};
-  return {table, std::prev(behind)->first, std::prev(behind)->second};
+  if (behind == rows.begin()) return TableRow();
+  return TableRow{table, std::prev(behind)->first, std::prev(behind)->second};
 }
 
 std::unique_ptr<TableSnapshot> MemoryStore::snapshot() const {

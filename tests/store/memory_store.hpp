@@ -40,13 +40,15 @@ class MemoryStore final : public Store {
   Result<void> read_table(
       Table table, const std::function<bool(ByteView key, ByteView value)>& visit) const override;
   [[nodiscard]] std::uint64_t rows_about(Table table) const override;
-  [[nodiscard]] TableRow find(Table table, ByteView key) const override;
+  [[nodiscard]] Result<TableRow> find(Table table, ByteView key) const override;
   [[nodiscard]] std::unique_ptr<TableSnapshot> snapshot() const override;  // A copy.
   [[nodiscard]] DamageReport& damage() const override { return damage_; }
 
   // Undoes the writes of the log since the last sync(), but for the first `survivors` of them; what
   // is left is durable then. The tables lose as much as in a crash.
   void lose_power(std::size_t survivors);
+  // From now on read() fails when it reaches this record, as on a damaged disk. 0: it never does.
+  void damage_record(Lsn lsn) { damaged_record_ = lsn; }
   // The tables go back to where tables_kept() stands.
   void crash();
   [[nodiscard]] std::size_t unsynced() const;  // Writes of the log since the last sync().
@@ -85,6 +87,7 @@ class MemoryStore final : public Store {
   std::size_t rounds_ = 0;        // Calls of write_tables() that can be undone.
   Lsn written_at_ = 0;            // Where the tables stand.
   Lsn kept_at_ = 0;
+  Lsn damaged_record_ = 0;
 };
 
 }  // namespace tandemq

@@ -1,11 +1,13 @@
 #include "store/rocks_store.hpp"
 
+#include "store/read_failure.hpp"
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
 #include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
@@ -158,7 +160,7 @@ TEST_CASE("a damaged block of a table is an error that names it; in repair the r
     CHECK(says(of_snapshot.error().text, "--repair"));
     CHECK(seen > 0);
     for (const std::uint32_t i : {0U, 1'999U})
-      CHECK(store->find(Table::queue, row_key(i)).value == noise(i, 200));
+      CHECK(store->find(Table::queue, row_key(i))->value == noise(i, 200));
   }
   std::vector<std::string> told;
   const auto store = opened_for_repair(folder.path(), told);
@@ -171,6 +173,105 @@ TEST_CASE("a damaged block of a table is an error that names it; in repair the r
   for (const auto& [key, value] : rows) CHECK(value == noise(Reader(key).u32(), 200));
   const auto all = [](ByteView, ByteView) { return true; };
   CHECK_FALSE(store->snapshot()->read(Table::queue, ByteView(), all));  // It skips nothing.
+}
+
+TEST_CASE("a row in a damaged block is an error and a damage report, not an absent row") {
+  const TempFolder folder;
+  write_rows(*opened(folder.path()), Table::queue, 2'000);
+  flip_byte(largest_with(folder.path(), ".sst"), 100'000);
+  const auto store = opened(folder.path());
+  std::size_t failed = 0;
+  for (std::uint32_t i = 0; i < 2'000; ++i) {
+    const Result<TableRow> row = store->find(Table::queue, row_key(i));
+    failed += row ? 0U : 1U;
+    if (row) CHECK(row->key == row_key(i));
+  }
+  CHECK(failed > 0);
+  CHECK(says(store->damage().sentence(), "table queue cannot be read: "));
+}
+
+TEST_CASE("a compaction that meets damage reports it, and the store still takes writes") {
+  const TempFolder folder;
+  write_rows(*opened(folder.path()), Table::queue, 2'000);
+  flip_byte(largest_with(folder.path(), ".sst"), 100'000);
+  const auto store = opened(folder.path());
+  for (int round = 0; round < 6; ++round) {
+    write_rows(*store, Table::queue, 10);
+    store->settle();
+  }
+  while (!store->damage().found()) std::this_thread::yield();
+  CHECK(says(store->damage().sentence(), "a compaction cannot read the tables"));
+  store->write_tables(tables_at(7));
+  store->settle();
+  CHECK(store->tables_kept() == 7);
+}
+
+TEST_CASE("a scrub reads the log, the tables and the MANIFEST, and names a damaged file") {
+  const TempFolder folder;
+  const auto store = opened(folder.path());
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) append(*store, lsn, noise(lsn, 1'000));
+  write_rows(*store, Table::queue, 2'000);
+  store->settle();
+  std::uint64_t bytes = 0;
+  const auto count = [&bytes](std::uint64_t more) { return (bytes += more) > 0; };
+  CHECK(store->scrub(count));
+  CHECK(bytes >= 100 * 1'000 + 2'000 * 200);
+  CHECK_FALSE(store->scrub([](std::uint64_t more) { return more <= 1'000; }));  // In a table file.
+  CHECK_FALSE(store->damage().found());
+  std::string prefix;
+  std::string expected;
+  SUBCASE("a table file") {
+    prefix = largest_with(folder.path(), ".sst").filename();
+    expected = ".sst cannot be read";
+  }
+  SUBCASE("the log") {
+    prefix = "records-";
+    expected = "record";
+  }
+  SUBCASE("the MANIFEST") {
+    prefix = "MANIFEST-";
+    expected = "MANIFEST";
+  }
+  for (const auto& entry : fs::directory_iterator(folder.path()))
+    if (entry.path().filename().string().starts_with(prefix))
+      flip_byte(entry.path(), entry.file_size() / 2);
+  CHECK_FALSE(store->scrub(count));
+  CHECK(says(store->damage().sentence(), expected));
+  CHECK_FALSE(says(store->damage().sentence(), "--repair"));
+}
+
+TEST_CASE("a scrub does not report a log that is appended to, trimmed or cut meanwhile") {
+  const TempFolder folder;
+  RocksOptions options = options_of(folder.path());
+  options.log_file_bytes = 10'000;
+  const auto store = opened(options);
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) append(*store, lsn, noise(lsn, 1'000));
+  std::function<void()> change;
+  SUBCASE("appended to") {
+    change = [&store] { append(*store, 101, "more"); };
+  }
+  SUBCASE("trimmed") {
+    change = [&store] { store->trim(70); };
+  }
+  SUBCASE("cut") {
+    change = [&store] { store->cut(15); };
+  }
+  CHECK(store->scrub([&change](std::uint64_t) {
+    if (change) std::exchange(change, nullptr)();
+    return true;
+  }));
+  CHECK_FALSE(store->damage().found());
+}
+
+TEST_CASE("running out of files is no damage, and a clean scrub does not clear a later report") {
+  DamageReport damage;
+  report_read_failure(damage, "IO error: 000012.sst: Too many open files");
+  CHECK_FALSE(damage.found());
+  report_read_failure(damage, "IO error: 000012.sst: Input/output error");
+  damage.clear(0);
+  CHECK(damage.found());
+  damage.clear(damage.count());
+  CHECK_FALSE(damage.found());
 }
 
 TEST_CASE("a snapshot keeps its rows while the files that hold them are merged and dropped") {

@@ -191,11 +191,11 @@ STORE_TEST("changes are carried out in the order in which they are listed") {
   CHECK(table_of(store, Table::queue) == TableContent{{"a", "1"}, {"c", "2"}});
   const TableRow kept = message_row({messages[1]});
   const auto read =
-      read_message_row(message_key(messages[0]->id), store.find(Table::messages, kept.key).value);
+      read_message_row(message_key(messages[0]->id), store.find(Table::messages, kept.key)->value);
   REQUIRE(read.has_value());
   REQUIRE(read->size() == 1);
   CHECK(read->front()->id == messages[1]->id);
-  CHECK(store.find(Table::messages, message_key(MessageId{9})).value ==
+  CHECK(store.find(Table::messages, message_key(MessageId{9}))->value ==
         message_row({message(9)}).value);
 }
 
@@ -205,11 +205,11 @@ STORE_TEST("the row is found that a key stands at or behind") {
   TableChanges changes;
   for (const char* key : {"b", "d"}) changes.puts.push_back({Table::messages, key, "value"});
   store.write_tables(changes);
-  CHECK(store.find(Table::messages, "a").key.empty());
-  for (const char* key : {"b", "c"}) CHECK(store.find(Table::messages, key).key == "b");
-  for (const char* key : {"d", "z"}) CHECK(store.find(Table::messages, key).key == "d");
-  CHECK(store.find(Table::messages, "d").value == "value");
-  CHECK(store.find(Table::queue, "d").key.empty());
+  CHECK(store.find(Table::messages, "a")->key.empty());
+  for (const char* key : {"b", "c"}) CHECK(store.find(Table::messages, key)->key == "b");
+  for (const char* key : {"d", "z"}) CHECK(store.find(Table::messages, key)->key == "d");
+  CHECK(store.find(Table::messages, "d")->value == "value");
+  CHECK(store.find(Table::queue, "d")->key.empty());
 }
 
 STORE_TEST("a snapshot sees the rows of its moment, whatever is written later") {

@@ -1,0 +1,26 @@
+#include "store/read_failure.hpp"
+
+#include <cerrno>
+#include <system_error>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace tandemq {
+
+// RocksDB passes errno on only as text.
+void report_read_failure(DamageReport& damage, const std::string& error) {
+  for (const int shortage : {EMFILE, ENFILE, ENOMEM})
+    if (error.find(std::generic_category().message(shortage)) != std::string::npos) return;
+  // The advice is for a node that is starting. A running node gives its own.
+  damage.report(error.substr(0, error.find("; start tandemqd")));
+}
+
+void evict_from_page_cache(const std::string& path) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return;
+  ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
+  ::close(file);
+}
+
+}  // namespace tandemq
