@@ -38,6 +38,7 @@ void LogStream::begin(const Hello& hello, Lsn first_lsn, Instant now) {
   const CatchUp catch_up = catch_up_of(hello, state_.terms(), log_.end(), first_lsn);
   if (catch_up.way == Welcome::Way::cut) return welcome(catch_up.way, catch_up.lsn);
   if (catch_up.way == Welcome::Way::snapshot) return begin_snapshot(catch_up.lsn, now);
+  if (catch_up.lsn <= unreadable_at_) return begin_snapshot(catch_up.lsn - 1, now);
   next_ = catch_up.lsn;
   if (next_ > log_.end().lsn) return stream_or_replace(log_.end().chain == chain_, now);
   const std::vector<std::string> records = log_.read(next_, 1);
@@ -162,8 +163,15 @@ Result<void> LogStream::answer(FeedAnswer&& answer, Instant now) {
     output_.frames.emplace_back(*end);
   } else {
     const std::string why = "it cannot be read: " + std::get<ReadFailed>(answer.what).why;
-    output_.alarms.push_back("replication: " + why);
-    return failure(why);
+    if (phase_ == Phase::snapshot) {
+      output_.alarms.push_back("replication: " + why);
+      return failure(why);
+    }
+    unreadable_at_ = next_;
+    output_.alarms.push_back("the standby gets a full sync in place of the log, because " + why);
+    // Only a new connection can change from records to a snapshot.
+    if (phase_ != Phase::probing) return failure(why);
+    begin_snapshot(next_ - 1, now);
   }
   request_rows(now);
   return {};

@@ -1,8 +1,8 @@
 // LogStream: sends the log to the standby that is connected. It finds out where the standby's log
-// parts from ours, then sends the records behind that, or a snapshot if those are deleted already.
-// Records come from memory, or the shell reads them from the disk; about 8 MB are under way at the
-// most. Knows no time-outs, and not whether commits need the standby: see Feed and CommitQuorum.
-// Pure; owned by Feed, core thread.
+// parts from ours, then sends the records behind that, or a snapshot if those are deleted or
+// unreadable. Records come from memory, or the shell reads them from the disk; about 8 MB are under
+// way at the most. Knows no time-outs, and not whether commits need the standby: see Feed and
+// CommitQuorum. Pure; owned by Feed, core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -108,6 +108,7 @@ class LogStream {
   bool has_acknowledged_ = false;
   SnapshotSender snapshot_;
   Lsn resumes_at_ = UINT64_MAX;  // What a standby that is away had not received.
+  Lsn unreadable_at_ = 0;        // A standby that needs this record gets a snapshot. 0: none.
 };
 
 }  // namespace tandemq

@@ -50,7 +50,9 @@ void SiteFeed::begin(const Hello& hello) {
       catch_up_of(hello, lead_.terms, Position{lead_.term, committed_, 0}, store_.first_lsn());
   if (catch_up.way == Welcome::Way::cut) return welcome(Welcome::Way::cut, catch_up.lsn);
   if (catch_up.way == Welcome::Way::snapshot) return begin_snapshot(hello, catch_up.lsn);
-  if (!continues(hello)) return begin_snapshot(hello, 0);
+  const Result<bool> is_same_log = continues(hello);
+  if (!is_same_log || catch_up.lsn <= unreadable_at_) return begin_snapshot(hello, hello.end.lsn);
+  if (!*is_same_log) return begin_snapshot(hello, 0);
   welcome(Welcome::Way::stream, catch_up.lsn);
   next_ = catch_up.lsn;
   phase_ = Phase::streaming;
@@ -59,7 +61,9 @@ void SiteFeed::begin(const Hello& hello) {
 }
 
 // Whether the log up to the follower's end is the same here: a record names the chain before it.
-bool SiteFeed::continues(const Hello& hello) const {
+Result<bool> SiteFeed::continues(const Hello& hello) const {
+  // After a snapshot no record is needed for the comparison; it might be an unreadable one.
+  if (hello.end.lsn > 0 && hello.end == snapshot_.at) return true;
   const Lsn end = hello.end.lsn;
   const bool has_next = end < store_.last_lsn();
   std::optional<std::uint64_t> chain;
@@ -68,7 +72,8 @@ bool SiteFeed::continues(const Hello& hello) const {
       chain = has_next ? record->previous_chain : record->position.chain;
     return false;
   });
-  return read && chain == hello.end.chain;
+  if (!read) return tl::unexpected(read.error());
+  return chain == hello.end.chain;
 }
 
 void SiteFeed::welcome(Welcome::Way way, Lsn lsn) {
@@ -140,7 +145,11 @@ void SiteFeed::send_records() {
   while (next_ <= committed_ && unreceived_bytes_ < kSiteWindowBytes) {
     const auto answer = source_.read({0, ReadLog{next_, kSitePieceBytes}});
     const auto* const piece = std::get_if<LogPiece>(&answer->what);
-    if (piece == nullptr) return hang_up("the log cannot be read");
+    if (piece == nullptr) {
+      unreadable_at_ = next_;
+      return hang_up("it gets a full sync, because the log cannot be read: " +
+                     std::get<ReadFailed>(answer->what).why);
+    }
     if (piece->records.empty()) return hang_up("the log that it needs is gone");
     Records records{next_, committed_, false, piece->records};
     records.records.resize(std::min<std::size_t>(records.records.size(), committed_ - next_ + 1));

@@ -73,7 +73,7 @@ class SiteFeed {
   };
 
   void begin(const Hello& hello);
-  [[nodiscard]] bool continues(const Hello& hello) const;
+  [[nodiscard]] Result<bool> continues(const Hello& hello) const;
   void welcome(Welcome::Way way, Lsn lsn);
   void refuse(Refused::Why why, const std::string& text);
   void begin_snapshot(const Hello& hello, Lsn fork);
@@ -92,6 +92,7 @@ class SiteFeed {
   Lsn in_sync_at_ = 0;  // What was committed when it connected.
 
   Lsn next_ = 0;           // The next record to send.
+  Lsn unreadable_at_ = 0;  // A follower that needs this record gets a snapshot. 0: none.
   std::deque<Sent> sent_;  // And not received, frame by frame.
   std::uint64_t unreceived_bytes_ = 0;
   Instant pinged_at_;

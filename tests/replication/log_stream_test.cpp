@@ -152,11 +152,26 @@ TEST_CASE("records that have left the memory are read from the log, a piece at a
     CHECK(lab.feed.take_hang_up().has_value());
     CHECK(lab.feed.status(lab.now).phase == Phase::absent);
   }
-  SUBCASE("if they cannot be read, the link ends, with an alarm") {
+  SUBCASE("if they cannot be read, the link ends, and the next one gets a snapshot") {
     lab.answer(ReadFailed{"a bad block"});
     CHECK(lab.feed.take_hang_up().has_value());
     REQUIRE(lab.feed.take_alarms().size() == 1);
+    lab.frames();
+    lab.connect(lab.hello(4));
+    CHECK(lab.welcome().way == Welcome::Way::snapshot);
   }
+}
+
+TEST_CASE("a standby whose first missing record cannot be read gets a snapshot at once") {
+  FeedLab lab;
+  lab.connect(lab.hello(1));
+  (void)lab.request();
+  lab.answer(ReadFailed{"a bad block"});
+  CHECK_FALSE(lab.feed.take_hang_up().has_value());
+  const Welcome welcome = lab.welcome();
+  CHECK(welcome.way == Welcome::Way::snapshot);
+  CHECK(welcome.lsn == 1);
+  CHECK(lab.feed.take_alarms().size() == 1);
 }
 
 TEST_CASE("answers to the question of an earlier link are ignored") {

@@ -154,6 +154,24 @@ TEST_CASE("a follower that was away too long gets a snapshot, which goes on wher
   CHECK(lab.frames<Records>() == std::vector{lab.log.frame(6, 8, 8)});
 }
 
+TEST_CASE("a follower that needs a damaged record gets one snapshot, and follows from there") {
+  Lab lab;
+  lab.store.damage_record(5);
+  lab.connect(lab.hello(2), 5);
+  CHECK(lab.feed.take_hang_up().has_value());
+  lab.feed.disconnected(lab.now);
+  lab.connect(lab.hello(2), 5);
+  const auto welcomes = lab.frames<Welcome>();
+  REQUIRE(welcomes.size() == 1);
+  CHECK(welcomes[0].way == Welcome::Way::snapshot);
+  CHECK(welcomes[0].lsn == 2);
+  lab.feed.disconnected(lab.now);
+  lab.connect(lab.hello(5), 5);
+  lab.append(2);
+  lab.feed.advance(7, lab.now);
+  CHECK(lab.frames<Records>() == std::vector{lab.log.frame(6, 7, 7)});
+}
+
 TEST_CASE("the log behind a snapshot is kept for ten minutes after the follower has left") {
   Lab lab;
   lab.store.trim(5);
