@@ -517,6 +517,7 @@ long:
 	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
 	$(STEP) /usr/bin/python3 tests/bench/upgrades.py
 	$(STEP) /usr/bin/python3 tests/bench/stop.py
+	$(STEP) /usr/bin/python3 tests/bench/scrub.py
 	$(STEP) /usr/bin/python3 tests/bench/bookkeeping.py
 	$(STEP) /usr/bin/python3 tests/bench/console_strangers.py
 	$(STEP) $(MAKE) bench ARGS=--hostile

@@ -152,6 +152,16 @@ groups:
             {{ $value | humanize1024 }}B are free. With less than store.low_bytes, new messages are
             refused. To see how much of the disk tandemq uses, run: tandemqctl store info
 
+      - alert: TandemqStoreDamaged
+        # A pair may repair the damage within seconds, but the disk still needs attention.
+        expr: max_over_time(tandemq_store_damaged[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} has found damaged data on its disk"
+          description: >-
+            A node of a pair repairs itself from the other node. A single node needs an operator.
+            Check the disk. To see what is damaged, run: tandemqctl problems
+
       - alert: TandemqSlowDisk
         expr: histogram_quantile(0.99, rate(tandemq_fsync_duration_seconds_bucket[5m])) > 0.05
         for: 10m

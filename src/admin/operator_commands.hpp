@@ -108,6 +108,8 @@ inline constexpr CommandColumn kStatusColumns[] = {
     {"dropped.purged", "- purged", CommandColumn::Show::count},
     {"dropped.damaged", "- damaged", CommandColumn::Show::count},
     {"dropped.disk_full", "- disk full", CommandColumn::Show::count},
+    {"store_damage", "damage in the store"},
+    {"scrubbed_ms_ago", "since the last scrub", CommandColumn::Show::duration},
     {"table_rows", "table rows written", CommandColumn::Show::count},
     {"accepted", "connections accepted", CommandColumn::Show::count},
     {"refused", "connections refused", CommandColumn::Show::count},

@@ -156,6 +156,12 @@ constexpr ConfigOption kNodeOptions[] = {
     {"store.floor_bytes", [](Config& c) -> ConfigField { return &c.store.floor_bytes; },
      size(0, kKilo* kGiga), kAfterRestart,
      "Free bytes on the disk below which a node does not start."},
+    {"store.scrub_bytes_per_day",
+     [](Config& c) -> ConfigField { return &c.store.scrub_bytes_per_day; }, size(0, kMega* kGiga),
+     kAfterRestart,
+     "How fast the node reads its stored data in the background and verifies their checksums, so "
+     "that damage is found before the data are needed. A small store is read at most once in the "
+     "time that 16M take. 0: off."},
     {"store.archive_dir", [](Config& c) -> ConfigField { return &c.store.archive_dir; }, any(),
      kAfterRestart,
      "A folder for a copy of the whole log, for 'tandemqctl backup restore --until'. You may "

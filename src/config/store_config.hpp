@@ -13,6 +13,7 @@ struct StoreConfig {
   std::uint64_t low_bytes = 536'870'912;     // Free on the disk: below it nothing new is taken.
   std::uint64_t floor_bytes = 134'217'728;   // Free on the disk: below it a node does not start.
   std::string archive_dir;                   // Empty: the log is not archived.
+  std::uint64_t scrub_bytes_per_day = 10'737'418'240;  // 0: no scrub.
 };
 
 struct MemoryConfig {

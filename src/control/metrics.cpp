@@ -105,6 +105,14 @@ void add_role(MetricsPage& page, const CoreFigures& core) {
                core.near_misses);
 }
 
+void add_store(MetricsPage& page, const CoreFigures& core) {
+  page.gauge("store_damaged", "1 while stored data of this node are known to be damaged.",
+             core.store_damaged ? 1 : 0);
+  page.gauge("scrub_age_seconds", "Time since a scrub last read all stored data without an error.",
+             core.scrubbed_ms_before ? static_cast<double>(*core.scrubbed_ms_before) * kMs
+                                     : std::numeric_limits<double>::infinity());
+}
+
 void add_peer(MetricsPage& page, const PeerFigures& peer) {
   page.gauge("peer_connected", "1 while there is a connection to the other node.",
              peer.connected ? 1 : 0);
@@ -300,6 +308,8 @@ CoreFigures core_figures(const NodeStatus& status) {
   figures.leads = status.leads;
   figures.term = status.term;
   figures.lsn = status.lsn;
+  figures.store_damaged = !status.store_damage.empty();
+  figures.scrubbed_ms_before = status.scrubbed_ms;
   if (!status.pair) return figures;
   const PairStatus& pair = *status.pair;
   if (status.leads && !pair.followers_at.empty()) {
@@ -393,6 +403,7 @@ std::string metrics_text(const NodeFigures& node, const CommitTimings& timings) 
   MetricsPage page;
   add_node(page, node);
   if (node.core) add_role(page, *node.core);
+  if (node.core) add_store(page, *node.core);
   if (node.core && node.core->peer) add_peer(page, *node.core->peer);
   if (node.core && node.core->followers) add_followers(page, *node.core->followers);
   if (node.core) add_net(page, node.core->net);

@@ -61,6 +61,8 @@ struct CoreFigures {
   std::optional<StatusReport> broker{};         // Of a node that leads.
   NetFigures net{};
   std::uint64_t near_misses = 0;  // See failover::RoleCounts.
+  bool store_damaged = false;
+  std::optional<std::int64_t> scrubbed_ms_before{};  // None: no scrub has completed yet.
 };
 
 struct NodeFigures {

@@ -150,6 +150,7 @@ std::string trouble_of(const Json& status) {
   add(text, text_at(status, "/failover/waits"));
   add(text, text_at(status, "/failover/obstacle"));
   add(text, text_at(status, "/witness/trouble"));
+  if (status.contains("store_damage")) add(text, "stored data are damaged");
   const std::string pressure = text_at(status, "/memory/pressure");
   if (!pressure.empty() && pressure != "none") add(text, "memory is short");
   return text;

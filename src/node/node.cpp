@@ -67,6 +67,7 @@ Node::Node(NodeSettings& settings, Certificates& certificates, AdminSocket& admi
       memory_guard_(
           io_, config_.memory.max_bytes,
           [this](std::uint64_t resident, std::uint64_t most) { take_memory(resident, most); }),
+      scrubber_(*data_.on_disk, config_, *log_, clock_.now()),
       problem_log_([this](const std::string& text) { log_->warn("{}", text); },
                    [this](const std::string& text) { log_->info("{}", text); }),
       supervisor_(io_),
@@ -110,7 +111,7 @@ bool Node::run() {
   if (pair_) pair_->stop();
   runner_.finish();
   if (archiver_) archiver_->stop();
-  if (!again_ || ended_) return false;
+  if (after_run_ != AfterRun::restart) return false;
   supervisor_.restarting();
   return true;
 }
@@ -149,6 +150,7 @@ void Node::take_disk_low(bool low) {
 
 void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
   watch_clock();
+  scrubber_.poll(clock_.now());
   const auto take = [this, resident_bytes, max_bytes](Primary& primary, Instant now) {
     Broker& broker = primary.broker();
     broker.context().logins.clock_ahead_ms = clock_.ahead_ms();
@@ -157,6 +159,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
     Problems& problems = broker.context().telemetry.notes.problems;
     problems.end(ProblemKind::no_primary, config_.node_id);
     if (disk_guard_.is_low()) note_disk(problems, config_, now);
+    note_damage(problems, config_, data_.store->damage().sentence(), now);
     note_certificates(problems, certificates_.figures(clock_.wall()), now);
     if (pair_) note_nodes(problems, pair_->status(), now);
     note_bridge_file(problems, config_, bridge_file_differs(), now);
@@ -190,6 +193,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
       problems.end(ProblemKind::disk_full, config_.node_id);
     }
     if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
+    note_damage(problems, config_, data_.store->damage().sentence(), now);
     expire_http_problems(problems, now);
     pass_bridge_file_over();
   });
@@ -236,7 +240,8 @@ void Node::wait_for_signal() {
 void Node::end_process(int signal) {
   log_->info("{}: stopping", signal == SIGTERM ? "SIGTERM" : "SIGINT");
   supervisor_.stopping();
-  const bool is_repeated = std::exchange(ended_, true);
+  const bool is_repeated =
+      std::exchange(after_run_, AfterRun::exit_by_signal) == AfterRun::exit_by_signal;
   stop();
   if (!is_repeated) return;
   if (pair_) pair_->release_address();

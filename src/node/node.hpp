@@ -18,6 +18,7 @@
 #include "core/memory_guard.hpp"
 #include "core/primary.hpp"
 #include "core/runner.hpp"
+#include "core/scrubber.hpp"
 #include "failover/role_history.hpp"
 #include "net/certificates.hpp"
 #include "net/mqtt_server.hpp"
@@ -120,13 +121,15 @@ class Node {
   std::optional<ControlService> control_;
   DiskGuard disk_guard_;
   MemoryGuard memory_guard_;
+  Scrubber scrubber_;
   ProblemLog problem_log_;
   Supervisor supervisor_;
   asio::signal_set signals_;
   asio::steady_timer stop_timer_;
   Instant stop_at_ = Instant::never();  // When the clients are waited for no more.
-  bool again_ = false;
-  bool ended_ = false;     // By a signal: the process ends.
+  // What follows run(). A signal ends the process, even if a restart is requested too.
+  enum class AfterRun : std::uint8_t { exit, restart, exit_by_signal };
+  AfterRun after_run_ = AfterRun::exit;
   SettingsReader reader_;  // The last one: its thread uses what stands above.
 };
 

@@ -18,7 +18,7 @@ void Node::make_pair() {
   PairService::Callbacks callbacks;
   callbacks.lead = [this] { return lead(); };
   callbacks.restart = [this] {
-    again_ = true;
+    if (after_run_ == AfterRun::exit) after_run_ = AfterRun::restart;
     stop();
   };
   callbacks.serves = [this] { return server_->serves(); };
@@ -184,6 +184,8 @@ NodeStatus Node::status() const {
   status.durable_sessions = data_.state->durable_count();
   if (leads)
     status.memory_pressure = name(primary_->broker().context().backpressure.memory.pressure());
+  status.store_damage = data_.store->damage().sentence();
+  if (const auto at = scrubber_.completed_at()) status.scrubbed_ms = ms_between(*at, clock_.now());
   if (pair_) status.pair = pair_->status();
   return status;
 }

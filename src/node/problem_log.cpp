@@ -63,6 +63,16 @@ void note_disk(Problems& problems, const Config& config, Instant now) {
   problems.see({ProblemKind::disk_full, config.node_id, {}, config.data_dir, {}, 0}, now);
 }
 
+void note_damage(Problems& problems, const Config& config, const std::string& damage, Instant now) {
+  if (damage.empty()) return problems.end(ProblemKind::store_damaged, config.node_id);
+  const std::string_view remedy =
+      is_linked(config)
+          ? "The node repairs itself from the other node, which must be running"
+          : "If the error persists, restore a backup, or restart once with 'tandemqd --repair', "
+            "which drops only the damaged data";
+  problems.see({ProblemKind::store_damaged, config.node_id, {}, damage, remedy, 0}, now);
+}
+
 void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
                   Instant now) {
   // "This node sees no primary. If the other node ...: run 'tandemqctl promote' here."

@@ -138,6 +138,8 @@ Json to_json(const NodeStatus& status) {
             {"lsn", status.lsn},
             {"durable_sessions", status.durable_sessions}};
   if (!status.memory_pressure.empty()) json["memory"] = {{"pressure", status.memory_pressure}};
+  put(json, "store_damage", status.store_damage);
+  put(json, "scrubbed_ms_ago", status.scrubbed_ms);
   if (!status.pair) return json;
   const PairStatus& pair = *status.pair;
   json["failover"] = to_json(pair.failover);

@@ -129,8 +129,10 @@ struct NodeStatus {
   std::uint64_t term = 0;
   Lsn lsn = 0;
   std::size_t durable_sessions = 0;
-  std::string memory_pressure;       // Of a node that leads.
-  std::optional<PairStatus> pair{};  // None: there is no peer.
+  std::string memory_pressure;                // Of a node that leads.
+  std::optional<PairStatus> pair{};           // None: there is no peer.
+  std::string store_damage{};                 // Empty: none is known.
+  std::optional<std::int64_t> scrubbed_ms{};  // The end of the last complete scrub, if any.
 };
 
 Json to_json(const WitnessStatus& witness);

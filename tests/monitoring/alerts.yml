@@ -113,6 +113,7 @@ tests:
       - {series: 'tandemq_fsync_duration_seconds_bucket{le="0.1"}', values: 0+5x120}
       - {series: 'tandemq_fsync_duration_seconds_bucket{le="+Inf"}', values: 0+5x120}
       - {series: 'tandemq_tls_certificate_expires_seconds', values: 1209600x19 1209599x59 9e6x40}
+      - {series: 'tandemq_store_damaged{instance="a"}', values: 0x19 1x59 0x40}
       - {series: 'tandemq_audit_lost_total{instance="a"}', values: 0x19 0+1x59 60x40}
       - {series: 'tandemq_bridge_up{bridge="west"}', values: 1x19 0x59 1x40}
     promql_expr_test:
@@ -123,6 +124,7 @@ tests:
         eval_time: 5m45s
         exp_samples:
           - {labels: '{alertname="TandemqMessagesDropped"}', value: 1}
+          - {labels: '{alertname="TandemqStoreDamaged"}', value: 1}
           - {labels: '{alertname="TandemqCertificateExpires"}', value: 1}
           - {labels: '{alertname="TandemqAuditLost"}', value: 1}
       - expr: *firing
@@ -139,6 +141,7 @@ tests:
           - {labels: '{alertname="TandemqSubscriptionMemory"}', value: 1}
           - {labels: '{alertname="TandemqMemoryPressure"}', value: 1}
           - {labels: '{alertname="TandemqDiskLow"}', value: 1}
+          - {labels: '{alertname="TandemqStoreDamaged"}', value: 1}
           - {labels: '{alertname="TandemqSlowDisk"}', value: 1}
           - {labels: '{alertname="TandemqCertificateExpires"}', value: 1}
           - {labels: '{alertname="TandemqAuditLost"}', value: 1}
