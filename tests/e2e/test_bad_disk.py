@@ -117,7 +117,7 @@ def test_a_standby_that_needs_a_damaged_record_gets_a_full_sync(pair):
     leave_backlog(one)
     one.until(lambda: one.primary.ask("store info")["tables_at"] > COUNT, "the tables")
     one.primary.restart()  # The records are no longer in memory.
-    one.promote(one.primary, "--force")
+    one.until(one.primary.leads, "the primary to lead again")
     flip_bit(one.primary, "store/records-*", 0.5)
     one.standby.launch()
     one.until(lambda: one.standby.says("a full sync from"), "a full sync")
