@@ -1,5 +1,5 @@
 // DamageReport: whether stored data of a running node have turned out to be unreadable, and which.
-// Readers of the store report here; the node then refills itself from its peer, or tells the
+// Readers of the store report here; the node then refills itself from its peer, or alerts the
 // operator. A failure that says nothing about the disk, such as too many open files, is no damage.
 // Owned by the Store; any thread.
 #pragma once
