@@ -119,6 +119,11 @@ TEST_CASE("what this version and every earlier one wrote can be recovered, to th
   }
 }
 
+TEST_CASE("the digest of a QoS 2 PUBLISH is the one that earlier versions stored") {
+  CHECK(publish_digest("a/b", "x") == 580'847'506U);
+  CHECK(publish_digest("a/", "bx") != publish_digest("a/b", "x"));
+}
+
 TEST_CASE("the digest that two nodes compare is that of earlier versions") {
   CHECK(State().digest(0, 1) == 238'639'628'236'444'198U);
 }

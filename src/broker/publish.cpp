@@ -103,22 +103,44 @@ Objection message_objection(const Step& step, const Connection& connection,
   return {};
 }
 
+// [MQTT-4.3.3-10]: a PUBLISH with a packet id that is in use repeats the earlier one. Some clients
+// repeat without DUP. But a client that has lost its session state also uses the id again without
+// DUP, for a new message. Topic and payload distinguish the two.
+bool is_repeat(const Step& step, const Connection& connection, const mqtt::Publish& packet) {
+  if (packet.qos != QoS::exactly_once) return false;
+  const IncomingPublish* const earlier =
+      step.state.session(connection.session)->find_incoming(packet.packet_id);
+  return earlier != nullptr &&
+         (packet.dup || earlier->digest == publish_digest(packet.topic, packet.payload));
+}
+
+// Stores the packet id of an accepted QoS 2 PUBLISH until its PUBREL arrives.
+void keep_packet_id(Step& step, Connection& connection, std::uint16_t packet_id,
+                    std::uint32_t digest) {
+  if (!step.state.session(connection.session)->has_incoming(packet_id)) ++connection.incoming;
+  ++connection.change_habits().received_qos2;
+  step.apply(IncomingAccepted{connection.session, packet_id, digest});
+}
+
 void answer(Step& step, Connection& connection, const mqtt::Publish& packet, CommitLevel level,
             ReasonCode reason, std::string_view why) {
   if (packet.qos == QoS::at_most_once) return;
   const bool qos2 = packet.qos == QoS::exactly_once;
   if (reason != ReasonCode::success)
     step.record_event(HistoryKind::answered, connection.session, reason, packet.packet_id, {});
-  if (qos2 && !mqtt::is_error(reason) &&
-      !step.state.session(connection.session)->has_incoming(packet.packet_id)) {
-    step.apply(IncomingTaken{connection.session, packet.packet_id});
-    ++connection.incoming;
-    ++connection.change_habits().received_qos2;
-  }
   const auto type = qos2 ? mqtt::PacketType::pubrec : mqtt::PacketType::puback;
   if (!mqtt::is_error(reason)) ++step.context.telemetry.counters.acknowledged[index(level)];
   step.send_at(level, connection,
                mqtt::Ack{type, packet.packet_id, reason, step.reason_string(connection, why)});
+}
+
+// Acknowledges a PUBLISH that is not routed.
+void acknowledge_unrouted(Step& step, Connection& connection, const mqtt::Publish& packet,
+                          CommitLevel level) {
+  if (packet.qos == QoS::exactly_once)
+    keep_packet_id(step, connection, packet.packet_id,
+                   publish_digest(packet.topic, packet.payload));
+  answer(step, connection, packet, level, ReasonCode::success, {});
 }
 
 // MQTT 3 has no answer that refuses a message: it is acknowledged, or the connection ends
@@ -144,7 +166,7 @@ void reject(Step& step, Connection& connection, const mqtt::Publish& packet,
     audit_refused(step, connection, packet.topic, objection.reason, objection.why);
     step.record_event(HistoryKind::answered, connection.session, ReasonCode::success,
                       packet.packet_id, {});
-    return answer(step, connection, packet, connection.ack, ReasonCode::success, {});
+    return acknowledge_unrouted(step, connection, packet, connection.ack);
   }
   if (objection.ends_connection || !connection.is_v5())
     return refuse(step, connection, objection.reason, objection.why);
@@ -200,13 +222,17 @@ void take_back(mqtt::Publish& packet, Message& message) {
 // Topic and payload of the packet are in the publication.
 void route_and_answer(Step& step, Connection& connection, mqtt::Publish& packet, CommitLevel level,
                       Publication& publication) {
-  if (!packet.retried) count(step, connection, *publication.message, packet.packet_id);
+  Message& message = *publication.message;  // May be gone once route() has accepted it.
+  if (!packet.retried) count(step, connection, message, packet.packet_id);
+  const bool qos2 = packet.qos == QoS::exactly_once;
+  const std::uint32_t digest = qos2 ? publish_digest(message.topic, message.payload) : kNoDigest;
   const Routed routed = route(step, publication);
   if (routed == Routed::queue_full || routed == Routed::disk_full) {
-    take_back(packet, *publication.message);
+    take_back(packet, message);
     packet.retried = true;
     return refuse_or_block(step, connection, std::move(packet), routed);
   }
+  if (qos2) keep_packet_id(step, connection, packet.packet_id, digest);
   // The code is optional (3.4.2.1, 3.5.2.1), and only PUBACK carries it.
   const bool is_unmatched =
       routed == Routed::no_subscribers && connection.is_v5() && packet.qos == QoS::at_least_once;
@@ -224,12 +250,8 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
   const Objection protocol = protocol_objection(step, connection, packet);
   if (protocol.reason != ReasonCode::success) return reject(step, connection, packet, protocol);
 
-  // [MQTT-4.3.3-10]: received before, perhaps in a record that is not committed yet. Without DUP it
-  // is another message [MQTT-3.3.1-1]: the client has lost its session state and uses the same
-  // packet ids again.
-  if (packet.qos == QoS::exactly_once && packet.dup &&
-      step.state.session(connection.session)->has_incoming(packet.packet_id)) {
-    step.wait_for_log(connection);
+  if (is_repeat(step, connection, packet)) {
+    step.wait_for_log(connection);  // The record of the first one may not be committed yet.
     step.send_at(step.context.policy.ack.of_topic(packet.topic, connection.ack), connection,
                  mqtt::Ack{mqtt::PacketType::pubrec, packet.packet_id, {}, {}});
     return;
@@ -243,7 +265,7 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
   if (connection.bridge) arrival = arrive(step, connection, packet);
   if (arrival.repeated) {
     step.wait_for_log();  // The first one may be in a record that is not committed yet.
-    return answer(step, connection, packet, level, ReasonCode::success, {});
+    return acknowledge_unrouted(step, connection, packet, level);
   }
   Publication publication{message_from(step, connection, packet), connection.session, may_wait};
   if (connection.bridge && !arrival.via && !packet.retried) publication.ring_entry = &connection;
@@ -262,7 +284,9 @@ void publish(Step& step, Connection& connection, ReceivedOnRoute&& event) {
   packet.packet_id = event.packet_id;
   const bool is_served = connection.phase == ConnectionPhase::ready && !connection.refused &&
                          !connection.blocked && !connection.subscribing;
-  if (!is_served || event.route->lease->revoked ||
+  const bool may_be_repeat = is_served && packet.qos == QoS::exactly_once &&
+                             step.state.session(connection.session)->has_incoming(packet.packet_id);
+  if (!is_served || may_be_repeat || event.route->lease->revoked ||
       protocol_objection(step, connection, packet).reason != ReasonCode::success) {
     take_back(packet, message);
     return handle(step, connection, std::move(packet));

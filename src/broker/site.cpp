@@ -141,8 +141,8 @@ void release_old_packet_ids(Step& step, const Connection& connection, const mqtt
   if (!connection.origin->bridge || !claims(packet, mqtt::kNewSessionProperty)) return;
   // A copy: each mutation removes one.
   const auto incoming = step.state.session(connection.session)->incoming;
-  for (const std::uint16_t packet_id : incoming)
-    step.apply(IncomingReleased{connection.session, packet_id});
+  for (const IncomingPublish& one : incoming)
+    step.apply(IncomingReleased{connection.session, one.packet_id});
 }
 
 // In the log, so that both nodes have the same one.

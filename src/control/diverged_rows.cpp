@@ -93,6 +93,9 @@ Json describe(const Discarded& m) {
 Json describe(const IncomingTaken& m) {
   return what("QoS 2 taken", under(m.packet_id));
 }
+Json describe(const IncomingAccepted& m) {
+  return describe(IncomingTaken{m.session, m.packet_id});
+}
 Json describe(const IncomingReleased& m) {
   return what("QoS 2 released", under(m.packet_id));
 }

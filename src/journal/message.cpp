@@ -1,5 +1,6 @@
 #include "journal/message.hpp"
 
+#include "base/checksum.hpp"
 #include "journal/wire_fields.hpp"
 
 namespace tandemq {
@@ -9,6 +10,11 @@ constexpr std::uint8_t kRetain = 0x04;  // Bits 0 and 1 hold the QoS.
 constexpr std::uint8_t kVia = 0x08;     // Message::via follows. Since format 2.
 
 }  // namespace
+
+std::uint32_t publish_digest(ByteView topic, ByteView payload) {
+  const auto digest = static_cast<std::uint32_t>(checksum(payload, checksum(topic)));
+  return digest == kNoDigest ? 1 : digest;
+}
 
 void write_message(Writer& writer, const Message& message) {
   StagedWriter staged(writer);

@@ -34,6 +34,11 @@ struct Message {
 
 using MessageRef = std::shared_ptr<const Message>;
 
+inline constexpr std::uint32_t kNoDigest = 0;
+// Returns the digest by which a repeated QoS 2 PUBLISH is recognised; never kNoDigest. It is stored
+// and exported, so it must be the same on every machine and in every version.
+std::uint32_t publish_digest(ByteView topic, ByteView payload);
+
 class StagedWriter;
 
 void write_message(Writer& writer, const Message& message);

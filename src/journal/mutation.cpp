@@ -110,6 +110,8 @@ template <class F, class M> void visit(F f, M& m) {
     f(m.name), f(m.settings), f(m.queue_messages), f(m.queue_bytes), f(m.queue_qos0);
   } else if constexpr (std::is_same_v<T, SiteNamed>) {
     f(m.name), f(m.former), f(m.renamed_at);
+  } else if constexpr (std::is_same_v<T, IncomingAccepted>) {
+    f(m.session), f(m.packet_id), f(m.digest);
   } else {  // Sent, Released, Acknowledged, IncomingTaken, IncomingReleased.
     f(m.session), f(m.packet_id);
   }

@@ -111,7 +111,7 @@ struct Discarded {
   std::uint64_t sequence = 0;
 };
 
-// A QoS 2 PUBLISH was taken over; its packet id must not be taken again until it is released.
+// IncomingAccepted without a digest. Only the logs of earlier versions contain it.
 struct IncomingTaken {
   SessionId session{};
   std::uint16_t packet_id = 0;
@@ -184,11 +184,19 @@ struct SiteNamed {
   MessageId renamed_at = MessageId::none;  // Messages with a lower id keep the former name.
 };
 
-using Mutation =
-    std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded, Subscribed,
-                 Unsubscribed, MessageStored, Queued, Sent, Released, Acknowledged, Discarded,
-                 IncomingTaken, IncomingReleased, RetainedSet, RetainedCleared, WillSet,
-                 WillScheduled, WillCleared, TermStart, SiteMessageTaken, BridgeSet, SiteNamed>;
+// A QoS 2 PUBLISH was accepted, and its packet id is in use until IncomingReleased. If the id is in
+// use already, the digest replaces the earlier one.
+struct IncomingAccepted {
+  SessionId session{};
+  std::uint16_t packet_id = 0;
+  std::uint32_t digest = kNoDigest;  // See publish_digest().
+};
+
+using Mutation = std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded,
+                              Subscribed, Unsubscribed, MessageStored, Queued, Sent, Released,
+                              Acknowledged, Discarded, IncomingTaken, IncomingReleased, RetainedSet,
+                              RetainedCleared, WillSet, WillScheduled, WillCleared, TermStart,
+                              SiteMessageTaken, BridgeSet, SiteNamed, IncomingAccepted>;
 
 void write_mutation(Writer& writer, const Mutation& mutation);
 // A kind that is not known or fields that do not fit fail the reader.

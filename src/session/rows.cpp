@@ -91,7 +91,8 @@ std::string session_fields(const Session& session) {
   write_instant(writer, session.opened_at);
   write_instant(writer, session.suspended_at);
   writer.varint(session.incoming.size());
-  for (const std::uint16_t packet_id : session.incoming) writer.u16(packet_id);
+  for (const IncomingPublish& one : session.incoming) writer.u16(one.packet_id);
+  for (const IncomingPublish& one : session.incoming) writer.u32(one.digest);
   return fields;
 }
 
@@ -109,8 +110,10 @@ std::unique_ptr<Session> read_session_fields(ByteView key, Reader& fields) {
   const std::uint64_t count = fields.varint();
   if (count > fields.size()) fields.fail();
   for (std::uint64_t i = 0; fields.ok() && i < count; ++i)
-    session->incoming.push_back(fields.u16());
-  const bool sorted = std::is_sorted(session->incoming.begin(), session->incoming.end());
+    session->incoming.push_back({fields.u16(), kNoDigest});
+  if (!fields.done())  // Before format 5 the row ended here.
+    for (IncomingPublish& one : session->incoming) one.digest = fields.u32();
+  const bool sorted = std::ranges::is_sorted(session->incoming, {}, &IncomingPublish::packet_id);
   if (!id.done() || !fields.done() || session->id == SessionId::none || !sorted) return nullptr;
   return session;
 }

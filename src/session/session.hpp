@@ -6,6 +6,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "journal/message.hpp"
 #include "session/outgoing.hpp"
 
 #include <cstdint>
@@ -18,9 +19,16 @@ namespace tandemq {
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;  // [MQTT-3.1.2-23] and 3.1.2.11.2.
 
+// A QoS 2 PUBLISH of the client whose PUBREL has not arrived yet.
+struct IncomingPublish {
+  std::uint16_t packet_id = 0;
+  std::uint32_t digest = kNoDigest;  // See publish_digest(). Earlier versions stored none.
+  bool operator==(const IncomingPublish&) const = default;
+};
+
 // A third smaller than std::vector.
-using PacketIds = boost::container::vector<
-    std::uint16_t, void,
+using IncomingPublishes = boost::container::vector<
+    IncomingPublish, void,
     boost::container::vector_options_t<boost::container::stored_size<std::uint32_t>>>;
 
 struct Session {
@@ -36,7 +44,7 @@ struct Session {
   Instant suspended_at = Instant::never();  // Never while it has a connection.
   std::set<std::string, std::less<>> filters;
   Outgoing outgoing;
-  PacketIds incoming;              // QoS 2 packet ids that are not released; sorted.
+  IncomingPublishes incoming;      // Sorted by packet id.
   std::uint64_t row_checksum = 0;  // Of its row in the tables; 0: it has none.
 
   [[nodiscard]] bool connected() const { return suspended_at.is_never(); }
@@ -44,7 +52,11 @@ struct Session {
     return connected() || expiry_s == kNeverExpires ? Instant::never()
                                                     : suspended_at.plus_s(expiry_s);
   }
-  [[nodiscard]] bool has_incoming(std::uint16_t packet_id) const;
+  // Returns null if the packet id is not in use.
+  [[nodiscard]] const IncomingPublish* find_incoming(std::uint16_t packet_id) const;
+  [[nodiscard]] bool has_incoming(std::uint16_t packet_id) const {
+    return find_incoming(packet_id) != nullptr;
+  }
 };
 static_assert(sizeof(Session) <= 224, "an idle connection stays within its budget");
 

@@ -14,10 +14,18 @@ namespace {
 // When only one in kSparse messages of a row is alive, the row is rewritten without the dead ones.
 constexpr std::size_t kSparse = 4;
 
+// Returns the position that the packet id has, or would have, in Session::incoming.
+auto incoming_position(auto& incoming, std::uint16_t packet_id) {
+  return std::partition_point(
+      incoming.begin(), incoming.end(),
+      [packet_id](const IncomingPublish& one) { return one.packet_id < packet_id; });
+}
+
 }  // namespace
 
-bool Session::has_incoming(std::uint16_t packet_id) const {
-  return std::binary_search(incoming.begin(), incoming.end(), packet_id);
+const IncomingPublish* Session::find_incoming(std::uint16_t packet_id) const {
+  const auto found = incoming_position(incoming, packet_id);
+  return found != incoming.end() && found->packet_id == packet_id ? &*found : nullptr;
 }
 
 void State::apply(const Mutation& mutation) {
@@ -307,17 +315,26 @@ void State::apply_to(const Discarded& m) {
 }
 
 void State::apply_to(const IncomingTaken& m) {
+  apply_to(IncomingAccepted{m.session, m.packet_id, kNoDigest});
+}
+
+void State::apply_to(const IncomingAccepted& m) {
   Session& session = existing(m.session);
-  auto& incoming = session.incoming;
-  incoming.insert(std::lower_bound(incoming.begin(), incoming.end(), m.packet_id), m.packet_id);
+  const auto found = incoming_position(session.incoming, m.packet_id);
+  if (found != session.incoming.end() && found->packet_id == m.packet_id) {
+    found->digest = m.digest;
+  } else {
+    session.incoming.insert(found, IncomingPublish{m.packet_id, m.digest});
+  }
   mark(session);
 }
 
 void State::apply_to(const IncomingReleased& m) {
   Session& session = existing(m.session);
   auto& incoming = session.incoming;
-  const auto found = std::lower_bound(incoming.begin(), incoming.end(), m.packet_id);
-  ENSURE(found != incoming.end() && *found == m.packet_id, "only what was taken is released");
+  const auto found = incoming_position(incoming, m.packet_id);
+  ENSURE(found != incoming.end() && found->packet_id == m.packet_id,
+         "only what was taken is released");
   incoming.erase(found);
   mark(session);
 }

@@ -148,6 +148,7 @@ class State {
   void apply_to(const Acknowledged& m);
   void apply_to(const Discarded& m);
   void apply_to(const IncomingTaken& m);
+  void apply_to(const IncomingAccepted& m);
   void apply_to(const IncomingReleased& m);
   void apply_to(const RetainedSet& m);
   void apply_to(const RetainedCleared& m);

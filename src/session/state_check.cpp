@@ -83,8 +83,13 @@ void digest_session(DigestSum& sum, const Session& session,
       w.u8(subscription == nullptr ? 0xFF : encode_options(subscription->options));
     });
   }
-  for (const std::uint16_t packet_id : session.incoming)
-    sum.add(kIncoming, [&](Writer& w) { w.u32(index(session.id)), w.u16(packet_id); });
+  for (const IncomingPublish& one : session.incoming) {
+    sum.add(kIncoming, [&](Writer& w) {
+      w.u32(index(session.id));
+      w.u16(one.packet_id);
+      if (one.digest != kNoDigest) w.u32(one.digest);  // Else the sum is that of earlier versions.
+    });
+  }
 }
 
 }  // namespace
@@ -225,7 +230,7 @@ std::vector<std::string> State::check() const {
     for (const std::string& filter : session.filters)
       broken.unless(subscriptions_.find(filter, session.id) != nullptr, name,
                     ": not indexed: ", filter);
-    broken.unless(std::is_sorted(session.incoming.begin(), session.incoming.end()), name,
+    broken.unless(std::ranges::is_sorted(session.incoming, {}, &IncomingPublish::packet_id), name,
                   ": incoming");
     std::uint64_t bytes = 0;
     for (std::size_t i = 0; i < session.outgoing.size(); ++i) {

@@ -61,6 +61,9 @@ std::string_view to_session(const State&, const Session& session, const Discarde
 std::string_view to_session(const State&, const Session& session, const IncomingTaken& m) {
   return session.has_incoming(m.packet_id) ? "its packet id is taken already" : "";
 }
+std::string_view to_session(const State&, const Session&, const IncomingAccepted&) {
+  return {};
+}
 std::string_view to_session(const State&, const Session& session, const IncomingReleased& m) {
   return session.has_incoming(m.packet_id) ? "" : "its packet id was not taken";
 }

@@ -34,8 +34,8 @@
 namespace tandemq {
 
 // Since 2 a row of the queue is a whole block. 3 has added Message::via, site_messages, bridges.
-// 4 has added the row kSiteKey.
-inline constexpr std::uint8_t kTableFormat = 4;
+// 4 has added the row kSiteKey. 5 has added the digests behind the incoming ids of a session.
+inline constexpr std::uint8_t kTableFormat = 5;
 
 inline constexpr std::string_view kSiteKey = "$site";  // In Table::bridges; not a bridge name.
 

@@ -104,12 +104,13 @@ void Page::take_session(const Session& session) {
   cursor_.has_filters = cursor_.waits = false;
   cursor_.sequence = 0;
   cursor_.after.clear();
-  put(SessionLine{session.client_id,
-                  session.user_name,
-                  session.expiry_s,
-                  session.opened_at,
-                  session.suspended_at,
-                  {session.incoming.begin(), session.incoming.end()}});
+  SessionLine line{session.client_id, session.user_name,    session.expiry_s,
+                   session.opened_at, session.suspended_at, {}};
+  for (const IncomingPublish& one : session.incoming) {
+    line.incoming.push_back(one.packet_id);
+    if (one.digest != kNoDigest) line.digests[one.packet_id] = one.digest;
+  }
+  put(std::move(line));
 }
 
 void Page::take_filters(const Session& session) {

@@ -154,7 +154,8 @@ Result<Importer::Taken> Importer::take_line(Step& step, const SessionLine& line)
   const std::uint32_t expiry_s =
       std::min(line.expiry_s, step.context.policy.config.limits.session_expiry_max_s);
   step.apply(SessionOpened{id, line.client, line.user, expiry_s, opened_at, true});
-  for (const std::uint16_t packet_id : line.incoming) step.apply(IncomingTaken{id, packet_id});
+  for (const std::uint16_t packet_id : line.incoming)
+    step.apply(IncomingAccepted{id, packet_id, line.digest_of(packet_id)});
   step.apply(SessionSuspended{id, expiry_s, step.now});
   step.watch(step.state.session(id)->expires_at(), {Due::Kind::session, index(id), {}});
   sessions_[id] = opened_at;

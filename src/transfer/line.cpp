@@ -66,6 +66,9 @@ Json json_of(const SessionLine& line) {
   put_time(json, "opened_at", line.opened_at);
   put_time(json, "suspended_at", line.suspended_at);
   json["incoming"] = line.incoming;
+  if (line.digests.empty()) return json;
+  for (const std::uint16_t packet_id : line.incoming)
+    json["incoming_digests"].push_back(line.digest_of(packet_id));
   return json;
 }
 
@@ -78,6 +81,13 @@ Line session_of(LineFields& fields) {
   line.suspended_at = fields.time("suspended_at");
   for (const std::uint32_t packet_id : fields.numbers("incoming", UINT16_MAX))
     line.incoming.push_back(static_cast<std::uint16_t>(packet_id));
+  const auto digests = fields.numbers("incoming_digests", UINT32_MAX, 0);
+  if (digests.size() == line.incoming.size()) {
+    for (std::size_t i = 0; i < digests.size(); ++i)
+      if (digests[i] != kNoDigest) line.digests[line.incoming[i]] = digests[i];
+  } else if (!digests.empty()) {
+    fields.fail("incoming_digests", "a list with one number for each incoming packet id");
+  }
   std::ranges::sort(line.incoming);
   if (std::ranges::adjacent_find(line.incoming) != line.incoming.end())
     fields.fail("incoming", "each packet id once");

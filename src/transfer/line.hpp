@@ -4,7 +4,8 @@
 // id and best right before it, and the deliveries of a session stand in their order.
 //
 //   header        format, source, exported_at
-//   session       client, user, expiry_s, opened_at, suspended_at, incoming: [packet id, ...]
+//   session       client, user, expiry_s, opened_at, suspended_at, incoming: [packet id, ...],
+//                 incoming_digests: [one for each packet id, 0 if it is not known]
 //   subscription  client, filter, qos, no_local, retain_as_published, retain_handling, identifier
 //   message       id, topic, payload, qos, retain, properties, published_at, expires_at, publisher
 //   queued        client, message, qos, retain, packet_id, released, identifiers, share
@@ -24,6 +25,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -46,6 +48,12 @@ struct SessionLine {
   Instant opened_at = Instant::never();
   Instant suspended_at = Instant::never();  // Never: it was connected.
   std::vector<std::uint16_t> incoming;      // QoS 2 packet ids that are not released; sorted.
+  std::map<std::uint16_t, std::uint32_t> digests{};  // By packet id; see publish_digest().
+
+  [[nodiscard]] std::uint32_t digest_of(std::uint16_t packet_id) const {
+    const auto found = digests.find(packet_id);
+    return found == digests.end() ? kNoDigest : found->second;
+  }
 };
 
 struct SubscriptionLine {

@@ -164,16 +164,17 @@ std::uint64_t LineFields::number(std::string_view key, std::uint64_t min, std::u
   return 0;
 }
 
-std::vector<std::uint32_t> LineFields::numbers(std::string_view key, std::uint32_t max) {
+std::vector<std::uint32_t> LineFields::numbers(std::string_view key, std::uint32_t max,
+                                               std::uint32_t min) {
   std::vector<std::uint32_t> numbers;
   const Json* list = find(key);
   if (list == nullptr) return numbers;
-  const auto is_allowed = [max](const Json& value) {
-    return value.is_number_unsigned() && value.get<std::uint64_t>() >= 1 &&
+  const auto is_allowed = [min, max](const Json& value) {
+    return value.is_number_unsigned() && value.get<std::uint64_t>() >= min &&
            value.get<std::uint64_t>() <= max;
   };
   if (!list->is_array() || !std::all_of(list->begin(), list->end(), is_allowed)) {
-    fail(key, "a list, each of it " + between(1, max));
+    fail(key, "a list, each of it " + between(min, max));
     return numbers;
   }
   for (const Json& value : *list) numbers.push_back(value.get<std::uint32_t>());

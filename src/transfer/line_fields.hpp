@@ -22,9 +22,11 @@ class LineFields {
   // With a fallback the key may be absent.
   std::uint64_t number(std::string_view key, std::uint64_t min, std::uint64_t max,
                        std::optional<std::uint64_t> fallback = std::nullopt);
-  std::vector<std::uint32_t> numbers(std::string_view key, std::uint32_t max);  // From 1; or none.
-  bool flag(std::string_view key);                                              // False if absent.
-  Instant time(std::string_view key);                                           // Never if absent.
+  // Empty if absent.
+  std::vector<std::uint32_t> numbers(std::string_view key, std::uint32_t max,
+                                     std::uint32_t min = 1);
+  bool flag(std::string_view key);     // False if absent.
+  Instant time(std::string_view key);  // Never if absent.
   mqtt::QoS qos();
   std::string text(std::string_view key);       // MQTT UTF-8 of 1 to 65,535 bytes.
   std::string name(std::string_view key);       // The same, or empty or absent.

@@ -219,6 +219,9 @@ void MosquittoLines::take_incoming(Client& client, const MosquittoDelivery& chun
   const auto at = std::ranges::lower_bound(incoming, chunk.packet_id);
   if (at != incoming.end() && *at == chunk.packet_id) return;
   incoming.insert(at, chunk.packet_id);
+  if (const auto found = messages_.find(chunk.message); found != messages_.end())
+    client.session.digests[chunk.packet_id] =
+        publish_digest(found->second.topic, found->second.payload);
   half_taken_.push_back({chunk.message, client.session.client});
 }
 

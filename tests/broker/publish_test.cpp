@@ -46,7 +46,38 @@ TEST_CASE("[MQTT-4.3.3-10] a QoS 2 PUBLISH that comes again with DUP is not deli
   CHECK(watch.all() == Lines{"a y"});
 }
 
-TEST_CASE("[MQTT-3.3.1-1] a QoS 2 packet id that comes again without DUP is another message") {
+TEST_CASE("[MQTT-4.3.3-10] a QoS 2 PUBLISH that is repeated without DUP is not delivered again") {
+  Lab lab;
+  lab.join(v5("w", 100)).subscribe("#", 1);
+  Client& client = lab.join(v5("c", 100));
+  client.send(with(message("a", "x", 2, 7), PropertyId::topic_alias, 1U));
+  client.send(with(message("", "y", 2, 8), PropertyId::topic_alias, 1U));
+  SUBCASE("from the log") {}
+  SUBCASE("from the tables") {
+    lab.advance_s(10);
+  }
+  lab.restart();
+  Client& back = lab.join(v5("c", 100));
+  back.send(with(message("a", "x", 2, 7), PropertyId::topic_alias, 2U));
+  back.send(with(message("", "y", 2, 8), PropertyId::topic_alias, 2U));
+  back.send(message("a", "y", 2, 8));
+  CHECK(back.all() == Lines{"PUBREC #7", "PUBREC #8", "PUBREC #8"});
+  CHECK(lab.state().find_session("w")->outgoing.size() == 2);
+  back.send(ack(PacketType::pubrel, 7));
+  back.send(message("a", "x", 2, 7));
+  CHECK(lab.state().find_session("w")->outgoing.size() == 3);
+}
+
+TEST_CASE("a QoS 2 message that MQTT 3 acknowledges and drops is dropped once") {
+  Lab lab;
+  Client& client = lab.join(v311("c", false));
+  client.send(message("$SYS/a", "x", 2, 7));
+  client.send(message("$SYS/a", "x", 2, 7));
+  CHECK(client.all() == Lines{"PUBREC #7", "PUBREC #7"});
+  CHECK(lab.drops(DropReason::reserved_topic) == 1);
+}
+
+TEST_CASE("[MQTT-3.3.1-1] an open QoS 2 packet id with other content and no DUP is a new message") {
   Lab lab;
   Client& watch = lab.join(v5("w"));
   watch.subscribe("a", 0);
@@ -56,6 +87,12 @@ TEST_CASE("[MQTT-3.3.1-1] a QoS 2 packet id that comes again without DUP is anot
   back.send(message("a", "y", 2, 7));
   CHECK(back.next() == "PUBREC #7");
   CHECK(watch.all() == Lines{"a x", "a y"});
+  back.send(message("a", "y", 2, 7));  // A repeat of the new message.
+  CHECK(watch.all().empty());
+  watch.subscribe("b", 0);
+  back.send(message("b", "y", 2, 7));
+  CHECK(watch.all() == Lines{"b y"});
+  CHECK(back.all() == Lines{"PUBREC #7", "PUBREC #7"});
   back.send(ack(PacketType::pubrel, 7));
   CHECK(back.next() == "PUBCOMP #7");
   CHECK(lab.state().find_session("c")->incoming.empty());

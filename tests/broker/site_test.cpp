@@ -174,6 +174,10 @@ TEST_CASE("packet ids of a session that the other site has lost are free for the
     connect(true).send(packet);
     CHECK(payloads(reader).size() == 1);
   }
+  SUBCASE("kept, and the other site repeats without DUP") {
+    connect(false).send(message("t", "first", 2, 7));
+    CHECK(payloads(reader).empty());
+  }
   SUBCASE("kept: it is a repetition") {
     connect(false).send(packet);
     CHECK(payloads(reader).empty());

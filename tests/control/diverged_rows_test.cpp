@@ -90,7 +90,8 @@ TEST_CASE("every kind of mutation is shown in words") {
                                      TermStart{{4, 0}, 7},
                                      SiteMessageTaken{},
                                      BridgeSet{},
-                                     SiteNamed{}};
+                                     SiteNamed{},
+                                     IncomingAccepted{kAnn, 9, 1}};
   REQUIRE(all.size() == std::variant_size_v<Mutation>);
   const auto rows = rows_of(all);
   REQUIRE(rows.size() == all.size());

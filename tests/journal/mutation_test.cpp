@@ -55,7 +55,8 @@ std::vector<Mutation> samples() {
           TermStart{{7, UINT64_MAX}, 300},
           SiteMessageTaken{UINT64_MAX, 1, Instant{9}, 3},
           BridgeSet{"west", "[west]\n", 10, UINT64_MAX, true},
-          SiteNamed{UINT64_MAX, 1, kMessage}};
+          SiteNamed{UINT64_MAX, 1, kMessage},
+          IncomingAccepted{kSession, 6, UINT32_MAX}};
 }
 
 std::string bytes_of(const Mutation& mutation) {

@@ -92,7 +92,10 @@ std::vector<Mutation> RandomSteps::of_delivery(const Session& session) {
 
 std::vector<Mutation> RandomSteps::of_incoming(const Session& session) {
   const auto packet_id = static_cast<std::uint16_t>(1 + luck_.below(3));
-  if (session.has_incoming(packet_id)) return {IncomingReleased{session.id, packet_id}};
+  const bool is_open = session.has_incoming(packet_id);
+  if (now_ms_ % 4 != 0 && (!is_open || now_ms_ % 4 == 1))
+    return {IncomingAccepted{session.id, packet_id, static_cast<std::uint32_t>(now_ms_)}};
+  if (is_open) return {IncomingReleased{session.id, packet_id}};
   return {IncomingTaken{session.id, packet_id}};
 }
 

@@ -13,6 +13,8 @@ using mqtt::QoS;
 
 namespace {
 
+constexpr std::size_t kDigestBytes = 12;  // At the end of the row of ann().
+
 Session ann() {
   Session session;
   session.id = static_cast<SessionId>(7);
@@ -22,7 +24,7 @@ Session ann() {
   session.user_name = "user";
   session.opened_at = Instant{11};
   session.suspended_at = Instant{12};
-  session.incoming = {3, 9, 65'535};
+  session.incoming = {{3, 1}, {9, kNoDigest}, {65'535, UINT32_MAX}};
   return session;
 }
 
@@ -75,6 +77,14 @@ TEST_CASE("a session comes back from its fields as it was") {
   CHECK(read->incoming == session.incoming);
 }
 
+TEST_CASE("the row of an earlier version has packet ids without digests") {
+  std::string fields = session_fields(ann());
+  fields.resize(fields.size() - kDigestBytes);
+  const auto read = read_session(session_key(SessionId{7}), fields);
+  REQUIRE(read);
+  CHECK(read->incoming == IncomingPublishes{{3, kNoDigest}, {9, kNoDigest}, {65'535, kNoDigest}});
+}
+
 TEST_CASE("a session that is connected is so in its row") {
   Session session = ann();
   session.suspended_at = Instant::never();
@@ -87,13 +97,14 @@ TEST_CASE("fields that are no session's are refused") {
   const std::string key = session_key(SessionId{7});
   const std::string fields = session_fields(ann());
   for (std::size_t size = 0; size < fields.size(); ++size)
-    CHECK_FALSE(read_session(key, ByteView(fields).substr(0, size)));
+    if (size != fields.size() - kDigestBytes)
+      CHECK_FALSE(read_session(key, ByteView(fields).substr(0, size)));
   CHECK_FALSE(read_session(key, fields + "x"));
   CHECK_FALSE(read_session(key + "x", fields));
   CHECK_FALSE(read_session("", fields));
   CHECK_FALSE(read_session(session_key(SessionId::none), fields));
   Session session = ann();
-  session.incoming = {9, 3};
+  session.incoming = {{9, 1}, {3, 1}};
   CHECK_FALSE(read_session(key, session_fields(session)));
 }
 

@@ -302,7 +302,8 @@ void SimClient::send_publish(const Unfinished& unfinished, bool dup) {
   mqtt::Publish packet = message(sent.topic, ledger_.payload(unfinished.number),
                                  static_cast<int>(sent.qos), unfinished.packet_id);
   packet.retain = sent.retain;
-  packet.dup = dup;
+  // MQTT.js repeats without DUP.
+  packet.dup = dup && (sent.qos != QoS::exactly_once || unfinished.number % 2 == 0);
   if (sent.expires && role_.version == mqtt::Version::v5)
     packet.properties.add(PropertyId::message_expiry_interval, 1 + luck_.below(4));
   if (dup) ledger_.send_again(unfinished.number);

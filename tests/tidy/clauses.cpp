@@ -219,6 +219,17 @@ std::string to_markdown(const Conformance& conformance) {
       "numbered as in the\nspecification: MQTT-3.3.1-4 is of 5.0, MQTT311-3.3.1-4 of 3.1.1. What "
       "binds clients alone is not listed, and of\n3.1.1 not all that has the same test as in "
       "5.0.\n\n"
+      "## A QoS 2 PUBLISH that is sent again\n\n"
+      "Until PUBREL the broker keeps the packet identifier, with a 32-bit digest of topic and "
+      "payload. A PUBLISH with this\nidentifier is a repeat if it has DUP, or if its topic (after "
+      "alias and mount point) and its payload are the same. MQTT.js\nup to 5.16.1, and so "
+      "Node-RED, repeats without DUP. Any other PUBLISH is a new message from a client that has "
+      "lost\nits session state. These cases remain:\n\n"
+      "- A client loses its state, resumes its session, and uses an open identifier for a new "
+      "message with the same topic and\n  payload, or sends the new message with DUP. The message "
+      "is acknowledged and not delivered. Such a client should connect\n  with Clean Start.\n"
+      "- An identifier that an earlier version stored or exported has no digest. A repeat without "
+      "DUP is then delivered again.\n\n"
       "## MQTT 5.0\n";
   add_table(text, conformance, false);
   text += "\n## MQTT 3.1.1\n";

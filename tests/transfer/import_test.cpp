@@ -98,6 +98,25 @@ TEST_CASE("what was exported is imported, and an export of it has the same lines
   CHECK(of_type(again, "will") == of_type(lines, "will"));
 }
 
+TEST_CASE("an imported QoS 2 packet id recognises a repeat without DUP only if it has a digest") {
+  Lab source;
+  source.join(v5("known", 600)).send(message("t", "known", 2, 7));
+  Lines lines = export_of(source).lines;
+  lines.emplace_back(R"({"type":"session","client":"old","expiry_s":600,"incoming":[7,8]})");
+  Lab lab;
+  CHECK(import_into(lab, lines).empty());
+  Client& watch = lab.join(v5("w"));
+  watch.subscribe("t");
+  lab.join(v5("known", 600)).send(message("t", "known", 2, 7));
+  Client& old = lab.join(v5("old", 600));
+  old.send(message("t", "new", 2, 7));
+  old.send(message("t", "new", 2, 7));
+  mqtt::Publish repeated = message("t", "repeated", 2, 8);
+  repeated.dup = true;
+  old.send(repeated);
+  CHECK(watch.all() == Lines{"t new"});
+}
+
 TEST_CASE("an import of an export into an empty broker is exported as the same lines") {
   Lab source;
   Client& client = source.join(v5("c", 600));

@@ -60,6 +60,8 @@ TEST_CASE("each kind of line is written as it was read") {
       R"({"type":"session","client":"c","user":"ann","expiry_s":4294967295,"opened_at":5,)"
       R"("suspended_at":6,"incoming":[1,7,65535]})",
       R"({"type":"session","client":"c","user":"","expiry_s":0,"incoming":[]})",
+      R"({"type":"session","client":"c","user":"","expiry_s":1,"incoming":[1,7],)"
+      R"("incoming_digests":[0,4294967295]})",
       R"({"type":"subscription","client":"c","filter":"$share/g/a/+/#","qos":2,"no_local":true,)"
       R"("retain_as_published":true,"retain_handling":2,"identifier":268435455})",
       R"({"type":"message","id":9223372036854775807,"topic":"größe/1","payload":"21 °C","qos":1,)"
@@ -81,12 +83,14 @@ TEST_CASE("each kind of line is written as it was read") {
 
 TEST_CASE("the fields of a line are those of its text") {
   const auto session = parsed_as<SessionLine>(
-      R"({"type":"session","client":"c","expiry_s":60,"opened_at":5,"incoming":[9,2]})");
+      R"({"type":"session","client":"c","expiry_s":60,"opened_at":5,"incoming":[9,2],)"
+      R"("incoming_digests":[90,20]})");
   CHECK(session.expiry_s == 60);
   CHECK(session.user.empty());
   CHECK(session.opened_at == Instant{5});
   CHECK(session.suspended_at.is_never());
   CHECK(session.incoming == std::vector<std::uint16_t>{2, 9});
+  CHECK(session.digest_of(2) == 20);
   const auto subscription =
       parsed_as<SubscriptionLine>(R"({"type":"subscription","client":"c","filter":"#","qos":1})");
   CHECK(subscription.options == SubscriptionOptions{1, false, false, RetainHandling::send});
@@ -158,6 +162,7 @@ TEST_CASE("values that MQTT does not have are refused") {
   expect_error(session + R"("c","incoming":[65536]})", "incoming");
   expect_error(session + R"("c","incoming":[3,3]})", "incoming");
   expect_error(session + R"("c","incoming":7})", "incoming");
+  expect_error(session + R"("c","incoming":[3],"incoming_digests":[1,2]})", "incoming_digests");
   expect_error(session + R"("c","opened_at":-1})", "opened_at");
   expect_error(session + R"("c","opened_at":1.5})", "opened_at");
   expect_error(R"({"type":"session","client":"c","expiry_s":4294967296})", "expiry_s");

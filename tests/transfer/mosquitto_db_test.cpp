@@ -157,6 +157,7 @@ TEST_CASE("each session of a real Mosquitto 2.0.11 comes over with its expiry") 
   CHECK(worker.expiry_s == 3600);
   CHECK(worker.suspended_at == Instant{1'795'249'732'000});
   CHECK(session_of(db, "publisher").incoming == std::vector<std::uint16_t>{77});
+  CHECK(session_of(db, "publisher").digest_of(77) == publish_digest("work/two", "half way"));
   CHECK(reports(db, "it is empty: its client will subscribe again: 1, the first is 'present'"));
   CHECK(session_of(db, "member").user.empty());
   CHECK(reports(db, "User name of a session"));
