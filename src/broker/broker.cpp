@@ -109,6 +109,7 @@ void publish_dead_letter(Step& step, DropReason reason, const Message& dropped) 
   Publication publication;
   publication.message = std::make_shared<Message>(dropped);
   Message& message = *publication.message;
+  if (message.id != MessageId::none) message.awaits_commit = message.qos == mqtt::QoS::exactly_once;
   message.id = MessageId::none;
   message.retain = false;
   message.expires_at = Instant::never();

@@ -226,6 +226,7 @@ void route_and_answer(Step& step, Connection& connection, mqtt::Publish& packet,
   if (!packet.retried) count(step, connection, message, packet.packet_id);
   const bool qos2 = packet.qos == QoS::exactly_once;
   const std::uint32_t digest = qos2 ? publish_digest(message.topic, message.payload) : kNoDigest;
+  message.awaits_commit = qos2 && step.state.session(connection.session)->durable;
   const Routed routed = route(step, publication);
   if (routed == Routed::queue_full || routed == Routed::disk_full) {
     take_back(packet, message);

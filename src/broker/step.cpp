@@ -29,6 +29,13 @@ bool is_durable(const State& state, const Mutation& mutation) {
       mutation);
 }
 
+// A QoS 2 message waits at every QoS of delivery. If a crash lost its record, the message would be
+// published or taken from its queue again, and the receiver would get it twice.
+bool waits_for_commit(const Message& message, mqtt::QoS delivery_qos) {
+  if (message.id == MessageId::none) return message.awaits_commit;
+  return delivery_qos != mqtt::QoS::at_most_once || message.qos == mqtt::QoS::exactly_once;
+}
+
 // Field by field: a temporary would be written and read back in pieces that do not fit.
 inline void fill(HistoryEvent& event, Instant at, MessageId message, HistoryText text,
                  std::uint32_t lsn, SessionId session, std::uint32_t number, HistoryKind what,
@@ -77,7 +84,7 @@ void Step::send_packet(Connection& connection, mqtt::Packet packet) {
 }
 
 void Step::deliver(Connection& connection, const MessageRef& message, Deliver&& delivery) {
-  const bool held = delivery.qos != mqtt::QoS::at_most_once && message->id != MessageId::none;
+  const bool held = waits_for_commit(*message, delivery.qos);
   Outputs& outputs = outputs_for(connection, held ? context.policy.level : CommitLevel::memory);
   if (connection.identified) {
     if (with_identity_.original != message)

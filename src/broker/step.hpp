@@ -52,7 +52,8 @@ class Step {
     outputs.list.emplace_back(connection.id, std::move(action));
   }
   void send_packet(Connection& connection, mqtt::Packet packet);
-  // Sends a message. It waits for its record, unless it has QoS 0 or is not in the log.
+  // Sends a message. It waits for its record if it has one, and if it is sent with QoS 1 or 2 or
+  // was published with QoS 2.
   void deliver(Connection& connection, const MessageRef& message, Deliver&& delivery);
 
   // A Reason String, if the client wants them and it fits beside `payload` bytes [MQTT-3.2.2-19].

@@ -78,6 +78,7 @@ void publish_will(Step& step, std::string_view client_id) {
   Publication publication;
   publication.message = std::make_shared<Message>(*will.message);
   publication.message->published_at = step.now;
+  publication.message->awaits_commit = will.message->qos == mqtt::QoS::exactly_once;
   if (will.message_expiry_s)
     publication.message->expires_at = step.now.plus_s(*will.message_expiry_s);
   if (will.message->retain) publication.message->publisher = will.client_id;

@@ -16,6 +16,9 @@ struct Message {
   MessageId id = MessageId::none;
   mqtt::QoS qos = mqtt::QoS::at_most_once;  // As published; a delivery may have less.
   bool retain = false;                      // As published (Retain As Published needs it).
+  // Only for QoS 2, and never stored. A record keeps the message from being published again after a
+  // crash, for example the one with its packet id. So all deliveries wait for the commit.
+  bool awaits_commit = false;
   Instant published_at;
   Instant expires_at = Instant::never();
   std::string topic;

@@ -277,6 +277,22 @@ TEST_CASE("QoS 1 and 2 on a route reach the same receivers in the same way as wi
   }
 }
 
+TEST_CASE("[MQTT-4.3.3-10] a QoS 2 PUBLISH that is repeated on a route is not delivered again") {
+  Lab lab;
+  Client& receiver = join_hub(lab, v5("receiver"));
+  receiver.subscribe("t");
+  Client& publisher = join_hub(lab, v5("publisher", 1'000));
+  for (int i = 0; i < FastRoutes::kBusyMessages + 2; ++i) publisher.publish("t", "x", 2);
+  REQUIRE(has_route(publisher));
+  receiver.drain();
+  lab.holds_commits = true;
+  for (const char* payload : {"1", "1", "2"}) send_on_route(lab, publisher, payload, 1'000);
+  CHECK(receiver.all().empty());
+  lab.commit();
+  CHECK(receiver.all() == std::vector<std::string>{"t 1", "t 2"});
+  CHECK(publisher.all() == std::vector<std::string>(3, "PUBREC #1000"));
+}
+
 TEST_CASE("a message of another QoS revokes the routes of its publisher") {
   Lab lab;
   Client& publisher = join_hub(lab, v5("publisher"));

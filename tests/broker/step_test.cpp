@@ -75,3 +75,82 @@ TEST_CASE("what goes to one client stays in order, whatever of it waits") {
   CHECK(client.all() == Lines{"t 1 q1 #1", "t 2"});
   CHECK(publisher.all() == Lines{"PUBACK #1", "PINGRESP"});
 }
+
+TEST_CASE("a QoS 2 message reaches no receiver before its commit, and is not overtaken") {
+  Lab lab;
+  Client& plain = lab.join(v5("plain", 10));
+  plain.subscribe("t", 0);
+  Client& clean = lab.join(v5("clean"));
+  clean.subscribe("t", 2);
+  Client& member = lab.join(v5("member"));
+  member.subscribe("$share/g/t", 0);
+  Client& publisher = lab.join(v5("p", 10));
+  lab.holds_commits = true;
+  publisher.send(message("t", "1", 2, 1));
+  publisher.send(message("t", "2", 0));
+  for (Client* receiver : {&plain, &clean, &member}) CHECK(receiver->all().empty());
+  lab.commit();
+  CHECK(plain.all() == Lines{"t 1", "t 2"});
+  CHECK(clean.all() == Lines{"t 1 q2 #1", "t 2"});
+  CHECK(member.all() == Lines{"t 1", "t 2"});
+}
+
+TEST_CASE("a QoS 2 message also waits for its commit if a later step sends it") {
+  Config config = quiet();
+  config.limits.max_inflight = 1;
+  config.acks.push_back({CommitLevel::memory, AckRule::About::topic, "t"});
+  Lab lab(config);
+  Client& reader = lab.join(v5("reader"));
+  Client& publisher = lab.join(v5("p", 10));
+  std::string expected;
+  SUBCASE("from the queue of a clean session") {
+    reader.subscribe("t", 1);
+    publisher.publish("t", "first", 1);
+    reader.drain();
+    lab.holds_commits = true;
+    publisher.send(message("t", "x", 2, 9));
+    reader.send(ack(PacketType::puback, 1));
+    expected = "t x q1";
+  }
+  SUBCASE("as a retained message") {
+    lab.holds_commits = true;
+    publisher.send(retained("t", "x", 2, 9));
+    reader.subscribe("t", 0);
+    expected = "t x retain";
+  }
+  CHECK(publisher.next() == "PUBREC #9");  // `ack` is only about the publisher.
+  CHECK(reader.all().empty());
+  lab.commit();
+  CHECK(reader.next().starts_with(expected));
+}
+
+TEST_CASE("wills and dead letters of QoS 2 wait for their commit") {
+  Config config = quiet();
+  config.mqtt.dead_letter_topic = "dead";
+  Lab lab(config);
+  Client& watch = lab.join(v5("watch"));
+  std::string expected;
+  SUBCASE("a will") {
+    watch.subscribe("t", 0);
+    mqtt::Will last = will("t", "gone");
+    last.qos = mqtt::QoS::exactly_once;
+    Client& device = lab.join(with_will(v5("device"), std::move(last)));
+    lab.holds_commits = true;
+    device.lose();
+    expected = "t gone";
+  }
+  SUBCASE("a dead letter") {
+    watch.subscribe("dead/#", 0);
+    Client& away = lab.join(v5("away", 100));
+    away.subscribe("t", 2);
+    away.disconnect();
+    lab.join(v5("p")).publish(
+        with(message("t", "x", 2), mqtt::PropertyId::message_expiry_interval, 1U));
+    lab.holds_commits = true;
+    lab.advance_s(10);
+    expected = "dead/expired/t x";
+  }
+  CHECK(watch.all().empty());
+  lab.commit();
+  CHECK(watch.all() == Lines{expected});
+}

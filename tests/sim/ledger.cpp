@@ -75,9 +75,7 @@ void Ledger::loses_session(std::size_t reader) {
   Account& account = accounts_[reader];
   account.spans.clear();
   if (account.reader.durable) return;
-  // What goes to nobody else is in no log: when the power fails its publisher sends it once more,
-  // and the next session may get it again.
-  account.counts.clear();
+  // After a power loss a publisher sends QoS 1 messages again, and the next session may get them.
   account.last.clear();
 }
 
@@ -113,12 +111,16 @@ void Ledger::check_copy(Account& account, MessageNumber number, const mqtt::Publ
   if (account.counts.size() <= number) account.counts.resize(messages_.size());
   std::uint8_t& count = account.counts[number];
   if (count < UINT8_MAX) ++count;
-  if (packet.qos == mqtt::QoS::at_most_once || message.qos == mqtt::QoS::at_most_once) return;
+  if (message.qos == mqtt::QoS::at_most_once) return;
   if (count > 1) {
-    if (packet.qos == mqtt::QoS::exactly_once)
+    // Only a persistent session gets a delivery again, and only one of QoS 1 is visible twice.
+    const bool may_repeat = packet.qos == mqtt::QoS::at_least_once && account.reader.durable;
+    if (message.qos == mqtt::QoS::exactly_once && !may_repeat)
       find("twice: " + account.reader.name + " got " + shown(message, number));
     return;
   }
+  // With QoS 0 the first copy may be lost, and a live message overtakes the queue.
+  if (packet.qos == mqtt::QoS::at_most_once) return;
   if (account.reader.shares) return;  // The members have no order among them.
   MessageNumber& last =
       account.last.try_emplace({message.sender, message.topic}, number).first->second;
@@ -135,6 +137,7 @@ bool Ledger::is_forgiven(const std::string& topic) const {
 
 bool Ledger::owes(const Account& account, const SentMessage& message) const {
   if (message.qos == mqtt::QoS::at_most_once || message.expires || message.empty) return false;
+  if (account.reader.qos == mqtt::QoS::at_most_once) return false;
   if (message.acknowledged_at == kNever || is_forgiven(message.topic)) return false;
   return std::any_of(account.spans.begin(), account.spans.end(), [&](const Span& span) {
     return span.on_at < message.sent_at && message.acknowledged_at < span.leaving_at &&

@@ -83,9 +83,12 @@ Plan plan_for(Luck& luck) {
     plan.roles.push_back(publisher(number++, luck));
   for (std::uint32_t i = luck.below(3) + 1; i > 0; --i)
     plan.roles.push_back(subscriber(number++, luck));
+  // Not drawn, so that the other runs stay as they were.
+  if (plan.steps % 7 == 0) plan.roles.back().qos = mqtt::QoS::at_most_once;
   if (luck.once_in(2)) {
     Role passing = subscriber(number++, luck);
     passing.durable = passing.cleans = false;
+    if (plan.steps % 3 == 0) passing.qos = mqtt::QoS::at_most_once;
     plan.roles.push_back(std::move(passing));
   }
   const std::uint32_t members = luck.once_in(3) ? 1 + luck.below(3) : 0;
