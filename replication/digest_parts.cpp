@@ -21,6 +21,8 @@ std::size_t digest_work(const State& state, std::size_t slot) {
   if (session == nullptr) return 0;
   std::size_t work = session->filters.size() + session->filter_bytes / kFilterBytesOfWork +
                      session->incoming.size();
+  if (const RetainedWalks* walks = state.retained_walks(session->id))
+    for (const auto& walk : *walks) work += walk.second.size() / kBodyBytesOfWork;
   const std::size_t count = session->outgoing.size();
   for (std::size_t i = 0; i < count; ++i) {
     if (i == kDigestedEnds && count > 2 * kDigestedEnds) i = count - kDigestedEnds;

@@ -415,10 +415,11 @@ void BridgeDialogue::join_here() {
   for (mqtt::SubscribeEntry& one : wanted.entries) {
     one.qos = std::min(one.qos, static_cast<QoS>(limits_.qos_max));
     marks.push_back(mark_here(settings_, one.filter));
-    // Sent once.
-    const bool was_sent = session_.filters.contains(marks.back()) ||
-                          std::ranges::count(compare_.question.filters, one.filter) > 0;
-    one.retain_handling = was_sent ? 2 : 0;
+    // Retained messages are sent once. Retain Handling 1 lets an interrupted delivery continue.
+    const bool is_compared = std::ranges::count(compare_.question.filters, one.filter) > 0;
+    const bool has_begun = session_.filters.contains(marks.back());
+    const bool continues = has_begun && !is_compared && session_.filters.contains(one.filter);
+    one.retain_handling = continues ? 1 : has_begun || is_compared ? 2 : 0;
   }
   for (const std::string& filter : held_there_) marks.push_back(mark_there(settings_, filter));
   for (std::string& mark : marks)

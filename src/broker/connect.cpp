@@ -314,7 +314,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   if (connection.identified) announce_identity(step, connection, connack.properties);
   step.send_packet(connection, std::move(connack));
   pump(step, connection);
-  resume_retained(step, connection);
+  continue_retained(step, connection);
   unblock(step, connection);  // It need not have waited for the CONNACK [MQTT-3.1.4-5].
 }
 

@@ -37,13 +37,6 @@ enum class ConnectionPhase : std::uint8_t {
   closing,         // Close was sent; further packets are ignored.
 };
 
-// Retained messages that a new subscription still has to get.
-struct RetainedWalk {
-  Subscription subscription;
-  TopicCursor cursor;
-};
-using RetainedWalks = std::map<std::string, RetainedWalk, std::less<>>;  // By filter.
-
 // An exchange of AUTH packets (4.12), for a CONNECT or a re-authentication.
 struct Authentication {
   std::string method;
@@ -105,7 +98,7 @@ struct Connection {
   bool blocked = false;                  // Its publisher waits for room in a queue,
   bool unread = false;                   // and nothing is read from it: too much is parked.
   bool will_set : 1 = false;             // State holds a will of this connection.
-  bool page_sent : 1 = true;             // The last page of a walk is with the kernel.
+  bool page_sent : 1 = true;             // The last page of retained messages is with the kernel.
   bool held : 1 = false;                 // Not read from for lack of memory.
   bool hung_up : 1 = false;              // Its client, before its CONNECT was answered.
   bool refused : 1 = false;              // Its refusal waits; further packets are ignored.
@@ -142,7 +135,6 @@ struct Connection {
   std::string user_name;
   std::unique_ptr<mqtt::Connect> connect;            // While verifying or authenticating.
   std::unique_ptr<std::deque<mqtt::Packet>> parked;  // Null if nothing is.
-  std::unique_ptr<RetainedWalks> walks;              // Null if there is none.
   std::unique_ptr<LoginDetails> login;               // Null: see login_details().
   std::unique_ptr<Habits> noted_habits;              // Null: see habits().
 

@@ -1,7 +1,6 @@
 #include "broker/ending.hpp"
 
 #include "broker/connect.hpp"
-#include "broker/retain.hpp"
 #include "broker/share.hpp"
 #include "broker/will.hpp"
 
@@ -32,7 +31,6 @@ void finish(Step& step, const Session& session, DropReason reason) {
       step.drop(reason, session.client_id, outgoing[i].message());
   const std::string client_id = session.client_id;
   step.record_event(HistoryKind::ended, id, {}, client_id);
-  forget_retained(step, id);
   step.apply(SessionEnded{id});
   step.context.policy.denied.forget(id);
   step.context.telemetry.queue_levels.forget(id);

@@ -1,6 +1,7 @@
 #include "broker/fetch.hpp"
 
 #include "broker/deliver.hpp"
+#include "broker/retain.hpp"
 
 #include <algorithm>
 #include <set>
@@ -83,6 +84,7 @@ void receive_bodies(Step& step, std::uint64_t request, const std::vector<Message
     Connection* connection = step.context.clients.connections.find(id);
     connection->fetching = back_off(step, *connection, failed_ids);
     pump(step, *connection);
+    continue_retained(step, *connection);
   }
   step.context.state.keep_bodies_within(step.context.policy.config.memory.bodies_max_bytes);
 }

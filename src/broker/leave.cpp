@@ -5,7 +5,6 @@
 #include "broker/block.hpp"
 #include "broker/ending.hpp"
 #include "broker/problem_notes.hpp"
-#include "broker/retain.hpp"
 #include "broker/share.hpp"
 #include "broker/will.hpp"
 
@@ -101,7 +100,6 @@ void detach(Step& step, Connection& connection, WillFate will_fate) {
   if (connection.session == SessionId::none) return;
   step.context.clients.connections.bind(connection.session, nullptr);
   step.context.policy.denied.forget(connection.session);
-  suspend_retained(step, connection);
   const SessionId id = std::exchange(connection.session, SessionId::none);
   const std::uint32_t expiry_s = connection.session_expiry_s;
   const bool had_will = connection.will_set;

@@ -11,61 +11,47 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kPageTopics = 500;  // Of all walks together: well under a millisecond.
+constexpr std::size_t kProbedTopics = 4;  // Enough to see that most filters match nothing.
 
 // True if the message may go to the subscription at all.
-bool is_wanted(const Step& step, const Connection& connection, const RetainedWalk& walk,
+bool is_wanted(const Step& step, const Connection& connection, const Subscription& subscription,
                const Message& message) {
   if (message.expired_at(step.now)) return false;
-  if (walk.subscription.options.no_local && message.publisher == connection.client_id) return false;
+  if (subscription.options.no_local && message.publisher == connection.client_id) return false;
   return step.context.policy.access->may_receive(connection.identity(), message.topic);
 }
 
-// Sends messages of at most this number of topics, and returns how many there were.
+// Sends the messages of at most `topics` topics, moves the cursor, and returns how many there were.
 std::size_t send_page(Step& step, Connection& connection, const std::string& filter,
-                      RetainedWalk& walk, std::size_t topics) {
+                      TopicCursor& cursor, std::size_t topics) {
+  const Session& session = *step.state.session(connection.session);
+  const DeniedSubscriptions::Filters* denied = step.context.policy.denied.of(step, session);
+  if (denied != nullptr && std::binary_search(denied->begin(), denied->end(), filter)) {
+    step.note_drop(DropReason::not_authorized, 1, connection.client_id, filter);
+    cursor = {{}, true};
+    return 0;
+  }
+  const Subscription subscription = *step.state.subscriptions().find(filter, session.id);
   std::vector<TopicTree::Found> found;
-  step.state.retained_topics().match(filter, walk.cursor, topics, found);
+  step.state.retained_topics().match(filter, cursor, topics, found);
   for (const TopicTree::Found& topic : found) {
     const MessageRef message = step.state.retained(topic.value);
-    if (!is_wanted(step, connection, walk, *message)) continue;
-    const Session& session = *step.state.session(connection.session);
-    const auto qos = std::min<std::uint8_t>(walk.subscription.options.qos,
-                                            static_cast<std::uint8_t>(message->qos));
+    if (!is_wanted(step, connection, subscription, *message)) continue;
+    const auto qos =
+        std::min<std::uint8_t>(subscription.options.qos, static_cast<std::uint8_t>(message->qos));
     if (qos > 0 && is_full(step.context, session, message->size())) {
       if (session.outgoing.queued_count() > 0) {
-        walk.cursor = {std::string(topic.topic), false};  // It continues when the queue is empty.
+        cursor = {std::string(topic.topic), false};  // It continues when the queue is empty.
         return found.size();
       }
       step.drop(DropReason::queue_full, connection.client_id, message);  // It never fits.
       continue;
     }
     SubscriptionIds ids;
-    if (walk.subscription.identifier != 0) ids.push_back(walk.subscription.identifier);
+    if (subscription.identifier != 0) ids.push_back(subscription.identifier);
     assign(step, session, message, {static_cast<mqtt::QoS>(qos), true, 0, std::move(ids)});
   }
   return found.size();
-}
-
-// Of a session whose client is away, Deadlines::watched holds the walks that its connection has
-// left, as a filter and the topic where the walk continues. They need no timer.
-Due left_walk(SessionId session, const std::string& filter, const std::string& from) {
-  return {Due::Kind::retained, index(session), filter + '\0' + from};
-}
-
-RetainedWalks take_left_walks(Step& step, SessionId session) {
-  RetainedWalks walks;
-  auto& watched = step.context.deadlines.watched;
-  auto place = watched.lower_bound({Due::Kind::retained, index(session), {}});
-  while (place != watched.end() && place->first.kind == Due::Kind::retained &&
-         place->first.subject == index(session)) {
-    const std::string& name = place->first.name.text();
-    const std::string filter = name.substr(0, name.find('\0'));
-    const Subscription* subscription = step.state.subscriptions().find(filter, session);
-    if (subscription != nullptr)
-      walks.emplace(filter, RetainedWalk{*subscription, {name.substr(filter.size() + 1), false}});
-    place = watched.erase(place);
-  }
-  return walks;
 }
 
 }  // namespace
@@ -90,58 +76,39 @@ std::string_view full_text(Limit limit) {
                                             : "limits.retained_messages_max is reached";
 }
 
-void add_retained(Step& step, Connection& connection, std::string_view filter,
-                  const Subscription& subscription) {
-  if (step.state.retained_topics().size() == 0) return;
-  if (!connection.walks) connection.walks = std::make_unique<RetainedWalks>();
-  connection.walks->insert_or_assign(std::string(filter), RetainedWalk{subscription, {}});
+void begin_retained(Step& step, SessionId session, const std::string& filter) {
+  TopicCursor probe;
+  std::vector<TopicTree::Found> found;
+  step.state.retained_topics().match(filter, probe, kProbedTopics, found);
+  if (probe.done && found.empty()) return;
+  step.apply(RetainedProgress{session, filter, {}, false});
 }
 
 void continue_retained(Step& step, Connection& connection) {
-  if (!connection.walks || !connection.page_sent) return;
+  const RetainedWalks* walks = step.state.retained_walks(connection.session);
+  if (walks == nullptr || !connection.page_sent || connection.subscribing) return;
   const Session& session = *step.state.session(connection.session);
-  std::size_t looked_at = 0;
-  while (!connection.walks->empty() && session.outgoing.queued_count() == 0) {
-    const auto first = connection.walks->begin();
+  for (std::size_t looked_at = 0; session.outgoing.queued_count() == 0;) {
+    // QoS 0 waits for the record of its page, too. Otherwise a crash would send the page twice.
+    if (session.durable) step.hold_outputs(connection);
+    const std::string filter = walks->begin()->first;
+    TopicCursor cursor{walks->begin()->second, false};
     // A walk that finds nothing costs time, too: a client may subscribe to 100,000 filters at once.
-    looked_at += 1 + send_page(step, connection, first->first, first->second,
+    looked_at += 1 + send_page(step, connection, filter, cursor,
                                kPageTopics - std::min(looked_at, kPageTopics - 1));
-    const bool done = first->second.cursor.done;
-    if (done) connection.walks->erase(first);
-    if (done && looked_at < kPageTopics && !step.must_yield()) continue;
-    if (connection.walks->empty()) break;
+    step.apply(RetainedProgress{session.id, filter, cursor.from, cursor.done});
+    walks = step.state.retained_walks(session.id);
+    if (walks == nullptr) return;
+    if (cursor.done && looked_at < kPageTopics && !step.must_yield()) continue;
     // The next page follows when the client has received this one.
     connection.page_sent = false;
     return step.send(connection, NotifyWhenSent{});
   }
-  if (connection.walks->empty()) connection.walks.reset();
 }
 
-void suspend_retained(Step& step, Connection& connection) {
-  if (!connection.walks) return;
-  const bool lasts = connection.session_expiry_s > 0;  // Else the session ends now.
-  for (const auto& [filter, walk] : *connection.walks)
-    if (lasts && !walk.cursor.done)
-      step.context.deadlines.watched.emplace(
-          left_walk(connection.session, filter, walk.cursor.from), Instant::never());
-  connection.walks.reset();
-}
-
-void resume_retained(Step& step, Connection& connection) {
-  RetainedWalks walks = take_left_walks(step, connection.session);
-  if (walks.empty()) return;
-  connection.walks = std::make_unique<RetainedWalks>(std::move(walks));
-  continue_retained(step, connection);
-}
-
-void forget_retained(Step& step, SessionId session) {
-  take_left_walks(step, session);
-}
-
-void end_retained(Connection& connection, std::string_view filter) {
-  if (!connection.walks) return;
-  const auto found = connection.walks->find(filter);
-  if (found != connection.walks->end()) connection.walks->erase(found);
+void end_retained(Step& step, SessionId session, const std::string& filter) {
+  if (step.state.retained_from(session, filter) != nullptr)
+    step.apply(RetainedProgress{session, filter, {}, true});
 }
 
 void expire_retained(Step& step, std::string_view topic) {

@@ -97,6 +97,9 @@ class Step {
   }
   // The same for what was recorded of others.
   void wait_for_log() { recorded_ = true; }
+  // Makes the connection's next outputs, including QoS 0, wait for the record of this batch. The
+  // caller must record a mutation in this step.
+  void hold_outputs(Connection& connection) { outputs_for(connection, context.policy.level); }
 
  private:
   // Where the connection's next output belongs.

@@ -155,10 +155,11 @@ void subscribe_to(Step& step, Connection& connection, Subscribing& all,
   // [MQTT-3.8.4-3]: retained messages are sent again. If the client has asked for those of new
   // subscriptions only, the rest of them must not be lost.
   if (subscription.options.retain_handling != RetainHandling::send_if_new)
-    end_retained(connection, entry.filter);
+    end_retained(step, connection.session, entry.filter);
   all.ack.reasons.push_back(static_cast<ReasonCode>(subscription.options.qos));
-  if (wants_retained(subscription, entry.filter, is_new))
-    all.retained.insert_or_assign(entry.filter, subscription);
+  if (!wants_retained(subscription, entry.filter, is_new)) return;
+  begin_retained(step, connection.session, entry.filter);  // In the record of the subscription.
+  all.retained.insert_or_assign(entry.filter, subscription);
 }
 
 void unsubscribe_from(Step& step, Connection& connection, Subscribing& all,
@@ -166,7 +167,6 @@ void unsubscribe_from(Step& step, Connection& connection, Subscribing& all,
   const bool there = step.state.session(connection.session)->filters.contains(filter);
   if (there) {
     step.apply(Unsubscribed{connection.session, filter});
-    end_retained(connection, filter);
     step.context.backpressure.room_made =
         true;  // A publisher need not wait for this receiver any more.
   }
@@ -196,14 +196,12 @@ bool process_page(Step& step, Connection& connection, Subscribing& all) {
     if (left == 0) return false;
     const auto& [filter, subscription] = *all.retained.begin();
     send_sys(step, connection, filter, subscription);
-    add_retained(step, connection, filter, subscription);
   }
-  continue_retained(step, connection);
   return true;
 }
 
 void begin(Step& step, Connection& connection, Subscribing all) {
-  if (process_page(step, connection, all)) return;
+  if (process_page(step, connection, all)) return continue_retained(step, connection);
   connection.subscribing = true;
   revoke_routes(step.context, connection);  // Its next packets are parked.
   step.context.ongoing.subscribing.insert_or_assign(connection.id, std::move(all));
@@ -268,6 +266,7 @@ void continue_subscribing(Step& step) {
   step.context.ongoing.subscribing.erase(first);
   if (!is_there) return;
   connection->subscribing = false;
+  continue_retained(step, *connection);
   unblock(step, *connection);
 }
 

@@ -27,7 +27,7 @@ struct Subscribing {
   mqtt::SubscriptionAck ack;
   std::string_view why;  // Of the first that is refused; a text of the program.
   bool answered = false;
-  // Whose retained messages are to be sent. A filter may come more than once.
+  // The subscriptions that get the retained $SYS values. A filter may come more than once.
   std::map<std::string_view, Subscription> retained;
 };
 

@@ -109,6 +109,12 @@ Json describe(const RetainedCleared& m) {
   row["topic"] = m.topic;
   return row;
 }
+Json describe(const RetainedProgress& m) {
+  Json row = what(m.done ? "retained messages sent" : "retained messages owed");
+  row["topic"] = m.filter;
+  if (!m.from.empty()) row["detail"] = "from " + m.from;
+  return row;
+}
 Json describe(const WillSet& m) {
   Json row = what("will set", "delay " + std::to_string(m.delay_s) + " s");
   row["client"] = m.client_id;

@@ -96,6 +96,8 @@ template <class F, class M> void visit(F f, M& m) {
     f(m.message);
   } else if constexpr (std::is_same_v<T, RetainedCleared>) {
     f(m.topic);
+  } else if constexpr (std::is_same_v<T, RetainedProgress>) {
+    f(m.session), f(m.filter), f(m.from), f(m.done);
   } else if constexpr (std::is_same_v<T, WillSet>) {
     f(m.client_id), f(m.user_name), f(m.delay_s), f(m.message_expiry_s), f(m.message);
   } else if constexpr (std::is_same_v<T, WillScheduled>) {

@@ -192,11 +192,19 @@ struct IncomingAccepted {
   std::uint32_t digest = kNoDigest;  // See publish_digest().
 };
 
+// The position of a subscription in the retained messages that it is owed (broker/retain.hpp).
+struct RetainedProgress {
+  SessionId session{};
+  std::string filter;
+  std::string from;   // The next topic, in LevelOrder. Empty: the first one.
+  bool done = false;  // The subscription is owed no more retained messages.
+};
+
 using Mutation = std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded,
                               Subscribed, Unsubscribed, MessageStored, Queued, Sent, Released,
                               Acknowledged, Discarded, IncomingTaken, IncomingReleased, RetainedSet,
                               RetainedCleared, WillSet, WillScheduled, WillCleared, TermStart,
-                              SiteMessageTaken, BridgeSet, SiteNamed, IncomingAccepted>;
+                              SiteMessageTaken, BridgeSet, SiteNamed, IncomingAccepted, RetainedProgress>;
 
 void write_mutation(Writer& writer, const Mutation& mutation);
 // A kind that is not known or fields that do not fit fail the reader.

@@ -55,6 +55,18 @@ MessageRef State::find_retained(std::string_view topic) const {
   return slot ? retained_[*slot] : nullptr;
 }
 
+const RetainedWalks* State::retained_walks(SessionId session) const {
+  const auto found = retained_walks_.find(session);
+  return found == retained_walks_.end() ? nullptr : &found->second;
+}
+
+const std::string* State::retained_from(SessionId session, std::string_view filter) const {
+  const RetainedWalks* const walks = retained_walks(session);
+  if (walks == nullptr) return nullptr;
+  const auto found = walks->find(filter);
+  return found == walks->end() ? nullptr : &found->second;
+}
+
 SessionId State::free_session_id() const {
   if (!free_sessions_.empty()) return static_cast<SessionId>(*free_sessions_.begin());
   return static_cast<SessionId>(std::max<std::size_t>(sessions_.size(), 1));
@@ -193,6 +205,7 @@ void State::apply_to(const SessionEnded& m) {
     if (has_row) marks_.add_filter(m.session, filter);
   }
   filter_bytes_ -= session.filter_bytes;
+  retained_walks_.erase(m.session);
   queues_.end(session.outgoing.queued_count());
   inflight_count_ -= session.outgoing.inflight_count();
   uncount_durable(session);
@@ -225,6 +238,7 @@ void State::apply_to(const Unsubscribed& m) {
     filter_bytes_ -= m.filter.size();
   }
   subscriptions_.remove(m.filter, m.session);
+  end_retained_walk(m.session, m.filter);
   if (session.durable) marks_.add_filter(m.session, m.filter);
 }
 
@@ -376,6 +390,22 @@ void State::forget_retained(std::uint32_t slot) {
   // Others may still wait for it: from now on its body may leave memory.
   if (stored.tabled && !stored.is_linked()) evictable_.push_back(stored);
   forget(stored);
+}
+
+void State::apply_to(const RetainedProgress& m) {
+  if (existing(m.session).durable) {
+    marks_.add_filter(m.session, m.filter);
+    marks_.single_bytes += m.from.size();
+  }
+  if (m.done) return end_retained_walk(m.session, m.filter);
+  retained_walks_[m.session].insert_or_assign(m.filter, m.from);
+}
+
+void State::end_retained_walk(SessionId session, const std::string& filter) {
+  const auto found = retained_walks_.find(session);
+  if (found == retained_walks_.end()) return;
+  found->second.erase(filter);
+  if (found->second.empty()) retained_walks_.erase(found);
 }
 
 void State::keep_will(const std::string& client_id, StoredWill will) {

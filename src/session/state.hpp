@@ -43,6 +43,9 @@ struct StoredWill {
   Instant at = Instant::never();  // When it is due; never while its client is connected.
 };
 
+// The subscriptions of a session that are still owed retained messages: the next topic, by filter.
+using RetainedWalks = std::map<std::string, std::string, std::less<>>;
+
 class State {
  public:
   void apply(const Mutation& mutation);
@@ -68,6 +71,10 @@ class State {
   [[nodiscard]] const MessageRef& retained(std::uint32_t slot) const { return retained_[slot]; }
   [[nodiscard]] MessageRef find_retained(std::string_view topic) const;
   [[nodiscard]] std::uint64_t retained_bytes() const { return retained_bytes_; }
+  [[nodiscard]] const RetainedWalks* retained_walks(SessionId session) const;  // Null if empty.
+  // Returns the topic at which the subscription's retained messages continue; null if none are
+  // owed.
+  [[nodiscard]] const std::string* retained_from(SessionId session, std::string_view filter) const;
   [[nodiscard]] const std::map<std::string, StoredWill, std::less<>>& wills() const {
     return wills_;
   }
@@ -152,6 +159,7 @@ class State {
   void apply_to(const IncomingReleased& m);
   void apply_to(const RetainedSet& m);
   void apply_to(const RetainedCleared& m);
+  void apply_to(const RetainedProgress& m);
   void apply_to(const WillSet& m);
   void apply_to(const WillScheduled& m);
   void apply_to(const WillCleared& m);
@@ -169,6 +177,7 @@ class State {
   void begin_waiting(const Delivery& delivery);  // It has no row yet.
   void end_waiting(const Delivery& delivery);
   void forget_retained(std::uint32_t slot);
+  void end_retained_walk(SessionId session, const std::string& filter);
   void mark(Session& session);
   void add_filter(Session& session, const std::string& filter);
   void set_retained(StoredMessage& stored);
@@ -204,8 +213,9 @@ class State {
   std::vector<MessageRef> retained_;
   std::vector<std::uint32_t> free_retained_;
   std::uint64_t retained_bytes_ = 0;
-  QueueDepths queues_;                // Of all sessions,
-  std::uint64_t inflight_count_ = 0;  // and their deliveries in flight.
+  std::map<SessionId, RetainedWalks> retained_walks_;  // No entry is empty.
+  QueueDepths queues_;                                 // Of all sessions,
+  std::uint64_t inflight_count_ = 0;                   // and their deliveries in flight.
   std::map<std::string, StoredWill, std::less<>> wills_;
   MessageId next_message_id_{1};
   TermHistory terms_;

@@ -64,8 +64,7 @@ void digest_delivery(DigestSum& sum, SessionId session, std::size_t i, const Del
   });
 }
 
-void digest_session(DigestSum& sum, const Session& session,
-                    const SubscriptionIndex& subscriptions) {
+void digest_session(DigestSum& sum, const Session& session, const State& state) {
   sum.add(kSession, [&](Writer& w) {
     w.u32(index(session.id));
     w.varint_bytes(session.client_id);
@@ -75,12 +74,13 @@ void digest_session(DigestSum& sum, const Session& session,
     write_time(w, session.suspended_at);
   });
   for (const std::string& filter : session.filters) {
-    const Subscription* subscription = subscriptions.find(filter, session.id);
+    const Subscription* subscription = state.subscriptions().find(filter, session.id);
     sum.add(kFilter, [&](Writer& w) {
       w.u32(index(session.id));
       w.varint_bytes(filter);
       w.u32(subscription == nullptr ? 0 : subscription->identifier);
       w.u8(subscription == nullptr ? 0xFF : encode_options(subscription->options));
+      if (const std::string* from = state.retained_from(session.id, filter)) w.varint_bytes(*from);
     });
   }
   for (const IncomingPublish& one : session.incoming) {
@@ -98,7 +98,7 @@ std::uint64_t State::digest() const {
   DigestSum sum;
   for_each_session([&](const Session& session) {
     if (!session.durable) return;
-    digest_session(sum, session, subscriptions_);
+    digest_session(sum, session, *this);
     for (std::size_t i = 0; i < session.outgoing.size(); ++i)
       digest_delivery(sum, session.id, i, session.outgoing[i]);
   });
@@ -140,7 +140,7 @@ std::uint64_t State::digest(std::size_t first, std::size_t last) const {
   for (std::size_t slot = first; slot < std::min(last, sessions_.size()); ++slot) {
     const Session* session = sessions_[slot].get();
     if (session == nullptr || !session->durable) continue;
-    digest_session(sum, *session, subscriptions_);
+    digest_session(sum, *session, *this);
     const std::size_t count = session->outgoing.size();
     sum.add(kCounts, [&](Writer& w) { w.u64(count); });
     for (std::size_t i = 0; i < count; ++i) {
@@ -203,6 +203,12 @@ void check_delivery(Broken& broken, const Session& session, std::size_t i) {
                 ": sequences do not rise");
 }
 
+void check_retained_walks(Broken& broken, const Session* session, const RetainedWalks& walks) {
+  for (const auto& walk : walks)
+    broken.unless(session != nullptr && session->filters.contains(walk.first),
+                  "retained messages are owed without a subscription: ", walk.first);
+}
+
 }  // namespace
 
 std::vector<std::string> State::check() const {
@@ -248,6 +254,7 @@ std::vector<std::string> State::check() const {
     broken.unless(held != nullptr, "retained, but gone: ", topic);
     if (held != nullptr) ++held->counted;
   });
+  for (const auto& [id, walks] : retained_walks_) check_retained_walks(broken, session(id), walks);
   std::uint64_t body_bytes = 0;
   std::size_t tabled = 0;
   messages_.for_each([&](const StoredMessage& stored) {

@@ -2,6 +2,7 @@
 // standby run them, so that no stored or replicated mutation ends the process.
 #include "session/rows.hpp"
 #include "session/state.hpp"
+#include "topic/name.hpp"
 
 #include <string_view>
 #include <type_traits>
@@ -30,6 +31,10 @@ std::string_view to_session(const State&, const Session&, const Subscribed& m) {
 }
 std::string_view to_session(const State&, const Session&, const Unsubscribed&) {
   return {};
+}
+std::string_view to_session(const State&, const Session& session, const RetainedProgress& m) {
+  if (is_shared(m.filter)) return "a shared subscription gets no retained messages";
+  return session.filters.contains(m.filter) ? "" : "its subscription is missing";
 }
 std::string_view to_session(const State& state, const Session& session, const Queued& m) {
   const Outgoing& outgoing = session.outgoing;

@@ -4,6 +4,7 @@
 #include "journal/wire_fields.hpp"
 #include "session/rows.hpp"
 #include "session/state.hpp"
+#include "topic/name.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -56,6 +57,7 @@ TableChanges State::collect_changes(const Position& at) {
     Writer writer(fields);
     writer.u8(encode_options(subscription->options));
     writer.varint(subscription->identifier);
+    if (const std::string* from = retained_from(id, filter)) writer.varint_bytes(*from);
     changes.puts.push_back(sealed(Table::subscriptions, std::move(key), fields));
   }
   marks_.filters.clear();
@@ -282,11 +284,15 @@ Result<void> State::restore_subscription(ByteView key, Reader& fields) {
   const std::string filter(of_key.remaining());
   const auto options = decode_options(fields.u8());
   const std::uint32_t identifier = read_u32(fields);
+  const bool is_owed_retained = !fields.done();
+  const ByteView from = is_owed_retained ? fields.varint_bytes() : ByteView();
+  if (is_owed_retained && is_shared(filter)) return misfit();
   if (!of_key.ok() || !fields.done() || !options || !is_usable_subscription(filter, identifier))
     return misfit();
   if (session(id) == nullptr) return failure("its session is missing");
   add_filter(existing(id), filter);
   subscriptions_.add(filter, {id, identifier, *options});
+  if (is_owed_retained) retained_walks_[id].emplace(filter, from);
   return {};
 }
 

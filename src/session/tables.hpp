@@ -5,7 +5,7 @@
 //   table          key                                fields of the value
 //   meta           "state"                            position, next message id, terms
 //   sessions       u32 session                        client id, user, expiry, times, incoming ids
-//   subscriptions  u32 session | filter               options, identifier
+//   subscriptions  u32 session | filter               options, identifier, [next retained topic]
 //   messages       u64 message                        this message and some that came next
 //   queue          u32 session | u64 block            the deliveries of one block
 //   retained       topic                              message

@@ -117,8 +117,11 @@ void Page::take_filters(const Session& session) {
   auto filter = session.filters.upper_bound(cursor_.after);
   for (; filter != session.filters.end() && has_room(); ++filter) {
     const Subscription* subscription = state_.subscriptions().find(*filter, session.id);
-    put(SubscriptionLine{session.client_id, *filter, subscription->options,
-                         subscription->identifier});
+    SubscriptionLine line{session.client_id, *filter, subscription->options,
+                          subscription->identifier};
+    if (const std::string* from = state_.retained_from(session.id, *filter))
+      line.retained_from = *from;
+    put(std::move(line));
     cursor_.after = *filter;
   }
   cursor_.has_filters = filter == session.filters.end();

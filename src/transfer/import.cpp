@@ -184,6 +184,8 @@ Result<Importer::Taken> Importer::take_line(Step& step, const SubscriptionLine& 
   SubscriptionOptions options = line.options;
   options.qos = std::min(options.qos, step.context.policy.config.limits.max_qos);
   step.apply(Subscribed{(*session)->id, line.filter, encode_options(options), line.identifier});
+  if (line.retained_from && !is_shared(line.filter))
+    step.apply(RetainedProgress{(*session)->id, line.filter, *line.retained_from, false});
   return Taken::yes;
 }
 

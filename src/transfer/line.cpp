@@ -98,6 +98,10 @@ Json json_of(const SubscriptionLine& line) {
   Json json = {{"type", "subscription"}, {"client", line.client}, {"filter", line.filter}};
   put_subscription_options(json, line.options);
   json["identifier"] = line.identifier;
+  if (line.retained_from) {
+    json["retained_owed"] = true;
+    json["retained_from"] = *line.retained_from;
+  }
   return json;
 }
 
@@ -111,6 +115,7 @@ Line subscription_of(LineFields& fields) {
   line.options.retain_handling =
       static_cast<RetainHandling>(fields.number("retain_handling", 0, 2, 0));
   line.identifier = static_cast<std::uint32_t>(fields.number("identifier", 0, kVariableU32Max, 0));
+  if (fields.flag("retained_owed")) line.retained_from = fields.name("retained_from");
   return line;
 }
 

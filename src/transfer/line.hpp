@@ -6,7 +6,8 @@
 //   header        format, source, exported_at
 //   session       client, user, expiry_s, opened_at, suspended_at, incoming: [packet id, ...],
 //                 incoming_digests: [one for each packet id, 0 if it is not known]
-//   subscription  client, filter, qos, no_local, retain_as_published, retain_handling, identifier
+//   subscription  client, filter, qos, no_local, retain_as_published, retain_handling, identifier,
+//                 retained_owed, retained_from
 //   message       id, topic, payload, qos, retain, properties, published_at, expires_at, publisher
 //   queued        client, message, qos, retain, packet_id, released, identifiers, share
 //   retained      message
@@ -26,6 +27,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -61,6 +63,8 @@ struct SubscriptionLine {
   std::string filter;  // "$share/GROUP/FILTER" too.
   SubscriptionOptions options;
   std::uint32_t identifier = 0;
+  // Set while the subscription is owed retained messages, see RetainedProgress::from.
+  std::optional<std::string> retained_from{};
 };
 
 struct MessageLine {

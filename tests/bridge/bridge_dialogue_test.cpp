@@ -95,6 +95,15 @@ TEST_CASE("a bridge that comes back ends subscriptions that it has no longer") {
   }
 }
 
+TEST_CASE("a bridge that comes back neither repeats nor cancels the retained messages of a line") {
+  Talk talk({{"out/#", out, 1, "", ""}},
+            {{"out/#", "$bridge/west/joined", "$bridge/west/here/out/#"}, {}});
+  talk.there<mqtt::Connect>();
+  talk.answer(mqtt::Connack{true, {}, {}});
+  talk.here<mqtt::Connect>();
+  CHECK(talk.here<mqtt::Subscribe>().entries[0].retain_handling == 1);
+}
+
 TEST_CASE("with MQTT 3.1.1 a bridge that comes back subscribes to new topics only") {
   const BridgeSession before{{"$bridge/west/joined", "$bridge/west/there/in/#"}, {}};
   Talk talk({{"in/#", in, 1, "", ""}, {"more", in, 1, "", ""}}, before, mqtt::Version::v311);

@@ -254,3 +254,89 @@ TEST_CASE("retained messages wait for room in the queue of their subscriber") {
   CHECK(topics_of(client).size() == 100);
   CHECK(lab.drops(DropReason::queue_full) == 0);
 }
+
+TEST_CASE("the retained messages of a SUBACK continue after a restart, and QoS 2 arrives once") {
+  Lab lab;
+  Client& publisher = lab.join(v5("p"));
+  for (int i = 0; i < 620; ++i) publisher.publish(retained("t/" + std::to_string(i), "x", 2));
+  Client& first = lab.join(v5("c", 100));
+  first.subscribe("t/#", 2);
+  std::vector<std::string> topics = topics_of(first, 50);
+  SUBCASE("from the log") {}
+  SUBCASE("from the tables") {
+    lab.advance_s(30);
+  }
+  lab.restart();
+  for (const std::string& topic : topics_of(lab.join(v5("c", 100)))) topics.push_back(topic);
+  CHECK(topics.size() == 620);
+  CHECK(distinct(topics) == 620);
+  lab.advance_s(30);
+  lab.restart();
+  CHECK(lab.join(v5("c", 100)).next().empty());
+}
+
+TEST_CASE("a page of QoS 0 for a persistent session waits for the record of its position") {
+  Lab lab;
+  retain_many(lab, 700);
+  Client& client = lab.join(v5("c", 100));
+  client.answers_asked = false;
+  client.subscribe("t/#", 0);
+  CHECK(client.drain().size() == 500);
+  lab.holds_commits = true;
+  client.taken();
+  CHECK(client.drain().empty());
+  lab.commit();
+  CHECK(client.drain().size() == 200);
+}
+
+TEST_CASE("the rest of the retained messages belongs to the subscription") {
+  Lab lab;
+  retain_many(lab, 700);
+  Client& client = lab.join(v5("c", 100));
+  client.answers_asked = false;
+  client.subscribe("t/#", 0);
+  CHECK(client.drain().size() == 500);
+  bool clean_start = false;
+  std::size_t rest = 0;
+  SUBCASE("a connection that takes the session over gets it") {
+    rest = 200;
+  }
+  SUBCASE("an UNSUBSCRIBE cancels it, also across a restart") {
+    client.unsubscribe("t/#");
+    lab.restart();
+  }
+  SUBCASE("a clean start cancels it") {
+    clean_start = true;
+  }
+  CHECK(lab.join(v5("c", 100, clean_start)).drain().size() == rest);
+  CHECK(lab.state().retained_walks(lab.state().find_session("c")->id) == nullptr);
+}
+
+TEST_CASE("the rest of the retained messages obeys the access rules that are in force by then") {
+  Lab lab;
+  retain_many(lab, 700);
+  Client& client = lab.join(v5("c", 100));
+  client.answers_asked = false;
+  client.subscribe("t/#", 0);
+  CHECK(client.drain().size() == 500);
+  const auto rules = Acl::parse("topic deny t/#\n");
+  REQUIRE(rules);
+  Policy policy{Anonymous::everywhere, {}, std::make_shared<const Acl>(*rules)};
+  lab.primary().broker().reload(quiet(), std::make_shared<const Access>(std::move(policy)), lab.now,
+                                lab.primary().effects());
+  client.taken();
+  CHECK(client.drain().empty());
+  CHECK(lab.drops(DropReason::not_authorized) == 1);
+}
+
+TEST_CASE("a SUBSCRIBE that a restart interrupts before its SUBACK keeps its retained messages") {
+  Lab lab;
+  retain_many(lab, 1);
+  mqtt::SubscribeEntry if_new = entry("t/#");
+  if_new.retain_handling = 1;
+  Client& client = lab.join(v5("c", 100));
+  client.send(mqtt::Subscribe{1, {}, std::vector(1'000, if_new)});
+  CHECK(client.next().empty());
+  lab.restart();
+  CHECK(lab.join(v5("c", 100)).all() == Lines{"t/0 x retain"});
+}

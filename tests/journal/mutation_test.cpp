@@ -56,7 +56,8 @@ std::vector<Mutation> samples() {
           SiteMessageTaken{UINT64_MAX, 1, Instant{9}, 3},
           BridgeSet{"west", "[west]\n", 10, UINT64_MAX, true},
           SiteNamed{UINT64_MAX, 1, kMessage},
-          IncomingAccepted{kSession, 6, UINT32_MAX}};
+          IncomingAccepted{kSession, 6, UINT32_MAX},
+          RetainedProgress{kSession, "a/#", "a/b", true}};
 }
 
 std::string bytes_of(const Mutation& mutation) {

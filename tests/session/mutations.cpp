@@ -63,6 +63,8 @@ std::vector<Mutation> RandomSteps::of_session(const State& state, const Session&
       return {Subscribed{session.id, topic(), static_cast<std::uint8_t>(luck_.below(3)),
                          luck_.below(9)}};
     case 4:
+      if (now_ms_ % 2 == 0 && !session.filters.empty())
+        return {RetainedProgress{session.id, *session.filters.begin(), topic(), now_ms_ % 3 == 0}};
       return {Unsubscribed{session.id, topic()}};
     case 5:
       return of_incoming(session);

@@ -65,6 +65,7 @@ TEST_CASE("what does not fit is told, of each kind of mutation") {
            {WillSet{"c", "", 0, {}, stored(0, "").message}, "its topic or client id is not valid"},
            {BridgeSet{std::string(kSiteKey), ""}, "its name is not valid"},
            {Unsubscribed{kNobody, "t"}, "its session is missing"},
+           {RetainedProgress{kAnn, "never/subscribed", "", false}, "its subscription is missing"},
            {stored(1, "t"), "a later message is there already"},
            {queued(kNobody, 1, 3), "its session is missing"},
            {queued(kAnn, 2, 3), "its message is missing"},

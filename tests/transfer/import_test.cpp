@@ -157,6 +157,19 @@ TEST_CASE("handshakes go on after an import where they stopped") {
   CHECK(watcher.next().empty());
 }
 
+TEST_CASE("retained messages that a subscription is still owed continue after an import") {
+  Lab source;
+  Client& publisher = source.join(v5("p"));
+  for (int i = 0; i < 520; ++i) publisher.publish(retained("t/" + std::to_string(i), "x"));
+  Client& client = source.join(v5("c", 600));
+  client.answers_asked = false;
+  client.subscribe("t/#");
+  CHECK(client.drain().size() == 500);
+  Lab lab;
+  CHECK(import_into(lab, export_of(source).lines).empty());
+  CHECK(lab.join(v5("c", 600)).drain().size() == 20);
+}
+
 TEST_CASE("what was imported is there after a restart") {
   Lab lab;
   CHECK(import_into(lab, lines_of_everything()).empty());
