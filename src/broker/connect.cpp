@@ -14,6 +14,7 @@
 #include "broker/problem_notes.hpp"
 #include "broker/resume_state.hpp"
 #include "broker/retain.hpp"
+#include "broker/share.hpp"
 #include "broker/site.hpp"
 #include "broker/subscribe.hpp"
 #include "broker/trust.hpp"
@@ -315,6 +316,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   step.send_packet(connection, std::move(connack));
   pump(step, connection);
   continue_retained(step, connection);
+  if (present) schedule_reclaims(step, connection.session);
   unblock(step, connection);  // It need not have waited for the CONNACK [MQTT-3.1.4-5].
 }
 

@@ -57,6 +57,7 @@ struct Due {
     sys,              // $SYS topics are published.
     resumption,       // The next page of StateResumption.
     connects,         // CONNECTs wait in the ConnectQueue.
+    share,            // Absent members of a shared group may hold messages; name is its filter.
     routes,           // The lease of all FastRoutes ends.
   };
   Kind kind{};

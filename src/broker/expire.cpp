@@ -7,6 +7,7 @@
 #include "broker/problem_notes.hpp"
 #include "broker/resume_state.hpp"
 #include "broker/retain.hpp"
+#include "broker/share.hpp"
 #include "broker/sys.hpp"
 #include "broker/trust.hpp"
 #include "broker/will.hpp"
@@ -151,6 +152,8 @@ void expire(Step& step, const Due& due) {
       return resume_page(step);
     case Due::Kind::connects:
       return serve_connects(step);
+    case Due::Kind::share:
+      return reclaim_shared(step, due.name.text());
     case Due::Kind::routes:
       return revoke_all_routes(step.context);
   }

@@ -1,5 +1,7 @@
 // Shared subscriptions (4.8.2): each message goes to one member of a group, and what that one has
-// not taken goes to another.
+// not taken goes to another. That happens when the member leaves, and again a second after another
+// member has arrived or was too full. The second rule needs only State, so it also covers members
+// that were lost together with the previous primary.
 #pragma once
 
 #include "base/ids.hpp"
@@ -10,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <set>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
@@ -32,6 +35,7 @@ struct SharedOffer {
   std::size_t size;
   mqtt::QoS qos;
   Taking enough = Taking::at_once;  // A member that does this is chosen at once.
+  bool reclaimed = false;           // The message is safe where it is, see reclaim_shared().
 };
 
 struct SharedChoice {
@@ -61,6 +65,7 @@ struct SharedHandOver {
   std::uint64_t end = 0;                 // Later deliveries stay.
   std::size_t asked = 0;                 // Members, so far.
   std::set<std::uint64_t> without_heir;  // Groups. Looking again for each message takes too long.
+  bool reclaimed = false;                // Begun by reclaim_shared().
 };
 
 // Moves the unacknowledged messages of shared groups of a session that waits to other members. What
@@ -70,6 +75,14 @@ void continue_hand_overs(Step& step);  // Once a tick.
 // The same for any session that leaves, as far as `work` allows, which falls. True: that was all.
 SharedHandOver hand_over_of(const Session& session, Leaving leaving);
 bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std::size_t& work);
+
+// Sets the timer of reclaim_shared() for "$share/GROUP/FILTER", which has a connected member now.
+void schedule_reclaim(Step& step, std::string_view filter);
+// The same for all groups of a session whose client has returned.
+void schedule_reclaims(Step& step, SessionId session);
+// Begins to move the messages of the group's absent members to its connected ones. These take them
+// only with a QoS above 0, and up to half of their queue limits; the rest follows in later rounds.
+void reclaim_shared(Step& step, std::string_view filter);
 
 // Gives a message that the session's client must not get to another member of the group. False: no
 // member can take it. The delivery itself stays. Rights are checked here because the topic of a

@@ -15,6 +15,13 @@ Client& member(Lab& lab, std::string_view client_id, std::uint32_t expiry_s = 0,
   return client;
 }
 
+// Returns the number of messages.
+std::size_t acknowledge_all(Client& client) {
+  std::size_t count = 0;
+  while (!client.next_acknowledged().empty()) ++count;
+  return count;
+}
+
 }  // namespace
 
 TEST_CASE("a shared group takes turns, beginning with its first member") {
@@ -293,4 +300,81 @@ TEST_CASE("messages that a member must not get are passed on only as long as tha
   lab.advance_ms(0);
   CHECK(lab.state().queued_count() == 0);
   CHECK(lab.drops(DropReason::packet_too_large) == 5'000);
+}
+
+TEST_CASE("the messages of a member that was lost with the primary go to one that returns") {
+  Config config = quiet();
+  config.limits.max_inflight = 10;
+  Lab lab(config);
+  member(lab, "returns", 100).lose();
+  member(lab, "dies", 100);
+  Client& publisher = lab.join(v5("p"));
+  int qos = 1;
+  std::size_t stay = 0;
+  SUBCASE("QoS 1, also if it was in flight") {}
+  SUBCASE("[MQTT-4.8.2-4] QoS 2, unless it was in flight") {
+    qos = 2;
+    stay = 10;
+  }
+  for (int i = 0; i < 300; ++i) publisher.publish("t", "x", qos);
+  lab.restart();
+  lab.advance_s(5);
+  Client& heir = lab.join(v5("returns", 100));
+  lab.advance_s(1);
+  CHECK(acknowledge_all(heir) == 300 - stay);
+  Client& late = lab.join(v5("dies", 100));
+  CHECK(acknowledge_all(late) == stay);
+  CHECK(lab.state().message_count() == 0);
+}
+
+TEST_CASE("members that return together after a restart keep their own messages") {
+  Lab lab;
+  member(lab, "a", 100);
+  member(lab, "b", 100);
+  Client& publisher = lab.join(v5("p"));
+  for (int i = 1; i <= 2; ++i) publisher.publish("t", std::to_string(i), 1);
+  lab.restart();
+  Client& a = lab.join(v5("a", 100));
+  lab.advance_ms(500);
+  Client& b = lab.join(v5("b", 100));
+  lab.advance_s(2);
+  CHECK(a.all() == Lines{"t 1 q1 #1 dup"});
+  CHECK(b.all() == Lines{"t 2 q1 #1 dup"});
+}
+
+TEST_CASE("a new member takes the backlog of an absent one, half a queue at a time") {
+  Config config = quiet();
+  config.limits.max_inflight = 2;
+  config.limits.max_queued_messages = 20;
+  Lab lab(config);
+  Client& absent = member(lab, "absent", 100);
+  absent.subscribe("own", 1);
+  absent.lose();
+  Client& publisher = lab.join(v5("p"));
+  publisher.publish("own", "x", 1);
+  for (int i = 0; i < 19; ++i) publisher.publish("t", "x", 1);
+  Client& without_acknowledgements = member(lab, "qos0", 0, 0);
+  Client& heir = member(lab, "heir");
+  lab.advance_s(5);
+  CHECK(acknowledge_all(heir) == 2 + 10);
+  lab.advance_s(1);
+  CHECK(acknowledge_all(heir) == 7);
+  CHECK(without_acknowledgements.next().empty());
+  CHECK(lab.context().telemetry.drops.total() == 0);
+  CHECK(lab.join(v5("absent", 100)).all() == Lines{"own x q1 #1"});
+}
+
+TEST_CASE("a message that went to an absent member because the others were full comes back") {
+  Config config = quiet();
+  config.limits.max_inflight = 1;
+  config.limits.max_queued_messages = 2;
+  Lab lab(config);
+  member(lab, "absent", 100).lose();
+  Client& slow = member(lab, "slow", 100);
+  lab.advance_s(5);
+  Client& publisher = lab.join(v5("p"));
+  for (int i = 0; i < 4; ++i) publisher.publish("t", "x", 1);
+  CHECK(acknowledge_all(slow) == 3);
+  lab.advance_s(1);
+  CHECK(acknowledge_all(slow) == 1);
 }
