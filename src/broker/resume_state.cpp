@@ -105,6 +105,7 @@ void resume_retained(Step& step, StateResumption& resumption, std::size_t budget
 
 void resume_state(Step& step) {
   adopt_retained_site_name(step);
+  if (step.state.site()) name_site(step, {});  // Retained messages need the name before a bridge.
   step.context.ongoing.resumption.emplace();
   step.context.ongoing.resumption->session = 1;
   resume_page(step);

@@ -39,7 +39,7 @@ inline constexpr std::int64_t kSiteMessageMax_ms = 7LL * 24 * 3'600 * 1'000;
 
 // What is remembered between steps. Owned by BrokerContext; core thread.
 struct Sites {
-  std::string own;        // State::site() as text; empty until a bridge connects.
+  std::string own;        // State::site() as text; empty while the site has no name.
   SiteMessages unstored;  // Received ones that are not in the log,
   SiteMessages passing;   // and those of them with QoS 0.
   SiteOrder order;

@@ -90,3 +90,14 @@ TEST_CASE("a retained message of QoS 0 that misses a bridge is a problem") {
   sites.device.publish(retained("t", "x"));
   CHECK(problems.goes_on(ProblemKind::not_carried, "$bridge/west"));
 }
+
+TEST_CASE("a retained message is later than the one that it replaces before a bridge is back") {
+  TwoWays sites;
+  sites.bridge.subscribe("t", 1);
+  sites.from_there("open", 60'000);
+  sites.lab.restart();
+  sites.lab.join(v5("device")).publish(retained("t", "closed", 1));
+  const auto sent = sites.lab.join_trusted(TwoWays::hello()).take<mqtt::Publish>();
+  CHECK(mqtt::read_via(sent.properties.list().back().value)->published_ms >
+        sites.lab.now.ms + 60'000);
+}
