@@ -122,7 +122,9 @@ bool make_way(Step& step, Connection& connection, bool clean_start) {
   take_back_will(step, connection.client_id);
   end_earlier_connection(step, connection);
   const Session* session = step.state.find_session(connection.client_id);
-  const bool ends = session != nullptr && (clean_start || session->expires_at() <= step.now);
+  // An expiry of 0 marks a session that is partly deleted, perhaps by a node with a later clock.
+  const bool ends = session != nullptr &&
+                    (clean_start || session->expiry_s == 0 || session->expires_at() <= step.now);
   return !ends || end_session(step, session->id, DropReason::session_ended);
 }
 

@@ -118,3 +118,14 @@ TEST_CASE("a session that must be gone at once is") {
   CHECK(lab.state().find_session("c") == nullptr);
   CHECK(lab.drops(DropReason::session_ended) == kMany);
 }
+
+TEST_CASE("a session that is partly deleted is not resumed on a node whose clock is behind") {
+  Crowded crowded;
+  Lab& lab = crowded.lab;
+  lab.connect(v5("c", 100, true));
+  lab.now = lab.now.plus_ms(-5'000);
+  lab.restart();
+  Client& again = lab.connect(v5("c", 100));
+  lab.advance_ms(0);
+  CHECK_FALSE(again.take<mqtt::Connack>().session_present);
+}
