@@ -148,6 +148,8 @@ Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, In
       return {true, "goes on alone: " + soon(settings.alone_ms, settings.policy)};
     case Role::stalled:
       if (settings.witness) return of_witnessed(facts);
+      if (may_be_replaced(facts, settings))
+        return {false, "stops and waits for the other node, which may have led during a pause"};
       return {true, "holds its acknowledgements already, and goes on alone: " +
                         soon(settings.alone_ms, settings.policy)};
     case Role::handing:

@@ -121,8 +121,11 @@ bool is_cut_off(const Facts& facts, const Settings& settings, Instant now) {
 }
 
 // A node that is cut off from everything cannot rule out that its standby takes over. The same
-// applies if it was cut off for a while since its last contact with the standby.
+// applies if it was cut off for a while since its last contact with the standby, or paused.
 bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instant now) {
+  if (role == Role::stalled && may_be_replaced(facts, settings) &&
+      (facts.refused || ms_between(facts.awake_since, now) >= settings.alone_ms))
+    return true;
   if (settings.policy != FailoverPolicy::gateway || facts.refused) return false;
   if (role != Role::paired && role != Role::stalled) return false;
   if (role == Role::stalled && (facts.standby_answers || facts.standby_noted)) return false;
@@ -178,13 +181,21 @@ bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant 
     return !by_gateway ||
            has_been_here(facts, std::max(facts.heard_at, facts.seen_at), settings.silent_ms) ||
            (facts.refused && gateway_answers(facts, settings, now));
-  if (role != Role::stalled) return false;
+  if (role != Role::stalled || may_be_replaced(facts, settings)) return false;
   if (settings.witness || settings.policy == FailoverPolicy::manual || facts.refused) return true;
   if (facts.standby_answers || facts.standby_noted) return true;
   // After a pause of the process another node may lead, so it asks first.
   return is_out_of_touch(facts, settings.alone_ms, now) &&
          ms_between(facts.awake_since, now) >= settings.alone_ms &&
          (!by_gateway || has_been_here(facts, facts.heard_at, settings.alone_ms));
+}
+
+// A witness knows whether the standby has taken over. With `manual` the standby never does so by
+// itself, and with `fence` it ends this process first.
+bool may_be_replaced(const Facts& facts, const Settings& settings) {
+  const bool is_unguarded = !settings.witness && settings.policy != FailoverPolicy::manual &&
+                            settings.policy != FailoverPolicy::fence;
+  return is_unguarded && facts.paused && !facts.standby_answers && !facts.standby_noted;
 }
 
 Objection objection_to_promote(const Facts& facts, const Settings& settings, Instant now) {
@@ -221,10 +232,11 @@ bool misses_peer(Role role, const Facts& facts, const Settings& settings, Instan
   return !facts.standing.follows || ms_between(facts.heard_at, now) >= most_ms;
 }
 
-void Machine::wake(Instant now) {
-  const std::int64_t still_ms = settings_.silent_ms / kStillShare;
-  if (ms_between(woken_at_, now) >= still_ms) awake_since_ = now;
+bool Machine::wake(Instant now) {
+  const bool was_paused = ms_between(woken_at_, now) >= settings_.silent_ms / kStillShare;
+  if (was_paused) awake_since_ = now;
   woken_at_ = now;
+  return was_paused;
 }
 
 Action Machine::take(Event event, Instant now) {

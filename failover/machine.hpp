@@ -52,14 +52,16 @@ struct Facts {
   // it. Never: it is there.
   Instant address_gone_at = Instant::never();
   // Of a node that leads.
-  bool may_offer = false;          // The lead, if clients do not reach it; see Event::clients_lost.
-  bool serves = false;             // The listeners are open.
-  bool wants_pair = false;         // The standby has all; see QuorumChange.
-  bool wants_alone = false;        // The standby is lost.
-  bool standby_answers = false;    // It follows, knowing that it is not in sync.
-  bool standby_noted = false;      // It has written down that it is outdated, after this loss.
-  bool superseded = false;         // A newer term has been seen.
-  Instant promised_at;             // See Feed::Status.
+  bool may_offer = false;        // The lead, if clients do not reach it; see Event::clients_lost.
+  bool serves = false;           // The listeners are open.
+  bool wants_pair = false;       // The standby has all; see QuorumChange.
+  bool wants_alone = false;      // The standby is lost.
+  bool standby_answers = false;  // It follows, knowing that it is not in sync.
+  bool standby_noted = false;    // It has written down that it is outdated, after this loss.
+  bool superseded = false;       // A newer term has been seen.
+  Instant promised_at;           // See Feed::Status.
+  // The process was paused while its standby was in sync, and no later ping has been answered.
+  bool paused = false;
   Witnessed witness;               // If there is one.
   Switchover::Phase switchover{};  // To the standby, as an operator wants it.
 };
@@ -69,6 +71,10 @@ std::optional<Event> classify(Role role, const Facts& facts, const Settings& set
 // Whether it is time to ask what the policy asks for: a leader waits until a standby that claims
 // would have done so.
 bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant now);
+
+// Whether the standby may have taken over during a pause of this primary. Its silence or its death
+// then proves nothing: it may have acknowledged messages first.
+bool may_be_replaced(const Facts& facts, const Settings& settings);
 
 // Why an operator must not have this node lead without force: what it knows of its own data, and
 // what the witness or the time since the last contact say.
@@ -95,8 +101,9 @@ class Machine {
   explicit Machine(const Settings& settings) : settings_(settings) {}
 
   // Before the facts are looked at, many times a second. After a pause this process has received
-  // nothing, so it must listen again before it counts the silence of the peer.
-  void wake(Instant now);
+  // nothing, so it must listen again before it counts the silence of the peer. Returns true after
+  // a pause.
+  bool wake(Instant now);
   [[nodiscard]] Instant awake_since() const { return awake_since_; }
   // What has happened; says what has to be done.
   Action take(Event event, Instant now);

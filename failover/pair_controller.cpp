@@ -43,7 +43,11 @@ void PairController::log(Severity severity, std::string text) {
 
 void PairController::look() {
   if (std::exchange(looking_, true)) return;
-  machine_.wake(now());
+  // The proof uses this time too. With a later one, a pause within this call would count as
+  // silence of the peer.
+  const Instant woken_at = now();
+  if (machine_.wake(woken_at)) paused_until_ = woken_at;
+  if (file_.state().role != NodeState::Role::primary) paused_until_ = {};
   if (!ended_) {
     watch_silence();
     if (!lacks_reach(facts(), settings(), now())) offer_ = {};
@@ -51,7 +55,7 @@ void PairController::look() {
     while (const auto event = machine_.classify(facts(), now())) take(*event);
     offer_what_is_drained();
     ask_for_lead();
-    if (!proof_.under_way && may_prove(machine_.role(), facts(), settings(), now())) prove();
+    if (!proof_.under_way && may_prove(machine_.role(), facts(), settings(), woken_at)) prove();
   }
   ask_witness();
   looking_ = false;
@@ -77,6 +81,7 @@ Action PairController::change(Event event) {
   const Action action = machine_.take(event, now());
   const Role role = machine_.role();
   if (role != before) {
+    if (role == Role::promoting) promoted_above_ = highest_term();
     proof_.under_way = witness_.awaits_verdict = witness_.admits = false;
     const bool gives_up = before == Role::claiming && role != Role::promoting &&
                           !witness_.promotes && !witness_.offered;
@@ -200,9 +205,12 @@ Result<void> note_lead(NodeFile& file, Term term) {
   });
 }
 
+Term PairController::highest_term() const {
+  return std::max({file_.state().term_seen, see_().end.term, peer_.term});
+}
+
 Term PairController::new_term() const {
-  const Term above = std::max({file_.state().term_seen, see_().end.term, peer_.term});
-  return witness_.term.value_or(next_term(above, config_.term_number, forced_));
+  return witness_.term.value_or(next_term(highest_term(), config_.term_number, forced_));
 }
 
 Result<Term> PairController::begin_term() {

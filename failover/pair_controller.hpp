@@ -237,7 +237,8 @@ class PairController {
   void add_paths(const PairView& view, Facts& facts) const;
   [[nodiscard]] Instant now() const { return see_().now; }
   [[nodiscard]] WitnessMember standby() const;
-  [[nodiscard]] Term new_term() const;  // That this node would begin now.
+  [[nodiscard]] Term highest_term() const;  // That this node knows of.
+  [[nodiscard]] Term new_term() const;      // That this node would begin now.
   void log(Severity severity, std::string text);
   Action change(Event event);
   void act(Action action);
@@ -279,6 +280,8 @@ class PairController {
   QuorumChange permitted_ = QuorumChange::none;
   std::string reach_;      // Of the last hand_over().
   Instant heard_at_;       // Facts::heard_at at the last look.
+  Instant paused_until_;   // The end of the last pause with a standby in sync. Zero: none.
+  Term promoted_above_;    // highest_term() when this node decided to lead.
   bool followed_ = false;  // Standing::follows at the last look.
   bool forced_ = false;    // The last promote() was forced.
   bool demotes_ = false;   // This node stops leading even if the switchover fails.

@@ -38,8 +38,10 @@ void PairController::take_answer(const Refused& refused) {
 
 std::optional<Refused> PairController::take_call(const std::string& node, const Hello& hello) {
   const PairView view = see_();
-  // A peer that calls between the decision to lead and the first record must not lead as well.
-  const Term seen = machine_.role() == Role::promoting ? new_term() : file_.state().term_seen;
+  const auto is_about_to_lead = [&] {
+    return view.feed == nullptr && machine_.role() == Role::promoting;
+  };
+  Term seen = is_about_to_lead() ? new_term() : file_.state().term_seen;
   peer_.node = node;
   if (view.feed != nullptr && !hello.is_primary) return std::nullopt;
   peer_.take(hello, seen, view.end, view.now);
@@ -50,8 +52,12 @@ std::optional<Refused> PairController::take_call(const std::string& node, const 
   } else if (seen < hello.term_seen) {
     superseded("the node " + node + " leads in a newer term");
   }
+  // A peer that calls between the decision to lead and the first record must not lead as well, even
+  // if its log is longer. So the response already names the position of that record.
+  seen = is_about_to_lead() ? new_term() : file_.state().term_seen;
+  const Position end = is_about_to_lead() ? Position{seen, view.end.lsn + 1, 0} : view.end;
   const bool is_old = hello.is_primary && hello.term_seen < seen;
-  return Refused{is_old ? Refused::Why::superseded : Refused::Why::not_primary, seen, view.end,
+  return Refused{is_old ? Refused::Why::superseded : Refused::Why::not_primary, seen, end,
                  is_old ? "a newer term has begun" : "this node does not lead"};
 }
 
@@ -156,6 +162,8 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
   facts.standby_answers = status.answers;
   facts.superseded = feed.superseded_by().has_value();
   facts.promised_at = status.promised_at;
+  // Input proves nothing after a pause, because it may have waited in the socket.
+  facts.paused = status.promised_at < paused_until_;
   facts.switchover = feed.switchover_phase();
 }
 
@@ -190,6 +198,9 @@ Facts PairController::facts() const {
     facts.standing = standing(view);
     facts.heard_at = view.standby.heard_at;
     facts.seen_at = view.input_at;
+    // The peer has begun a term since this node decided to lead. Only force may outbid that term.
+    facts.superseded = machine_.role() == Role::promoting && !forced_ && !dialogue_ &&
+                       promoted_above_ < peer_.term;
   }
   add_paths(view, facts);
   // Equal times count, too: the last frame may come in the millisecond in which the process dies.

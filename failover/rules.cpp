@@ -115,7 +115,7 @@ constexpr Row kRows[] = {
     stay(kAll & ~kLeaders, E::standby_lost, "it has no standby"),
 
     go(set({R::paired, R::stalled}), E::isolated, R::demoting, A::step_aside,
-       "neither the standby nor a gateway answers, so the standby may take over"),
+       "this node was cut off or paused, so the standby may have taken over"),
     stay(set({R::handing}), E::isolated, "it serves no clients while the standby decides"),
     stay(kAll & ~set({R::paired, R::stalled, R::handing}), E::isolated,
          "no standby can take over from it"),

@@ -41,7 +41,7 @@ enum class Event : std::uint8_t {
   serves,        // The listeners are open.
   standby_near,  // It has all that was ever committed.
   standby_lost,  // It does not answer.
-  isolated,      // Neither the standby nor a gateway answers, or did for a while.
+  isolated,      // The standby does not answer, and this node was cut off or paused.
   superseded,    // A newer term has begun.
   cut_off,       // Neither the witness nor the standby has answered for too long.
   demote,        // The operator wants it.

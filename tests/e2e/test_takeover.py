@@ -5,6 +5,7 @@ import stat
 
 import pytest
 
+from support import wire
 from support.crash_load import busy_moment, run_load
 from support.flow import Flow
 from support.pair import EARLY_TAKEOVER, PATIENCE_S, SHORT_TIMEOUTS, role_of
@@ -46,6 +47,34 @@ def test_a_primary_that_hangs_is_replaced_and_follows_when_it_comes_back(pair):
     one.until(lambda: not hung.leads(), "the old primary to step down")
     one.find_primary()
     assert one.primary is taken
+    one.await_equal()
+
+
+@pytest.mark.parametrize("fate", ["paused", "stopped", "lost"])
+def test_a_replaced_primary_acknowledges_nothing_while_the_other_node_is_away(pair, fate):
+    one = pair("--heartbeat.timeout_ms=1500", "--replication.timeout_ms=5000", policy="heartbeat")
+    one.await_sync()
+    old = one.primary
+    with old.connected() as client:
+        old.pause()
+        heir = one.await_takeover()
+        with heir.connected() as other:
+            other.publish("heir", b"acknowledged", qos=1, retain=True)
+        heir.pause() if fate == "paused" else heir.stop()
+        client.send(wire.publish("old", b"never acknowledged", 1, 1, retain=True))
+        old.go_on()
+        one.until(lambda: role_of(old) in ("solo", "reconciling"), "the old primary to decide")
+        assert not old.leads(), one.text()
+        packet = client.receive()
+        assert packet is None or packet.type == wire.DISCONNECT, packet
+    one.until(lambda: "promote --force" in old.ctl("problems").stdout, "the advice in problems")
+    if fate == "lost":
+        one.promote(old, "--force")
+        with old.connected() as client:
+            client.publish("old", b"acknowledged", qos=1, retain=True)
+        return
+    heir.go_on() if fate == "paused" else heir.launch()
+    assert one.find_primary() is heir
     one.await_equal()
 
 

@@ -205,6 +205,45 @@ TEST_CASE("a node that led alone does not lead again between a Welcome and follo
   CHECK_FALSE(has<BeginTerm>(node.actions()));
 }
 
+TEST_CASE("a former primary that calls during a promotion does not lead, whatever it has") {
+  for (const bool forced : {false, true}) {
+    for (const Term term : {kTerm, Term{5'000, 1}}) {
+      if (!forced && term != kTerm) continue;
+      Node former(Was::solo, false);
+      REQUIRE(note_lead(former.file, term));
+      former.view.end = {term, 200, 0};
+      Node promoted(Was::standby, false);
+      REQUIRE(promoted.controller.promote(forced));
+      const auto refused = promoted.controller.take_call("a", former.controller.greet("b"));
+      REQUIRE(refused);
+      former.controller.take_answer(*refused);
+      CHECK(former.role() == Role::reconciling);
+      CHECK(has<BeginTerm>(promoted.actions()));
+      CHECK(promoted.controller.begin_term().value() == refused->term);
+    }
+  }
+}
+
+TEST_CASE("a node that is about to lead again does not outbid a term that began meanwhile") {
+  const Term forced{1'003, 1};
+  for (const bool by_call : {false, true}) {
+    Node node(Was::solo, false);
+    node.controller.unreachable(true);
+    REQUIRE(node.role() == Role::promoting);
+    if (by_call) {
+      Hello hello;
+      hello.is_primary = true;
+      hello.term_seen = forced;
+      CHECK(node.controller.take_call("a", hello)->why == Refused::Why::not_primary);
+    } else {
+      node.controller.take_answer(Refused{Refused::Why::not_primary, forced, {forced, 91, 0}, ""});
+    }
+    const auto actions = node.actions();
+    CHECK_FALSE(has<BeginTerm>(actions));
+    CHECK(has<Restart>(actions));
+  }
+}
+
 TEST_CASE("a peer that calls and does not lead gets to know how far the log here goes") {
   Node node;
   Hello hello;

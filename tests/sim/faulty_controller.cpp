@@ -23,6 +23,7 @@ failover::Facts FaultyController::facts() const {
     facts.gateway_since = Instant{};
   }
   if (fault_ == PairFault::claims_anyway) facts.standing.in_sync = view.standby.in_sync;
+  if (fault_ == PairFault::forgets_its_pause) facts.paused = false;
   if (fault_ == PairFault::claims_deaf) facts.standing.can_serve = true;
   if (fault_ == PairFault::leads_empty && facts.standing.end.lsn == 0) facts.standing.end.lsn = 1;
   if (fault_ == PairFault::keeps_clients_out)

@@ -34,6 +34,7 @@ constexpr std::array<std::string_view, static_cast<std::size_t>(PairFault::count
     "leads without data",
     "keeps clients out",
     "believes the witness",
+    "forgets its pause",
 };
 
 // Of the topics of the clients, some.

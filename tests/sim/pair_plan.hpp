@@ -58,6 +58,7 @@ enum class PairFault : std::uint8_t {
   leads_empty,           // A node without data counts as one that has all.
   keeps_clients_out,     // A primary that its clients do not reach keeps the lead.
   believes_the_witness,  // Whatever the record says is taken for newer than the data.
+  forgets_its_pause,     // A primary that was paused trusts the silence of its standby.
   count
 };
 std::string_view name_of(PairFault fault);

@@ -83,6 +83,7 @@ constexpr std::array kRemoved = {
     Removed{PairFault::alone_cut_off, 8, Setting::gateway},
     Removed{PairFault::forgets_term_start, 6, Setting::heartbeat},
     Removed{PairFault::ignores_the_term, 15, Setting::heartbeat},
+    Removed{PairFault::forgets_its_pause, 17, Setting::heartbeat},
     Removed{PairFault::trims_too_early, 28, Setting::witness},
     Removed{PairFault::skips_a_row, 29, Setting::witness},
     Removed{PairFault::keeps_the_tail, 33, Setting::heartbeat},
@@ -173,6 +174,10 @@ TEST_CASE("row 15: the primary's process hangs and goes on") {
 
 TEST_CASE("row 16: the primary's host is paused and goes on") {
   play(16);
+}
+
+TEST_CASE("row 17: the primary goes on after a pause, and the other node is down or paused") {
+  play(17);
 }
 
 TEST_CASE("row 20: a disk is slow") {

@@ -104,7 +104,19 @@ void expect_awakening(PairStage& stage) {
   stage.in_sync_within(6'000);
 }
 
+// The standby answers after the pause, so its later death does not stop the primary.
+void survive_short_pause(PairStage& stage) {
+  stage.hang(kA);
+  stage.pass(300);
+  stage.go_on(kA);
+  stage.keeps_leading(kA, 300);
+  stage.crash(kB);
+  stage.keeps_leading(kA, 3'000);
+  stage.acknowledges_within(3'000);
+}
+
 void row_15(PairStage& stage) {
+  if (stage.once_in(4)) return survive_short_pause(stage);
   stage.hang(kA);
   expect_no_primary(stage, 5'000);
   expect_awakening(stage);
@@ -117,6 +129,27 @@ void row_16(PairStage& stage) {
   expect_no_primary(stage, 10'000);
   stage.heal();
   expect_awakening(stage);
+}
+
+// The paused primary cannot know whether its standby has led. The judge finds any acknowledgement
+// that contradicts those of the standby.
+void row_17(PairStage& stage) {
+  const bool replaced = stage.is(Setting::witness) || !stage.once_in(3);
+  stage.hang(kA);
+  if (replaced) replace(stage, 1'700);
+  const std::uint32_t fate = stage.below(3);
+  fate == 0 ? stage.hang(kB) : fate == 1 ? stage.crash(kB) : stage.lose_power(kB);
+  stage.pass(300 + stage.below(3'000));
+  stage.go_on(kA);
+  stage.within(2'500, "the old primary stops serving", [&] { return !stage.leads(kA); });
+  stage.nobody_leads_for(3'000);
+  if (!replaced && fate != 0 && stage.once_in(2)) {
+    stage.promote(kA, true);
+    stage.leads_within(kA, 500);
+    return stage.acknowledges_within(5'000);
+  }
+  fate == 0 ? stage.go_on(kB) : stage.start(kB);
+  replaced ? stage.leads_within(kB, 3'000) : stage.one_leads_within(3'000);
 }
 
 void row_20(PairStage& stage) {
@@ -297,6 +330,11 @@ std::vector<PairScenario> scenarios_of_hosts() {
        row_4, write_only},
       {15, "the primary's process hangs and goes on", kEvery, row_15},
       {16, "the primary's host is paused and goes on", kEvery, row_16, flush_and_write_often},
+      {17,
+       "the primary goes on after a pause, and the other node is down or paused",
+       {Setting::witness, Setting::heartbeat, Setting::gateway},
+       row_17,
+       flush},
       {20, "a disk is slow", kEvery, row_20},
       {24, "both lose power, only the stale one comes back", kEvery, row_24, flush},
       {25, "both come back, in any order", kEvery, row_25, flush},
