@@ -20,6 +20,9 @@ inline constexpr CommandArgument kRestoreArguments[] = {
         "until",
         "With --archive: up to this time, as 2026-11-21T10:00:00Z or in milliseconds since 1970; "
         "without it as far as the archive goes."),
+    arguments::number("timeline", 1'000'000,
+                      "With --archive: follow this timeline. By default the restore chooses the "
+                      "one that was in use at --until, or the newest that continues the backup."),
     arguments::flag("replace", "Move a store that is there to the quarantine in data.dir.")};
 inline constexpr CommandColumn kInfoColumns[] = {
     {"first_lsn", "first record of the log", CommandColumn::Show::count},
@@ -70,7 +73,7 @@ inline constexpr CommandColumn kRestoreColumns[] = {
     {"backup.created_at", "backup of", CommandColumn::Show::time},
     {"backup.node", "of node"},
     {"archived", "records from the archive", CommandColumn::Show::count},
-    {"archive_ended", "archive ended before --until"},
+    {"timeline", "timeline of the archive"},
     {"sessions", "sessions", CommandColumn::Show::count},
     {"messages", "messages", CommandColumn::Show::count},
     {"digest", "digest"},

@@ -47,6 +47,9 @@ Result<OfflineAnswer> restore(const Json& arguments, Instant now, const Say& pro
   order.archive = text_of(arguments, "archive");
   order.replace = arguments.value("replace", false);
   order.now = now;
+  order.timeline = arguments.value("timeline", 0U);
+  if (order.timeline != 0 && order.archive.empty())
+    return failure("--timeline needs --archive, the archive of the log.");
   if (arguments.contains("until")) {
     const auto until = parse_moment(text_of(arguments, "until"));
     if (!until) return tl::unexpected(until.error());

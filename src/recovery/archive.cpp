@@ -3,10 +3,8 @@
 #include "base/ensure.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <filesystem>
-#include <string_view>
 #include <system_error>
 #include <utility>
 
@@ -15,41 +13,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view kSuperseded = "superseded-";
-constexpr const char* kKeptNext = "superseded.new";
-
 std::string wall_time_text() {
   const auto since = std::chrono::system_clock::now().time_since_epoch();
   return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
 }
 
-// When the history in this folder ended; nothing: it is another folder.
-std::optional<Instant> superseded_at(std::string_view name) {
-  if (!name.starts_with(kSuperseded)) return std::nullopt;
-  name.remove_prefix(kSuperseded.size());
-  Instant at{};
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), at.ms);
-  const bool is_time = error == std::errc() && end == name.data() + name.size();
-  return is_time ? std::optional(at) : std::nullopt;
-}
-
 }  // namespace
-
-std::string archive_at(const std::string& folder, Instant at, Lsn after) {
-  std::string found = folder;
-  Instant ended = Instant::never();
-  std::error_code ignored;  // Reading the archive says what is wrong with it.
-  for (fs::directory_iterator entry(folder, ignored), end; !ignored && entry != end;
-       entry.increment(ignored)) {
-    const auto superseded = superseded_at(entry->path().filename().native());
-    if (!superseded || *superseded <= at || *superseded >= ended) continue;
-    const auto segments = list_segments(entry->path());
-    if (!segments || segments->empty() || segments->front().first > after + 1) continue;
-    found = entry->path();
-    ended = *superseded;
-  }
-  return found;
-}
 
 Archive::Archive(std::string folder, const Store& store, const Position& end, Callbacks callbacks,
                  std::uint64_t segment_bytes)
@@ -84,18 +53,14 @@ Result<void> Archive::locate() {
   SegmentEnd end;
   const auto last = find_end(*segments, end);
   if (!last) return tl::unexpected(last.error());
+  timeline_ = segments->empty() ? 1 : segments->back().timeline;
   Result<void> placed;
   if (!*last) {
     begin_at(store_.first_lsn());
-  } else if ((*last)->lsn + 1 < store_.first_lsn()) {
-    callbacks_.news("the archive lacks the records " + std::to_string((*last)->lsn + 1) + " to " +
-                    std::to_string(store_.first_lsn() - 1) +
-                    ", which are no longer in the log; it goes on behind them");
-    begin_at(store_.first_lsn());
-  } else if (chain_at((*last)->lsn) == (*last)->chain) {
+  } else if ((*last)->lsn + 1 >= store_.first_lsn() && chain_at((*last)->lsn) == (*last)->chain) {
     placed = go_on_behind(**last, segments->back(), end);
   } else {
-    placed = part_ways(*segments);
+    placed = begin_timeline(*segments, **last);
   }
   if (placed) located_ = true;
   return placed;
@@ -126,13 +91,21 @@ Result<void> Archive::go_on_behind(const Position& last, const Segment& newest,
   return file_.open(newest.path, end.whole_bytes);
 }
 
-Result<void> Archive::part_ways(const std::vector<Segment>& segments) {
+// `last` is the end of the newest timeline.
+Result<void> Archive::begin_timeline(const std::vector<Segment>& segments, const Position& last) {
   const Result<Lsn> common = last_common(segments);
   if (!common) return tl::unexpected(common.error());
   begin_at(*common + 1);
-  callbacks_.news("the log goes on otherwise than what was archived, from record " +
-                  std::to_string(next_) + " on: a new segment begins there");
-  return keep_history(segments);
+  const std::string why = last.lsn + 1 < store_.first_lsn()
+                              ? "lacks the records " + std::to_string(last.lsn + 1) + " to " +
+                                    std::to_string(store_.first_lsn() - 1) +
+                                    ", which are not in the log"
+                              : "ends with records that are not in the log";
+  callbacks_.news("timeline " + std::to_string(timeline_) + " of the archive " + why +
+                  ": timeline " + std::to_string(timeline_ + 1) + " begins with record " +
+                  std::to_string(next_));
+  ++timeline_;
+  return {};
 }
 
 // The last record that both the archive and the store's log have, or know to be the same; the one
@@ -148,14 +121,18 @@ Result<Lsn> Archive::last_common(const std::vector<Segment>& segments) const {
   });
   if (!read) return tl::unexpected(read.error());
   Lsn common = before;
-  for (const Segment& segment : segments) {
-    const auto walked = read_segment(segment, [&](const OpenedRecord& record, ByteView) {
+  Lsn end = UINT64_MAX;  // The first record of the next segment in the same timeline.
+  for (auto segment = segments.rbegin(); segment != segments.rend(); ++segment) {
+    if (segment != segments.rbegin())
+      end = segment[-1].timeline == segment->timeline ? segment[-1].first : UINT64_MAX;
+    if (end <= common + 1 || segment->first >= before + chains.size()) continue;
+    // If a segment is unreadable, its records are archived again.
+    static_cast<void>(read_segment(*segment, [&](const OpenedRecord& record, ByteView) {
       const Position& at = record.position;
-      const bool known = at.lsn >= before && at.lsn - before < chains.size();
+      const bool known = at.lsn >= before && at.lsn < end && at.lsn - before < chains.size();
       if (known && chains[at.lsn - before] == at.chain) common = std::max(common, at.lsn);
       return true;
-    });
-    if (!walked) return tl::unexpected(walked.error());
+    }));
   }
   return common;
 }
@@ -178,30 +155,6 @@ void Archive::begin_at(Lsn lsn) {
   frames_.clear();
   file_.close();
   synced_ = lsn - 1;
-}
-
-// Hard links take no room. Where there are none, the part that is about to be replaced is copied.
-// A crash leaves all of it in its place, and the next run does this again.
-Result<void> Archive::keep_history(const std::vector<Segment>& segments) {
-  const fs::path unfinished = fs::path(folder_) / kKeptNext;
-  const std::string kept = folder_ + "/" + std::string(kSuperseded) + wall_time_text();
-  std::error_code error;
-  fs::remove_all(unfinished, error);
-  fs::create_directory(unfinished, error);
-  for (std::size_t i = 0; i < segments.size() && !error; ++i) {
-    const fs::path link = unfinished / fs::path(segments[i].path).filename();
-    fs::create_hard_link(segments[i].path, link, error);
-    if (!error) continue;
-    error.clear();
-    const bool is_replaced = i + 1 == segments.size() || segments[i + 1].first >= next_;
-    if (is_replaced) fs::copy_file(segments[i].path, link, error);
-  }
-  if (!error) fs::rename(unfinished, kept, error);
-  for (const Segment& segment : segments)
-    if (!error && segment.first >= next_) fs::remove(segment.path, error);
-  if (error) return failure(kept + " cannot take what is superseded: " + error.message());
-  callbacks_.news("the archive up to now is kept in " + kept + ", for restores to an earlier time");
-  return sync_folder(folder_);
 }
 
 // A segment without one whole record.
@@ -254,7 +207,7 @@ Result<void> Archive::flush() {
 }
 
 Result<void> Archive::open_segment() {
-  Result<void> done = file_.open(segment_path(folder_, frames_first_), 0);
+  Result<void> done = file_.open(segment_path(folder_, frames_first_, timeline_), 0);
   if (done) done = file_.append(segment_header(frames_first_));
   if (done) done = sync_folder(folder_);
   return done;

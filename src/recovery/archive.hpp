@@ -3,9 +3,8 @@
 // the folder cannot be written, the error is logged and the copy is retried. Meanwhile the log
 // keeps the missing records (synced_lsn()). Deleting old segments is left to the operator.
 //
-// After a restore, or a power loss that cut off the end of the log, the log diverges from the
-// archive. A new segment begins at that point. The folder superseded-MS, named after the time of
-// the divergence, keeps the whole earlier history. archive_at() finds it for a later restore.
+// If the log does not continue the newest timeline, a new one begins (recovery/timeline.hpp).
+// No archived record is ever replaced or deleted.
 // Owned by core/archiver, its thread; synced_lsn() is for any thread.
 #pragma once
 
@@ -47,11 +46,10 @@ class Archive {
   Result<void> locate();
   Result<std::optional<Position>> find_end(std::vector<Segment>& segments, SegmentEnd& end);
   Result<void> go_on_behind(const Position& last, const Segment& newest, const SegmentEnd& end);
-  Result<void> part_ways(const std::vector<Segment>& segments);
-  Result<Lsn> last_common(const std::vector<Segment>& segments) const;
+  Result<void> begin_timeline(const std::vector<Segment>& segments, const Position& last);
+  [[nodiscard]] Result<Lsn> last_common(const std::vector<Segment>& segments) const;
   [[nodiscard]] std::optional<std::uint64_t> chain_at(Lsn lsn) const;
   void begin_at(Lsn lsn);
-  Result<void> keep_history(const std::vector<Segment>& segments);
   Result<void> set_aside(const Segment& segment);
 
   Result<bool> copy_step();
@@ -66,15 +64,12 @@ class Archive {
 
   bool located_ = false;
   bool troubled_ = false;
+  std::uint32_t timeline_ = 1;
   Lsn next_ = 0;        // The next record to copy.
   std::string frames_;  // Copied and not written.
   Lsn frames_first_ = 0;
   GrowingFile file_;  // Closed: the next record begins a segment.
   std::atomic<Lsn> synced_{0};
 };
-
-// The folder of the history that was in force at that time, behind record `after`: `folder`, or one
-// in it that was superseded later.
-std::string archive_at(const std::string& folder, Instant at, Lsn after);
 
 }  // namespace tandemq

@@ -63,7 +63,7 @@ Json to_json(const Restored& restored) {
   if (!restored.last_at.is_never()) json["last_at"] = restored.last_at.ms;
   json["backup"] = to_json(restored.backup);
   json["archived"] = restored.archived;
-  json["archive_ended"] = restored.archive_ended;
+  if (restored.timeline != 0) json["timeline"] = restored.timeline;
   json["sessions"] = restored.sessions;
   json["messages"] = restored.messages;
   json["digest"] = hexadecimal(restored.digest);

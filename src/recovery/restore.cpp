@@ -1,9 +1,8 @@
 #include "recovery/restore.hpp"
 
 #include "config/path_owner.hpp"
-#include "recovery/archive.hpp"
 #include "recovery/files.hpp"
-#include "recovery/segment.hpp"
+#include "recovery/timeline.hpp"
 #include "recovery/verify.hpp"
 
 #include <filesystem>
@@ -129,7 +128,11 @@ class Restorer {
     options.create_if_missing = false;
     auto store = RocksStore::open(std::move(options));
     if (!store) return tl::unexpected(store.error());
-    if (auto early = check_time(**store); !early) return early;
+    const auto history = choose_history(**store);
+    if (!history) return tl::unexpected(history.error());
+    result_.timeline = history->timeline;
+    Position at = result_.backup.position;
+    if (at == history->last) return {};
     std::vector<Record> records;
     std::size_t bytes = 0;
     const auto append = [&] {
@@ -138,49 +141,47 @@ class Restorer {
       records.clear();
       bytes = 0;
     };
-    result_.archive_ended = order_.until.has_value();
-    const auto read = replay_archive([&](const OpenedRecord& record, ByteView sealed) {
-      if (order_.until && record.at > *order_.until) {
-        result_.archive_ended = false;
-        return false;
-      }
+    const auto read = replay(history->segments, [&](const OpenedRecord& record, ByteView sealed) {
+      at = record.position;
       records.push_back({record.position, std::string(sealed)});
       bytes += sealed.size();
       if (bytes >= kAppendBytes) append();
       if (++result_.archived % kTellEveryRecords == 0)
         progress_("appending from the archive: " + std::to_string(result_.archived) + " records");
-      return true;
+      return at.lsn < history->last.lsn;
     });
-    if (!read) return failure(read.error().text + "; an earlier --until may be within reach");
+    if (!read) return tl::unexpected(read.error());
+    if (at != history->last) return failure("the archive has changed during the restore");
     append();
     (*store)->sync();
     return {};
   }
 
-  Result<void> replay_archive(const std::function<bool(const OpenedRecord&, ByteView)>& visit) {
+  Result<bool> replay(const std::vector<Segment>& segments,
+                      const std::function<bool(const OpenedRecord&, ByteView)>& visit) {
     const ActingAs reader(archive_.owner());
-    const std::string current = archive_.for_owner();
-    const std::string archive =
-        order_.until ? archive_at(current, *order_.until, result_.backup.position.lsn) : current;
-    if (archive != current)
-      progress_("the log of that time was replaced later: reading it from " +
-                archive_.shown(archive));
-    return read_archive(archive, result_.backup.position, visit);
+    return read_history(segments, result_.backup.position, visit);
   }
 
-  // A backup cannot be taken back to a time before it.
-  [[nodiscard]] Result<void> check_time(const Store& store) const {
-    if (!order_.until) return {};
-    std::optional<Instant> at;
+  [[nodiscard]] Result<ArchivedHistory> choose_history(const Store& store) const {
+    HistoryRequest request{result_.backup.position, result_.backup.created_at, order_.until,
+                           order_.timeline};
     if (store.last_lsn() >= store.first_lsn()) {
       const auto read = store.read(store.last_lsn(), [&](Lsn, ByteView bytes) {
-        if (const auto record = open_record(bytes)) at = record->at;
+        if (const auto record = open_record(bytes)) request.backup_at = record->at;
         return false;
       });
-      if (!read) return read;
+      if (!read) return tl::unexpected(read.error());
     }
-    if (at.value_or(result_.backup.created_at) <= *order_.until) return {};
-    return failure("the backup already holds what came after --until: take an older one");
+    if (order_.until && *order_.until < request.backup_at)
+      return failure("the backup already holds what came after --until: take an older one");
+    progress_("searching the archive");
+    const ActingAs reader(archive_.owner());
+    auto history = find_history(archive_.for_owner(), request);
+    if (history)
+      for (const std::uint32_t timeline : history->unrelated)
+        progress_("timeline " + std::to_string(timeline) + " does not continue this backup");
+    return history;
   }
 
   Result<void> verify() {

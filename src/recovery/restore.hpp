@@ -20,6 +20,7 @@ struct RestoreOrder {
   std::string data_dir;
   std::string archive;           // Empty: the state of the backup.
   std::optional<Instant> until;  // The last record was sealed then or before; nothing: all of them.
+  std::uint32_t timeline = 0;    // See HistoryRequest.
   bool replace = false;          // A store that is there may be moved away.
   Instant now;
 };
@@ -29,7 +30,7 @@ struct Restored {
   Position position;                   // Where the log ends.
   Instant last_at = Instant::never();  // When its last record was sealed; never if it has none.
   std::uint64_t archived = 0;          // Records that came from the archive.
-  bool archive_ended = false;          // Before `until`.
+  std::uint32_t timeline = 0;          // Of the archive. 0: no archive was used.
   std::uint64_t sessions = 0;
   std::uint64_t messages = 0;
   std::uint64_t digest = 0;

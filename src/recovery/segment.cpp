@@ -19,80 +19,26 @@ constexpr std::string_view kPrefix = "log-";
 constexpr std::string_view kSuffix = ".tqlog";
 constexpr std::size_t kDigits = 20;  // Of the greatest lsn.
 
-// Empty if `name` is not the name of a segment.
-std::optional<Lsn> first_of(std::string_view name) {
-  if (name.size() != kPrefix.size() + kDigits + kSuffix.size()) return std::nullopt;
-  if (!name.starts_with(kPrefix) || !name.ends_with(kSuffix)) return std::nullopt;
-  const std::string_view digits = name.substr(kPrefix.size(), kDigits);
-  Lsn first = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), first);
-  if (error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
-  return first;
+// Returns nothing if the file does not have the name of a segment.
+std::optional<Segment> segment_at(const std::filesystem::path& path) {
+  const std::string name = path.filename();
+  if (name.size() < kPrefix.size() + kDigits + kSuffix.size()) return std::nullopt;
+  Segment segment{path.string(), 0, 1};
+  const char* const digits = name.data() + kPrefix.size();
+  std::from_chars(digits, digits + kDigits, segment.first);
+  if (digits[kDigits] == '-')
+    std::from_chars(digits + kDigits + 1, name.data() + name.size(), segment.timeline);
+  const bool is_valid =
+      segment.timeline > 0 && segment_path("", segment.first, segment.timeline) == "/" + name;
+  return is_valid ? std::optional(segment) : std::nullopt;
 }
-
-// Walks along the segments and keeps the position.
-class ArchiveReader {
- public:
-  using Visit = std::function<bool(const OpenedRecord&, ByteView)>;
-
-  ArchiveReader(std::vector<Segment> segments, const Position& after, const Visit& visit)
-      : segments_(std::move(segments)), position_(after), visit_(visit) {}
-
-  Result<void> run() {
-    const auto later = [this](const Segment& one) { return one.first > position_.lsn + 1; };
-    auto next = std::find_if(segments_.begin(), segments_.end(), later);
-    if (next == segments_.begin()) return next == segments_.end() ? Result<void>() : gap(*next);
-    for (auto segment = next - 1; segment != segments_.end() && !stopped_; ++segment) {
-      if (segment->first > position_.lsn + 1) return gap(*segment);
-      const bool newest = segment + 1 == segments_.end();
-      if (auto read = read_one(*segment, newest ? UINT64_MAX : segment[1].first); !read)
-        return read;
-    }
-    return {};
-  }
-
- private:
-  Result<void> read_one(const Segment& segment, Lsn end) {
-    Result<void> fits;
-    const auto read = read_segment(segment, [&](const OpenedRecord& record, ByteView bytes) {
-      if (record.position.lsn <= position_.lsn) return true;
-      if (record.position.lsn >= end) return false;
-      fits = check(segment, record);
-      if (!fits) return false;
-      position_ = record.position;
-      stopped_ = !visit_(record, bytes);
-      return !stopped_;
-    });
-    if (!read) return tl::unexpected(read.error());
-    return fits;
-  }
-
-  [[nodiscard]] Result<void> check(const Segment& segment, const OpenedRecord& record) const {
-    const std::string where = segment.path + ": record " + std::to_string(record.position.lsn);
-    if (record.position.lsn != position_.lsn + 1)
-      return failure(where + " stands where " + std::to_string(position_.lsn + 1) + " belongs");
-    if (record.previous_chain != position_.chain)
-      return failure(where + " does not follow the one before it: it is of another history");
-    return {};
-  }
-
-  [[nodiscard]] Result<void> gap(const Segment& next) const {
-    return failure("the archive lacks the records " + std::to_string(position_.lsn + 1) + " to " +
-                   std::to_string(next.first - 1));
-  }
-
-  std::vector<Segment> segments_;
-  Position position_;
-  const Visit& visit_;
-  bool stopped_ = false;
-};
 
 }  // namespace
 
-std::string segment_path(const std::string& folder, Lsn first) {
+std::string segment_path(const std::string& folder, Lsn first, std::uint32_t timeline) {
   const std::string digits = std::to_string(first);
   return folder + "/" + std::string(kPrefix) + std::string(kDigits - digits.size(), '0') + digits +
-         std::string(kSuffix);
+         (timeline == 1 ? "" : "-" + std::to_string(timeline)) + std::string(kSuffix);
 }
 
 Result<std::vector<Segment>> list_segments(const std::string& folder) {
@@ -100,12 +46,12 @@ Result<std::vector<Segment>> list_segments(const std::string& folder) {
   std::error_code error;
   for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
        entry.increment(error)) {
-    if (const auto first = first_of(entry->path().filename().native()))
-      segments.push_back({entry->path().string(), *first});
+    if (auto segment = segment_at(entry->path())) segments.push_back(std::move(*segment));
   }
   if (error) return failure(folder + " cannot be read: " + error.message());
-  std::sort(segments.begin(), segments.end(),
-            [](const Segment& a, const Segment& b) { return a.first < b.first; });
+  std::sort(segments.begin(), segments.end(), [](const Segment& a, const Segment& b) {
+    return std::pair(a.timeline, a.first) < std::pair(b.timeline, b.first);
+  });
   return segments;
 }
 
@@ -155,11 +101,43 @@ Result<SegmentEnd> read_segment(const Segment& segment,
   return end;
 }
 
-Result<void> read_archive(const std::string& folder, const Position& after,
+Result<bool> read_history(const std::vector<Segment>& segments, const Position& after,
                           const std::function<bool(const OpenedRecord&, ByteView)>& visit) {
-  Result<std::vector<Segment>> segments = list_segments(folder);
-  if (!segments) return tl::unexpected(segments.error());
-  return ArchiveReader(std::move(*segments), after, visit).run();
+  auto segment = std::find_if(segments.begin(), segments.end(),
+                              [&](const Segment& one) { return one.first > after.lsn + 1; });
+  if (segment != segments.begin()) --segment;
+  Position at = after;
+  bool contains = false;
+  bool stopped = false;
+  bool follows = true;
+  for (; segment != segments.end() && !stopped; ++segment) {
+    if (segment->first > at.lsn + 1)
+      return failure("the archive lacks the records " + std::to_string(at.lsn + 1) + " to " +
+                     std::to_string(segment->first - 1));
+    const Lsn end = segment + 1 == segments.end() ? UINT64_MAX : segment[1].first;
+    Lsn next = segment->first;
+    const auto read = read_segment(*segment, [&](const OpenedRecord& record, ByteView bytes) {
+      const Position& position = record.position;
+      if (position.lsn >= end) return false;
+      next = position.lsn + 1;
+      if (position.lsn < at.lsn) return true;
+      const bool is_start = position.lsn == at.lsn;
+      follows = is_start ? position.chain == at.chain
+                         : position.lsn == at.lsn + 1 && record.previous_chain == at.chain;
+      if (!follows) return false;
+      contains = true;
+      at = position;
+      stopped = !is_start && !visit(record, bytes);
+      return !stopped;
+    });
+    if (!read) return tl::unexpected(read.error());
+    if (!follows && !contains) return false;
+    if (!follows)
+      return failure(segment->path + " does not continue record " + std::to_string(at.lsn));
+    if (!read->clean && next < end)
+      return failure(segment->path + " is damaged or incomplete at record " + std::to_string(next));
+  }
+  return contains;
 }
 
 }  // namespace tandemq

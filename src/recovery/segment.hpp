@@ -1,11 +1,12 @@
-// Segment: a file of the archive, a part of the log. Its name is its first record:
-// log-00000000000000000017.tqlog
+// Segment: a file of the archive, a part of the log. Its name has its first record and, from the
+// second timeline on (recovery/timeline.hpp), that number: log-00000000000000000017.tqlog,
+// log-00000000000000000017-2.tqlog
 //
 //   5 bytes "TQLOG" | u8 format | u64 first lsn | frame | frame | ...
 //   frame: u32 size | the bytes of a record (journal/record.hpp), which carry their checksum
 //
-// A segment is valid up to the first record of the next segment (exclusive). Any data beyond that
-// are a torn tail, or a tail that another history has replaced.
+// In a history, a segment is valid up to the first record of the next segment (exclusive). Any data
+// beyond that are a torn tail, or belong to another history.
 // Plain functions; any thread.
 #pragma once
 
@@ -25,10 +26,11 @@ inline constexpr std::uint64_t kSegmentHeaderBytes = 14;
 struct Segment {
   std::string path;
   Lsn first = 0;
+  std::uint32_t timeline = 1;
 };
 
-std::string segment_path(const std::string& folder, Lsn first);
-// By their first record. Other files in the folder are ignored.
+std::string segment_path(const std::string& folder, Lsn first, std::uint32_t timeline = 1);
+// Sorted by timeline, then by first record. Other files in the folder are ignored.
 Result<std::vector<Segment>> list_segments(const std::string& folder);
 
 std::string segment_header(Lsn first);
@@ -46,10 +48,11 @@ struct SegmentEnd {
 Result<SegmentEnd> read_segment(const Segment& segment,
                                 const std::function<bool(const OpenedRecord&, ByteView)>& visit);
 
-// Calls `visit` with every archived record after `after`, in order, until it returns false. Fails
-// if a record is missing, damaged, or does not follow its predecessor. The records before it have
-// been visited by then. A partial record at the end of the newest segment is not an error.
-Result<void> read_archive(const std::string& folder, const Position& after,
+// Calls `visit` with every record after `after`, in order, until it returns false. `segments` are
+// those of one history, in order. Returns false, without a visit, if that history does not contain
+// `after`. Fails if a record is missing, damaged or incomplete, or does not follow its predecessor.
+// The records before it have been visited by then.
+Result<bool> read_history(const std::vector<Segment>& segments, const Position& after,
                           const std::function<bool(const OpenedRecord&, ByteView)>& visit);
 
 }  // namespace tandemq

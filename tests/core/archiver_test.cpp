@@ -25,7 +25,8 @@ TEST_CASE("what the log holds when an archiver is stopped is archived") {
   archiver.stop();
   CHECK(archiver.archived() == 6);
   Lsn last = 0;
-  CHECK(read_archive(folder.path() + "/archive", {}, [&](const OpenedRecord& record, ByteView) {
+  const auto segments = list_segments(folder.path() + "/archive");
+  CHECK(read_history(segments.value(), {}, [&](const OpenedRecord& record, ByteView) {
     last = record.position.lsn;
     return true;
   }));

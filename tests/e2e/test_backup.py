@@ -1,6 +1,7 @@
 """Backup, restore, point in time, and what happens when the store is damaged."""
 
 import json
+import shutil
 import subprocess
 import threading
 import time
@@ -193,12 +194,12 @@ def test_a_point_in_time_is_brought_back(daemon, tmp_path):
 
     done, payloads = restore(f"--until={first}")
     assert payloads == ["1", "2"]
-    assert done["last_at"] <= first and not done["archive_ended"]
-    # What was served since is another history, and has replaced the later part of the archive.
+    assert done["last_at"] <= first and done["timeline"] == 1
+    # What was served since is another history.
     one.start()
     publish(one, "other")
     one.stop()
-    assert "goes on otherwise than what was archived" in one.text()
+    assert "timeline 2 begins" in one.text()
     done, payloads = restore()
     assert payloads == ["1", "2", "other"]
     assert "take an older one" in ctl.refused(
@@ -206,7 +207,18 @@ def test_a_point_in_time_is_brought_back(daemon, tmp_path):
         "--until=2001-01-01T00:00:00Z")
     assert "is not a time" in ctl.refused("backup", "restore", backup, data_dir(one), "--replace",
                                           f"--archive={archive}", "--until=yesterday")
-    assert second > first
+    assert restore(f"--until={second}")[1] == ["1", "2", "3"]
+    one.start()
+    publish(one, "third")
+    one.stop()
+    shutil.rmtree(one.folder / "data")
+    one.start()
+    one.stop()
+    assert restore()[1] == ["1", "2", "3", "third"]
+    assert restore("--timeline=1")[1] == ["1", "2", "3", "4", "5"]
+    assert "ends before --until" in ctl.refused(
+        "backup", "restore", backup, data_dir(one), "--replace", f"--archive={archive}",
+        "--until=2999-01-01T00:00:00Z")
     one.start()
 
 

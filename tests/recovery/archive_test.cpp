@@ -45,11 +45,12 @@ struct Lab {
   // The lsns behind `after`; what went wrong goes to `error`.
   std::vector<Lsn> read(const Position& after = {}) {
     std::vector<Lsn> lsns;
-    const auto done = read_archive(path, after, [&](const OpenedRecord& record, ByteView) {
-      lsns.push_back(record.position.lsn);
-      return true;
-    });
-    error = done ? "" : done.error().text;
+    const auto done =
+        read_history(list_segments(path).value(), after, [&](const OpenedRecord& record, ByteView) {
+          lsns.push_back(record.position.lsn);
+          return true;
+        });
+    error = !done ? done.error().text : *done ? "" : "another history";
     return lsns;
   }
   [[nodiscard]] std::vector<std::string> files() const {
@@ -99,15 +100,16 @@ TEST_CASE("archived records are the bytes of the log, read from any position on"
   CHECK(lab.read(first) == Lsns{2});
   CHECK(lab.read(lab.history.position).empty());
   std::string bytes;
-  CHECK(read_archive(lab.path, first, [&](const OpenedRecord&, ByteView record) {
-    bytes = record;
-    return false;
-  }));
+  CHECK(read_history(list_segments(lab.path).value(), first,
+                     [&](const OpenedRecord&, ByteView record) {
+                       bytes = record;
+                       return false;
+                     }));
   CHECK(bytes == log_of(lab.store)[1].second);
   Position other = first;
   other.chain ^= 1U;
   CHECK(lab.read(other).empty());
-  CHECK(lab.error.ends_with("does not follow the one before it: it is of another history"));
+  CHECK(lab.error == "another history");
 }
 
 TEST_CASE("a full segment is followed by another, and the log may forget what is archived") {
@@ -151,7 +153,7 @@ TEST_CASE("a torn tail is left behind: the next segment begins where it does") {
   const std::string path = segment_path(lab.path, 1);
   fs::resize_file(path, fs::file_size(path) - 3);
   CHECK(lab.read() == Lsns{1});
-  CHECK(lab.error.empty());  // The end of the newest segment may be under way.
+  CHECK(lab.error.ends_with("is damaged or incomplete at record 2"));
   lab.archive_all();
   CHECK(lab.files() == std::vector<std::string>{kFirst, "log-00000000000000000002.tqlog"});
   CHECK(lab.read() == Lsns{1, 2});
@@ -204,37 +206,10 @@ TEST_CASE("damage in the middle of the archive ends what can be read, with an er
   REQUIRE(lab.files().size() == 4);
   fs::resize_file(segment_path(lab.path, 2), 60);
   CHECK(lab.read() == Lsns{1});
-  CHECK(lab.error == "the archive lacks the records 2 to 2");
+  CHECK(lab.error.ends_with("is damaged or incomplete at record 2"));
 }
 
-TEST_CASE("a log that goes on otherwise than it was archived gets a segment of its own") {
-  Lab lab;
-  lab.record();
-  lab.record();
-  lab.archive_all(1);  // A segment a record.
-  const Position parting = lab.history.position;
-  lab.record(10, 1'111);
-  lab.record(10, 1'111);
-  lab.archive_all(1);
-  // As after a restore: the log ends at record 2 and goes on from there.
-  Lab other;
-  other.path = lab.path;
-  other.record();
-  other.record();
-  REQUIRE(other.history.position == parting);
-  Archive archive = other.archive();
-  CHECK_FALSE(archive.advance());
-  CHECK(archive.synced_lsn() == 2);
-  other.record(10, 2'222);
-  CHECK_FALSE(archive.advance());
-  CHECK(lab.read() == Lsns{1, 2, 3});
-  CHECK(lab.error.empty());
-  REQUIRE(other.news.size() == 2);
-  CHECK(other.news[0].find("from record 3 on") != std::string::npos);
-  CHECK(other.news[1].starts_with("the archive up to now is kept in " + lab.path + "/superseded-"));
-}
-
-TEST_CASE("two histories part within a segment too") {
+TEST_CASE("a log that does not continue the archive begins a timeline where the two differ") {
   Lab lab;
   for (int i = 0; i < 4; ++i) lab.record(10, i < 2 ? 1'000 : 1'111);
   lab.archive_all();
@@ -244,31 +219,12 @@ TEST_CASE("two histories part within a segment too") {
   other.archive_all();
   CHECK(lab.read() == Lsns{1, 2, 3, 4, 5, 6});
   CHECK(lab.error.empty());
-  CHECK(lab.files().size() == 2);
-}
-
-TEST_CASE("a restore to a time finds the history that was in force then") {
-  for (const std::uint64_t segment_bytes : {Archive::kSegmentBytes, std::uint64_t{1}}) {
-    Lab lab;
-    for (int i = 0; i < 4; ++i) lab.record(10, i < 2 ? 1'000 : 1'111);
-    lab.archive_all(segment_bytes);
-    Lab other;
-    other.path = lab.path;
-    for (int i = 0; i < 3; ++i) other.record(10, i < 2 ? 1'000 : 2'222);
-    other.archive_all(segment_bytes);
-    std::string kept;
-    for (const auto& entry : fs::directory_iterator(lab.path))
-      if (entry.is_directory()) kept = entry.path();
-    REQUIRE_FALSE(kept.empty());
-    fs::rename(kept, lab.path + "/superseded-2000");
-    CHECK(archive_at(lab.path, Instant{2'000}, 0) == lab.path);
-    const std::string before = archive_at(lab.path, Instant{1'999}, 0);
-    CHECK(before == lab.path + "/superseded-2000");
-    CHECK(lab.read() == Lsns{1, 2, 3});
-    lab.path = before;
-    CHECK(lab.read() == Lsns{1, 2, 3, 4});
-    CHECK(lab.error.empty());
-  }
+  REQUIRE(other.news.size() == 1);
+  CHECK(other.news[0].ends_with("timeline 2 begins with record 3"));
+  lab.record();
+  lab.archive_all();
+  CHECK(lab.files() == std::vector<std::string>{kFirst, "log-00000000000000000003-2.tqlog",
+                                                "log-00000000000000000005-3.tqlog"});
 }
 
 TEST_CASE("a folder that cannot be written is told once, and tried again") {

@@ -158,7 +158,7 @@ TEST_CASE("the archive takes a backup on to a point in time, exactly") {
   CHECK(restored->position.lsn == 4);
   CHECK(restored->archived == 1);
   CHECK(restored->last_at == Instant{10'000});
-  CHECK_FALSE(restored->archive_ended);
+  CHECK(restored->timeline == 1);
   CHECK(lab.restored_digest() == digest);
 }
 
@@ -173,18 +173,16 @@ TEST_CASE("without a time the archive is followed to its end") {
   REQUIRE_MESSAGE(restored, problem(restored));
   CHECK(restored->position == lab.history.position);
   CHECK(restored->digest == lab.history.state.digest());
-  CHECK_FALSE(restored->archive_ended);
 }
 
-TEST_CASE("an archive that ends before the time is told") {
+TEST_CASE("an archive that ends before the time is an error, and changes nothing") {
   Lab lab;
   REQUIRE(lab.create());
   lab.history.go_on();
   lab.archive_all();
-  const auto restored = lab.restore(lab.until(1'000'000));
-  REQUIRE_MESSAGE(restored, problem(restored));
-  CHECK(restored->archived == 3);
-  CHECK(restored->archive_ended);
+  CHECK(problem(lab.restore(lab.until(6'001))).ends_with("use --until=1970-01-01T00:00:06.000Z"));
+  CHECK_FALSE(fs::exists(lab.target + "/store"));
+  CHECK(lab.restore(lab.until(6'000)).value().archived == 3);
 }
 
 TEST_CASE("a backup is not taken back to a time before it") {
@@ -201,7 +199,7 @@ TEST_CASE("a gap in the archive before the time is an error, and changes nothing
   lab.history.go_on();
   lab.store->trim(6);
   lab.archive_all();
-  CHECK(problem(lab.restore(lab.until(6'000))).find("the archive lacks the records 4 to 5") == 0);
+  CHECK(problem(lab.restore(lab.until(6'000))).find("the archive lacks the records before 6") == 0);
   CHECK_FALSE(fs::exists(lab.target + "/store"));
 }
 

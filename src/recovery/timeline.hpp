@@ -1,0 +1,39 @@
+// Timelines: finds the history in an archive that leads from a backup to a moment.
+//
+// A timeline is a run of consecutive records. The archive begins a new one whenever the log does
+// not continue the newest: after a restore, a cut tail, a full sync or an empty start. A timeline
+// does not name its parent. The parent is the older timeline with the record that precedes its
+// first one, by lsn and chain.
+// Plain functions that block on the disk; any thread.
+#pragma once
+
+#include "recovery/segment.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+struct HistoryRequest {
+  Position backup;
+  Instant backup_at;  // When the last record of the backup was sealed.
+  // Chooses the timeline with the latest record up to this time. Nothing: the end of the newest
+  // timeline. Only timelines that continue the backup count.
+  std::optional<Instant> until;
+  std::uint32_t timeline = 0;  // Considers only this timeline and its ancestors. 0: all.
+};
+
+struct ArchivedHistory {
+  std::uint32_t timeline = 0;
+  std::vector<Segment> segments;         // For read_history(), with those of its ancestors.
+  Position last;                         // The last record to restore.
+  std::vector<std::uint32_t> unrelated;  // Timelines that do not continue the backup.
+};
+
+// Fails unless the archive proves that `last` was the last record at that time. The error says
+// what is missing, and which moment can be restored instead.
+Result<ArchivedHistory> find_history(const std::string& directory, const HistoryRequest& request);
+
+}  // namespace tandemq
