@@ -52,18 +52,18 @@ struct Facts {
   // it. Never: it is there.
   Instant address_gone_at = Instant::never();
   // Of a node that leads.
-  bool may_offer = false;        // The lead, if clients do not reach it; see Event::clients_lost.
-  bool serves = false;           // The listeners are open.
-  bool wants_pair = false;       // The standby has all; see QuorumChange.
-  bool wants_alone = false;      // The standby is lost.
-  bool standby_answers = false;  // It follows, knowing that it is not in sync.
-  bool standby_noted = false;    // It has written down that it is outdated, after this loss.
-  bool superseded = false;       // A newer term has been seen.
-  Instant promised_at;           // See Feed::Status.
-  // The process was paused while its standby was in sync, and no later ping has been answered.
-  bool paused = false;
+  bool may_offer = false;          // The lead, if clients do not reach it; see Event::clients_lost.
+  bool serves = false;             // The listeners are open.
+  bool wants_pair = false;         // The standby has all; see QuorumChange.
+  bool wants_alone = false;        // The standby is lost.
+  bool standby_answers = false;    // It follows, knowing that it is not in sync.
+  bool standby_noted = false;      // It has written down that it is outdated, after this loss.
+  bool superseded = false;         // A newer term has been seen.
+  Instant promised_at;             // See Feed::Status.
   Witnessed witness;               // If there is one.
   Switchover::Phase switchover{};  // To the standby, as an operator wants it.
+  // The process was paused while its standby was in sync, and no later ping has been answered.
+  bool paused = false;
 };
 
 // What follows from the facts in this role; nothing: all is as it was.
