@@ -112,6 +112,14 @@ std::string waits_for(Role role, const Facts& facts, const Settings& settings, I
              "nodes back to it, 'tandemqctl demote' discards it.";
     case Objection::peer_has_more:
       return "No node leads, and the other one has newer data: 'tandemqctl promote' there.";
+    case Objection::damaged:
+      return "The data of this node are damaged, and it waits for a full sync. Start the other "
+             "node. Only if that one is lost or cannot lead: 'tandemqctl promote --force' leads "
+             "here with the data that could be read.";
+    case Objection::peer_damaged:
+      return "The other node is damaged, and may have acknowledged messages that are missing here. "
+             "If this lasts, run 'tandemqctl promote --force' here; the other node then keeps the "
+             "readable ones in 'tandemqctl diverged list'.";
     case Objection::peer_returns:
       return "The other node has started again and leads in a moment.";
     case Objection::empty:

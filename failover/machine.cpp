@@ -202,7 +202,7 @@ Objection objection_to_promote(const Facts& facts, const Settings& settings, Ins
   const Standing& standing = facts.standing;
   const Objection objection = promotion_blocker(standing);
   if (objection == Objection::follows || objection == Objection::not_whole ||
-      objection == Objection::restored)
+      objection == Objection::restored || objection == Objection::damaged)
     return objection;
   // What this node does not know the witness does.
   if (settings.witness && facts.witness.may_claim) return Objection::none;

@@ -202,7 +202,14 @@ Result<void> note_lead(NodeFile& file, Term term) {
     state.term_seen = term;
     state.role = NodeState::Role::solo;
     state.outdated = false;
+    if (state.damage != NodeState::Damage::found) state.damage = NodeState::Damage::none;
+    state.needed_end = {};
   });
+}
+
+Result<void> note_damage(NodeFile& file) {
+  if (file.state().damage != NodeState::Damage::none) return {};
+  return file.change([](NodeState& state) { state.damage = NodeState::Damage::found; });
 }
 
 Term PairController::highest_term() const {

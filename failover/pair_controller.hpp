@@ -92,6 +92,8 @@ using PairAction =
 
 // Writes down that this node leads in that term, alone.
 Result<void> note_lead(NodeFile& file, Term term);
+// Writes down that the store has reported damage, so that a restart does not cancel the refill.
+Result<void> note_damage(NodeFile& file);
 
 class PairController {
  public:

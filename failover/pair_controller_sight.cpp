@@ -16,10 +16,12 @@ Hello PairController::greet(const std::string& node) {
   hello.incarnation = config_.us.incarnation;
   hello.boot_id = config_.us.boot;
   hello.is_primary = view.feed != nullptr;
-  hello.led_paired = !hello.is_primary && state.role == NodeState::Role::primary;
+  hello.wants_snapshot = state.damage == NodeState::Damage::incomplete;
+  hello.led_paired =
+      !hello.is_primary && !hello.wants_snapshot && state.role == NodeState::Role::primary;
   hello.outdated = state.outdated;
   hello.term_seen = state.term_seen;
-  hello.end = view.end;
+  hello.end = hello.wants_snapshot ? state.needed_end : view.end;
   // The Hello says where the log here ends, so the peer may begin to lead. A Welcome clears the
   // flag: the peer leads already.
   if (!hello.is_primary) peer_.may_lead = true;
@@ -57,7 +59,9 @@ std::optional<Refused> PairController::take_call(const std::string& node, const 
   seen = is_about_to_lead() ? new_term() : file_.state().term_seen;
   const Position end = is_about_to_lead() ? Position{seen, view.end.lsn + 1, 0} : view.end;
   const bool is_old = hello.is_primary && hello.term_seen < seen;
-  return Refused{is_old ? Refused::Why::superseded : Refused::Why::not_primary, seen, end,
+  const bool is_incomplete = file_.state().damage == NodeState::Damage::incomplete;
+  return Refused{is_old ? Refused::Why::superseded : Refused::Why::not_primary, seen,
+                 is_incomplete ? file_.state().needed_end : end,
                  is_old ? "a newer term has begun" : "this node does not lead"};
 }
 
@@ -91,6 +95,7 @@ Result<void> PairController::in_sync() {
     state.outdated = false;
     state.role = NodeState::Role::standby;
     state.sync = NodeState::Sync::none;
+    if (state.damage == NodeState::Damage::refilled) state.damage = NodeState::Damage::none;
   });
   if (written) look();
   return written;
@@ -140,6 +145,9 @@ Standing PairController::standing(const PairView& view) const {
   standing.end = view.end;
   standing.peer_end = peer_.end;
   standing.peer_term = peer_.term;
+  standing.damaged = file_.state().damage == NodeState::Damage::incomplete;
+  standing.refilled = file_.state().damage == NodeState::Damage::refilled;
+  standing.peer_damaged = peer_.damaged;
   standing.peer_yields = peer_.yields;
   standing.peer_returns =
       peer_.returns_at.ms > 0 && ms_between(peer_.returns_at, view.now) < settings().alone_ms;

@@ -7,6 +7,7 @@ namespace tandemq::failover {
 void PeerKnowledge::take(const Hello& hello, Term term_seen, const Position& our_end, Instant now) {
   end = hello.is_primary ? std::nullopt : std::optional(hello.end);
   term = hello.term_seen;
+  damaged = hello.wants_snapshot && !hello.is_primary;
   yields = hello.led_paired && !(term_seen < hello.term_seen) && is_ahead(our_end, hello.end);
   if (hello.led_paired && !yields) returns_at = now;
 }
@@ -14,11 +15,12 @@ void PeerKnowledge::take(const Hello& hello, Term term_seen, const Position& our
 void PeerKnowledge::take(const Welcome& welcome) {
   end.reset();
   term = welcome.term;
-  may_lead = yields = false;
+  may_lead = yields = damaged = false;
   returns_at = {};  // The peer has returned. If it dies again, this node need not wait for it.
 }
 
 void PeerKnowledge::take(const Refused& refused) {
+  if (term != refused.term) damaged = false;  // An operator may have promoted the peer.
   end = refused.end;
   term = refused.term;
   tried = true;

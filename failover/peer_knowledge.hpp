@@ -17,6 +17,7 @@ struct PeerKnowledge {
   // The peer led with this node in sync, and its log lacks records that this node has. The answer
   // to its Hello says so, so the peer will not lead again.
   bool yields = false;
+  bool damaged = false;  // The peer needs a full sync, and does not lead by itself.
   // The peer knows where the log of this node ends, so the peer may begin to lead. This node must
   // not take over any more.
   bool may_lead = false;

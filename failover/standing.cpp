@@ -44,11 +44,23 @@ bool is_ahead(const Position& one, const Position& other) {
   return one.term != other.term ? other.term < one.term : other.lsn < one.lsn;
 }
 
+bool replaces_damaged_peer(const Standing& standing) {
+  const bool is_fit = standing.whole && standing.can_serve && !standing.damaged &&
+                      !standing.restored && !is_empty(standing);
+  if (!is_fit || !standing.peer_damaged || !standing.peer_end) return false;
+  // A peer that did not lead alone relies on this node for the records that it cannot read.
+  if (standing.outdated || standing.refilled) return standing.end == *standing.peer_end;
+  return !is_ahead(*standing.peer_end, standing.end);
+}
+
 Objection promotion_blocker(const Standing& standing) {
   if (standing.follows) return Objection::follows;
   if (!standing.can_serve) return Objection::cannot_serve;
+  if (standing.damaged) return Objection::damaged;
   if (!standing.whole) return Objection::not_whole;
   if (standing.restored) return Objection::restored;
+  if (replaces_damaged_peer(standing)) return Objection::none;
+  if (standing.peer_damaged && peer_has_more(standing)) return Objection::peer_damaged;
   if (standing.outdated || peer_has_led_since(standing)) return Objection::outdated;
   if (peer_has_more(standing) || peer_has_begun(standing)) return Objection::peer_has_more;
   if (standing.peer_returns) return Objection::peer_returns;
@@ -59,13 +71,15 @@ Objection promotion_blocker(const Standing& standing) {
 Objection establish_blocker(const Standing& standing) {
   const Objection objection = promotion_blocker(standing);
   const bool may_lack = objection == Objection::empty || objection == Objection::outdated ||
-                        objection == Objection::peer_has_more;
+                        objection == Objection::peer_has_more || objection == Objection::damaged ||
+                        objection == Objection::peer_damaged;
   return may_lack ? objection : Objection::none;
 }
 
 bool leads_again(const Standing& standing) {
   if (is_empty(standing) || standing.restored || !standing.can_serve) return false;
-  if (peer_has_led_since(standing)) return false;
+  if (standing.damaged || !standing.whole || peer_has_led_since(standing)) return false;
+  if (replaces_damaged_peer(standing)) return true;
   // All that it had is here, and the end of its log too; it will not lead again.
   if (standing.peer_yields && standing.whole && !standing.outdated) return true;
   if (standing.was == NodeState::Role::standby) return false;
@@ -86,6 +100,10 @@ std::string_view sentence_of(Objection objection) {
              "loss.";
     case Objection::cannot_serve:
       return "Its listeners cannot be opened.";
+    case Objection::damaged:
+      return "The data of this node are damaged: it needs a full sync from the other node.";
+    case Objection::peer_damaged:
+      return "The other node is damaged, and may have acknowledged messages that are missing here.";
     case Objection::not_whole:
       return "Its data are incomplete: it needs a full sync.";
     case Objection::restored:

@@ -25,16 +25,21 @@ struct Standing {
   Term peer_term;                    // The highest term that the peer has seen, or leads in.
   bool peer_yields = false;          // It led with this node in sync, has less data, and knows it.
   bool peer_returns = false;  // It led with this node in sync, and may lead again at any moment.
+  bool damaged = false;       // A part of its data is missing.
+  bool refilled = false;      // Its data come from a full sync that may be older than those it had.
+  bool peer_damaged = false;  // The peer has said that it needs a full sync, and does not lead.
 };
 
 enum class Objection : std::uint8_t {
   none,
   follows,
   cannot_serve,
+  damaged,
   not_whole,
   restored,
   outdated,
   peer_has_more,
+  peer_damaged,  // The peer has more, and cannot pass it on.
   peer_returns,
   empty,  // It has no data, and the peer has not said that it has none either.
   alone,  // The primary may have gone on alone since the last contact.
@@ -44,6 +49,8 @@ enum class Objection : std::uint8_t {
 
 // Whether the log that ends at `one` may hold what the other does not.
 bool is_ahead(const Position& one, const Position& other);
+// Whether the peer is damaged, and this node has all that the peer may have acknowledged.
+bool replaces_damaged_peer(const Standing& standing);
 // Why it must not lead: acknowledged messages may be missing here, or another node leads.
 Objection promotion_blocker(const Standing& standing);
 // Why it must not write the first record at the witness, which would let it lead: acknowledged

@@ -96,7 +96,8 @@ Result<WitnessRecord> WitnessDialogue::claimed(const Claim& claim) const {
     return failure("node '" + record.primary + "' has claimed a newer term meanwhile");
   if (claim.offered && full_) return failure(kFull);  // The old primary could not follow.
   if (!claim.forced && record.term < asked_.seen) return failure(kOld);
-  if (!claim.forced) return tandemq::claim(record, us_, claim.term, claim.pair_here);
+  const bool inherits = claim.inherited && record.term <= *claim.inherited;
+  if (!claim.forced && !inherits) return tandemq::claim(record, us_, claim.term, claim.pair_here);
   if (claim.term.counter <= record.term.counter)
     return failure("node '" + record.primary + "' has claimed a newer term meanwhile");
   WitnessRecord next = first_record(us_, claim.term, mode_);

@@ -51,6 +51,9 @@ class WitnessDialogue {
     // term until it learns that no claim was made. So the record is read first. If that read gets
     // no answer, no claim is made.
     std::optional<Term> offered = std::nullopt;
+    // The peer is damaged, and this node has all that was acknowledged up to this term. So a record
+    // that is no newer need not list this node.
+    std::optional<Term> inherited = std::nullopt;
     bool operator==(const Claim&) const = default;
   };
 

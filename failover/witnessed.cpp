@@ -30,6 +30,7 @@ WitnessDialogue::Claim claim_of(const WitnessDialogue& dialogue, const Standing&
   WitnessDialogue::Claim claim;
   claim.term = {counter + 1, term_number};
   claim.pair_here = standing.peer_end && !is_ahead(*standing.peer_end, standing.end);
+  if (replaces_damaged_peer(standing)) claim.inherited = std::max(seen, standing.peer_term);
   return claim;
 }
 
@@ -50,8 +51,16 @@ Witnessed witnessed(const WitnessDialogue& dialogue, const Standing& standing,
   seen.own = record->primary == us && (!record->released || record->insync.size() == 1);
   seen.unmoved_since = dialogue.unmoved_since();
   seen.newer = !is_as_old(*record, standing, record->primary == us);
-  seen.may_claim = standing.whole && standing.can_serve && !standing.restored && !seen.newer &&
-                   dialogue.claimed(claim_of(dialogue, standing, term_number)).has_value();
+  const WitnessDialogue::Claim claim = claim_of(dialogue, standing, term_number);
+  const bool inherits = claim.inherited && record->term <= *claim.inherited;
+  if (inherits) {
+    seen.own = true;
+    seen.left_out = seen.newer = false;
+  }
+  // The record may still list this node for the data that it had before the damage.
+  const bool is_sound = !standing.damaged && (!standing.refilled || inherits);
+  seen.may_claim = is_sound && standing.whole && standing.can_serve && !standing.restored &&
+                   !seen.newer && dialogue.claimed(claim).has_value();
   return seen;
 }
 

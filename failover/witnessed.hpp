@@ -13,7 +13,7 @@ struct Witnessed {
   bool may_claim = false;  // This node may lead by the record.
   bool left_out = false;   // The primary has gone on without this node.
   bool newer = false;      // The record is of a term that the data here are too old for.
-  bool own = false;        // This node led last, before its restart, and may go on.
+  bool own = false;        // This node led last and may go on, or replaces a damaged peer.
   bool released = false;   // The primary has stepped down.
   bool superseded = false;
   bool full = false;                         // It takes no writes.

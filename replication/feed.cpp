@@ -267,7 +267,8 @@ Feed::Status Feed::status(Instant now) const {
   status.silent_since = lost_since_;
   status.promised_at = link_.promised_at();
   status.last_frame_at = link_.last_frame_at();
-  status.answers = stream_.is_followed();
+  // A standby that has asked for a full sync cannot take over, so commits need not wait for it.
+  status.answers = stream_.is_followed() || standby_hello().wants_snapshot;
   if (status.phase != Phase::absent && status.phase != Phase::probing) {
     status.lag_records = records_between(status.standby.received, log_.end().lsn);
     status.lag_bytes = stream_.lag_bytes();

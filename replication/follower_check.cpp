@@ -17,9 +17,8 @@ std::optional<FollowerRefusal> follower_refusal(const Hello& hello) {
 CatchUp catch_up_of(const Hello& hello, const TermHistory& terms, const Position& end,
                     Lsn first_lsn) {
   using Way = Welcome::Way;
-  if (hello.wants_snapshot) return {Way::snapshot, hello.end.lsn};
   const Lsn fork = fork_of(terms, end, hello.history, hello.end);
-  if (fork + 1 < first_lsn) return {Way::snapshot, fork};
+  if (hello.wants_snapshot || fork + 1 < first_lsn) return {Way::snapshot, fork};
   if (fork == hello.end.lsn) return {Way::stream, fork + 1};
   // What the follower's tables hold cannot be undone, so it is not cut off.
   return {fork >= hello.tables_at ? Way::cut : Way::snapshot, fork};

@@ -57,7 +57,22 @@ Result<void> sync_entries(const std::string& folder) {
   return result;
 }
 
+Result<void> check_seal(ByteView bytes) {
+  if (bytes.size() < kHeadSize + kChecksumSize) return failure("it is cut short");
+  if (!bytes.starts_with(kFileMagic)) return failure("it is not a node.state");
+  const ByteView sealed = bytes.substr(0, bytes.size() - kChecksumSize);
+  if (Reader(bytes.substr(sealed.size())).u64() != checksum(sealed))
+    return failure("its checksum does not match");
+  return {};
+}
+
 }  // namespace
+
+void note_installed(NodeState& state) {
+  state.sync = NodeState::Sync::installed;
+  state.needed_end = {};
+  if (state.damage != NodeState::Damage::none) state.damage = NodeState::Damage::refilled;
+}
 
 std::string encode(const NodeState& state) {
   std::string bytes;
@@ -71,19 +86,23 @@ std::string encode(const NodeState& state) {
   writer.u8(static_cast<std::uint8_t>(state.role));
   writer.u8(state.outdated ? 1 : 0);
   writer.u8(static_cast<std::uint8_t>(state.sync));
-  if (state.log_ahead_ms != 0 || state.is_follower)
+  const bool is_damaged = state.damage != NodeState::Damage::none;
+  if (state.log_ahead_ms != 0 || state.is_follower || is_damaged)
     writer.u64(static_cast<std::uint64_t>(state.log_ahead_ms));
-  if (state.is_follower) writer.u8(1);
+  if (state.is_follower || is_damaged) writer.u8(state.is_follower ? 1 : 0);
+  if (is_damaged) writer.u8(static_cast<std::uint8_t>(state.damage));
+  if (state.damage == NodeState::Damage::incomplete) {
+    const Position& end = state.needed_end;
+    for (const std::uint64_t field : {end.term.counter, end.term.node, end.lsn, end.chain})
+      writer.u64(field);
+  }
   writer.u64(checksum(bytes));
   return bytes;
 }
 
 Result<NodeState> decode_node_state(ByteView bytes) {
-  if (bytes.size() < kHeadSize + kChecksumSize) return failure("it is cut short");
-  if (!bytes.starts_with(kFileMagic)) return failure("it is not a node.state");
+  if (auto intact = check_seal(bytes); !intact) return tl::unexpected(intact.error());
   const ByteView sealed = bytes.substr(0, bytes.size() - kChecksumSize);
-  if (Reader(bytes.substr(sealed.size())).u64() != checksum(sealed))
-    return failure("its checksum does not match");
   const auto format = static_cast<std::uint8_t>(sealed[kFileMagic.size()]);
   if (format != kFormat)
     return failure("its format is " + std::to_string(format) + ", of another version of tandemqd");
@@ -98,11 +117,15 @@ Result<NodeState> decode_node_state(ByteView bytes) {
   const std::uint8_t sync = reader.u8();
   if (!reader.done()) state.log_ahead_ms = static_cast<std::int64_t>(reader.u64());
   if (!reader.done()) state.is_follower = reader.u8() == 1;
+  if (!reader.done()) state.damage = static_cast<NodeState::Damage>(reader.u8());
+  if (state.damage == NodeState::Damage::incomplete)
+    state.needed_end = {{reader.u64(), reader.u64()}, reader.u64(), reader.u64()};
   state.role = static_cast<NodeState::Role>(role);
   state.outdated = outdated == 1;
   state.sync = static_cast<NodeState::Sync>(sync);
   const bool known = state.role <= NodeState::Role::solo && outdated <= 1 &&
-                     state.sync <= NodeState::Sync::installed;
+                     state.sync <= NodeState::Sync::installed &&
+                     state.damage <= NodeState::Damage::refilled;
   if (!reader.done() || !known) return failure("its fields are not those of a node");
   return state;
 }
@@ -121,6 +144,12 @@ Result<std::optional<NodeState>> read_node_state(const std::string& folder) {
                  "; if the other node is the primary, move " + folder +
                  " aside and start this one, which gets a copy of everything; if there is no "
                  "primary, remove this file alone, and this node goes on with what its log says");
+}
+
+bool is_node_state_damaged(const std::string& folder) {
+  const Result<std::string> bytes = read_text_file(path_in(folder));
+  if (bytes) return !check_seal(*bytes);
+  return bytes.error().text.ends_with(std::generic_category().message(EIO));
 }
 
 Result<void> write_node_state(const std::string& folder, const NodeState& state) {

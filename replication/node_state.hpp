@@ -24,6 +24,12 @@ struct NodeState {
     installing,  // It is whole and verified, and is being put in the place of data.dir/store.
     installed,   // The data it replaced stand in data.dir/store.old until this node is in sync.
   };
+  enum class Damage : std::uint8_t {
+    none,
+    found,       // At run time. The node may lead, and takes a full sync as soon as it follows.
+    incomplete,  // Data are missing: only 'promote --force' lets the node lead.
+    refilled,    // A full sync has replaced the damaged data, and the node is not in sync yet.
+  };
 
   std::string cluster;
   std::string node;
@@ -33,8 +39,13 @@ struct NodeState {
   Sync sync = Sync::none;
   std::int64_t log_ahead_ms = 0;  // The time of the log before the wall clock of this machine.
   bool is_follower = false;       // At another site: `role` is what it was since it is one.
+  Damage damage = Damage::none;
+  Position needed_end{};  // With `incomplete`: the peer may lead if its log reaches this position.
   bool operator==(const NodeState&) const = default;
 };
+
+// Notes that the verified copy of a full sync has replaced the store.
+void note_installed(NodeState& state);
 
 std::string encode(const NodeState& state);
 // The error says what is wrong with the bytes.
@@ -42,6 +53,8 @@ Result<NodeState> decode_node_state(ByteView bytes);
 
 // Nothing: there is no such file yet. An error names the file and says what to do.
 Result<std::optional<NodeState>> read_node_state(const std::string& folder);
+// Whether the disk returns an error for the file, or bytes that no version has written.
+bool is_node_state_damaged(const std::string& folder);
 // Durable when it returns.
 Result<void> write_node_state(const std::string& folder, const NodeState& state);
 

@@ -43,6 +43,7 @@ struct Hello {
   Term term_seen;           // The highest one.
   Position end;             // Of its log.
   Lsn tables_at = 0;        // What is up to here cannot be cut.
+  // Its data are damaged, so it does not lead by itself. `end` is then NodeState::needed_end.
   bool wants_snapshot = false;
   std::optional<SnapshotProgress> snapshot;
   TermHistory history;

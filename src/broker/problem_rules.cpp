@@ -29,6 +29,12 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::no_standby, "no_standby", 10, 10, 10,
      "The other node of the pair is not connected ({detail}).",
      "Start tandemqd there and look at the network between both: 'tandemqctl doctor'."},
+    {Kind::repaired, "repaired", 1, kMinute, 24 * 60 * kMinute,
+     "Leads without the data that were damaged: {detail}.",
+     "See the log and data.dir/quarantine for the missing data, and check the disk."},
+    {Kind::refilling, "refilling", 1, 10, 10,
+     "Has damaged data, and cannot take over. The full sync that replaces them is {detail}.",
+     "Keep the other node running, and check the disk of this one."},
     {Kind::two_sites, "two_sites", 1, kMinute, kMinute,
      "Leads, too, at another site ({detail}): clients of the two sites do not see each other's "
      "messages.",

@@ -17,6 +17,8 @@ enum class ProblemKind : std::uint8_t {
   unreadable_message,
   certificate_expired,  // A listener.
   no_standby,           // The other node of the pair.
+  repaired,             // A node that leads with data from which a damaged part is missing.
+  refilling,            // A damaged node that does not lead.
   two_sites,            // A node that leads at another site.
   slow_commit,          // A node.
   queue_full,           // The client that does not fetch its messages.

@@ -142,7 +142,8 @@ constexpr ConfigOption kNodeOptions[] = {
      words(kOnDamage), kAfterRestart,
      "What happens if data on the disk are damaged. stop: the node does not start and says "
      "what is damaged; 'tandemqd --repair' starts it without these data. quarantine: the node "
-     "starts without these data. Both move them to data.dir/quarantine."},
+     "starts without these data. Both move them to data.dir/quarantine. A node of a pair always "
+     "starts, and gets a full sync from the other node."},
     {"store.log_bytes_max", [](Config& c) -> ConfigField { return &c.store.log_bytes_max; },
      size(kMega, kKilo* kGiga), kAfterRestart,
      "Bytes of the log that are kept for 'tandemqctl explain' when they are no longer needed "

@@ -9,6 +9,7 @@
 #include "store/rocks_store.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <filesystem>
 #include <system_error>
@@ -25,6 +26,53 @@ namespace fs = std::filesystem;
 constexpr const char* kAdvice =
     "The undamaged rest can be served: start once with tandemqd --repair, or set "
     "store.on_damage = quarantine. The damaged part is kept in data.dir/quarantine.";
+
+// In data.dir, until the refill: the damaged store, and damage.jsonl.
+constexpr const char* kDamaged = "/store.damaged";
+// The same after the refill. Each automatic repair replaces that of the one before.
+constexpr const char* kRefilled = "/quarantine/refilled";
+// A repair holds all messages in memory. Larger tables are repaired only if the operator asks.
+constexpr std::uint64_t kUnaskedRepairBytes = 256U << 20U;
+
+// Whether the error of a store that does not open is about its contents, so that a full sync helps.
+// RocksDB reports damage in too many ways to list them, so this lists the other causes.
+bool is_about_contents(const Error& error) {
+  constexpr std::array kOtherCauses = {"Permission denied",      "Operation not permitted",
+                                       "Read-only file system",  "No space left",
+                                       "quota exceeded",         "Too many open files",
+                                       "Cannot allocate memory", "in use by another process",
+                                       "cannot be made",         "is not known",
+                                       "newer version",          "another version"};
+  return std::ranges::none_of(
+      kOtherCauses, [&](const char* cause) { return error.text.find(cause) != std::string::npos; });
+}
+
+bool is_present(const std::string& path) {
+  std::error_code error;
+  return fs::status(path, error).type() != fs::file_type::not_found;
+}
+
+std::string new_quarantine(const std::string& data_dir) {
+  const auto since = std::chrono::system_clock::now().time_since_epoch();
+  return data_dir + "/quarantine/" +
+         std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
+}
+
+Result<void> move_directory(const std::string& from, const std::string& to) {
+  std::error_code error;
+  fs::remove_all(to, error);
+  if (!error) fs::create_directories(fs::path(to).parent_path(), error);
+  if (!error) fs::rename(from, to, error);
+  if (error) return failure(from + " cannot be moved to " + to + ": " + error.message());
+  return sync_folder(fs::path(to).parent_path());
+}
+
+// If the repaired store is damaged in turn, the original one stays where it is.
+std::string aside_for(const Config& config) {
+  if (!is_linked(config)) return new_quarantine(config.data_dir);
+  const bool is_taken = is_present(config.data_dir + kDamaged + "/store");
+  return config.data_dir + (is_taken ? kRefilled : kDamaged);
+}
 
 class Opener {
  public:
@@ -96,19 +144,19 @@ class Opener {
 
   // The damaged store goes to the quarantine as it is; a new one takes its place.
   Result<void> set_aside(Data& data, const Recovery& recovery) {
-    const auto since = std::chrono::system_clock::now().time_since_epoch();
-    const std::string stamp =
-        std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
-    const std::string aside = folder("quarantine") + "/" + stamp;
+    const std::string aside = aside_for(config_);
     const std::string fresh_folder = folder("store.new");
     std::error_code error;
-    fs::create_directories(aside, error);
+    fs::remove_all(aside, error);
+    if (!error) fs::create_directories(aside, error);
     if (!error) fs::remove_all(fresh_folder, error);
     if (error) return failure(aside + " cannot be prepared: " + error.message());
     if (auto kept = write_quarantine(aside + "/damage.jsonl", recovery.damage); !kept) return kept;
     log_.warn("damage was set aside in {}", aside);
     const std::string report = report_of(recovery);
     for (LinesView lines(report); lines.next();) log_.warn("{}", lines.line());
+    data.missing = recovery.damage.front().where + ": " + recovery.damage.front().what;
+    if (is_linked(config_)) data.state->forget_terms();
     {
       auto fresh = RocksStore::open(options_of("store.new"));
       if (!fresh) return tl::unexpected(std::move(fresh.error()));
@@ -171,7 +219,7 @@ Result<void> put_snapshot_in_place(const std::string& data_dir, NodeState& node)
       if (!error) fs::rename(store, store + ".old", error);
     }
     if (!error && fs::exists(snapshot, error)) fs::rename(snapshot, store, error);
-    node.sync = NodeState::Sync::installed;
+    note_installed(node);
   }
   if (error)
     return failure("the snapshot of a full sync in " + snapshot +
@@ -209,10 +257,41 @@ Result<NodeState> take_unused(const Config& config, const NodeState& old, spdlog
   return fresh;
 }
 
+// Changes no file, and works without the tables.
+LogRescue::Log log_in(const std::string& store) {
+  const auto has_damage = std::make_shared<bool>(false);
+  LogFiles::Options options;
+  options.folder = store;
+  options.skipped = [has_damage](const std::string&) { *has_damage = true; };
+  options.keeps_tail = true;
+  auto opened = LogFiles::open(std::move(options));
+  if (!opened) return {};
+  const std::shared_ptr<const LogFiles> files = std::move(*opened);
+  return {std::bind_front(&LogFiles::read, files), files->first_lsn(), files->last_lsn(),
+          *has_damage};
+}
+
+// Comes before any repair, after which the store would look sound.
+Result<NodeState> note_incomplete(const Config& config, NodeState node, spdlog::logger& log) {
+  log.error(
+      "the data of this node are incomplete: it does not lead, and gets a full sync from the other "
+      "node");
+  node = LogRescue(log_in(config.data_dir + "/store")).mark_incomplete(std::move(node));
+  if (auto written = write_node_state(config.data_dir, node); !written)
+    return tl::unexpected(written.error());
+  return node;
+}
+
 // Loads this node's identity. The data of another node or cluster are not touched.
 Result<NodeState> open_node_state(const Config& config, spdlog::logger& log,
                                   const std::function<void(const std::string&)>& progress) {
   auto found = read_node_state(config.data_dir);
+  if (!found && is_linked(config) && is_node_state_damaged(config.data_dir)) {
+    log.error("{}/node.state is damaged", config.data_dir);
+    // This node may have led alone.
+    return note_incomplete(config, {config.cluster_id, config.node_id, {}, NodeState::Role::solo},
+                           log);
+  }
   if (!found) return tl::unexpected(found.error());
   if (!*found) {
     NodeState fresh;
@@ -238,14 +317,90 @@ Result<NodeState> open_node_state(const Config& config, spdlog::logger& log,
   return state;
 }
 
-Result<Data> open_store(const Config& config, bool repair, spdlog::logger& log,
-                        const std::function<void(const std::string&)>& progress) {
-  finish_set_aside(config.data_dir);
-  const bool tolerant = repair || config.store.on_damage == "quarantine";
+// A node makes its store before it sees a term.
+bool has_lost_store(const Config& config, const NodeState& node) {
+  return node.term_seen != Term{} && !is_present(config.data_dir + "/store");
+}
+
+Result<Data> open_single(const Config& config, const NodeState& node, bool tolerant,
+                         spdlog::logger& log,
+                         const std::function<void(const std::string&)>& progress) {
+  const bool is_incomplete = node.damage == NodeState::Damage::incomplete;
+  if (is_incomplete && !tolerant)
+    return failure("the data were damaged, and no other node has replaced them. " +
+                   std::string(kAdvice));
+  const bool is_lost = has_lost_store(config, node);
+  if (is_lost) log.error("{}/store is missing: this node begins without data", config.data_dir);
   auto data = Opener(config, log, progress).open(false);
+  if (data && (is_lost || is_incomplete))
+    data->missing = is_lost ? "the whole store" : "see data.dir/store.damaged";
   if (data || !tolerant) return data;
   log.warn("{}", data.error().text);
   return Opener(config, log, progress).open(true);
+}
+
+std::uint64_t table_bytes(const std::string& store) {
+  std::uint64_t bytes = 0;
+  std::error_code error;
+  for (fs::directory_iterator file(store, error), end; !error && file != end; file.increment(error))
+    if (file->path().extension() == ".sst") bytes += file->file_size(error);
+  return bytes;
+}
+
+// Opens a store with the readable data, for 'promote --force'. If that fails, opens an empty one.
+Result<Data> replace_damaged(const Config& config, bool tolerant, spdlog::logger& log,
+                             const std::function<void(const std::string&)>& progress) {
+  const std::string store = config.data_dir + "/store";
+  if (is_present(store)) {
+    if (tolerant || table_bytes(store) <= kUnaskedRepairBytes) {
+      auto repaired = Opener(config, log, progress).open(true);
+      if (repaired) return repaired;
+      log.warn("the store cannot be repaired: {}", repaired.error().text);
+      std::error_code ignored;
+      if (is_present(store)) fs::remove_all(store + ".new", ignored);
+    }
+    const std::string aside = aside_for(config);
+    if (auto moved = move_directory(store, aside + "/store"); !moved)
+      return tl::unexpected(moved.error());
+    log.warn("the whole store was set aside in {}", aside);
+  }
+  auto data = Opener(config, log, progress).open(false);
+  if (data) data->missing = "the whole store";
+  return data;
+}
+
+// The damaged store of a node that was refilled holds nothing that the other node lacks.
+Result<void> retire_damaged(const std::string& data_dir, const NodeState& node) {
+  if (node.damage == NodeState::Damage::incomplete || !is_present(data_dir + kDamaged)) return {};
+  const bool is_refilled = node.damage == NodeState::Damage::refilled;
+  return move_directory(data_dir + kDamaged,
+                        is_refilled ? data_dir + kRefilled : new_quarantine(data_dir));
+}
+
+Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, spdlog::logger& log,
+                         const std::function<void(const std::string&)>& progress) {
+  Result<Data> data = failure(config.data_dir + "/store is missing");
+  if (!has_lost_store(config, node)) data = Opener(config, log, progress).open(false);
+  if (!data) {
+    if (!is_about_contents(data.error())) return data;
+    // The advice is for a single node.
+    std::string text = data.error().text;
+    text.erase(std::min(text.find(kAdvice), text.size()));
+    for (LinesView lines(text); lines.next();) log.error("{}", lines.line());
+    auto noted = note_incomplete(config, node, log);
+    if (!noted) return tl::unexpected(noted.error());
+    node = std::move(*noted);
+    data = replace_damaged(config, tolerant, log, progress);
+    if (!data) return data;
+  }
+  if (node.damage == NodeState::Damage::found)
+    data->store->damage().report("damage was found before the last start; see the log");
+  if (node.damage != NodeState::Damage::incomplete) return data;
+  const std::string damaged = config.data_dir + kDamaged + "/store";
+  const bool is_aside = is_present(damaged);
+  if (is_aside && data->missing.empty()) data->missing = "see data.dir/store.damaged";
+  data->rescue = std::make_unique<LogRescue>(is_aside ? log_in(damaged) : log_of(*data->store));
+  return data;
 }
 
 }  // namespace
@@ -260,12 +415,27 @@ Result<Data> open_data(const Config& config, bool repair, spdlog::logger& log,
                        const std::function<void(const std::string&)>& progress) {
   auto node = open_node_state(config, log, progress);
   if (!node) return tl::unexpected(node.error());
-  auto data = open_store(config, repair, log, progress);
+  finish_set_aside(config.data_dir);
+  if (auto retired = retire_damaged(config.data_dir, *node); !retired)
+    return tl::unexpected(retired.error());
+  const bool tolerant = repair || config.store.on_damage == "quarantine";
+  auto data = is_linked(config) ? open_linked(config, *node, tolerant, log, progress)
+                                : open_single(config, *node, tolerant, log, progress);
   if (!data) return data;
   data->node = std::move(*node);
   data->restored = is_restored(config.data_dir);
   data->bridge_file = read_file(config.data_dir + kSeenBridges).value_or("");
   return data;
+}
+
+Result<std::string> keep_damaged_store(const Data& data, const std::string& data_dir) {
+  const std::string aside = new_quarantine(data_dir);
+  const bool is_aside = is_present(data_dir + kDamaged);
+  Result<void> kept =
+      is_aside ? move_directory(data_dir + kDamaged, aside) : make_private_folder(aside);
+  if (kept && !is_aside) kept = data.on_disk->checkpoint(aside + "/store");
+  if (!kept) return tl::unexpected(kept.error());
+  return aside;
 }
 
 Result<void> keep_bridge_file(Data& data, const std::string& folder, const std::string& text) {

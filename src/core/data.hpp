@@ -6,6 +6,7 @@
 #include "broker/client_notes.hpp"
 #include "config/config.hpp"
 #include "core/log.hpp"
+#include "replication/log_rescue.hpp"
 #include "replication/node_state.hpp"
 #include "session/state.hpp"
 #include "store/rocks_store.hpp"
@@ -27,7 +28,14 @@ struct Data {
   ClientNotes notes{};        // Until this node leads: of the primary.
   bool restored = false;      // From a backup, and the operator has not decided yet.
   std::string bridge_file{};  // Its text when this node last applied it, or passed it over.
+  std::string missing{};      // A summary of the damage that a repair has left out. Empty: none.
+  // The log of the damaged store. Null unless node.damage is `incomplete`. May refer to `store`.
+  std::unique_ptr<const LogRescue> rescue{};
 };
+
+// Moves the damaged store to a directory of data.dir/quarantine that only an operator deletes, or
+// links the store in use there. Returns the directory.
+Result<std::string> keep_damaged_store(const Data& data, const std::string& data_dir);
 
 // Sets Data::bridge_file, also on the disk.
 Result<void> keep_bridge_file(Data& data, const std::string& folder, const std::string& text);
@@ -39,9 +47,11 @@ Result<void> end_restore(Data& data, const std::string& folder);
 void name_node(Config& config);
 
 // Opens data.dir and recovers. The data of another node.id or cluster.id are refused, unless they
-// hold no session and no message: a broker may have run before it was configured. Damage is an
-// error, which says what to do, unless `repair` or store.on_damage wants it set aside. If a full
-// sync has been taken, it replaces the store first. A slow recovery reports to `progress`.
+// hold no session and no message: a broker may have run before it was configured. For a single
+// node damage is an error, which says what to do, unless `repair` or store.on_damage wants it set
+// aside. A node with a peer always sets it aside, after it has noted in node.state that its data
+// are incomplete. If a full sync has been taken, it replaces the store first. A slow recovery
+// reports to `progress`.
 Result<Data> open_data(const Config& config, bool repair, spdlog::logger& log,
                        const std::function<void(const std::string&)>& progress);
 

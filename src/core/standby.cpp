@@ -21,10 +21,12 @@ Standby::Standby(State& state, const Config& config, const Position& end, Lsn ta
 
 Hello Standby::connected(Hello hello, Instant now) {
   hello.term_seen = term_seen_;
-  hello.end = follower_.end();
-  hello.tables_at = tables_at_;
-  hello.history = state_.terms();
-  hello.wants_snapshot = wants_snapshot_;
+  if (!hello.wants_snapshot) {
+    hello.end = follower_.end();
+    hello.tables_at = tables_at_;
+    hello.history = state_.terms();
+    hello.wants_snapshot = wants_snapshot_;
+  }
   phase_ = Phase::greeting;
   ping_ = 0;
   heard_at_ = now_ = now;
@@ -110,6 +112,12 @@ void Standby::on(Welcome&& welcome) {
 
 void Standby::on(const Refused& refused) {
   primary_end_ = refused.end;
+  // The peer may need the end of this log in order to lead. A start checks what is readable here.
+  if (damaged_ && wants_snapshot_ && refused.why == Refused::Why::not_primary) {
+    phase_ = Phase::absent;
+    demands_.emplace_back(HangUp{"no primary can refill the damaged store", false, true});
+    return;
+  }
   // Two standbys that greet each other are no news.
   hang_up("refused: " + refused.text, refused.why == Refused::Why::feature_level);
 }
@@ -127,6 +135,11 @@ void Standby::on(const Ping& ping) {
   ping_ = ping.number;
   if (phase_ == Phase::snapshot) return answer();
   if (phase_ != Phase::following) return;
+  if (damaged_) {
+    wants_snapshot_ = true;
+    in_sync_ = false;
+    return hang_up("the store is damaged, so this node asks for a full sync");
+  }
   follower_.receive(ping);
   primary_end_.lsn = std::max(primary_end_.lsn, ping.committed);
   answers_ = true;

@@ -39,7 +39,8 @@ struct MoveRefused {  // The primary goes on, although it was asked.
 };
 struct HangUp {
   std::string why;
-  bool alarm = false;  // This belongs in the log.
+  bool alarm = false;     // This belongs in the log.
+  bool restarts = false;  // The node starts again with the data on its disk.
 };
 using Demand = std::variant<NoteTerm, NoteOutdated, NoteInSync, CutTail, StartSnapshot,
                             SnapshotRows, SnapshotEnd, TakeOver, MoveRefused, HangUp>;
@@ -52,7 +53,8 @@ class Standby {
   Standby(State& state, const Config& config, const Position& end, Lsn tables_at, Term term_seen);
 
   // ---- The link to the primary.
-  // `about_us` identifies this node. The fields that describe the log are filled in here.
+  // `about_us` identifies this node. The fields that describe the log are filled in here,
+  // unless it wants a snapshot: then they describe the log of a damaged store.
   [[nodiscard]] Hello connected(Hello about_us, Instant now);
   void disconnected();
   void take(Frame&& frame, Instant now);
@@ -69,6 +71,8 @@ class Standby {
   // ---- The store.
   void local(Lsn written, Lsn flushed);
   void tables_written();
+  // The store is damaged: at the next Ping of a primary this node leaves and asks for a full sync.
+  void store_damaged() { damaged_ = true; }
   void snapshot_taken(std::uint64_t rows);
 
   [[nodiscard]] std::vector<Record> take_records();
@@ -125,7 +129,8 @@ class Standby {
   std::uint64_t ping_ = 0;  // The last one of this link.
   bool in_sync_ = false;
   bool wants_snapshot_ = false;  // What it has is not what the log says.
-  bool answers_ = false;         // Something has come since the last Durable.
+  bool damaged_ = false;
+  bool answers_ = false;  // Something has come since the last Durable.
   std::vector<Frame> frames_;
   std::vector<Demand> demands_;
 };

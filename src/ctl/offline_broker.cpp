@@ -24,7 +24,8 @@ Result<NodeState> lone_node_state(const std::string& data_dir) {
   if (!found) return tl::unexpected(std::move(found.error()));
   NodeState node = std::move(*found).value_or(NodeState{});
   const bool is_new = node.node.empty();
-  const bool is_lone = node.role == NodeState::Role::solo && node.sync == NodeState::Sync::none;
+  const bool is_lone = node.role == NodeState::Role::solo && node.sync == NodeState::Sync::none &&
+                       node.damage != NodeState::Damage::incomplete;
   if ((!is_new && !is_lone) || is_restored(data_dir))
     return failure("The data in " + data_dir +
                    " belong to a pair, or come from a backup. Start the broker and run this "

@@ -127,9 +127,10 @@ int serve(const Arguments& arguments) {
   AdminSocket admin_socket(config.admin_socket);
   bool again = true;  // After the loss of its role, or with other data, a new Node is built.
   std::optional<Signals> signals;
+  bool repair = arguments.action == Arguments::Action::repair;  // For the first Node only.
   while (again) {
     if (const auto room = check_disk_floor(config); !room) return fail(room.error().text);
-    auto data = open_data(config, arguments.action == Arguments::Action::repair, *log,
+    auto data = open_data(config, std::exchange(repair, false), *log,
                           [](const std::string& text) { Supervisor::tell_progress(text); });
     if (!data) return fail(data.error().text);
     if (!signals) signals.emplace();  // Before that, a signal may simply end the process.

@@ -158,6 +158,9 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
     const Pressure pressure = broker.context().backpressure.memory.pressure();
     Problems& problems = broker.context().telemetry.notes.problems;
     problems.end(ProblemKind::no_primary, config_.node_id);
+    note_refill(problems, config_.node_id, {}, now);
+    if (const std::string missing = std::exchange(data_.missing, {}); !missing.empty())
+      problems.see({ProblemKind::repaired, config_.node_id, {}, missing, {}, 0}, now);
     if (disk_guard_.is_low()) note_disk(problems, config_, now);
     note_damage(problems, config_, data_.store->damage().sentence(), now);
     note_certificates(problems, certificates_.figures(clock_.wall()), now);
@@ -194,6 +197,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
     }
     if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
     note_damage(problems, config_, data_.store->damage().sentence(), now);
+    if (pair_) note_refill(problems, config_.node_id, pair_->status().replication.refill, now);
     expire_http_problems(problems, now);
     pass_bridge_file_over();
   });

@@ -84,6 +84,12 @@ void note_waiting(Problems& problems, const std::string& node, const std::string
   problems.see({ProblemKind::no_primary, node, {}, reason, remedy, 0}, now);
 }
 
+void note_refill(Problems& problems, const std::string& node, const std::string& refill,
+                 Instant now) {
+  if (refill.empty()) return problems.end(ProblemKind::refilling, node);
+  problems.see({ProblemKind::refilling, node, {}, refill, {}, 0}, now);
+}
+
 void note_certificates(Problems& problems, const std::vector<CertificateFigures>& certificates,
                        Instant now) {
   for (const CertificateFigures& one : certificates) {

@@ -53,6 +53,9 @@ void note_damage(Problems& problems, const Config& config, const std::string& da
 // What a node waits for that does not lead; see failover::waits_for().
 void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
                   Instant now);
+// `refill`: see ReplicationStatus.
+void note_refill(Problems& problems, const std::string& node, const std::string& refill,
+                 Instant now);
 // Whether a certificate has expired, or should have been renewed by now.
 void note_certificates(Problems& problems, const std::vector<CertificateFigures>& certificates,
                        Instant now);

@@ -83,6 +83,7 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
       data_.notes.problems.learn(observed->problems);
       return data_.notes.visits.learn(observed->visits);
     }
+    if (data_.store->damage().found()) standby_.store_damaged();
     standby_.take(std::move(frame), clock_.now());
     drain();
   };
@@ -97,6 +98,7 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
   };
   link_->set_handlers(std::move(handlers));
   if (snapshot_) hello.snapshot = snapshot_->progress;
+  if (is_incomplete()) hello.history = data_.rescue->terms();
   link_->send(standby_.connected(std::move(hello), clock_.now()));
   callbacks_.about.renew();
   callbacks_.push.reset();
@@ -257,9 +259,41 @@ void LogReceiver::obey(const CutTail& cut) {
 std::function<Result<void>()> LogReceiver::keeper() const {
   const Position end = standby_.end();
   if (data_.on_disk == nullptr || standby_.snapshot_fork() >= end.lsn) return nullptr;
+  // A damaged store would fail the check of the copy: see keep_damaged_tail().
+  if (data_.store->damage().found()) return nullptr;
+  const Lsn fork = standby_.snapshot_fork();
+  if (is_incomplete() &&
+      (fork >= file_.state().needed_end.lsn || fork + 1 >= data_.rescue->first()))
+    return nullptr;
   return
       [store = data_.on_disk, end, folder = config_.data_dir + "/diverged", node = config_.node_id,
        now = clock_.now()] { return keep_data(*store, end, folder, node, now); };
+}
+
+bool LogReceiver::is_incomplete() const {
+  return file_.state().damage == NodeState::Damage::incomplete;
+}
+
+// Exports the readable records that the primary lacks. If it may lack more, the store is kept too.
+Result<void> LogReceiver::keep_damaged_tail() {
+  const Lsn fork = standby_.snapshot_fork();
+  const Lsn end = is_incomplete() ? file_.state().needed_end.lsn : standby_.end().lsn;
+  if (fork >= end) return {};
+  const LogRescue rescue = is_incomplete() ? *data_.rescue : LogRescue(log_of(*data_.store));
+  const Lsn from = std::max(fork + 1, rescue.first());
+  if (from <= rescue.end().lsn) {
+    const auto path =
+        export_diverged(rescue.log().read, from, rescue.end(), config_.data_dir + "/diverged");
+    log_->error("replication: records {} to {} are not in the log of {}: {}", from,
+                rescue.end().lsn, peer_,
+                path ? "see 'tandemqctl diverged list': " + *path : path.error().text);
+    if (path && from == fork + 1 && rescue.end().lsn == end) return {};
+  }
+  const auto path = keep_damaged_store(data_, config_.data_dir);
+  if (!path) return tl::unexpected(path.error());
+  log_->error("replication: {} may lack data that cannot be read here: the store is kept in {}",
+              peer_, *path);
+  return {};
 }
 
 // The old data stay until the new ones are whole, so there has to be room for both.
@@ -322,7 +356,14 @@ void LogReceiver::installed(const Position& at) {
         peer_);
   stop();
   const Lsn from = std::max(standby_.snapshot_fork() + 1, data_.store->first_lsn());
-  if (from <= end.lsn && !export_tail(from, end)) return;
+  if (is_incomplete() || data_.store->damage().found()) {
+    if (const auto kept = keep_damaged_tail(); !kept) {
+      log_->error("replication: the damaged store is not replaced: {}", kept.error().text);
+      return callbacks_.again("the damaged store could not be kept");
+    }
+  } else if (from <= end.lsn && !export_tail(from, end)) {
+    return;
+  }
   require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));
   callbacks_.again("a full sync was taken");
 }
@@ -331,6 +372,9 @@ void LogReceiver::obey(const HangUp& hang_up) {
   if (hang_up.alarm) log_->error("replication: {}", hang_up.why);
   send_frames();  // The primary may need the reason.
   drop_link(hang_up.why);
+  if (!hang_up.restarts) return;
+  stop();
+  callbacks_.again(hang_up.why);
 }
 
 void LogReceiver::stop() {

@@ -93,6 +93,8 @@ class LogReceiver {
   void obey(Demand&& demand);
   bool export_tail(Lsn from, const Position& end);
   [[nodiscard]] std::function<Result<void>()> keeper() const;
+  [[nodiscard]] bool is_incomplete() const;
+  Result<void> keep_damaged_tail();
   bool has_room(const SnapshotBegin& snapshot);
   void obey(const CutTail& cut);
   void obey(const StartSnapshot& start);

@@ -58,6 +58,7 @@ Json to_json(const ReplicationStatus& replication) {
     json["lag_bytes"] = replication.leading->lag_bytes;
     json["lag_ms"] = replication.leading->lag_ms;
   }
+  put(json, "refill", replication.refill);
   if (replication.snapshot) json["image"] = to_json(*replication.snapshot);
   return json;
 }

@@ -51,6 +51,8 @@ struct ReplicationStatus {
   std::string_view phase;
   std::uint64_t lag_records = 0;
   std::optional<SnapshotStatus> snapshot{};
+  // Of a damaged node that does not lead: its full sync is "waiting" or "running". Otherwise empty.
+  std::string refill{};
 };
 
 struct FollowerStatus {  // At another site, as the node that leads sees it.

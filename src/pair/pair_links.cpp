@@ -95,6 +95,10 @@ void PairLinks::take_call(PeerConnector::Link link, Hello&& hello) {
   const auto refused = controller_.take_call(link->peer(), hello);
   callbacks_.act();
   if (!refused) return sender_->take(std::move(link), std::move(hello));
+  const NodeState& state = node_.file.state();
+  if (state.damage == NodeState::Damage::incomplete && controller_.may_call())
+    for (const Frame& frame : node_.data.rescue->frames_for(hello, state.term_seen))
+      link->send(frame);
   link->send(*refused);
   link->close();
 }
@@ -171,6 +175,9 @@ void PairLinks::add_role_to(PairStatus& status) const {
   if (const auto& snapshot = receiver_->snapshot())
     view.snapshot = {snapshot->begin, snapshot->progress.rows, ms_between(snapshot->began_at, now)};
   add(status, view, now);
+  const bool is_incomplete = node_.file.state().damage == NodeState::Damage::incomplete;
+  if (is_incomplete || node_.data.store->damage().found())
+    status.replication.refill = view.snapshot ? "running" : "waiting";
 }
 
 }  // namespace tandemq

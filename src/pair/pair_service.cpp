@@ -163,6 +163,8 @@ void PairService::look_every() {
 void PairService::look() {
   if (released_) return;
   if (!links_.leads()) listeners_.look(node_.clock.now());
+  // After a failed write the next look tries again. The refill does not wait for the note.
+  if (node_.data.store->damage().found()) static_cast<void>(failover::note_damage(node_.file));
   virtual_ip_->watch();
   if (const auto came = virtual_ip_->came()) node_.counts.lacked_address = !*came;
   controller_.look();

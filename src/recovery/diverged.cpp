@@ -92,13 +92,18 @@ DivergedTail read_tail(const std::string& folder, DivergedTail tail) {
 
 Result<std::string> export_diverged(const Store& store, Lsn from, const Position& end,
                                     const std::string& folder) {
+  return export_diverged(std::bind_front(&Store::read, &store), from, end, folder);
+}
+
+Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const Position& end,
+                                    const std::string& folder) {
   if (auto made = make_private_folder(folder); !made) return tl::unexpected(made.error());
   const std::string path = folder + "/" + name_of(end.term.counter, from);
   const std::string unfinished = path + std::string(kUnfinished);
   std::string bytes = segment_header(from);
   GrowingFile file;
   Result<void> written = file.open(unfinished, 0);
-  const auto read = store.read(from, [&](Lsn, ByteView record) {
+  const auto read = read_log(from, [&](Lsn, ByteView record) {
     put_frame(bytes, record);
     if (written && bytes.size() >= kWriteBytes) written = file.append(std::exchange(bytes, {}));
     return written.has_value();

@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <deque>
 #include <fstream>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,6 +27,10 @@ namespace tandemq {
 // The records of the log from `from` on, in a new file of the folder, which is made if it is not
 // there: its path. The log ends at `end`.
 Result<std::string> export_diverged(const Store& store, Lsn from, const Position& end,
+                                    const std::string& folder);
+// The same for a log that is read as by Store::read().
+using LogReading = std::function<Result<void>(Lsn, const std::function<bool(Lsn, ByteView)>&)>;
+Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const Position& end,
                                     const std::string& folder);
 
 // The whole store, whose log ends at `end`, in the folder. Takes little room at first: it shares

@@ -87,6 +87,9 @@ class State {
   [[nodiscard]] std::size_t deepest_queue() const { return queues_.deepest(); }
   [[nodiscard]] std::uint64_t inflight_count() const { return inflight_count_; }
   [[nodiscard]] const TermHistory& terms() const { return terms_; }
+  // After a repair this State is not the result of any log. Without a term in common, another node
+  // keeps all its own data in `diverged` before it takes these.
+  void forget_terms() { terms_.clear(); }
   [[nodiscard]] const SiteMessages& site_messages() const { return site_messages_; }
   [[nodiscard]] const std::optional<SiteNamed>& site() const { return site_; }
   // By name, including removed ones.

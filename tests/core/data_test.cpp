@@ -298,4 +298,58 @@ TEST_CASE("bodies beyond memory.bodies_max_bytes stay on disk, those of topics c
   CHECK(data.state->check().empty());
 }
 
+TEST_CASE("a node of a pair notes any damage, keeps the damaged store, and starts") {
+  const TempFolder folder;
+  Config config = config_of(folder);
+  config.replication.peer = "b:1885";
+  const std::string store = config.data_dir + "/store";
+  {
+    Data data = open_or_fail(config);
+    write(data, sample());
+    write_tables(data);
+    data.node.term_seen = {1, 1};
+    data.node.role = NodeState::Role::solo;
+    REQUIRE(write_node_state(config.data_dir, data.node).has_value());
+    CHECK_FALSE(opened(config).has_value());  // A lock is no damage.
+    CHECK(**read_node_state(config.data_dir) == data.node);
+  }
+  Lsn needed = 1;
+  bool is_kept = true;
+  SUBCASE("CURRENT") {
+    std::ofstream(store + "/CURRENT") << "nonsense";
+  }
+  SUBCASE("node.state") {
+    std::ofstream(config.data_dir + "/node.state") << "nonsense";
+    is_kept = false;
+  }
+  SUBCASE("the whole store") {
+    fs::remove_all(store);
+    needed = LogRescue::kUnknownEnd;
+    is_kept = false;
+  }
+  for (int start = 0; start < 2; ++start) {
+    const Data data = open_or_fail(config);
+    CHECK(data.node.damage == NodeState::Damage::incomplete);
+    CHECK(data.node.needed_end.lsn == needed);
+    CHECK(data.rescue->end().lsn == (needed == 1 ? 1 : 0));
+    CHECK(**read_node_state(config.data_dir) == data.node);
+    CHECK(fs::exists(store + ".damaged/store") == is_kept);
+  }
+  config.replication.peer.clear();
+  CHECK_FALSE(opened(config).has_value());
+  CHECK_FALSE(open_or_fail(config, true).missing.empty());
+}
+
+TEST_CASE("damage that was found at run time is still known after a restart") {
+  const TempFolder folder;
+  Config config = config_of(folder);
+  config.replication.peer = "b:1885";
+  NodeState node = open_or_fail(config).node;
+  node.damage = NodeState::Damage::found;
+  REQUIRE(write_node_state(config.data_dir, node).has_value());
+  const Data data = open_or_fail(config);
+  CHECK(data.store->damage().found());
+  CHECK(data.node == node);
+}
+
 }  // namespace tandemq

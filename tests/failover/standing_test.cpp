@@ -171,3 +171,23 @@ TEST_CASE("a term that was begun by force is above those that the other node has
   const Term unseen = next_term(next_term(seen, 9, false), 9, false);
   CHECK(unseen < next_term(seen, 1, true));
 }
+
+TEST_CASE("a damaged node does not lead, and its peer leads once it has the same log") {
+  Standing damaged = in_sync();
+  damaged.was = Was::solo;
+  damaged.damaged = true;
+  CHECK_FALSE(leads_again(damaged));
+  CHECK(promotion_blocker(damaged) == Objection::damaged);
+  CHECK(establish_blocker(damaged) == Objection::damaged);
+
+  Standing sound = in_sync();
+  sound.in_sync = false;
+  sound.outdated = sound.peer_damaged = true;
+  sound.peer_end = at(3, 101);
+  CHECK_FALSE(leads_again(sound));
+  CHECK(promotion_blocker(sound) == Objection::peer_damaged);
+  sound.end = at(3, 101);
+  CHECK(leads_again(sound));
+  sound.damaged = true;
+  CHECK_FALSE(leads_again(sound));
+}

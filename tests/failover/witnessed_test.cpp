@@ -78,3 +78,27 @@ TEST_CASE(
   standing.peer_end->lsn += 1;
   CHECK_FALSE(witnessed(again, standing, 1, lab.now).may_claim);
 }
+
+TEST_CASE("the record lets no damaged node claim, and need not list the node that replaces one") {
+  Lab lab;
+  lab.make_pair();
+  lab.a.dialogue.alone();
+  lab.talk(lab.a);
+  lab.pass(1'000);
+  lab.talk(lab.b);
+  Standing a = in_sync(Term{1, 1});
+  a.damaged = true;
+  CHECK_FALSE(witnessed(lab.a.dialogue, a, 1, lab.now).may_claim);
+  a.damaged = false;
+  a.refilled = true;
+  CHECK_FALSE(witnessed(lab.a.dialogue, a, 1, lab.now).may_claim);
+
+  Standing b = in_sync(Term{1, 1});
+  b.peer_end = b.end;
+  b.peer_term = b.term_seen;
+  CHECK_FALSE(witnessed(lab.b.dialogue, b, 2, lab.now).may_claim);
+  b.peer_damaged = true;
+  CHECK(witnessed(lab.b.dialogue, b, 2, lab.now).may_claim);
+  ++b.peer_end->lsn;
+  CHECK_FALSE(witnessed(lab.b.dialogue, b, 2, lab.now).may_claim);
+}

@@ -1,0 +1,82 @@
+#include "replication/log_rescue.hpp"
+
+#include "replication/follower_check.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kRescueFrameBytes = 64U << 10U;  // A slow line moves at least one frame.
+constexpr std::size_t kRescueCallBytes = 4U << 20U;    // The peer calls again for more.
+
+}  // namespace
+
+LogRescue::Log log_of(const Store& store) {
+  return {std::bind_front(&Store::read, &store), store.first_lsn(), store.last_lsn(), false};
+}
+
+LogRescue::LogRescue(Log log) : log_(std::move(log)), first_(log_.first) {
+  if (!log_.read || log_.last < log_.first) return;
+  // After an error, end_ is not the last record.
+  std::ignore = log_.read(log_.first, [this](Lsn lsn, ByteView bytes) {
+    const auto record = open_record(bytes);
+    if (!record) return true;
+    if (end_.lsn == 0 || lsn != end_.lsn + 1 || record->previous_chain != end_.chain) first_ = lsn;
+    end_ = record->position;
+    if (terms_.empty() || terms_.back().term < end_.term) terms_.push_back({end_.term, lsn});
+    return true;
+  });
+}
+
+NodeState LogRescue::mark_incomplete(NodeState node) const {
+  if (std::exchange(node.damage, NodeState::Damage::incomplete) == NodeState::Damage::incomplete)
+    return node;
+  node.term_seen = std::max(node.term_seen, end_.term);
+  // Damage that has left no gap may have hidden the last records.
+  const bool knows_end =
+      end_.lsn > 0 && end_.lsn == log_.last && (!log_.has_damage || first_ > log_.first);
+  // A primary that has stepped down has the role of a standby, in a term of its own.
+  const bool led_alone =
+      node.role == NodeState::Role::solo ||
+      (node.role == NodeState::Role::standby && node.term_seen.node == term_number_of(node.node));
+  node.needed_end = end_;
+  if (knows_end || !led_alone) return node;
+  // If node.state is lost as well, this node may have led in any term.
+  node.needed_end = {node.term_seen == Term{} ? Term{UINT32_MAX, 0} : node.term_seen, kUnknownEnd,
+                     0};
+  return node;
+}
+
+// A peer without data gets nothing: a witness may still list it, and it could lead with a part.
+std::vector<Frame> LogRescue::frames_for(const Hello& hello, Term term_seen) const {
+  const bool has_more = std::tie(hello.end.term, hello.end.lsn) < std::tie(end_.term, end_.lsn);
+  if (!has_more || hello.end.lsn == 0 || term_seen < hello.term_seen || follower_refusal(hello))
+    return {};
+  const CatchUp catch_up = catch_up_of(hello, terms_, end_, first_);
+  if (catch_up.way == Welcome::Way::snapshot) return {};
+  std::vector<Frame> frames;
+  frames.emplace_back(Welcome{kFeatureLevel, term_seen, catch_up.way, catch_up.lsn, end_, 0});
+  if (catch_up.way == Welcome::Way::cut) return frames;
+  Position previous = hello.end;
+  std::size_t bytes = 0;
+  std::size_t frame_ends_at = 0;
+  std::ignore = log_.read(catch_up.lsn, [&](Lsn lsn, ByteView record) {
+    const auto opened = open_record(record, previous);
+    if (!opened) return false;
+    previous = opened->position;
+    if (bytes >= frame_ends_at) {
+      frames.emplace_back(Records{lsn, 0, false, {}});
+      frame_ends_at = bytes + kRescueFrameBytes;
+    }
+    std::get<Records>(frames.back()).records.emplace_back(record);
+    bytes += record.size();
+    return bytes < kRescueCallBytes;
+  });
+  if (bytes == 0) frames.clear();
+  return frames;
+}
+
+}  // namespace tandemq

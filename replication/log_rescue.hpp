@@ -1,0 +1,53 @@
+// LogRescue: the readable part of the log of a damaged store. The damaged node never leads, but its
+// log may hold records that its peer lacks. It passes them on, so that the peer can lead with all
+// that was acknowledged. Pure over the log; one thread.
+#pragma once
+
+#include "replication/node_state.hpp"
+#include "replication/protocol.hpp"
+#include "store/store.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+namespace tandemq {
+
+class LogRescue {
+ public:
+  // In the place of an end that cannot be read: above every real record.
+  static constexpr Lsn kUnknownEnd = INT64_MAX;
+
+  struct Log {
+    // As Store::read(), but it may skip unreadable records. Null: there is no log.
+    std::function<Result<void>(Lsn, const std::function<bool(Lsn, ByteView)>&)> read;
+    Lsn first = 1;
+    Lsn last = 0;
+    bool has_damage = false;  // Damage was found in the search for `last`.
+  };
+
+  explicit LogRescue(Log log);  // Reads the whole log once.
+
+  // Returns `node` with the note that its data are incomplete, and with the position up to which
+  // its peer needs the log in order to lead. A note that is there already stays.
+  [[nodiscard]] NodeState mark_incomplete(NodeState node) const;
+  // Returns the frames that precede the Refused for `hello`: a Welcome and the next few megabytes
+  // of records, or a Welcome that cuts a tail off. Empty if this log cannot help the peer.
+  [[nodiscard]] std::vector<Frame> frames_for(const Hello& hello, Term term_seen) const;
+
+  // The last run of records without a gap is first() to end(). Without one, end().lsn is 0.
+  [[nodiscard]] Lsn first() const { return first_; }
+  [[nodiscard]] const Position& end() const { return end_; }
+  [[nodiscard]] const TermHistory& terms() const { return terms_; }
+  [[nodiscard]] const Log& log() const { return log_; }
+
+ private:
+  Log log_;
+  Lsn first_;
+  Position end_;
+  TermHistory terms_;
+};
+
+LogRescue::Log log_of(const Store& store);  // Refers to the store.
+
+}  // namespace tandemq
