@@ -51,6 +51,7 @@ PairView PairNode::see() const {
 void PairNode::look() {
   Life& life = *life_;
   life.look_at = world_.now.plus_ms(PairController::kLookEvery_ms);
+  if (store_->damage().found()) static_cast<void>(failover::note_damage(*life.file));
   life.controller->look();
   if (has(PairFault::alone_unproven)) life.controller->prove_blindly();
   act_soon();

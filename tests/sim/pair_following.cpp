@@ -11,6 +11,7 @@ void PairNode::greet(WireId wire, Hello&& hello) {
   life.link = wire;
   tell("calls its peer, its log ends at " + std::to_string(hello.end.lsn));
   if (life.snapshot) hello.snapshot = life.snapshot->progress;
+  if (file_.damage == NodeState::Damage::incomplete) hello.history = rescue_->terms();
   hello = life.standby->connected(std::move(hello), world_.now);
   if (has(PairFault::forgets_term_start) && hello.history.size() > 1) hello.history.pop_back();
   world_.net->send(wire, index_, hello, world_.now);
@@ -74,6 +75,9 @@ void PairNode::obey(Demand&& demand) {
     if (hang_up.alarm) world_.judge.alarm(index_, hang_up.why);
     life.standby->disconnected();
     drop_link();
+    if (!hang_up.restarts) return;
+    stop_following();
+    restart(hang_up.why);
   }
 }
 
@@ -171,6 +175,8 @@ void PairNode::installed(const Position& at) {
   stop_following();
   const Lsn from = std::max(life.standby->snapshot_fork() + 1, store_->first_lsn());
   if (from <= end.lsn) world_.judge.exported(index_, end, from);
+  if (file_.damage == NodeState::Damage::incomplete)
+    world_.judge.exported(index_, rescue_->end(), life.standby->snapshot_fork() + 1);
   static_cast<void>(
       life.file->change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));
   restart("a full sync was taken");

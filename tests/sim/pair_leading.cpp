@@ -193,6 +193,9 @@ void PairNode::take_call(WireId wire, Hello&& hello) {
   if (!refused) return take_standby(wire, std::move(hello));
   tell("refuses a call, in term " + std::to_string(refused->term.counter) + ", at " +
        std::to_string(refused->end.lsn));
+  if (file_.damage == NodeState::Damage::incomplete && life_->controller->may_call())
+    for (const Frame& frame : rescue_->frames_for(hello, file_.term_seen))
+      world_.net->send(wire, index_, frame, world_.now);
   world_.net->send(wire, index_, *refused, world_.now);
   world_.net->close(wire, index_, world_.now);
 }

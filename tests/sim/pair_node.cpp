@@ -65,7 +65,7 @@ void PairNode::place_snapshot() {
   } else if (file_.sync == NodeState::Sync::installing) {
     store_ = std::move(snapshot_store_);
     ++snapshots_;
-    file_.sync = NodeState::Sync::installed;
+    note_installed(file_);
   }
 }
 
@@ -278,6 +278,7 @@ void PairNode::on_frame(WireId wire, Frame&& frame) {
     if (refused != nullptr) life.controller->take_answer(*refused);
     if (welcome != nullptr || refused != nullptr) look();
     if (life.stopped) return;
+    if (store_->damage().found()) life.standby->store_damaged();
     life.standby->take(std::move(frame), world_.now);
     return drain();
   }
@@ -326,6 +327,8 @@ bool PairNode::is_idle() const {
 }
 
 Position PairNode::kept() const {
+  if (file_.damage == NodeState::Damage::incomplete && file_.sync != NodeState::Sync::installing)
+    return damaged_at_;
   return life_ && !life_->stopped && !life_->primary ? end() : stored();
 }
 

@@ -13,6 +13,7 @@
 #include "recovery/recover.hpp"
 #include "replication/feed.hpp"
 #include "replication/feed_source.hpp"
+#include "replication/log_rescue.hpp"
 #include "replication/node_file.hpp"
 #include "replication/snapshot.hpp"
 #include "tests/sim/faulty_controller.hpp"
@@ -79,6 +80,10 @@ class PairNode {
   void crash();
   void lose_power();
   void lose_data();  // Only if it does not run.
+  // Only if it does not run: its tables become unreadable, and perhaps its log.
+  void damage_store(bool log_too);
+  void find_damage();  // As the scrub does.
+  [[nodiscard]] bool is_sound() const;
   [[nodiscard]] bool runs() const { return life_ != nullptr; }
   [[nodiscard]] Instant next_due() const;
   void act();  // Whatever is due, one thing.
@@ -277,7 +282,10 @@ class PairNode {
   const Config& config_;
   std::unique_ptr<MemoryStore> store_;
   std::unique_ptr<MemoryStore> snapshot_store_;
-  NodeState file_;  // node.state, as it is on the disk.
+  std::unique_ptr<MemoryStore> damaged_store_;
+  std::optional<LogRescue> rescue_;  // Of damaged_store_.
+  Position damaged_at_;              // The end of the log for which the damaged node answers.
+  NodeState file_;                   // node.state, as it is on the disk.
   std::unique_ptr<Life> life_;
   bool hangs_ = false;
   std::uint32_t disk_lag_ms_;  // Between two things that its writer does, at the most.

@@ -35,6 +35,7 @@ constexpr std::array<std::string_view, static_cast<std::size_t>(PairFault::count
     "keeps clients out",
     "believes the witness",
     "forgets its pause",
+    "trusts a repair",
 };
 
 // Of the topics of the clients, some.

@@ -59,6 +59,7 @@ enum class PairFault : std::uint8_t {
   keeps_clients_out,     // A primary that its clients do not reach keeps the lead.
   believes_the_witness,  // Whatever the record says is taken for newer than the data.
   forgets_its_pause,     // A primary that was paused trusts the silence of its standby.
+  trusts_a_repair,       // A node that has lost rows does not note it.
   count
 };
 std::string_view name_of(PairFault fault);

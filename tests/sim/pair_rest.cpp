@@ -77,11 +77,12 @@ void PairSimulation::end_stalemate(bool at_last) {
   for (const NodeIndex node : {NodeIndex{0}, NodeIndex{1}})
     if (!plan_.witness && !anybody_serves() && may_promote(node)) return promote(node, false);
   if (!at_last || !nodes_[0].follows() || !nodes_[1].follows()) return;
+  ++outcome_.stalemates;
+  if (end_damaged_stalemate()) return;
   const Position left = nodes_[0].end();
   const Position right = nodes_[1].end();
   const bool right_has_more =
       left.term != right.term ? left.term < right.term : left.lsn < right.lsn;
-  ++outcome_.stalemates;
   promote(right_has_more ? 1 : 0, false);
 }
 

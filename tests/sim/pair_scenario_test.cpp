@@ -84,6 +84,7 @@ constexpr std::array kRemoved = {
     Removed{PairFault::forgets_term_start, 6, Setting::heartbeat},
     Removed{PairFault::ignores_the_term, 15, Setting::heartbeat},
     Removed{PairFault::forgets_its_pause, 17, Setting::heartbeat},
+    Removed{PairFault::trusts_a_repair, 27, Setting::heartbeat},
     Removed{PairFault::trims_too_early, 28, Setting::witness},
     Removed{PairFault::skips_a_row, 29, Setting::witness},
     Removed{PairFault::keeps_the_tail, 33, Setting::heartbeat},
@@ -194,6 +195,10 @@ TEST_CASE("row 25: both come back, in any order") {
 
 TEST_CASE("row 26: a bit flips on the wire") {
   play(26);
+}
+
+TEST_CASE("row 27: a bit flips on the disk") {
+  play(27);
 }
 
 TEST_CASE("row 28: the standby was away for longer than the log is held") {

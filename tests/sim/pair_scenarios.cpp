@@ -319,6 +319,41 @@ void row_34(PairStage& stage) {
   stage.in_sync_within(10'000);
 }
 
+// Both are down, and the primary, which may have led alone, comes back damaged.
+void damage_stopped_primary(PairStage& stage) {
+  const bool alone = stage.once_in(2);
+  stage.crash(kB);
+  if (alone) {
+    stage.within(5'000, "A goes on alone", [&] { return stage.parts().world.insync.size() == 1; });
+    stage.acknowledges_within(3'000);
+  }
+  stage.crash(kA);
+  const bool log_too = stage.once_in(3);
+  stage.parts().nodes[kA].damage_store(log_too);
+  stage.start(kA);
+  stage.nobody_leads_for(2'000);
+  stage.start(kB);
+  if (alone && log_too) {
+    stage.nobody_leads_for(3'000);
+    stage.promote(kB, true);
+    stage.parts().judge.permit_loss("the only copy was damaged");
+  }
+  stage.leads_within(kB, 5'000);
+  stage.leads_in_the_end(kB);
+}
+
+void row_27(PairStage& stage) {
+  const bool at_start = !stage.once_in(3);
+  const PairNode& damaged = stage.parts().nodes[at_start ? kA : kB];
+  at_start ? damage_stopped_primary(stage) : stage.parts().nodes[kB].find_damage();
+  stage.within(20'000, "the damaged node is refilled", [&] { return damaged.is_sound(); });
+  stage.in_sync_within(10'000);
+}
+
+void keep_the_log(PairPlan& pair) {
+  pair.plan.config.store.log_bytes_max = 1U << 30U;
+}
+
 }  // namespace
 
 std::vector<PairScenario> scenarios_of_hosts() {
@@ -338,6 +373,7 @@ std::vector<PairScenario> scenarios_of_hosts() {
       {20, "a disk is slow", kEvery, row_20},
       {24, "both lose power, only the stale one comes back", kEvery, row_24, flush},
       {25, "both come back, in any order", kEvery, row_25, flush},
+      {27, "a bit flips on the disk", kEvery, row_27, keep_the_log},
       {28, "the standby was away for longer than the log is held", kEvery, row_28, trim_soon},
       {29, "either node dies in a full sync", kEvery, row_29, trim_soon_and_send_slowly},
       {33, "an old primary comes back with what it had alone", kEvery, row_33,

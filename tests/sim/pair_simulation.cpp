@@ -25,6 +25,8 @@ PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream
       more_(seed ^ kMore),
       apart_(seed + kApart),
       moves_(apart_.once_in(2)),
+      harm_(~seed),
+      damages_(seed % 5 == 3),
       plan_(draw(luck_, more_)),
       story_(story),
       judge_(plan_.plan.config.replication, story),
@@ -117,6 +119,7 @@ void PairSimulation::step() {
   let_clients_act(false);
   make_trouble();
   trouble_paths();
+  trouble_stores();
   start_again();
   operate();
   let_clients_take();

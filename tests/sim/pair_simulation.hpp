@@ -29,6 +29,7 @@ struct PairOutcome {
   Lsn records = 0;
   int crashes = 0;
   int snapshots = 0;
+  int damages = 0;
   int stalemates = 0;  // Times that nobody could lead without force.
   PairJudge::Counts counts;
 };
@@ -76,6 +77,7 @@ class PairSimulation {
   // Trouble, and the operator.
   void make_trouble();
   void trouble_paths();
+  void trouble_stores();
   void start_again();
   void trouble_witness();
   void operate();
@@ -89,6 +91,7 @@ class PairSimulation {
   // The end.
   void settle();
   void end_stalemate(bool at_last);
+  bool end_damaged_stalemate();  // False: no node is incomplete.
   [[nodiscard]] bool clients_are_quiet() const;
   [[nodiscard]] bool is_together() const;
   void judge_at_rest();
@@ -99,6 +102,8 @@ class PairSimulation {
   // Of the switchovers: half of the runs have none, and go on as they did before there were any.
   Luck apart_;
   const bool moves_;
+  Luck harm_;           // For damaged stores,
+  const bool damages_;  // which one run in five has, and no regression seed.
   const PairPlan plan_;
   std::ostream* const story_;
   PairJudge judge_;

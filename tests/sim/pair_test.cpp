@@ -72,6 +72,7 @@ TEST_CASE("a pair keeps what it acknowledged, whatever fails, and comes together
     sum.records += outcome.records;
     sum.crashes += outcome.crashes;
     sum.snapshots += outcome.snapshots;
+    sum.damages += outcome.damages;
     sum.stalemates += outcome.stalemates;
     sum.counts.leads += outcome.counts.leads;
     sum.counts.moves += outcome.counts.moves;
@@ -85,12 +86,13 @@ TEST_CASE("a pair keeps what it acknowledged, whatever fails, and comes together
   CHECK(sum.counts.leads > 2 * static_cast<int>(seeds));
   CHECK(sum.counts.moves > static_cast<int>(seeds / 10));
   CHECK(sum.snapshots > static_cast<int>(seeds / 10));
+  CHECK(sum.damages > static_cast<int>(seeds / 20));
   CHECK(sum.counts.cuts > static_cast<int>(seeds / 10));
   MESSAGE(seeds, " seeds: ", sum.messages, " messages, ", sum.records, " records, ", sum.crashes,
           " crashes, ", sum.counts.leads, " terms, ", sum.counts.moves, " switchovers, ",
-          sum.snapshots, " full syncs, ", sum.counts.cuts, " tails cut, ", sum.counts.exports,
-          " exported, ", sum.counts.losses, " permitted losses, ", sum.stalemates,
-          " times nobody could lead without force");
+          sum.snapshots, " full syncs, ", sum.damages, " damaged stores, ", sum.counts.cuts,
+          " tails cut, ", sum.counts.exports, " exported, ", sum.counts.losses,
+          " permitted losses, ", sum.stalemates, " times nobody could lead without force");
 }
 
 // That is about the judge, so no matter for a sanitizer.
@@ -104,4 +106,9 @@ TEST_CASE("each deliberate fault of a pair is noticed" * doctest::skip(kIsSaniti
     CHECK_MESSAGE(seeds > 0, name_of(fault));
     MESSAGE(name_of(fault), ": seed ", seeds, ": ", finding);
   }
+}
+
+TEST_CASE("random runs notice a node that leads after a repair" * doctest::skip(kIsSanitized)) {
+  std::string finding;
+  CHECK(seeds_until_found(PairFault::trusts_a_repair, finding) > 0);
 }

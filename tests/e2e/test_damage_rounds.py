@@ -1,0 +1,189 @@
+"""A damaged node never outranks a sound one, and refills from it without an operator."""
+
+import contextlib
+import os
+import random
+import time
+
+import pytest
+
+from support.full_sync import fill
+from support.pair import rows
+from support.scale import scaled, seed
+
+BLOCK = 4096
+REFILLED = "the full sync is complete"
+# The scrub reads a small store several times a second.
+SCRUB = "--store.scrub_bytes_per_day=10000G"
+SMALL = ("--memory.bodies_max_bytes=100K", "--store.log_bytes_max=1M")
+
+
+def overwrite(path, offset, size):
+    """Inverts bytes on the disk, and drops the file from the page cache."""
+    with open(path, "r+b", buffering=0) as file:
+        old = os.pread(file.fileno(), size, offset)
+        os.pwrite(file.fileno(), bytes(byte ^ 0xFF for byte in old), offset)
+        os.fsync(file.fileno())
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def damage_tables(node):
+    largest = max(node.data("store").glob("*.sst"), key=lambda path: path.stat().st_size)
+    overwrite(largest, largest.stat().st_size // 2, 1)
+
+
+def damage_log(node):
+    for path in node.data("store").glob("records-*"):
+        overwrite(path, 100, path.stat().st_size)
+
+
+def with_backlog(pair, *options, policy="heartbeat"):
+    """Returns a pair, and a queue with its flow. Both nodes have most of it in table files."""
+    one = pair(*SMALL, *options, policy=policy)
+    one.await_sync()
+    queue, flow = fill(one, "bulk", 3000, 1000)
+    one.until(lambda: all(node.ask("store info")["first_lsn"] > 1 for node in one.nodes),
+              "the tables to be on the disk")
+    one.await_equal()
+    return one, queue, flow
+
+
+def await_health(one):
+    def is_healthy():
+        one.find_primary()
+        status = one.standby.ask("status")
+        return (status and "refill" not in status["replication"] and one.in_sync()
+                and (one.primary.ask("verify") or {}).get("verdict") == "equal")
+
+    one.until(is_healthy, "both nodes to be sound and equal")
+
+
+def kill_both(one):
+    for node in one.nodes:
+        node.pause()
+    for node in one.nodes:
+        node.kill()
+
+
+def publish_alone(one):
+    """Stops the standby, lets the primary acknowledge a message, and stops the primary."""
+    one.standby.stop()
+    with one.connected() as client:
+        client.publish("alone", b"kept", 1, retain=True)
+    one.primary.stop()
+
+
+def retained(node):
+    return [row["topic"] for row in rows(node, "retained", "list", "alone")]
+
+
+def waits(node):
+    return node.status()["failover"].get("waits", "")
+
+
+@pytest.mark.parametrize("stop", [kill_both, publish_alone])
+def test_the_sound_node_leads_and_refills_a_former_primary_that_was_repaired(pair, stop):
+    one, queue, flow = with_backlog(pair, policy="manual")
+    a, b = one.nodes
+    stop(one)
+    damage_tables(a)
+    a.options += ("--repair",)
+    a.launch()
+    one.until(lambda: "are damaged" in waits(a), "a to say why it waits")
+    assert a.status()["replication"]["refill"] == "waiting"
+    one.until(lambda: "Has damaged data" in a.ctl("problems").stdout, "the problem")
+    assert a.ctl("promote").returncode == 1
+    b.launch()
+    assert one.find_primary() is b
+    await_health(one)
+    assert retained(b) == (["alone"] if stop is publish_alone else [])
+    queue.expect_all(one, flow)
+    assert [path.name for path in a.data("quarantine").iterdir()] == ["refilled"]
+    assert not rows(a, "diverged", "list")
+
+
+@pytest.mark.parametrize("forced", ["a", "b"])
+def test_if_both_are_damaged_the_one_that_is_not_forced_keeps_what_it_had(pair, forced):
+    one, _, _ = with_backlog(pair)
+    publish_alone(one)
+    for node in one.nodes:
+        damage_tables(node)
+        node.launch()
+    one.until(lambda: all("are damaged" in waits(node) for node in one.nodes), "both to wait")
+    one.promote(one.nodes["ab".index(forced)], "--force")
+    await_health(one)
+    assert one.primary.name == forced
+    assert retained(one.primary) == (["alone"] if forced == "a" else [])
+    assert any(row["messages"] for row in rows(one.standby, "diverged", "list"))
+    one.until(lambda: "Leads without the data" in one.primary.ctl("problems").stdout, "the problem")
+
+
+def test_neither_leads_if_the_only_copy_of_a_message_is_unreadable(pair):
+    one, queue, flow = with_backlog(pair)
+    a, b = one.nodes
+    publish_alone(one)
+    damage_tables(a)
+    damage_log(a)
+    for node in one.nodes:
+        node.launch()
+    one.until(lambda: "The other node is damaged" in waits(b), "b to say why it waits")
+    assert b.ctl("promote").returncode == 1
+    one.promote(b, "--force")
+    await_health(one)
+    queue.expect_all(one, flow)
+    assert list(a.data("quarantine").glob("[0-9]*/store"))
+
+
+def damage_block(node, luck, running):
+    """Damages a random block of a random file, but not the zeros at the end of the log."""
+    files = sorted(node.data("store").iterdir())
+    if running:  # The other files are read only at a start, or rewritten by a running node.
+        files = [path for path in files if path.suffix == ".sst" or "records-" in path.name]
+    else:
+        files = [path for path in files if not path.name.startswith("LOG")]
+        files.append(node.data("node.state"))
+    with contextlib.suppress(FileNotFoundError):  # A running node deletes files.
+        path = luck.choice([path for path in files if path.stat().st_size > 0])
+        offset = luck.randrange(len(path.read_bytes().rstrip(b"\0")) + 1) // BLOCK * BLOCK
+        print(f"{node.name}, {'running' if running else 'stopped'}: {path.name} at {offset}")
+        overwrite(path, offset, BLOCK)
+
+
+def await_scrub(one, node, is_refilled):
+    """Waits for the refill, or for a whole scrub without a finding. The first scrub that ends may
+    have begun before the damage."""
+    def has_ended_since(since):
+        asked_at = time.monotonic()
+        ago_ms = (node.ask("status") or {}).get("scrubbed_ms_ago")
+        return ago_ms is not None and asked_at - ago_ms / 1000 > since
+
+    for _ in range(2):
+        began = time.monotonic()
+        one.until(lambda: is_refilled() or has_ended_since(began), "a refill or a clean scrub")
+
+
+@pytest.mark.scaled
+@pytest.mark.on_disk
+def test_rounds_of_damage_on_one_node_lose_nothing(pair):
+    luck = random.Random(seed())
+    one, queue, flow = with_backlog(pair, SCRUB)
+    rounds, detected = scaled(4, 200), 0
+    for number in range(rounds):
+        node = luck.choice(one.nodes)
+        refills = node.says(REFILLED)
+        running = number % 2 == 1
+        if not running:
+            luck.choice([node.kill, node.stop])()
+        damage_block(node, luck, running)
+        if not running:
+            node.launch()
+        await_scrub(one, node, lambda: node.says(REFILLED) > refills)
+        await_health(one)
+        detected += node.says(REFILLED) > refills
+        with one.connected() as client:
+            client.publish(f"round/{number}", b"kept", 1, retain=True)
+    print(f"damage was detected in {detected} of {rounds} rounds")
+    assert detected >= scaled(1, 100)
+    assert len(rows(one.primary, "retained", "list", "round/#")) == rounds
+    queue.expect_all(one, flow)
+    await_health(one)
