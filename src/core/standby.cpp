@@ -200,7 +200,9 @@ void Standby::tick(Instant now) {
 }
 
 Instant Standby::next_due() const {
-  const Instant round = materialiser_.next_due(follower_.settled());
+  // take_tables() begins no round while a full sync is wanted.
+  const Instant round =
+      wants_snapshot_ ? Instant::never() : materialiser_.next_due(follower_.settled());
   return phase_ == Phase::absent ? round : std::min(round, heard_at_.plus_ms(timeout_ms_));
 }
 
