@@ -202,8 +202,7 @@ Result<void> note_lead(NodeFile& file, Term term) {
     state.term_seen = term;
     state.role = NodeState::Role::solo;
     state.outdated = false;
-    if (state.damage != NodeState::Damage::found) state.damage = NodeState::Damage::none;
-    state.needed_end = {};
+    if (state.damage == NodeState::Damage::refilled) state.damage = NodeState::Damage::none;
   });
 }
 
@@ -228,8 +227,13 @@ Result<Term> PairController::begin_term() {
 
 void PairController::led(const Result<void>& done) {
   forced_ = false;
-  if (!done) {
-    log(Severity::error, done.error().text);
+  // Incomplete data count as complete only once the first record of the term sets this log apart.
+  const Result<void> noted = !done ? done : file_.change([](NodeState& state) {
+    if (state.damage == NodeState::Damage::incomplete) state.damage = NodeState::Damage::none;
+    state.needed_end = {};
+  });
+  if (!noted) {
+    log(Severity::error, noted.error().text);
     return take(Event::failed);
   }
   if (dialogue_) dialogue_->hold();

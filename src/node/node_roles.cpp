@@ -164,7 +164,12 @@ Result<PairService::Beginning> Node::begin_lone_term() {
   const Term above = std::max(file_.state().term_seen, data_.position.term);
   const Term term = failover::next_term(above, term_number_of(config_.node_id), false);
   auto written = failover::note_lead(file_, term);
-  if (written) written = file_.change([](NodeState& state) { state.is_follower = false; });
+  if (written)
+    written = file_.change([](NodeState& state) {
+      state.is_follower = false;
+      state.damage = NodeState::Damage::none;
+      state.needed_end = {};
+    });
   if (!written) return tl::unexpected(written.error());
   return PairService::Beginning{term, data_.position, data_.tables_at};
 }

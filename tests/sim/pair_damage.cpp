@@ -46,7 +46,8 @@ bool PairSimulation::end_damaged_stalemate() {
     const NodeState& damaged = nodes_[other(node)].file();
     if (damaged.damage != NodeState::Damage::incomplete) continue;
     const Position end = nodes_[node].end();
-    if (end.lsn > 0 && end == damaged.needed_end)
+    // A witness may hold a newer claim, which the damaged node had no time to write down.
+    if (!plan_.witness && end.lsn > 0 && end == damaged.needed_end)
       judge_.find("the sound node has the whole log of the damaged one, and does not lead");
     promote(node, true);
     return true;

@@ -52,6 +52,9 @@ void PairSimulation::settle() {
     start_again();
     alone = anybody_serves() ? 0 : alone + 1;
     if (alone > 0) end_stalemate(alone == kStalemate);
+    // A node that is forced to lead may die before its first record.
+    if (alone > kStalemate && alone % 12 == 0 && nodes_[0].follows() && nodes_[1].follows())
+      end_damaged_stalemate();
     if (alone > kStalemate + kClaimRounds)
       return judge_.find("nobody leads in the end: " + nodes_[0].shown() + "; " +
                          nodes_[1].shown());
