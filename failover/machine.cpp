@@ -153,6 +153,7 @@ std::optional<Event> classify_leader(Role role, const Facts& facts, const Settin
   if (role != Role::paired) return std::nullopt;
   if (facts.switchover == Switchover::Phase::drained) return Event::drained;
   const bool offers = facts.may_offer && facts.switchover == Switchover::Phase::none;
+  if (offers && facts.disk != Disk::sound) return Event::disk_failed;
   return offers && lacks_reach(facts, settings, now) ? std::optional(Event::clients_lost)
                                                      : std::nullopt;
 }

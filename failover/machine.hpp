@@ -33,6 +33,13 @@ struct Settings {
 };
 Settings settings_of(const Config& config);
 
+// The state of this node's own disk, the best first.
+enum class Disk : std::uint8_t {
+  sound,
+  damaged,  // Stored data have turned out to be unreadable.
+  stalled,  // A write does not return.
+};
+
 // What PairController makes of a PairView.
 struct Facts {
   Standing standing;        // Of a node that does not lead.
@@ -51,8 +58,9 @@ struct Facts {
   // Of a primary: the virtual address, which was here. Of a standby: keepalived, which would bring
   // it. Never: it is there.
   Instant address_gone_at = Instant::never();
+  Disk disk = Disk::sound;
   // Of a node that leads.
-  bool may_offer = false;          // The lead, if clients do not reach it; see Event::clients_lost.
+  bool may_offer = false;          // The lead; see Event::clients_lost and disk_failed.
   bool serves = false;             // The listeners are open.
   bool wants_pair = false;         // The standby has all; see QuorumChange.
   bool wants_alone = false;        // The standby is lost.

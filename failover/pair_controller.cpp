@@ -50,9 +50,12 @@ void PairController::look() {
   if (file_.state().role != NodeState::Role::primary) paused_until_ = {};
   if (!ended_) {
     watch_silence();
-    if (!lacks_reach(facts(), settings(), now())) offer_ = {};
+    const Facts seen = facts();
+    if (seen.disk == Disk::sound && !lacks_reach(seen, settings(), now())) offer_ = {};
+    if (seen.disk == Disk::stalled) disk_steady_at_ = now().plus_ms(kSteady_ms);
     take_verdict();
     while (const auto event = machine_.classify(facts(), now())) take(*event);
+    decide_on_offer();
     offer_what_is_drained();
     ask_for_lead();
     if (!proof_.under_way && may_prove(machine_.role(), facts(), settings(), woken_at)) prove();
@@ -249,11 +252,15 @@ bool PairController::end_run(bool aside) {
   const bool was_paired = file_.state().role == NodeState::Role::primary;
   const bool may_lead_again = feed->switchover_phase() == Switchover::Phase::offered ||
                               (was_paired && machine_.is_superseded());
-  // If it cannot be written, the peer's answer decides whether the next run leads.
-  if (demotes_ || !(aside || may_lead_again))
-    static_cast<void>(
-        file_.change([](NodeState& state) { state.role = NodeState::Role::standby; }));
+  ends_as_standby_ = demotes_ || !(aside || may_lead_again);
+  write_last_role();
   return true;
+}
+
+// If it cannot be written, the peer's answer decides whether the next run leads.
+void PairController::write_last_role() {
+  if (!ends_as_standby_) return;
+  static_cast<void>(file_.change([](NodeState& state) { state.role = NodeState::Role::standby; }));
 }
 
 // ---------------------------------------------------------------- the operator

@@ -25,6 +25,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 
 namespace tandemq::failover {
@@ -51,6 +52,9 @@ struct PairView {
   Instant carrier_gone_at = Instant::never();
   Instant address_gone_at = Instant::never();
   std::optional<bool> peer_has_address;  // The virtual IP. Empty: unknown.
+  Disk disk = Disk::sound;
+  // The disk has completed a write and a sync that began at this time or later.
+  Instant disk_proved_at = Instant::never();
 };
 
 // ---- What the shell has to do.
@@ -89,6 +93,9 @@ struct NearMiss {  // See RoleCounts::near_misses.
 using PairAction =
     std::variant<RoleChanged, BeginTerm, GrantWish, BeginHandover, OfferLead, AskForLead,
                  DeclineOffer, OfferLapsed, Restart, RunFence, AskWitness, NearMiss, LogLine>;
+
+// The reason in the offer of a primary whose disk is stalled or damaged.
+inline constexpr std::string_view kDiskFailed = "disk failed";
 
 // Writes down that this node leads in that term, alone.
 Result<void> note_lead(NodeFile& file, Term term);
@@ -157,10 +164,11 @@ class PairController {
 
   // ---- A planned switchover.
   // Whether the standby may be asked to lead now; the error says why not. `reach`: empty if an
-  // operator wants it; a name_of(Reach) if clients do not reach this node.
+  // operator wants it; a name_of(Reach) if clients do not reach this node; kDiskFailed.
   Result<void> hand_over(std::string reach);
   void handover_failed();  // See Feed::take_switchover_failure().
-  // The primary offers the lead; `reach` as above.
+  // The primary offers the lead; `reach` as above. The caller then probes the disk: this node
+  // accepts only when PairView::disk_proved_at is not older than the offer.
   void offered(const std::string& reach);
 
   // ---- The operator.
@@ -184,6 +192,8 @@ class PairController {
   // ---- The end of this run of the node.
   // For Restart: writes to node.state what the next run needs. False: this run has ended already.
   bool end_run(bool aside);
+  // Repeats the write of end_run(), which may have failed.
+  void write_last_role();
   // Called while clients are being disconnected: gives up the lead at the witness, so that the
   // standby can claim at once. has_released(): the witness has answered, which may never happen.
   void release();
@@ -227,11 +237,18 @@ class PairController {
     std::optional<std::uint64_t> next;
     Instant again_at;
   };
-  // Of the lead, because clients do not reach this node.
+  // Of the lead, because clients do not reach this node or its disk has failed.
   struct Offer {
-    Instant again_at;  // The earliest next offer, unless the reach gets worse.
+    Instant again_at;  // The earliest next offer, unless the reach or the disk gets worse.
     std::int64_t pause_ms = 0;
     Reach reach{};
+    Disk disk{};
+  };
+  // An offer of the primary that waits for the probe of this node's disk.
+  struct ReceivedOffer {
+    std::string reach;
+    Position end;  // Of the log.
+    Instant at;
   };
 
   [[nodiscard]] Standing standing(const PairView& view) const;
@@ -249,6 +266,7 @@ class PairController {
   void offer_what_is_drained();
   void ask_for_lead();
   [[nodiscard]] std::string objection_to_offer(const std::string& reach) const;
+  void decide_on_offer();
   void accept_offer();
 
   void prove();
@@ -276,17 +294,20 @@ class PairController {
   Proof proof_;
   Fence fence_;
   Offer offer_;
+  std::optional<ReceivedOffer> received_offer_;
+  Instant disk_steady_at_;  // The earliest time to trust this node's disk after a stall.
   // Of a standby where keepalived did not run and now does. Never: it does not run.
   Instant keepalived_since_ = Instant::never();
   bool lacked_keepalived_ = false;
   QuorumChange permitted_ = QuorumChange::none;
-  std::string reach_;      // Of the last hand_over().
-  Instant heard_at_;       // Facts::heard_at at the last look.
+  std::string reach_;             // Of the last hand_over().
+  Instant heard_at_;              // Facts::heard_at at the last look.
   Instant paused_until_;   // The end of the last pause with a standby in sync. Zero: none.
   Term promoted_above_;    // highest_term() when this node decided to lead.
-  bool followed_ = false;  // Standing::follows at the last look.
-  bool forced_ = false;    // The last promote() was forced.
-  bool demotes_ = false;   // This node stops leading even if the switchover fails.
+  bool followed_ = false;         // Standing::follows at the last look.
+  bool forced_ = false;           // The last promote() was forced.
+  bool demotes_ = false;          // This node stops leading even if the switchover fails.
+  bool ends_as_standby_ = false;  // The role that end_run() has chosen for node.state.
   bool looking_ = false;
   bool ended_ = false;
 };

@@ -33,9 +33,18 @@ Result<void> PairController::hand_over(std::string reach) {
 }
 
 void PairController::offer_if_better() {
-  offer_.reach = reach_of(facts(), settings(), now());
+  const Facts seen = facts();
+  if (std::exchange(offer_.disk, seen.disk) < seen.disk) offer_.pause_ms = 0;
+  offer_.reach = reach_of(seen, settings(), now());
   offer_.pause_ms = std::clamp(2 * offer_.pause_ms, kOfferSoon_ms, kOfferSeldom_ms);
   offer_.again_at = now().plus_ms(offer_.pause_ms);
+  if (seen.disk != Disk::sound) {
+    log(Severity::warning, std::string("failover: the disk of this node is ") +
+                               (seen.disk == Disk::stalled ? "stalled" : "damaged") +
+                               ": the standby leads if its own disk is sound");
+    actions_.emplace_back(BeginHandover{std::string(kDiskFailed)});
+    return;
+  }
   const std::string reach(name_of(offer_.reach));
   log(Severity::warning, "failover: clients may not reach this node (" + reach +
                              "): the standby leads if they reach it");
@@ -65,13 +74,18 @@ std::string PairController::objection_to_offer(const std::string& reach) const {
   // The offer may have been under way for long, and the peer may have restarted and lead again.
   if (machine_.role() != Role::insync || !seen.standing.in_sync)
     return "it may lack something, or it has allowed its peer to lead";
-  if (!reach.empty() && !reaches_more(seen, settings(), reach, view.now))
+  if (view.disk == Disk::damaged) return "data on its disk are damaged";
+  if (view.disk == Disk::stalled || view.now < disk_steady_at_)
+    return "its disk is stalled, or was a moment ago";
+  const bool for_disk = reach == kDiskFailed;
+  if (for_disk && !seen.carrier_gone_at.is_never()) return "clients cannot reach it";
+  if (!reach.empty() && !for_disk && !reaches_more(seen, settings(), reach, view.now))
     return "clients do not reach it any better";
   // If keepalived adds the address on neither node, the nodes must not pass the lead to and fro.
   if (view.lacked_address && reach == name_of(Reach::lost))
     return "it had no virtual IP either when it led last";
   const bool gets_address = seen.address_gone_at.is_never();
-  if (reach.empty() && !gets_address && view.peer_has_address == true)
+  if ((reach.empty() || for_disk) && !gets_address && view.peer_has_address == true)
     return "keepalived does not run there, so vip.address would not come";
   return witness_.promotes ? "its operator has it promoted already" : "";
 }
@@ -100,7 +114,29 @@ void PairController::ask_for_lead() {
 
 void PairController::offered(const std::string& reach) {
   look();
-  if (std::string why = objection_to_offer(reach); !why.empty()) {
+  received_offer_ = {reach, see_().end, now()};
+  decide_on_offer();
+  if (witness_.offered) look();
+}
+
+// The probe may take half of the time for which the primary waits.
+void PairController::decide_on_offer() {
+  if (!received_offer_) return;
+  const PairView view = see_();
+  const ReceivedOffer offer = *std::exchange(received_offer_, std::nullopt);
+  if (view.now > offer.at && (!view.has_link || view.end != offer.end)) {
+    actions_.emplace_back(OfferLapsed{"the connection to the primary was lost meanwhile"});
+    return;
+  }
+  std::string why = objection_to_offer(offer.reach);
+  if (why.empty() && view.disk_proved_at < offer.at) {
+    if (ms_between(offer.at, view.now) < settings().alone_ms / 2) {
+      received_offer_ = offer;
+      return;
+    }
+    why = "its disk does not respond";
+  }
+  if (!why.empty()) {
     actions_.emplace_back(DeclineOffer{std::move(why)});
     return;
   }
@@ -112,7 +148,6 @@ void PairController::offered(const std::string& reach) {
   witness_.term = claim.term;
   witness_.offered = true;
   dialogue_->claim(claim);
-  look();
 }
 
 // The primary gets its answer when the new term is on the disk here: from then on the old term

@@ -198,6 +198,7 @@ Facts PairController::facts() const {
   Facts facts;
   facts.tried_peer = peer_.tried;
   facts.awake_since = machine_.awake_since();
+  facts.disk = view.disk;
   facts.carrier_gone_at = view.carrier_gone_at;
   facts.address_gone_at = view.address_gone_at;
   if (view.feed != nullptr) {
@@ -214,8 +215,8 @@ Facts PairController::facts() const {
   // Equal times count, too: the last frame may come in the millisecond in which the process dies.
   facts.refused =
       peer_.refused_at.ms > 0 && std::max(facts.heard_at, facts.seen_at) <= peer_.refused_at;
-  facts.may_offer =
-      view.now >= offer_.again_at || reach_of(facts, settings(), view.now) < offer_.reach;
+  facts.may_offer = view.now >= offer_.again_at || offer_.disk < view.disk ||
+                    reach_of(facts, settings(), view.now) < offer_.reach;
   if (dialogue_)
     facts.witness = witnessed(*dialogue_, facts.standing, config_.term_number, view.now);
   return facts;

@@ -41,8 +41,8 @@ void RoleCounts::add(const RoleEvent& event) {
 }
 
 RoleHistory::RoleHistory(const std::string& folder,
-                         std::function<void(const std::string&)> complain)
-    : path_(folder + "/role.events"), complain_(std::move(complain)) {
+                         std::function<void(const std::string&)> complain, Run run)
+    : path_(folder + "/role.events"), complain_(std::move(complain)), run_(std::move(run)) {
   read();
 }
 
@@ -81,33 +81,30 @@ void RoleHistory::served(Instant at) {
 }
 
 void RoleHistory::write(const std::string& line) {
-  if (sound_ && lines_ < kLinesMax) {
-    append(line);
-  } else {
-    write_anew();
+  if (sound_.exchange(true) && lines_ < kLinesMax) {
+    ++lines_;
+    return run_([this, line] { append(line); });
   }
+  std::string text(kRoleEventsHead);
+  for (const RoleEvent& event : events_) text += line_of(event);
+  lines_ = events_.size();
+  run_([this, text = std::move(text)] { write_anew(text); });
 }
 
 void RoleHistory::append(const std::string& line) {
-  ++lines_;
-  if (write_to(path_, O_APPEND, line)) return;
-  sound_ = false;  // A part of the line may stand there.
-  give_up("written");
+  if (!write_to(path_, O_APPEND, line)) give_up("written");
 }
 
-void RoleHistory::write_anew() {
-  std::string text(kRoleEventsHead);
-  for (const RoleEvent& event : events_) text += line_of(event);
+void RoleHistory::write_anew(const std::string& text) {
   const std::string next = path_ + ".new";
   if (!write_to(next, O_TRUNC, text)) return give_up("made");
   if (::rename(next.c_str(), path_.c_str()) != 0) return give_up("replaced");
-  lines_ = events_.size();
-  sound_ = true;
   complained_ = false;
 }
 
 void RoleHistory::give_up(const char* what) {
   const std::string why = std::strerror(errno);
+  sound_ = false;  // Lines may be missing in the file, or be incomplete.
   if (std::exchange(complained_, true)) return;
   complain_(path_ + " cannot be " + what + ": " + why +
             ": 'tandemqctl events' may lack something after a restart");

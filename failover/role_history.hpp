@@ -2,11 +2,12 @@
 // change is one short write without a sync. A power loss may lose the last ones, but a takeover
 // never waits for them. A damaged file is logged and rewritten with its valid lines. Errors here
 // never stop the node.
-// Owned by node; core thread.
+// Owned by node; core thread. The writes run through `Run`, so a stalled disk blocks no caller.
 #pragma once
 
 #include "failover/role_event.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -31,8 +32,12 @@ class RoleHistory {
  public:
   static constexpr std::size_t kKept = 1'000;
 
-  // `complain` gets sentences for the log. Before the first add() nothing is written.
-  RoleHistory(const std::string& folder, std::function<void(const std::string&)> complain);
+  // Runs jobs in order, on any one thread, and completes them before the history is destroyed.
+  using Run = std::function<void(std::function<void()>)>;
+
+  // `complain` gets sentences for the log, also on the thread of `run`. Before the first add()
+  // nothing is written.
+  RoleHistory(const std::string& folder, std::function<void(const std::string&)> complain, Run run);
 
   void add(RoleEvent event);
   // The other node was noticed last at `at`, and this one takes over; zero: it never was.
@@ -45,17 +50,19 @@ class RoleHistory {
  private:
   void read();
   void write(const std::string& line);
+  // On the thread of `run`.
   void append(const std::string& line);
-  void write_anew();
+  void write_anew(const std::string& text);
   void give_up(const char* what);
 
   const std::string path_;
   const std::function<void(const std::string&)> complain_;
+  const Run run_;
   std::deque<RoleEvent> events_;
-  Instant silent_since_;   // Zero: no gap is being measured.
-  std::size_t lines_ = 0;  // Of the file.
-  bool sound_ = true;      // The file can be appended to.
-  bool complained_ = false;
+  Instant silent_since_;           // Zero: no gap is being measured.
+  std::size_t lines_ = 0;          // Of the file.
+  std::atomic<bool> sound_{true};  // The file can be appended to.
+  bool complained_ = false;        // The thread of `run`.
 };
 
 }  // namespace tandemq::failover

@@ -16,10 +16,10 @@ constexpr std::array<RoleTraits, kRoles> kTraits = {{
     {"demoting", false, false, false},
 }};
 constexpr std::array<std::string_view, kEvents> kEventNames = {
-    "follows",      "in sync",    "link lost",  "outdated",    "primary gone", "proven",
-    "refuted",      "led before", "listed",     "promote",     "serves",       "standby near",
-    "standby lost", "isolated",   "superseded", "cut off",     "demote",       "clients lost",
-    "drained",      "taken",      "declined",   "handed over", "failed"};
+    "follows",      "in sync",    "link lost",  "outdated", "primary gone", "proven",
+    "refuted",      "led before", "listed",     "promote",  "serves",       "standby near",
+    "standby lost", "isolated",   "superseded", "cut off",  "demote",       "clients lost",
+    "disk failed",  "drained",    "taken",      "declined", "handed over",  "failed"};
 constexpr std::array<std::string_view, kActions> kActionNames = {
     "none",     "prove",     "lead",       "take vip",  "pair",
     "go alone", "step down", "step aside", "hand over", "offer"};
@@ -136,6 +136,11 @@ constexpr Row kRows[] = {
     stay(set({R::paired}), E::clients_lost,
          "clients cannot reach it; the standby leads if they reach that one", A::hand_over),
     stay(kAll & ~set({R::paired}), E::clients_lost, "no standby is in sync"),
+
+    stay(set({R::paired}), E::disk_failed,
+         "its disk is stalled or damaged; the standby leads if its own disk is sound",
+         A::hand_over),
+    stay(kAll & ~set({R::paired}), E::disk_failed, "no standby is in sync"),
 
     go(set({R::paired}), E::drained, R::handing, A::offer,
        "a switchover: the standby has every acknowledged message and may lead"),

@@ -46,13 +46,14 @@ enum class Event : std::uint8_t {
   cut_off,       // Neither the witness nor the standby has answered for too long.
   demote,        // The operator wants it.
   clients_lost,  // Clients may not reach this node; see reach.hpp.
+  disk_failed,   // The disk of this node is stalled, or data on it are damaged.
   drained,       // The standby is to lead, and has all.
   taken,         // The standby leads.
   declined,      // It does not, and will not.
   handed_over,   // The primary has sealed its last record, which is here, and asks us to lead.
   failed,        // This node can't go on as it is.
 };
-inline constexpr std::size_t kEvents = 23;
+inline constexpr std::size_t kEvents = 24;
 
 enum class Action : std::uint8_t {
   none,

@@ -99,7 +99,7 @@ std::string_view sentence_of(Objection objection) {
       return "A primary is connected: 'tandemqctl switchover' moves the leadership here without "
              "loss.";
     case Objection::cannot_serve:
-      return "Its listeners cannot be opened.";
+      return "Its listeners cannot be opened, or its disk does not respond.";
     case Objection::damaged:
       return "The data of this node are damaged: it needs a full sync from the other node.";
     case Objection::peer_damaged:

@@ -48,6 +48,10 @@ void Feed::append(const Record& record, Instant now) {
   set_due(now);
 }
 
+void Feed::set_disk_late(bool late, Instant now) {
+  disk_prompt_since_ = late ? Instant::never() : std::min(disk_prompt_since_, now);
+}
+
 // ---------------------------------------------------------------- the connection
 
 void Feed::connected(const Hello& hello, Lsn first_lsn, Instant now) {
@@ -76,7 +80,13 @@ void Feed::receive(Frame&& frame, Instant now) {
   if (stream_.phase() == Phase::absent) return;  // It was on its way when we hung up.
   link_.received_frame(now);
   if (const auto* durable = std::get_if<Durable>(&frame)) {
-    acknowledge(*durable, now);
+    if (!stream_.sends_log()) return set_due(now);
+    if (!link_.has_sent(durable->ping) || !stream_.acknowledge(*durable))
+      return hang_up("the standby acknowledges what was not sent", now);
+    link_.answered(durable->ping);
+    quorum_.standby(*durable);
+    stream_.send_records();
+    quorum_.admit(*durable, stream_.is_near(), now);
   } else if (const auto* taken = std::get_if<SnapshotTaken>(&frame)) {
     stream_.acknowledge(*taken);
     stream_.request_rows(now);
@@ -92,16 +102,6 @@ void Feed::receive(Frame&& frame, Instant now) {
     hang_up("the standby has sent a frame that is the primary's to send", now);
   }
   set_due(now);
-}
-
-void Feed::acknowledge(const Durable& durable, Instant now) {
-  if (!stream_.sends_log()) return;
-  if (!link_.has_sent(durable.ping) || !stream_.acknowledge(durable))
-    return hang_up("the standby acknowledges what was not sent", now);
-  link_.answered(durable.ping);
-  quorum_.standby(durable);
-  stream_.send_records();
-  quorum_.admit(durable, stream_.is_near(), now);
 }
 
 void Feed::answer(FeedAnswer&& answer, Instant now) {
@@ -163,7 +163,7 @@ void Feed::set_due(Instant now) {
 }
 
 Instant Feed::silent_since() const {
-  return std::min(link_.last_frame_at(), quorum_.waiting_since());
+  return std::min(link_.last_frame_at(), std::max(quorum_.waiting_since(), disk_prompt_since_));
 }
 
 // ---------------------------------------------------------------- a comparison
@@ -200,10 +200,13 @@ Result<void> Feed::begin_switchover(Instant now) {
   return {};
 }
 
+// The standby forces all that it has received to its disk before it leads. So records that this
+// node cannot write are safe, and their clients repeat the requests as they do after a crash.
 Switchover::Phase Feed::switchover_phase() const {
+  const bool is_settled = quorum_.is_settled() || disk_prompt_since_.is_never();
   const bool is_drained = switchover_.phase() == Switchover::Phase::draining &&
                           stream_.phase() == Phase::streaming && quorum_.in_sync() &&
-                          stream_.acknowledged().received == log_.end().lsn && quorum_.is_settled();
+                          stream_.acknowledged().received == log_.end().lsn && is_settled;
   return is_drained ? Switchover::Phase::drained : switchover_.phase();
 }
 

@@ -35,6 +35,9 @@ class Feed {
   // ---- This node's log. The State stands right behind the record.
   void append(const Record& record, Instant now);
   void local(Lsn written, Lsn flushed) { quorum_.local(written, flushed); }
+  // While a write on this node's own disk is overdue, a switchover does not wait for that disk, and
+  // the standby is not given up for its slow disk: this node could not continue alone.
+  void set_disk_late(bool late, Instant now);
   // Before append(): what acknowledgements wait for.
   void await(const Awaited& awaited) { quorum_.await(awaited); }
   // This node stops leading. See CommitQuorum::stop_leading().
@@ -107,7 +110,6 @@ class Feed {
   [[nodiscard]] Status status(Instant now) const;
 
  private:
-  void acknowledge(const Durable& durable, Instant now);
   // Ends the connection.
   void hang_up(const std::string& why, Instant now);
   void lose(const std::string& why, Instant now);
@@ -127,6 +129,8 @@ class Feed {
   Switchover switchover_;
   std::optional<Term> superseded_by_;
   Instant lost_since_;  // Status::silent_since
+  // Since when this node's own disk keeps up. Never: it is late now.
+  Instant disk_prompt_since_;
   Instant due_ = Instant::never();
 };
 

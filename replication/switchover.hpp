@@ -16,7 +16,7 @@ class Switchover {
   enum class Phase : std::uint8_t {
     none,
     draining,  // New work waits; the standby gets the rest of the log.
-    drained,   // It has every record, and no output waits. See Feed::switchover_phase().
+    drained,   // It has every record. See Feed::switchover_phase().
     offered,   // It may lead from now on; whether it does is unknown until it answers.
     accepted,  // It leads.
   };

@@ -162,6 +162,15 @@ groups:
             A node of a pair repairs itself from the other node. A single node needs an operator.
             Check the disk. To see what is damaged, run: tandemqctl problems
 
+      - alert: TandemqDiskStalled
+        expr: max_over_time(tandemq_disk_stalled_seconds[1m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.pair }}: the disk of {{ $labels.instance }} does not respond"
+          description: >-
+            A write has not returned for {{ $value | humanizeDuration }}. This node can neither
+            acknowledge messages nor take over. To see what is wrong with the disk, run: dmesg
+
       - alert: TandemqSlowDisk
         expr: histogram_quantile(0.99, rate(tandemq_fsync_duration_seconds_bucket[5m])) > 0.05
         for: 10m

@@ -114,6 +114,7 @@ inline constexpr CommandColumn kStatusColumns[] = {
     {"accepted", "connections accepted", CommandColumn::Show::count},
     {"refused", "connections refused", CommandColumn::Show::count},
     {"memory.pressure", "pressure on memory"},
+    {"disk_stalled_ms", "disk stalled for", CommandColumn::Show::duration},
     {"memory.publishers_held", "publishers held for it", CommandColumn::Show::count},
     {"takeovers", "take-overs", CommandColumn::Show::count},
     {"sessions_expired", "sessions expired", CommandColumn::Show::count},

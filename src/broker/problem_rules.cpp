@@ -23,6 +23,11 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "messages waiting: {detail}.",
      "Repair the store as the problem of the node describes. If the node has no such problem, it "
      "is out of files or memory: 'tandemqctl doctor'."},
+    {Kind::disk_stalled, "disk_stalled", 1, 10, 10,
+     "Its disk does not complete writes, so this node can neither acknowledge messages nor take "
+     "over.",
+     "Check the disk of {detail} with 'dmesg', and whether a snapshot has frozen its file system. "
+     "The node continues by itself when the disk responds."},
     {Kind::certificate_expired, "certificate_expired", 1, kMinute, kMinute,
      "The certificate of this listener has expired, so clients refuse to connect.",
      "Renew it, then run 'tandemqctl tls reload'; in a pair, on both nodes."},

@@ -60,7 +60,8 @@ constexpr ConfigOption kPairOptions[] = {
     {"replication.timeout_ms", [](Config& c) -> ConfigField { return &c.replication.timeout_ms; },
      number(100, 60'000), kAfterRestart,
      "Milliseconds without an answer after which the other node counts as lost. "
-     "Acknowledgements may wait for it this long."},
+     "Acknowledgements may wait for it this long. A node's own disk counts as stalled when a write "
+     "takes this long, and at least 1000 ms; a primary then hands over to its standby."},
     {"replication.max_lag_bytes",
      [](Config& c) -> ConfigField { return &c.replication.max_lag_bytes; },
      size(64 * kKilo, kKilo* kGiga), kAfterRestart,

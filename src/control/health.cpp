@@ -36,7 +36,9 @@ std::string about_standby(const PairStatus& pair) {
 HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
   if (!status) return {false, false, false, "unknown", status.error().text};
   HealthReport health{true, false, false, status->leads ? "primary" : "standby", {}};
-  if (stopping) {
+  if (status->disk_stalled_ms > 0) {
+    health.why = "Its disk is stalled, so it cannot store messages.";
+  } else if (stopping) {
     health.why = "It is stopping.";
   } else if (status->leads) {
     health.ready = health.primary = true;

@@ -95,6 +95,8 @@ void add_role(MetricsPage& page, const CoreFigures& core) {
              static_cast<double>(core.term));
   page.gauge("log_position", "The number of the last record of this node's log.",
              static_cast<double>(core.lsn));
+  page.gauge("disk_stalled_seconds", "How long the disk has been stalled; 0 while it responds.",
+             static_cast<double>(core.disk_stalled_ms) / 1'000);
   page.counter("role_changes_total", "Changes of this node's role since its process has started.",
                core.role_changes);
   page.counter("failovers_total", "Times that this node has begun to lead since then.",
@@ -310,6 +312,7 @@ CoreFigures core_figures(const NodeStatus& status) {
   figures.lsn = status.lsn;
   figures.store_damaged = !status.store_damage.empty();
   figures.scrubbed_ms_before = status.scrubbed_ms;
+  figures.disk_stalled_ms = status.disk_stalled_ms;
   if (!status.pair) return figures;
   const PairStatus& pair = *status.pair;
   if (status.leads && !pair.followers_at.empty()) {

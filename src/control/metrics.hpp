@@ -63,6 +63,7 @@ struct CoreFigures {
   std::uint64_t near_misses = 0;  // See failover::RoleCounts.
   bool store_damaged = false;
   std::optional<std::int64_t> scrubbed_ms_before{};  // None: no scrub has completed yet.
+  std::int64_t disk_stalled_ms = 0;
 };
 
 struct NodeFigures {

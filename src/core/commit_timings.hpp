@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/histogram.hpp"
+#include "core/disk_operation.hpp"
 #include "journal/term.hpp"
 
 #include <chrono>
@@ -19,8 +20,10 @@ struct CommitTimings {
   CommitTimings();
   Histogram commit_ns;
   Histogram fsync_ns;
-  Histogram group_records;  // That one fsync forced to the disk.
-  Histogram long_step_ns;   // CPU time of the long steps of the core thread.
+  Histogram group_records;    // That one fsync forced to the disk.
+  Histogram long_step_ns;     // CPU time of the long steps of the core thread.
+  DiskOperation log_write;    // The running write or sync of the log.
+  DiskOperation table_write;  // The running write of the tables.
 };
 
 std::uint64_t ns_since(std::chrono::steady_clock::time_point began);

@@ -29,10 +29,12 @@ Committer::Committer(Store& store, const Config& config, Callbacks callbacks)
       log_bytes_max_(config.store.log_bytes_max),
       log_bytes_followed_max_(config.replication.log_bytes_max),
       callbacks_(std::move(callbacks)),
+      log_write_(callbacks_.timings != nullptr ? callbacks_.timings->log_write : unwatched_log_),
       appended_(store.last_lsn()),
       flushed_(appended_),
       work_(SIZE_MAX, [this] { wake_.release(); }),
       tables_(store,
+              callbacks_.timings != nullptr ? callbacks_.timings->table_write : unwatched_tables_,
               [this] {
                 work_.put(Trim{});
                 callbacks_.tables_written();
@@ -115,6 +117,7 @@ void Committer::take(Work& work) {
 }
 
 void Committer::sync() {
+  const DiskOperation::Scope watched(log_write_);
   const auto began = std::chrono::steady_clock::now();
   store_.sync();
   if (callbacks_.timings != nullptr && unforced_ > 0) {
@@ -132,6 +135,7 @@ void Committer::tell() {
 
 void Committer::append_pending() {
   if (pending_.empty()) return;
+  const DiskOperation::Scope watched(log_write_);
   store_.append(pending_);
   appended_ = pending_.back().position.lsn;
   unforced_ += pending_.size();
@@ -158,6 +162,7 @@ void Committer::trim() {
     const std::uint64_t most = log_bytes_followed_max_ + std::min(more, UINT64_MAX / 2);
     before = std::min(before, std::max(followed, keeping(most)));
   }
+  const DiskOperation::Scope watched(log_write_);
   if (before > first) store_.trim(before);
 }
 

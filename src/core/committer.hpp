@@ -84,6 +84,9 @@ class Committer {
   const std::uint64_t log_bytes_max_;
   const std::uint64_t log_bytes_followed_max_;
   Callbacks callbacks_;
+  DiskOperation unwatched_log_;  // Used without Callbacks::timings, like the next one.
+  DiskOperation unwatched_tables_;
+  DiskOperation& log_write_;
   std::atomic<std::uint64_t> backlog_bytes_{0};
 
   // The writer thread's.

@@ -1,11 +1,15 @@
 #include "core/disk_guard.hpp"
 
+#include "base/thread_name.hpp"
 #include "config/config.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <utility>
+#include <vector>
 
+#include <asio/post.hpp>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -14,9 +18,15 @@
 namespace tandemq {
 namespace {
 
-// In which a fast disk takes some 200 MB: well below the distance between low and floor.
-constexpr std::chrono::milliseconds kLookInterval{200};
-constexpr int kLooksAReclaim = 10;  // Every two seconds.
+constexpr std::int64_t kDiskPoll_ms = 100;
+// In 200 ms a fast disk takes some 200 MB: well below the distance between low and floor.
+constexpr std::uint64_t kPollsPerCheck = 2;
+constexpr std::uint64_t kPollsPerSync = 50;      // Of the probe. More would wear out a memory card.
+constexpr std::uint64_t kChecksPerReclaim = 10;  // Every two seconds.
+constexpr std::int64_t kDiskLate_ms = 500;
+constexpr std::int64_t kStallMin_ms = 1'000;
+// A write of the tables may include a flush of 192 MB, so it may take this many times as long.
+constexpr std::int64_t kTablesFactor = 30;
 constexpr std::uint64_t kReserveMax = 64U << 20U;
 
 std::string size_text(std::uint64_t bytes) {
@@ -39,42 +49,137 @@ Result<void> check_disk_floor(const Config& config) {
                  ": make room (data.dir/quarantine, old backups), or move data.dir");
 }
 
-DiskGuard::DiskGuard(asio::io_context& io, const Config& config, std::function<void(bool)> low,
-                     std::function<void()> reclaim)
-    : folder_(config.data_dir),
+DiskGuard::DiskGuard(asio::io_context& io, const Config& config, const CommitTimings& writes,
+                     Callbacks callbacks)
+    : io_(io),
+      folder_(config.data_dir),
       config_(config.store),
-      tell_(std::move(low)),
-      reclaim_(std::move(reclaim)),
-      timer_(io) {}
+      stall_ms_(std::max<std::int64_t>(config.replication.timeout_ms, kStallMin_ms)),
+      writes_(writes),
+      callbacks_(std::move(callbacks)),
+      timer_(io),
+      jobs_(kNoBound, [this] { wake_.release(); }) {}
 
-void DiskGuard::start() {
-  look();
+DiskGuard::~DiskGuard() {
+  jobs_.put(nullptr);
+  if (thread_.joinable()) thread_.join();
+  if (probe_ >= 0) ::close(probe_);
 }
 
-void DiskGuard::look() {
-  const std::uint64_t free_bytes = free_disk_bytes(folder_);
-  keep_reserve(free_bytes);
-  const bool low = free_bytes < config_.low_bytes;
-  if (low != low_) tell_(low_ = low);
-  if (low_ && ++looks_ % kLooksAReclaim == 0) reclaim_();
-  timer_.expires_after(kLookInterval);
+void DiskGuard::start() {
+  set_free_bytes(check_space());
+  fails_ = !write_probe(false);
+  thread_ = std::thread([this] {
+    name_thread("disk");
+    work();
+  });
+  poll();
+}
+
+void DiskGuard::run(Job job) {
+  jobs_.put(std::move(job));
+}
+
+void DiskGuard::prove(Instant now) {
+  proof_wanted_at_ = now;
+  if (!checks_) check(true);
+}
+
+// Counts polls and not the time, which also passes while the process is stopped.
+void DiskGuard::Wait::poll(std::uint64_t running) {
+  ms = running != 0 && running == operation ? ms + kDiskPoll_ms : 0;
+  operation = running;
+}
+
+void DiskGuard::poll() {
+  log_.poll(writes_.log_write.running());
+  tables_.poll(writes_.table_write.running());
+  job_.poll(running_job_.running());
+  failure_.poll(fails_ ? 1 : 0);
+  if (is_stalled() != stalled_) callbacks_.stalled(stalled_ = !stalled_);
+  if (++polls_ % kPollsPerCheck == 0 && !checks_) check(fails_ || polls_ % kPollsPerSync == 0);
+  timer_.expires_after(std::chrono::milliseconds(kDiskPoll_ms));
   timer_.async_wait([this](const asio::error_code& error) {
-    if (!error) look();
+    if (!error) poll();
   });
 }
 
-void DiskGuard::keep_reserve(std::uint64_t free_bytes) {
+void DiskGuard::check(bool syncs) {
+  checks_ = true;
+  run([this, syncs, wanted_at = proof_wanted_at_] {
+    const std::uint64_t bytes = check_space();
+    const bool written = write_probe(syncs);
+    asio::post(io_, [this, bytes, written, wanted_at] {
+      checks_ = false;
+      fails_ = !written;
+      set_free_bytes(bytes);
+      if (!written) return;  // poll() tries again.
+      if (wanted_at < proof_wanted_at_) check(true);
+      if (std::exchange(proved_at_, wanted_at) < wanted_at) callbacks_.proved();
+    });
+  });
+}
+
+void DiskGuard::set_free_bytes(std::uint64_t bytes) {
+  free_bytes_ = bytes;
+  const bool low = bytes < config_.low_bytes;
+  if (low != low_) callbacks_.low(low_ = low);
+  if (low_ && ++low_checks_ % kChecksPerReclaim == 0) callbacks_.reclaim();
+}
+
+std::int64_t DiskGuard::waited_ms() const {
+  const bool tables_hang = tables_.ms >= kTablesFactor * stall_ms_;
+  return std::max({log_.ms, job_.ms, failure_.ms, tables_hang ? tables_.ms : 0});
+}
+
+bool DiskGuard::is_late() const {
+  return waited_ms() >= kDiskLate_ms;
+}
+
+std::int64_t DiskGuard::stalled_ms() const {
+  return waited_ms() >= stall_ms_ ? waited_ms() : 0;
+}
+
+// ---------------------------------------------------------------- the guard's thread
+
+void DiskGuard::work() {
+  for (std::vector<Job> drained;;) {
+    wake_.acquire();
+    jobs_.drain(drained);
+    for (const Job& job : drained) {
+      if (!job) return;
+      const DiskOperation::Scope watched(running_job_);
+      job();
+    }
+  }
+}
+
+// Returns the free bytes, and creates or releases the reserve.
+std::uint64_t DiskGuard::check_space() const {
+  const std::uint64_t free = free_disk_bytes(folder_);
   const std::string path = folder_ + "/reserve";
   const std::uint64_t size = std::min(kReserveMax, config_.floor_bytes / 2);
   struct stat found = {};
   const bool exists = ::stat(path.c_str(), &found) == 0;
-  if (exists && free_bytes < config_.floor_bytes) ::unlink(path.c_str());
-  if (exists || size == 0 || free_bytes < config_.low_bytes + 2 * size) return;
+  if (exists && free < config_.floor_bytes) ::unlink(path.c_str());
+  if (exists || size == 0 || free < config_.low_bytes + 2 * size) return free;
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (file < 0) return;  // Without it the broker is as well off as others.
+  if (file < 0) return free;  // Without it the broker is as well off as others.
   const bool taken = ::posix_fallocate(file, 0, static_cast<off_t>(size)) == 0;
   ::close(file);
   if (!taken) ::unlink(path.c_str());
+  return free;
+}
+
+// Returns false if the disk has failed. A full disk, or a lack of descriptors, is no failure. A
+// write of no bytes costs the device nothing, and still waits while the file system is frozen.
+bool DiskGuard::write_probe(bool syncs) {
+  if (probe_ < 0)
+    probe_ =
+        ::open((folder_ + "/probe").c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+  const bool done = probe_ >= 0 && ::pwrite(probe_, "\n", syncs ? 1 : 0, 0) >= 0 &&
+                    (!syncs || ::fdatasync(probe_) == 0);
+  return done || (errno != EIO && errno != EROFS);
 }
 
 }  // namespace tandemq

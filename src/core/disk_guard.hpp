@@ -1,15 +1,27 @@
-// DiskGuard: watches the free space on the disk of data.dir, because RocksDB ends the process when
-// the disk is full. Below store.low_bytes, nothing new is accepted. Essential records still grow
-// the log, so a reserve file can be released as a last resort.
+// DiskGuard: watches the disk of data.dir, from a thread of its own, so that the core thread never
+// waits for the result.
+//
+// Free space: RocksDB ends the process when the disk is full. Below store.low_bytes, nothing new is
+// accepted. Essential records still grow the log, so a reserve file can be released as a last
+// resort.
+//
+// Stalls: the guard measures how long the running write of the log or of the tables has lasted. It
+// also writes to data.dir/probe, so that it notices a stall when no client writes. Time in which
+// the process did not run is not counted.
 // Owned by node; core thread.
 #pragma once
 
+#include "base/mailbox.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "config/store_config.hpp"
+#include "core/commit_timings.hpp"
+#include "core/semaphore.hpp"
 
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <thread>
 
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
@@ -26,24 +38,78 @@ Result<void> check_disk_floor(const Config& config);
 
 class DiskGuard {
  public:
-  // `low` is called when space becomes low or recovers, `reclaim` periodically while it is low.
-  DiskGuard(asio::io_context& io, const Config& config, std::function<void(bool)> low,
-            std::function<void()> reclaim);
+  using Job = std::function<void()>;
+  struct Callbacks {
+    std::function<void(bool)> low;      // Space has become low, or has recovered.
+    std::function<void()> reclaim;      // Called periodically while space is low.
+    std::function<void(bool)> stalled;  // is_stalled() has changed.
+    std::function<void()> proved;       // proved_at() has changed.
+  };
 
+  DiskGuard(asio::io_context& io, const Config& config, const CommitTimings& writes,
+            Callbacks callbacks);
+  ~DiskGuard();  // Waits for the queued jobs.
+  DiskGuard(const DiskGuard&) = delete;
+  DiskGuard& operator=(const DiskGuard&) = delete;
+
+  // Checks the free space before it returns.
   void start();
+  // Runs `job` on the guard's thread, after the earlier ones. Only after start().
+  void run(Job job);
+  // Writes and syncs the probe, repeatedly if it fails. Then proved_at() becomes `now`.
+  void prove(Instant now);
+
   [[nodiscard]] bool is_low() const { return low_; }
+  [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }  // At the last check.
+  // The disk has taken a write that began at this time or later. Zero: no proof so far.
+  [[nodiscard]] Instant proved_at() const { return proved_at_; }
+  // An operation has lasted for half a second. The core thread must not begin another one.
+  [[nodiscard]] bool is_late() const;
+  // An operation has lasted for replication.timeout_ms, and for a second at least.
+  [[nodiscard]] bool is_stalled() const { return stalled_ms() > 0; }
+  // Returns how long that operation has lasted, or 0 if the disk is not stalled.
+  [[nodiscard]] std::int64_t stalled_ms() const;
 
  private:
-  void look();
-  void keep_reserve(std::uint64_t free_bytes);
+  struct Wait {
+    void poll(std::uint64_t running);  // See DiskOperation::running().
 
+    std::uint64_t operation = 0;
+    std::int64_t ms = 0;
+  };
+
+  void poll();
+  void check(bool syncs);
+  void set_free_bytes(std::uint64_t bytes);
+  [[nodiscard]] std::int64_t waited_ms() const;
+  // The guard's thread.
+  void work();
+  [[nodiscard]] std::uint64_t check_space() const;
+  [[nodiscard]] bool write_probe(bool syncs);
+
+  asio::io_context& io_;
   const std::string folder_;
   const StoreConfig config_;
-  std::function<void(bool)> tell_;
-  std::function<void()> reclaim_;
+  const std::int64_t stall_ms_;
+  const CommitTimings& writes_;
+  const Callbacks callbacks_;
   asio::steady_timer timer_;
+  std::uint64_t polls_ = 0;
+  std::uint64_t low_checks_ = 0;
+  std::uint64_t free_bytes_ = 0;
   bool low_ = false;
-  int looks_ = 0;
+  bool checks_ = false;   // A check is queued or running.
+  bool fails_ = false;    // The last probe ended with an I/O error.
+  bool stalled_ = false;  // As last reported.
+  Instant proof_wanted_at_;
+  Instant proved_at_;
+  Wait log_, tables_, job_, failure_;
+
+  int probe_ = -1;  // The descriptor of the probe; the guard's thread.
+  DiskOperation running_job_;
+  Semaphore wake_;
+  Mailbox<Job> jobs_;  // A null job ends the thread.
+  std::thread thread_;
 };
 
 }  // namespace tandemq

@@ -25,6 +25,15 @@ void Gate::release(const Committed& committed, std::vector<Outputs>& out) {
   }
 }
 
+void Gate::abandon(std::vector<Outputs>& out) {
+  Outputs closes;
+  for (std::deque<Held>& held : held_)
+    for (Held& one : std::exchange(held, {}))
+      for (Output& output : one.outputs.list)
+        if (std::holds_alternative<Close>(output.action)) closes.list.push_back(std::move(output));
+  if (!closes.empty()) out.push_back(std::move(closes));
+}
+
 std::size_t Gate::held_count() const {
   std::size_t count = 0;
   for (const std::deque<Held>& held : held_) count += held.size();

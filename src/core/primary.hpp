@@ -46,6 +46,9 @@ class Primary {
   void rest(bool rests) { rests_ = rests; }
   // How far the log is durable, at each level.
   void committed(const Committed& committed);
+  // For a role that ends before its records can be committed: closes the connections whose end
+  // waits for a commit, and drops their other outputs, as a crash would.
+  void abandon_outputs() { gate_.abandon(ready_); }
   // What may leave now, in order. The caller carries it out.
   std::vector<Outputs> take_outputs();
   // To be written behind all records that were sealed before, then tables_written().

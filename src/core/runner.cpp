@@ -127,7 +127,7 @@ void Runner::loop() {
       serve_others(timer);
     } else if (!has_work()) {
       io_.run_one();
-    } else if (role_) {
+    } else if (role_ && !retired_) {
       run_slice();
     } else {
       turn_away();
@@ -137,7 +137,7 @@ void Runner::loop() {
 
 // Clients wait while the leadership moves to the standby, and all else once that was offered.
 bool Runner::has_work() const {
-  if (!role_) return closures_.has_any() || batches_.has_any();
+  if (!role_ || retired_) return closures_.has_any() || batches_.has_any();
   const Switchover& switchover = role_->feed.switchover();
   if (switchover.has_offered_lead()) return false;
   if (closures_.has_any()) return true;
@@ -259,6 +259,7 @@ const Connection* Runner::find_connection(ConnectionId id) const {
 }
 
 void Runner::finish_batch(Instant now) {
+  if (retired_) return;
   Primary& primary = role_->primary;
   Feed& feed = role_->feed;
   primary.rest(feed.switchover().has_offered_lead());

@@ -69,6 +69,10 @@ class Runner {
   void reclaim() {
     if (committer_) committer_->reclaim();
   }
+  // The role is over, but loop() goes on. From now on nothing is sealed or sent, and posted work
+  // is turned away as by a node that does not lead.
+  void retire() { retired_ = true; }
+  [[nodiscard]] bool is_retired() const { return retired_; }
   // Everything that was sealed is on the disk when it returns; nothing may come after it.
   void finish();
 
@@ -136,6 +140,7 @@ class Runner {
   const Clock& clock_;
   ConnectionLog& log_;
   std::optional<Role> role_;
+  bool retired_ = false;
   bool flushing_ = false;                  // What was passed to the committer.
   std::atomic<Lsn> followed_{UINT64_MAX};  // The feed needs the log from here on.
   std::atomic<std::uint64_t> allowance_{0};

@@ -32,7 +32,7 @@ struct StartSnapshot {
 };
 // The primary seals nothing more, all of it is here: lead, or decline().
 struct TakeOver {
-  std::string reach;  // Empty: an operator wants it. Else how well clients reach the primary.
+  std::string reach;  // Empty: an operator wants it. See PairController::hand_over().
 };
 struct MoveRefused {  // The primary goes on, although it was asked.
   std::string why;

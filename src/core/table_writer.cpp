@@ -7,8 +7,9 @@
 
 namespace tandemq {
 
-TableWriter::TableWriter(Store& store, std::function<void()> written)
+TableWriter::TableWriter(Store& store, DiskOperation& operation, std::function<void()> written)
     : store_(store),
+      operation_(operation),
       written_(std::move(written)),
       work_(SIZE_MAX, [this] { wake_.release(); }),
       thread_([this] {
@@ -40,6 +41,7 @@ void TableWriter::run() {
     wake_.acquire();
     work_.drain(drained);
     for (Work& work : drained) {
+      const DiskOperation::Scope watched(operation_);
       if (const auto* changes = std::get_if<TableChanges>(&work)) {
         store_.write_tables(*changes);
         written_();

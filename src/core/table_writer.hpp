@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/mailbox.hpp"
+#include "core/disk_operation.hpp"
 #include "core/semaphore.hpp"
 #include "session/tables.hpp"
 #include "store/store.hpp"
@@ -16,7 +17,7 @@ namespace tandemq {
 class TableWriter {
  public:
   // `written` is called in the thread of the tables after each round.
-  TableWriter(Store& store, std::function<void()> written);
+  TableWriter(Store& store, DiskOperation& operation, std::function<void()> written);
   ~TableWriter();  // As stop().
   TableWriter(const TableWriter&) = delete;
   TableWriter& operator=(const TableWriter&) = delete;
@@ -33,6 +34,7 @@ class TableWriter {
   void run();
 
   Store& store_;
+  DiskOperation& operation_;
   const std::function<void()> written_;
   Semaphore wake_;
   Mailbox<Work> work_;

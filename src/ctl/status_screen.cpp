@@ -148,7 +148,8 @@ std::string trouble_of(const Json& status) {
     add(text, "the standby is not in sync");
   }
   add(text, text_at(status, "/failover/waits"));
-  add(text, text_at(status, "/failover/obstacle"));
+  const std::string obstacle = text_at(status, "/failover/obstacle");
+  add(text, status.contains("disk_stalled_ms") ? "its disk is stalled" : obstacle);
   add(text, text_at(status, "/witness/trouble"));
   if (status.contains("store_damage")) add(text, "stored data are damaged");
   const std::string pressure = text_at(status, "/memory/pressure");

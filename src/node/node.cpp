@@ -2,6 +2,7 @@
 
 #include "config/files.hpp"
 #include "config/reload.hpp"
+#include "failover/vip.hpp"
 #include "net/bridge_session.hpp"
 #include "net/entropy.hpp"
 
@@ -18,6 +19,7 @@ constexpr std::int64_t kGoodbyeMaxMs = 5'000;  // For the clients to take their 
 constexpr std::int64_t kAddressKeptMs = 300;   // Of that, at the most.
 constexpr std::int64_t kWitnessToldMs = 300;   // The same.
 constexpr std::chrono::milliseconds kGoodbyePoll{20};
+constexpr std::chrono::milliseconds kProbePoll{2};
 constexpr std::int64_t kClockSet_ms = 1'000;
 constexpr std::int64_t kFirstClientMs = 30'000;  // Clients that were there before are back by then.
 
@@ -52,9 +54,10 @@ Node::Node(NodeSettings& settings, Certificates& certificates, AdminSocket& admi
       log_(std::move(log)),
       clock_(data.node.log_ahead_ms),
       data_(std::move(data)),
-      file_(data_.node, [folder = config_.data_dir](
-                            const NodeState& state) { return write_node_state(folder, state); }),
-      history_(config_.data_dir, [this](const std::string& text) { log_->warn("{}", text); }),
+      file_(data_.node, [this](const NodeState& state) { return write_state(state); }),
+      history_(
+          config_.data_dir, [this](const std::string& text) { log_->warn("{}", text); },
+          [this](DiskGuard::Job job) { disk_guard_.run(std::move(job)); }),
       role_counts_(counts),
       certificates_(certificates),
       incarnation_(Entropy().take_number()),
@@ -62,8 +65,12 @@ Node::Node(NodeSettings& settings, Certificates& certificates, AdminSocket& admi
       archiver_(make_archiver(config_.store.archive_dir, data_, log_)),
       runner_(io_, clock_, connection_log_),
       known_logins_(make_login_memory(config_.replication.secret_file)),
-      disk_guard_(
-          io_, config_, [this](bool low) { take_disk_low(low); }, [this] { runner_.reclaim(); }),
+      disk_guard_(io_, config_, runner_.timings(),
+                  {[this](bool low) { take_disk_low(low); }, [this] { runner_.reclaim(); },
+                   [this](bool stalled) { on_disk_stalled(stalled); },
+                   [this] {
+                     if (pair_) pair_->look();
+                   }}),
       memory_guard_(
           io_, config_.memory.max_bytes,
           [this](std::uint64_t resident, std::uint64_t most) { take_memory(resident, most); }),
@@ -108,12 +115,12 @@ Result<void> Node::start() {
 bool Node::run() {
   runner_.loop();
   control_->stop_accepting();
+  const bool restarts = after_run_ == AfterRun::restart;
+  if (restarts) supervisor_.restarting();  // First, because the next steps wait for the disk.
   if (pair_) pair_->stop();
   runner_.finish();
   if (archiver_) archiver_->stop();
-  if (after_run_ != AfterRun::restart) return false;
-  supervisor_.restarting();
-  return true;
+  return restarts;
 }
 
 // ---------------------------------------------------------------- clock, disk, memory
@@ -129,6 +136,24 @@ void Node::watch_clock() {
   const auto written = file_.change(
       [ahead_ms = clock_.ahead_ms()](NodeState& state) { state.log_ahead_ms = ahead_ms; });
   if (!written) log_->error("{}", written.error().text);
+}
+
+// A primary must stay able to hand over and to close its connections, so it begins no write that is
+// likely to block. After an offer it does not take the risk: a stall may not be noticed yet.
+Result<void> Node::write_state(const NodeState& state) {
+  if (runner_.leads() && !io_.stopped()) {
+    if (disk_guard_.is_late())
+      return failure("node.state is not written: the disk does not respond");
+    if (feed_->switchover().has_offered_lead())
+      return failure("node.state is not written during a switchover");
+  }
+  return write_node_state(config_.data_dir, state);
+}
+
+void Node::on_disk_stalled(bool stalled) {
+  if (!stalled) return log_->info("the disk of {} responds again", config_.data_dir);
+  log_->error("the disk of {} is stalled: it has not completed a write for {} ms", config_.data_dir,
+              disk_guard_.stalled_ms());
 }
 
 void Node::take_disk_low(bool low) {
@@ -163,6 +188,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
       problems.see({ProblemKind::repaired, config_.node_id, {}, missing, {}, 0}, now);
     if (disk_guard_.is_low()) note_disk(problems, config_, now);
     note_damage(problems, config_, data_.store->damage().sentence(), now);
+    note_stall(problems, config_, disk_guard_.is_stalled(), now);
     note_certificates(problems, certificates_.figures(clock_.wall()), now);
     if (pair_) note_nodes(problems, pair_->status(), now);
     note_bridge_file(problems, config_, bridge_file_differs(), now);
@@ -195,6 +221,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
     } else {
       problems.end(ProblemKind::disk_full, config_.node_id);
     }
+    note_stall(problems, config_, disk_guard_.is_stalled(), now);
     if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
     note_damage(problems, config_, data_.store->damage().sentence(), now);
     if (pair_) note_refill(problems, config_.node_id, pair_->status().replication.refill, now);
@@ -219,7 +246,7 @@ void Node::take_sample(BrokerContext& context, std::uint64_t resident_bytes, Ins
   figures.commit_ns = runner_.timings().commit_ns.snapshot();
   figures.fsync_ns = runner_.timings().fsync_ns.snapshot();
   figures.memory_bytes = resident_bytes;
-  figures.disk_free_bytes = free_disk_bytes(config_.data_dir);
+  figures.disk_free_bytes = disk_guard_.free_bytes();
   if (pair_) figures.lag_records = pair_->status().replication.lag_records;
   context.telemetry.notes.samples.take(std::move(figures), now);
 }
@@ -314,6 +341,7 @@ void Node::stop() {
   stop_at_ = clock_.now().plus_ms(kGoodbyeMaxMs);
   server_->close();
   if (pair_) pair_->begin_stop();
+  if (again_ && runner_.leads()) disk_guard_.prove(clock_.now());
   wait_until_gone();
 }
 
@@ -328,13 +356,36 @@ void Node::wait_until_gone() {
   runner_.run([](Primary& primary, Instant now) {
     primary.broker().disconnect_clients(now, primary.effects());
   });
+  if (disk_guard_.is_stalled() || feed_->switchover().has_offered_lead())
+    runner_.run([](Primary& primary, Instant) { primary.abandon_outputs(); });
   const bool released = !pair_ || pair_->has_released() ||
                         clock_.now() >= stop_at_.plus_ms(kWitnessToldMs - kGoodbyeMaxMs);
   const bool gone = server_->connections() == 0 && released;
-  if (gone || clock_.now() >= stop_at_) return io_.stop();
+  if (gone || clock_.now() >= stop_at_) return wait_for_disk();
   stop_timer_.expires_after(kGoodbyePoll);
   stop_timer_.async_wait([this](const asio::error_code& error) {
     if (!error) wait_until_gone();
+  });
+}
+
+// The next run needs the disk. Until the disk responds, the loop goes on as a node without a role,
+// so that the operator gets responses and systemd's watchdog is fed.
+void Node::wait_for_disk() {
+  const Instant began_at = stop_at_.plus_ms(-kGoodbyeMaxMs);
+  const bool responds = disk_guard_.proved_at() >= began_at && !disk_guard_.is_late();
+  if (!again_ || ended_ || responds) return io_.stop();
+  if (disk_guard_.is_late() && !runner_.is_retired()) {
+    log_->warn("this node has stopped leading, and restarts when its disk responds");
+    pair_->release_address();
+    pair_->stop();
+    runner_.retire();
+    data_.notes = ClientNotes();
+    supervisor_.ready("waiting for its disk");
+    leave_address(vip_config_of(config_));
+  }
+  stop_timer_.expires_after(runner_.is_retired() ? kGoodbyePoll : kProbePoll);
+  stop_timer_.async_wait([this](const asio::error_code& error) {
+    if (!error) wait_for_disk();
   });
 }
 

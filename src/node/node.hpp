@@ -89,7 +89,9 @@ class Node {
   [[nodiscard]] std::string push_hint() const;
 
   void watch_clock();
+  Result<void> write_state(const NodeState& state);
   void take_disk_low(bool low);
+  void on_disk_stalled(bool stalled);
   void take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes);
   void take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now);
   void note_served(const BrokerContext& context, Instant now);
@@ -98,6 +100,7 @@ class Node {
   void reload_and_log();
   Result<std::vector<std::string>> apply(SettingsReader::Settings&& read);
   void wait_until_gone();
+  void wait_for_disk();
 
   NodeSettings& settings_;
   const Config& config_;  // Of them.

@@ -23,7 +23,9 @@ void Node::make_pair() {
   };
   callbacks.serves = [this] { return server_->serves(); };
   callbacks.stops = [this] { return !stop_at_.is_never(); };
-  callbacks.try_listeners = [this] { return server_->try_to_open(); };
+  callbacks.try_listeners = [this] {
+    return disk_guard_.is_stalled() ? std::string("its disk is stalled") : server_->try_to_open();
+  };
   callbacks.archived = archived();
   callbacks.status = [this] { return status(); };
   callbacks.settings = settings_callbacks();
@@ -34,7 +36,7 @@ void Node::make_pair() {
     control_->console().take(theirs);
   };
   pair_ = std::make_unique<PairService>(
-      NodeParts{io_, clock_, settings_, data_, file_, history_, role_counts_, runner_,
+      NodeParts{io_, clock_, settings_, data_, file_, history_, role_counts_, runner_, disk_guard_,
                 known_logins_, incarnation_, log_},
       std::move(callbacks));
 }
@@ -192,6 +194,7 @@ NodeStatus Node::status() const {
   status.store_damage = data_.store->damage().sentence();
   if (const auto at = scrubber_.completed_at()) status.scrubbed_ms = ms_between(*at, clock_.now());
   if (pair_) status.pair = pair_->status();
+  status.disk_stalled_ms = disk_guard_.stalled_ms();
   return status;
 }
 

@@ -73,6 +73,11 @@ void note_damage(Problems& problems, const Config& config, const std::string& da
   problems.see({ProblemKind::store_damaged, config.node_id, {}, damage, remedy, 0}, now);
 }
 
+void note_stall(Problems& problems, const Config& config, bool stalled, Instant now) {
+  if (!stalled) return problems.end(ProblemKind::disk_stalled, config.node_id);
+  problems.see({ProblemKind::disk_stalled, config.node_id, {}, config.data_dir, {}, 0}, now);
+}
+
 void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
                   Instant now) {
   // "This node sees no primary. If the other node ...: run 'tandemqctl promote' here."

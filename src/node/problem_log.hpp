@@ -45,9 +45,11 @@ class ProblemLog {
   Instant commits_at_;  // Looked at last.
 };
 
-// The next six are called about every half a second.
+// The next functions are called about every half a second.
 // The disk of data.dir is nearly full.
 void note_disk(Problems& problems, const Config& config, Instant now);
+// Whether that disk is stalled; see DiskGuard.
+void note_stall(Problems& problems, const Config& config, bool stalled, Instant now);
 // `damage` is the sentence of the store's DamageReport; an empty one ends the problem.
 void note_damage(Problems& problems, const Config& config, const std::string& damage, Instant now);
 // What a node waits for that does not lead; see failover::waits_for().

@@ -57,7 +57,7 @@ void LogReceiver::post(std::function<void()> work) {
 // ---------------------------------------------------------------- the link
 
 bool LogReceiver::wants_link() const {
-  return !link_ && !stopped_ && !disk_low_ && clock_.now() >= room_again_at_;
+  return !link_ && !stopped_ && !disk_low_ && !disk_late_ && clock_.now() >= room_again_at_;
 }
 
 void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
@@ -147,11 +147,16 @@ void LogReceiver::set_disk_low(bool low) {
   if (low) drop_link("the disk is nearly full");
 }
 
+void LogReceiver::set_disk_late(bool late) {
+  disk_late_ = late;
+  if (owes_outdated_ && !stopped_) note_outdated();
+}
+
 bool LogReceiver::outdate() {
   if (stopped_) return false;
   standby_.outdated();
   drain();
-  return file_.state().outdated;
+  return file_.state().outdated || owes_outdated_;
 }
 
 // ---------------------------------------------------------------- carry out
@@ -190,7 +195,7 @@ void LogReceiver::obey(Demand&& demand) {
     require(controller_.follows(term->term));
   } else if (std::holds_alternative<NoteOutdated>(demand)) {
     log_->warn("replication: the primary goes on alone: this node may lack what it acknowledges");
-    require(controller_.outdated());
+    note_outdated();
   } else if (std::holds_alternative<NoteInSync>(demand)) {
     note_in_sync();
   } else if (const auto* cut = std::get_if<CutTail>(&demand)) {
@@ -217,6 +222,13 @@ void LogReceiver::require(const Result<void>& written) {
   if (written) return;
   log_->error("replication: {}", written.error().text);
   drop_link("node.state cannot be written");
+}
+
+// The Standby no longer counts as in sync, and does not after a restart either. So this node cannot
+// take over before the write is done.
+void LogReceiver::note_outdated() {
+  owes_outdated_ = disk_late_;
+  if (!disk_late_) require(controller_.outdated());
 }
 
 void LogReceiver::note_in_sync() {

@@ -57,7 +57,9 @@ class LogReceiver {
   [[nodiscard]] bool wants_link() const;
   void take(PeerConnector::Link link, Hello&& about_us);  // See PairController::greet().
   void set_disk_low(bool low);
-  // The primary has said on another path that it goes on alone. True: that is written down.
+  // While the disk is late, this node opens no link, and notes only in memory that it is outdated.
+  void set_disk_late(bool late);
+  // The primary has said on another path that it goes on alone. True: this node has noted that.
   bool outdate();
   // The operator wants this node to lead: the primary is asked. The error says why it cannot be.
   Result<void> ask_to_lead();
@@ -100,6 +102,7 @@ class LogReceiver {
   void obey(const StartSnapshot& start);
   void obey(const HangUp& hang_up);
   void require(const Result<void>& written);
+  void note_outdated();
   void note_in_sync();
   void installed(const Position& at);
   void send_frames();
@@ -126,7 +129,9 @@ class LogReceiver {
   Instant room_again_at_;  // Not sooner, a full sync that had no room.
   bool stopped_ = false;
   bool disk_low_ = false;
-  bool offered_ = false;  // On this link, that this node leads.
+  bool disk_late_ = false;
+  bool owes_outdated_ = false;  // To node.state, when the disk responds again.
+  bool offered_ = false;        // On this link, that this node leads.
   bool flushing_ = false;
   std::optional<Snapshot> snapshot_;
   asio::steady_timer timer_;

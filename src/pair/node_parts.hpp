@@ -5,6 +5,7 @@
 #include "access/login_memory.hpp"
 #include "core/clock.hpp"
 #include "core/data.hpp"
+#include "core/disk_guard.hpp"
 #include "core/log.hpp"
 #include "core/runner.hpp"
 #include "failover/role_history.hpp"
@@ -27,6 +28,7 @@ struct NodeParts {
   failover::RoleHistory& history;
   failover::RoleCounts& counts;
   Runner& runner;
+  DiskGuard& disk;
   LoginMemory& logins;  // Until this node leads.
   std::uint64_t incarnation;
   std::shared_ptr<spdlog::logger> log;

@@ -141,6 +141,7 @@ Json to_json(const NodeStatus& status) {
   if (!status.memory_pressure.empty()) json["memory"] = {{"pressure", status.memory_pressure}};
   put(json, "store_damage", status.store_damage);
   put(json, "scrubbed_ms_ago", status.scrubbed_ms);
+  if (status.disk_stalled_ms > 0) json["disk_stalled_ms"] = status.disk_stalled_ms;
   if (!status.pair) return json;
   const PairStatus& pair = *status.pair;
   json["failover"] = to_json(pair.failover);

@@ -35,6 +35,7 @@ void PairLinks::follow() {
                              [this] { dial_now(); },
                              [this](const std::string& reach) {
                                controller_.offered(reach);
+                               node_.disk.prove(node_.clock.now());
                                callbacks_.look();
                              },
                              callbacks_.switchover_refused, beside_.about, beside_.push,
@@ -65,6 +66,11 @@ void PairLinks::reload() {
 
 void PairLinks::set_disk_low(bool low) {
   if (receiver_) receiver_->set_disk_low(low);
+}
+
+void PairLinks::set_disk_late(bool late) {
+  if (leads()) return feed_->set_disk_late(late, node_.clock.now());
+  receiver_->set_disk_late(late);
 }
 
 void PairLinks::stop() {

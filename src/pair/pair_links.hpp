@@ -57,6 +57,7 @@ class PairLinks {
   Result<void> start();
   void reload();
   void set_disk_low(bool low);
+  void set_disk_late(bool late);  // See DiskGuard::is_late().
   // This node leads: it feeds a standby. Call replicate() with each batch of the runner.
   void lead(const Primary& primary, Feed& feed, LogSender::Shared shared);
   void replicate(Instant now) { sender_->replicate(now); }

@@ -5,6 +5,7 @@
 #include "net/bridge_session.hpp"
 #include "pair/node_witness.hpp"
 #include "pair/pair_status.hpp"
+#include "store/damage_report.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -148,6 +149,9 @@ failover::PairView PairService::see() const {
   view.carrier_gone_at = virtual_ip_->carrier_gone_at();
   view.address_gone_at = virtual_ip_->address_gone_at();
   view.peer_has_address = about_.address_there();
+  if (node_.data.store->damage().found()) view.disk = failover::Disk::damaged;
+  if (node_.disk.is_stalled()) view.disk = failover::Disk::stalled;
+  view.disk_proved_at = node_.disk.proved_at();
   return view;
 }
 
@@ -165,6 +169,7 @@ void PairService::look() {
   if (!links_.leads()) listeners_.look(node_.clock.now());
   // After a failed write the next look tries again. The refill does not wait for the note.
   if (node_.data.store->damage().found()) static_cast<void>(failover::note_damage(node_.file));
+  links_.set_disk_late(node_.disk.is_late());
   virtual_ip_->watch();
   if (const auto came = virtual_ip_->came()) node_.counts.lacked_address = !*came;
   controller_.look();
@@ -332,6 +337,7 @@ void PairService::stop() {
   probes_.stop();
   sites_.stop();
   links_.stop();
+  controller_.write_last_role();
 }
 
 // ---------------------------------------------------------------- what there is to see

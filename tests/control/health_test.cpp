@@ -33,6 +33,16 @@ NodeStatus primary(bool connected, bool in_sync) {
 
 }  // namespace
 
+TEST_CASE("a node whose disk is stalled is live, but neither ready nor the primary") {
+  for (NodeStatus status : {alone(), primary(true, true), standby("following", true)}) {
+    status.disk_stalled_ms = 2'000;
+    const HealthReport health = health_of(status, false);
+    CHECK(health.live);
+    CHECK_FALSE(health.ready);
+    CHECK_FALSE(health.primary);
+  }
+}
+
 TEST_CASE("a node that leads is ready, with its standby or without") {
   for (const NodeStatus& status : {alone(), primary(false, false), primary(true, true)}) {
     const HealthReport health = health_of(status, false);

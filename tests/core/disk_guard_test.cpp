@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,7 +32,8 @@ std::vector<bool> first_look(const Config& config) {
   asio::io_context io;
   std::vector<bool> told;
   const auto tell = [&](bool low) { told.push_back(low); };
-  DiskGuard guard(io, config, tell, [] {});
+  const CommitTimings writes;
+  DiskGuard guard(io, config, writes, {tell, [] {}, [](bool) {}, [] {}});
   guard.start();
   CHECK(guard.is_low() == !told.empty());
   return told;
@@ -81,6 +83,42 @@ TEST_CASE("a disk with room has a reserve, which is given back below the floor")
   config.store.low_bytes = UINT64_MAX / 2;
   first_look(config);
   CHECK_FALSE(fs::exists(reserve));
+}
+
+TEST_CASE("a write that does not return is late, then stalled, until it returns") {
+  const TempFolder folder;
+  Config config = config_of(folder);
+  config.replication.timeout_ms = 100;
+  asio::io_context io;
+  CommitTimings writes;
+  std::vector<bool> reports;
+  DiskGuard guard(io, config, writes,
+                  {[](bool) {}, [] {}, [&](bool stalled) { reports.push_back(stalled); }, [] {}});
+  guard.start();
+  std::optional<DiskOperation::Scope> write(std::in_place, writes.log_write);
+  while (!guard.is_late()) io.run_one();
+  CHECK(reports.empty());
+  while (reports.empty()) io.run_one();
+  CHECK(guard.stalled_ms() == 1'000);
+  write.reset();
+  while (guard.is_late()) io.run_one();
+  CHECK(reports == std::vector<bool>{true, false});
+}
+
+TEST_CASE("a proof is a write that begins after the request") {
+  const TempFolder folder;
+  asio::io_context io;
+  const CommitTimings writes;
+  std::vector<std::int64_t> proofs;
+  DiskGuard guard(
+      io, config_of(folder), writes,
+      {[](bool) {}, [] {}, [](bool) {}, [&] { proofs.push_back(guard.proved_at().ms); }});
+  guard.start();
+  guard.prove(Instant{1});
+  guard.prove(Instant{2});
+  while (guard.proved_at() < Instant{2}) io.run_one();
+  CHECK(proofs == std::vector<std::int64_t>{1, 2});
+  CHECK(fs::file_size(folder.path() + "/probe") == 1);
 }
 
 TEST_CASE("a disk that is low gets no reserve") {

@@ -34,6 +34,19 @@ TEST_CASE("outputs leave in order when their record is committed, not before") {
   CHECK(gate.held_count() == 0);
 }
 
+TEST_CASE("a gate that is abandoned closes connections, and lets no acknowledgement out") {
+  Gate gate;
+  Outputs held = outputs("the server stops");
+  held.list.emplace(held.list.begin(), make_connection_id(0, 1, 0), mqtt::Ack{});
+  gate.hold(1, CommitLevel::written, held);
+  std::vector<Outputs> out;
+  gate.abandon(out);
+  gate.release(1, out);
+  REQUIRE(out.size() == 1);
+  REQUIRE(out[0].list.size() == 1);
+  CHECK(std::holds_alternative<Close>(out[0].list[0].action));
+}
+
 TEST_CASE("a release that comes late changes nothing") {
   Gate gate;
   std::vector<Outputs> out;

@@ -45,7 +45,8 @@ TEST_CASE(
     settings.witness = witness;
     const Forecast forecast = forecast_of(Role::insync, facts, settings, kNow);
     CHECK_FALSE(forecast.serves);
-    CHECK(forecast.text == "does not take over: Its listeners cannot be opened.");
+    CHECK(forecast.text ==
+          "does not take over: Its listeners cannot be opened, or its disk does not respond.");
   }
 }
 

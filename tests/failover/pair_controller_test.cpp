@@ -119,6 +119,62 @@ TEST_CASE("a standby that has let its peer lead again does not take over") {
   CHECK_FALSE(has<BeginTerm>(node.actions()));
 }
 
+TEST_CASE("a standby accepts the lead only after a probe of its disk that follows the offer") {
+  Node node;
+  node.view.disk_proved_at = node.view.now.plus_ms(-1);
+  node.controller.offered(std::string(kDiskFailed));
+  CHECK(node.role() == Role::insync);
+  CHECK_FALSE(has<DeclineOffer>(node.actions()));
+  const Instant offered_at = node.view.now;
+  const auto pass = [&node](std::int64_t ms) {
+    node.view.standby.heard_at = node.view.now = node.view.now.plus_ms(ms);
+    node.controller.look();
+  };
+  SUBCASE("the probe returns") {
+    node.view.disk_proved_at = offered_at;
+    pass(200);
+    CHECK(has<BeginTerm>(node.actions()));
+  }
+  SUBCASE("it does not") {
+    pass(1'000);
+    CHECK(has<DeclineOffer>(node.actions()));
+    node.view.disk_proved_at = offered_at;
+    pass(1);
+    CHECK(node.role() == Role::insync);
+  }
+  SUBCASE("the link is lost first") {
+    node.view.has_link = false;
+    node.view.disk_proved_at = offered_at;
+    pass(1);
+    CHECK(has<OfferLapsed>(node.actions()));
+    CHECK(node.role() == Role::insync);
+  }
+}
+
+TEST_CASE("a standby declines the lead if its disk is damaged or stalled, or has just been") {
+  for (const Disk disk : {Disk::damaged, Disk::stalled}) {
+    Node node;
+    node.view.disk = disk;
+    node.controller.offered(std::string(kDiskFailed));
+    CHECK(has<DeclineOffer>(node.actions()));
+    node.view.disk = Disk::sound;
+    node.controller.offered("");
+    CHECK(has<DeclineOffer>(node.actions()) == (disk == Disk::stalled));
+  }
+}
+
+TEST_CASE("a primary whose disk has failed offers the lead, but only to a standby in sync") {
+  for (const Disk disk : {Disk::damaged, Disk::stalled}) {
+    Facts facts;
+    facts.disk = disk;
+    facts.may_offer = true;
+    CHECK(classify(Role::paired, facts, {}, Instant{1}) == failover::Event::disk_failed);
+    CHECK_FALSE(classify(Role::solo, facts, {}, Instant{1}));
+    facts.may_offer = false;
+    CHECK_FALSE(classify(Role::paired, facts, {}, Instant{1}));
+  }
+}
+
 TEST_CASE("a standby whose listeners cannot be opened does not take over") {
   Node node;
   node.view.obstacle = "port 1883 is in use";

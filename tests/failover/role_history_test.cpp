@@ -23,7 +23,8 @@ struct Lab {
   std::vector<std::string> complaints;
 
   RoleHistory open() {
-    return {folder.path(), [this](const std::string& text) { complaints.push_back(text); }};
+    return {folder.path(), [this](const std::string& text) { complaints.push_back(text); },
+            [](const std::function<void()>& job) { job(); }};
   }
   [[nodiscard]] std::string path() const { return folder.path() + "/role.events"; }
 };

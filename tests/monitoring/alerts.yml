@@ -150,6 +150,22 @@ tests:
         eval_time: 30m
         exp_samples: []
 
+  # The disk of a is stalled from minute 5 to 7.
+  - name: a stalled disk raises its alert at once, and the alert ends
+    interval: 15s
+    input_series:
+      - {series: 'tandemq_disk_stalled_seconds{instance="a"}', values: 0x19 2+15x7 0x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 5m20s
+        exp_samples: [{labels: '{alertname="TandemqDiskStalled"}', value: 1}]
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: []
+
   - name: a broker without a standby, and a pair that an operator promotes, are silent
     interval: 15s
     input_series:
