@@ -341,7 +341,7 @@ void Node::stop() {
   stop_at_ = clock_.now().plus_ms(kGoodbyeMaxMs);
   server_->close();
   if (pair_) pair_->begin_stop();
-  if (again_ && runner_.leads()) disk_guard_.prove(clock_.now());
+  if (after_run_ == AfterRun::restart && runner_.leads()) disk_guard_.prove(clock_.now());
   wait_until_gone();
 }
 
@@ -373,7 +373,7 @@ void Node::wait_until_gone() {
 void Node::wait_for_disk() {
   const Instant began_at = stop_at_.plus_ms(-kGoodbyeMaxMs);
   const bool responds = disk_guard_.proved_at() >= began_at && !disk_guard_.is_late();
-  if (!again_ || ended_ || responds) return io_.stop();
+  if (after_run_ != AfterRun::restart || responds) return io_.stop();
   if (disk_guard_.is_late() && !runner_.is_retired()) {
     log_->warn("this node has stopped leading, and restarts when its disk responds");
     pair_->release_address();

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::int64_t kWitnessTimeout_ms = 300;
 constexpr std::uint32_t kFenceMost_ms = 400;
+constexpr std::int64_t kDiskLate_ms = 500;  // As in core/disk_guard.
 
 }  // namespace
 
@@ -45,6 +46,11 @@ PairView PairNode::see() const {
   view.heartbeat = life.heartbeat ? &*life.heartbeat : nullptr;
   view.gateway = life.gateway ? &*life.gateway : nullptr;
   view.carrier_gone_at = view.address_gone_at = world_.carrier_gone_at[index_];
+  if (is_frozen_for(config_.replication.timeout_ms)) {
+    view.disk = failover::Disk::stalled;
+    view.obstacle = "its disk is stalled";
+  }
+  if (!has(PairFault::trusts_its_disk)) view.disk_proved_at = frozen_at_.plus_ms(-1);
   return view;
 }
 
@@ -52,6 +58,7 @@ void PairNode::look() {
   Life& life = *life_;
   life.look_at = world_.now.plus_ms(PairController::kLookEvery_ms);
   if (store_->damage().found()) static_cast<void>(failover::note_damage(*life.file));
+  if (life.feed) life.feed->set_disk_late(is_frozen_for(kDiskLate_ms), world_.now);
   life.controller->look();
   if (has(PairFault::alone_unproven)) life.controller->prove_blindly();
   act_soon();
@@ -136,6 +143,10 @@ void PairNode::restart(const std::string& why, bool aside) {
   life.feed->end();
   life.primary->broker().disconnect_clients(world_.now, life.primary->effects());
   finish_batch();
+  if (!disk_is_frozen()) return;
+  life.primary->abandon_outputs();  // As Node::wait_until_gone().
+  finish_batch();
+  drop_link();
 }
 
 // ---------------------------------------------------------------- the fence

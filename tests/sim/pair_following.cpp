@@ -51,7 +51,7 @@ void PairNode::obey(Demand&& demand) {
   if (const auto* term = std::get_if<NoteTerm>(&demand)) {
     require(life.controller->follows(term->term));
   } else if (std::holds_alternative<NoteOutdated>(demand)) {
-    require(life.controller->outdated());
+    if (!disk_is_frozen()) require(life.controller->outdated());
   } else if (std::holds_alternative<NoteInSync>(demand)) {
     tell("is in sync");
     require(life.controller->in_sync());
@@ -85,7 +85,7 @@ bool PairNode::outdate() {
   if (life_->stopped) return false;
   life_->standby->outdated();
   drain();
-  return file_.outdated;
+  return file_.outdated || disk_is_frozen();
 }
 
 void PairNode::stop_following() {
@@ -94,6 +94,7 @@ void PairNode::stop_following() {
   life.standby->disconnected();
   drop_link();
   life.snapshot_work.clear();
+  set_disk_frozen(false);  // The real node would wait for that here.
   life.writer->finish();
 }
 

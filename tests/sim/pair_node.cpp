@@ -35,6 +35,7 @@ void PairNode::tell(const std::string& what) const {
 }
 
 Result<void> PairNode::write(const NodeState& next) {
+  if (disk_is_frozen()) return failure("its disk does not respond");
   const std::uint32_t once_in = world_.plan.state_lost_once_in;
   if (world_.disks_fail && once_in > 0 && world_.luck.once_in(once_in))
     return failure("its disk is full");
@@ -101,6 +102,7 @@ void PairNode::start() {
 }
 
 void PairNode::end_life(bool power) {
+  frozen_at_ = Instant::never();
   if (!life_) return;
   if (world_.witness != nullptr && life_->forced && !life_->primary)
     world_.judge.permit_loss("the witness may have it lead by force in its next life");
@@ -145,10 +147,21 @@ void PairNode::set_disk_lag(std::uint32_t ms) {
   if (life_) life_->writer->set_lag(ms, world_.now);
 }
 
+void PairNode::set_disk_frozen(bool frozen) {
+  if (frozen == disk_is_frozen() || !life_) return;
+  tell(frozen ? "has a frozen disk" : "has a disk that responds");
+  frozen_at_ = frozen ? world_.now : Instant::never();
+}
+
+bool PairNode::is_frozen_for(std::int64_t ms) const {
+  return frozen_at_.plus_ms(ms) <= world_.now && !has(PairFault::ignores_its_disk);
+}
+
 Instant PairNode::next_due() const {
   if (!life_ || hangs_) return Instant::never();
   const Life& life = *life_;
-  Instant due = std::min({life.writer->next_due(), life.again_at, life.beat_at, life.ask_at});
+  Instant due = std::min(life.beat_at, life.ask_at);
+  if (!disk_is_frozen()) due = std::min({due, life.writer->next_due(), life.again_at});
   if (life.again_at.is_never())
     due = std::min({due, life.look_at, life.act_at, life.fence_at, life.question.at});
   if (!life.questions.empty()) due = std::min(due, life.questions.front().at);
@@ -166,7 +179,7 @@ Instant PairNode::next_due() const {
 void PairNode::act() {
   Life& life = *life_;
   const Instant now = world_.now;
-  if (life.again_at <= now) {
+  if (life.again_at <= now && !disk_is_frozen()) {
     if (leads()) {
       finish_batch();
       if (auto record = life.primary->seal(now)) {
@@ -181,7 +194,7 @@ void PairNode::act() {
     start();
   } else if (life.again_at.is_never() && life.act_at <= now) {
     carry_out_all();
-  } else if (life.writer->next_due() <= now) {
+  } else if (life.writer->next_due() <= now && !disk_is_frozen()) {
     run_writer();
   } else if (life.beat_at <= now) {
     send_beat();
@@ -229,7 +242,9 @@ void PairNode::run_writer() {
 
 PeerNet::Handlers PairNode::handlers() {
   PeerNet::Handlers handlers;
-  handlers.listens = [this] { return runs(); };
+  handlers.listens = [this] {
+    return runs() && !(disk_is_frozen() && life_->again_at <= world_.now);
+  };
   handlers.dialled = [this](WireId wire) { on_dialled(wire); };
   handlers.unreachable = [this] {
     if (!runs()) return;
@@ -251,7 +266,7 @@ PeerNet::Handlers PairNode::handlers() {
 bool PairNode::wants_to_dial() const {
   const Life& life = *life_;
   return life.again_at.is_never() && life.link == 0 && life.controller->may_call() &&
-         (life.primary || !life.stopped);
+         (life.primary || (!life.stopped && !disk_is_frozen()));
 }
 
 void PairNode::on_dialled(WireId wire) {

@@ -91,6 +91,9 @@ class PairNode {
   void set_hanging(bool hangs) { hangs_ = hangs; }
   [[nodiscard]] bool hangs() const { return hangs_; }
   void set_disk_lag(std::uint32_t ms);
+  // A frozen disk completes no write, until it is thawed or the process is killed.
+  void set_disk_frozen(bool frozen);
+  [[nodiscard]] bool disk_is_frozen() const { return !frozen_at_.is_never(); }
 
   // ---- The operator.
   [[nodiscard]] bool leads() const { return life_ && life_->primary; }
@@ -204,6 +207,7 @@ class PairNode {
   void run_writer();
   [[nodiscard]] const MemoryStore& next_store() const;  // That the next process would find.
   void note_disk();
+  [[nodiscard]] bool is_frozen_for(std::int64_t ms) const;
 
   // pair_leading.cpp
   Result<void> lead();
@@ -288,6 +292,7 @@ class PairNode {
   NodeState file_;                   // node.state, as it is on the disk.
   std::unique_ptr<Life> life_;
   bool hangs_ = false;
+  Instant frozen_at_ = Instant::never();
   std::uint32_t disk_lag_ms_;  // Between two things that its writer does, at the most.
   Durable disk_;  // What its log has ever had; a true answer may come when it is lost already.
   int snapshots_ = 0;

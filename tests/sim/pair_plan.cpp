@@ -36,6 +36,8 @@ constexpr std::array<std::string_view, static_cast<std::size_t>(PairFault::count
     "believes the witness",
     "forgets its pause",
     "trusts a repair",
+    "ignores its disk",
+    "trusts its disk",
 };
 
 // Of the topics of the clients, some.

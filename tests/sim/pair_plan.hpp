@@ -60,6 +60,8 @@ enum class PairFault : std::uint8_t {
   believes_the_witness,  // Whatever the record says is taken for newer than the data.
   forgets_its_pause,     // A primary that was paused trusts the silence of its standby.
   trusts_a_repair,       // A node that has lost rows does not note it.
+  ignores_its_disk,      // A node does not notice that its disk is frozen.
+  trusts_its_disk,       // A standby accepts the lead without a probe of its disk.
   count
 };
 std::string_view name_of(PairFault fault);

@@ -47,6 +47,7 @@ void PairSimulation::settle() {
   beats_.heal(world_.now);
   world_.off_until = {world_.now, world_.now};
   world_.disks_fail = false;
+  for (PairNode& node : nodes_) node.set_disk_frozen(false);
   int alone = 0;
   for (int i = 0; i < kRestingMax && !found(); ++i) {
     start_again();

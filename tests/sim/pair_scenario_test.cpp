@@ -85,6 +85,8 @@ constexpr std::array kRemoved = {
     Removed{PairFault::ignores_the_term, 15, Setting::heartbeat},
     Removed{PairFault::forgets_its_pause, 17, Setting::heartbeat},
     Removed{PairFault::trusts_a_repair, 27, Setting::heartbeat},
+    Removed{PairFault::ignores_its_disk, 54, Setting::heartbeat},
+    Removed{PairFault::trusts_its_disk, 21, Setting::witness},
     Removed{PairFault::trims_too_early, 28, Setting::witness},
     Removed{PairFault::skips_a_row, 29, Setting::witness},
     Removed{PairFault::keeps_the_tail, 33, Setting::heartbeat},
@@ -185,6 +187,10 @@ TEST_CASE("row 20: a disk is slow") {
   play(20);
 }
 
+TEST_CASE("row 21: the standby's disk hangs, or both do") {
+  play(21);
+}
+
 TEST_CASE("row 24: both lose power, only the stale one comes back") {
   play(24);
 }
@@ -247,6 +253,10 @@ TEST_CASE("row 46: the witness is full, then a node is lost") {
 
 TEST_CASE("row 47: another process has a port of the standby") {
   play(47);
+}
+
+TEST_CASE("row 54: the primary's disk hangs") {
+  play(54);
 }
 
 // That is about the scripts, so no matter for a sanitizer.

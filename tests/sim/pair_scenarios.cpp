@@ -161,6 +161,44 @@ void row_20(PairStage& stage) {
   stage.keeps_leading(kA, stage.below(2'000));
 }
 
+// The old primary may be killed while it waits for its disk: then its log lacks records.
+void row_54(PairStage& stage) {
+  stage.freeze_disk(kA);
+  stage.keeps_leading(kA, 1'900);
+  stage.leads_within(kB, 600);
+  stage.never_leads(kA);
+  stage.leads_in_the_end(kB);
+  stage.acknowledges_within(3'000);
+  stage.keeps_leading(kB, stage.below(3'000));
+  if (stage.once_in(2)) {
+    stage.crash(kA);
+    stage.start(kA);
+  }
+  stage.thaw_disk(kA);
+  stage.in_sync_within(6'000);
+  stage.check(stage.counts().cuts == 0, "the old primary has no record that the new one lacks");
+}
+
+// The disk of the standby, often just before the primary's offer arrives, and perhaps both.
+void row_21(PairStage& stage) {
+  stage.never_leads(kB);
+  if (stage.once_in(3)) {
+    stage.freeze_disk(kB);
+    stage.keeps_leading(kA, 3'500);
+    return stage.acknowledges_within(3'000);
+  }
+  stage.freeze_disk(kA);
+  stage.pass(stage.below(1'900));
+  stage.freeze_disk(kB);
+  stage.pass(10'000);
+  stage.check(stage.parts().world.insync.size() == 2, "the primary keeps its standby");
+  const NodeIndex first = stage.below(2);
+  stage.thaw_disk(first);
+  stage.pass(stage.below(300));
+  stage.thaw_disk(other(first));
+  stage.acknowledges_within(3'000);
+}
+
 // B was left behind; A goes on alone, and then both are gone.
 void row_24(PairStage& stage) {
   stage.never_leads(kB);
@@ -371,6 +409,7 @@ std::vector<PairScenario> scenarios_of_hosts() {
        row_17,
        flush},
       {20, "a disk is slow", kEvery, row_20},
+      {21, "the standby's disk hangs, or both do", kEvery, row_21},
       {24, "both lose power, only the stale one comes back", kEvery, row_24, flush},
       {25, "both come back, in any order", kEvery, row_25, flush},
       {27, "a bit flips on the disk", kEvery, row_27, keep_the_log},
@@ -381,6 +420,7 @@ std::vector<PairScenario> scenarios_of_hosts() {
       {34, "a switchover is aborted at any step", kEvery, row_34, flush},
       {40, "a node has lost its data, and comes back alone", kEvery, row_40, flush},
       {47, "another process has a port of the standby", kEvery, row_47},
+      {54, "the primary's disk hangs", kEvery, row_54},
   };
 }
 

@@ -11,6 +11,7 @@ namespace {
 constexpr int kEventsMax = 20'000;           // Of one moment.
 constexpr std::uint32_t kMoveEvery = 12;     // Steps between two switchovers, about.
 constexpr std::uint64_t kApart = 1'000'001;  // With it the regression seeds have none.
+constexpr std::uint64_t kFreezes = 0x2c1b3c6d9f4a7e15;
 constexpr std::uint64_t kMore = 0x5bf03635ea3f8b91;
 
 }  // namespace
@@ -36,6 +37,7 @@ PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream
       beats_(more_, plan_.wire_lag_ms,
              {[this](const std::string& bytes) { nodes_[0].take_beat(bytes); },
               [this](const std::string& bytes) { nodes_[1].take_beat(bytes); }}) {
+  if (seed % 4 == 3) freezes_.emplace(seed ^ kFreezes);
   world_.net = &net_;
   world_.beats = &beats_;
   world_.story = story;
@@ -120,6 +122,7 @@ void PairSimulation::step() {
   make_trouble();
   trouble_paths();
   trouble_stores();
+  freeze_disks();
   start_again();
   operate();
   let_clients_take();
@@ -316,6 +319,13 @@ void PairSimulation::trouble_paths() {
     beats_.cut(one, until);
     if (both || one == node) world_.off_until[one] = std::max(world_.off_until[one], until);
   }
+}
+
+void PairSimulation::freeze_disks() {
+  if (!freezes_) return;
+  for (PairNode& node : nodes_)
+    if (freezes_->once_in(node.disk_is_frozen() ? 15 : 40))
+      node.set_disk_frozen(!node.disk_is_frozen());
 }
 
 void PairSimulation::start_again() {

@@ -78,6 +78,7 @@ class PairSimulation {
   void make_trouble();
   void trouble_paths();
   void trouble_stores();
+  void freeze_disks();
   void start_again();
   void trouble_witness();
   void operate();
@@ -104,6 +105,7 @@ class PairSimulation {
   const bool moves_;
   Luck harm_;           // For damaged stores,
   const bool damages_;  // which one run in five has, and no regression seed.
+  std::optional<Luck> freezes_;  // Of frozen disks, which one seed in four has.
   const PairPlan plan_;
   std::ostream* const story_;
   PairJudge judge_;

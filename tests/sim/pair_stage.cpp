@@ -103,6 +103,7 @@ void PairStage::come_together() {
   heal();
   for (const NodeIndex node : {kA, kB}) {
     slow_disk(node, parts_.world.plan.plan.writer_lag_ms);
+    thaw_disk(node);
     if (parts_.nodes[node].hangs()) go_on(node);
     if (has_ended(node)) start(node);
   }

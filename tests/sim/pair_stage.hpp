@@ -55,6 +55,8 @@ class PairStage {
   void hang(NodeIndex node);
   void go_on(NodeIndex node);
   void slow_disk(NodeIndex node, std::uint32_t ms) { parts_.nodes[node].set_disk_lag(ms); }
+  void freeze_disk(NodeIndex node) { parts_.nodes[node].set_disk_frozen(true); }
+  void thaw_disk(NodeIndex node) { parts_.nodes[node].set_disk_frozen(false); }
   void end_connections();  // Of the link.
   void cut_link();
   void cut_beats();
