@@ -515,6 +515,7 @@ long:
 	$(STEP) $(MAKE) fuzz T=120
 	$(STEP) $(MAKE) soak ARGS=
 	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
+	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/stalled_disk.py
 	$(STEP) /usr/bin/python3 tests/bench/upgrades.py
 	$(STEP) /usr/bin/python3 tests/bench/stop.py
 	$(STEP) /usr/bin/python3 tests/bench/scrub.py

@@ -12,6 +12,8 @@ NETWORK_NAMESPACES = ("network namespaces", "ip netns add tandemq-probe-$$ && "
 MOUNTS = ("mount namespaces", "unshare --mount mount -t tmpfs tmpfs /tmp")
 USER_MOUNTS = ("user and mount namespaces",
                "unshare --map-root-user --mount mount -t tmpfs tmpfs /tmp")
+LOOP_MOUNTS = ("loop devices, mkfs.ext4 and fsfreeze",
+               "losetup --find && mkfs.ext4 -V && fsfreeze -V && " + MOUNTS[1])
 OTHER_USER = ("the right to run as another user",
               "setpriv --reuid=65534 --regid=65534 --clear-groups true")
 # The exceptions: here the product itself asks for the user id.

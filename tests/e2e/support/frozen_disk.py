@@ -1,0 +1,84 @@
+"""Small ext4 file systems on loop devices that a test can freeze."""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+import pytest
+
+from support.capabilities import LOOP_MOUNTS, require
+
+IMAGE_BYTES = 256 << 20  # Sparse.
+LIFETIME_S = 900
+# Waits for the end of its input, so it also cleans up after a test that was killed.
+CLEANER = (f'timeout {LIFETIME_S} cat; fsfreeze --unfreeze "$0/mount"; '
+           'umount --lazy "$0/mount" && rm -r "$0"')
+
+
+class Disk:
+    def __init__(self):
+        directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-disk-"))
+        self.path, image = directory / "mount", directory / "image"
+        self.path.mkdir()
+        image.touch()
+        os.truncate(image, IMAGE_BYTES)
+        self._cleaner = subprocess.Popen(["sh", "-c", CLEANER, directory], stdin=subprocess.PIPE,
+                                         stderr=subprocess.DEVNULL, start_new_session=True)
+        subprocess.run(["mkfs.ext4", "-q", image], check=True)
+        subprocess.run(["mount", "-o", "loop", image, self.path], check=True)
+
+    def adopt(self, daemon):
+        """Restarts `daemon` with its data on this disk."""
+        daemon.stop()
+        shutil.copytree(daemon.folder / "data", self.path / "data")
+        daemon.options = (*daemon.options, f"--data.dir={self.path / 'data'}",
+                          "--store.low_bytes=16M", "--store.floor_bytes=2M")
+        daemon.begin()
+        daemon.disk = self
+
+    @contextlib.contextmanager
+    def frozen(self):
+        assert self.path.is_mount(), "this would freeze the file system around it"
+        subprocess.run(["fsfreeze", "--freeze", self.path], check=True)
+        try:
+            yield
+        finally:
+            subprocess.run(["fsfreeze", "--unfreeze", self.path], check=True)
+
+    def close(self):
+        self._cleaner.communicate()
+
+
+@contextlib.contextmanager
+def own_disks():
+    """Yields a function that moves a daemon, or both nodes of a pair, to new disks. Each then has
+    the attribute `disk`. The roles of a pair are swapped."""
+    with contextlib.ExitStack() as stack:
+        def adopt(daemon):
+            stack.enter_context(contextlib.closing(Disk())).adopt(daemon)
+
+        def move(one):
+            if not hasattr(one, "standby"):
+                adopt(one)
+                return one
+            one.await_sync()
+            adopt(one.standby)
+            one.await_sync()
+            one.switch_over(one.primary)
+            one.await_sync()
+            adopt(one.standby)
+            one.await_sync()
+            return one
+
+        yield move
+
+
+@pytest.fixture
+def on_disks():
+    """See own_disks(). Name it before the fixtures that start daemons, so that it ends last."""
+    require(LOOP_MOUNTS)
+    with own_disks() as move:
+        yield move

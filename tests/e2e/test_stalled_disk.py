@@ -1,0 +1,119 @@
+"""A disk that hangs, by fsfreeze: rows 17 and 21 of docs/FAILURES.md. tests/bench/stalled_disk.py
+measures the times."""
+
+import pytest
+
+from support import wire
+from support.flow import Flow, Queue
+from support.monitoring import ANY_PORT, ask_health, metrics, value
+from support.wait import wait_until
+
+TIMEOUTS = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=3200")
+
+
+def stalled_ms(node):
+    return (node.ask("status") or {}).get("disk_stalled_ms", 0)
+
+
+def expect_report(node):
+    """Checks all the places in which `node` reports that its disk is stalled."""
+    def has_problem():
+        return any(row.get("kind") == "disk_stalled" and not row["over"]
+                   for row in node.ask_rows("problems") or [])
+
+    wait_until(lambda: stalled_ms(node) and has_problem(), "the report of the stall", node.text)
+    assert [ask_health(node, kind)[0] for kind in ("live", "ready", "primary")] == [200, 503, 503]
+    assert value(metrics(node), "tandemq_disk_stalled_seconds") > 0
+
+
+def await_progress(one, flow):
+    before = flow.acknowledged + flow.window
+    one.until(lambda: flow.acknowledged > before, "acknowledgements")
+
+
+@pytest.mark.parametrize("killed", [False, True], ids=["thawed", "killed"])
+def test_a_primary_whose_disk_hangs_hands_over_and_only_catches_up(on_disks, pair, killed):
+    one = on_disks(pair(*TIMEOUTS, ANY_PORT))
+    old = one.primary
+    queue = Queue(one)
+    with Flow(one, rate=100) as flow:
+        await_progress(one, flow)
+        with old.disk.frozen():
+            one.await_takeover()
+            await_progress(one, flow)  # So the old primary has closed the connection.
+            expect_report(old)
+            assert not old.leads()
+            if killed:
+                old.process.kill()  # It ends when the disk responds.
+        if killed:
+            old.process.wait()
+            old.launch()
+    one.await_equal()
+    assert one.primary is not old and not old.says("a full sync") and not old.says("cut off")
+    queue.expect_all(one, flow)
+
+
+def test_an_idle_primary_notices_and_the_virtual_ip_moves_with_a_witness(on_disks, witnessed):
+    one = on_disks(witnessed())
+    one.await_rest()
+    one.write()
+    old, heir = one.primary, one.standby
+    with old.disk.frozen():
+        one.await_leader(heir)
+        one.write()
+        one.until(lambda: not old.may_hold_vip(), "the role file of the old primary")
+    one.await_rest(heir)
+
+
+@pytest.mark.parametrize("busy", [False, True], ids=["idle", "busy"])
+def test_a_switchover_does_not_wait_for_the_disk_of_the_primary(on_disks, pair, busy):
+    one = on_disks(pair())  # With timeouts that no stall reaches.
+    old = one.primary
+    with old.connected() as client, old.disk.frozen():
+        if busy:
+            end = old.status()["lsn"]
+            client.send(wire.publish("held", b"1", 1, 1, True))
+            one.until(lambda: old.status()["lsn"] > end, "the record")
+        one.switch_over(old)
+        while packet := client.receive():
+            assert packet.type == wire.DISCONNECT
+    one.await_equal()
+
+
+def test_both_keep_their_roles_while_both_disks_hang(on_disks, pair):
+    one = on_disks(pair(*TIMEOUTS, ANY_PORT, policy="heartbeat"))
+    primary, term = one.primary, one.primary.status()["term"]
+    queue = Queue(one)
+    with Flow(one, rate=100) as flow:
+        await_progress(one, flow)
+        with one.standby.disk.frozen(), primary.disk.frozen():
+            one.until(lambda: primary.says("The standby does not lead: its disk") >= 2,
+                      "the standby to decline twice")
+            for node in one.nodes:
+                expect_report(node)
+            assert one.in_sync()
+        await_progress(one, flow)
+    one.await_equal()
+    assert primary.leads() and primary.status()["term"] == term
+    queue.expect_all(one, flow)
+
+
+def test_a_standby_whose_disk_hangs_is_left_behind_and_says_why(on_disks, pair):
+    one = on_disks(pair(*TIMEOUTS, ANY_PORT, policy="heartbeat"))
+    with Flow(one, rate=100, retain=True) as flow:
+        with one.standby.disk.frozen():
+            expect_report(one.standby)
+            await_progress(one, flow)
+            assert not one.standby.status()["failover"]["serves_if_peer_dies"]
+    one.await_equal()
+    assert one.primary.leads()
+
+
+def test_a_single_node_reports_the_stall_and_continues_afterwards(on_disks, daemon):
+    one = on_disks(daemon("--replication.timeout_ms=1000", ANY_PORT))
+    with one.connected() as client:
+        with one.disk.frozen():
+            client.send(wire.publish("held", b"1", 1, 1, True))
+            expect_report(one)
+        client.expect(wire.PUBACK, packet_id=1)
+    wait_until(lambda: ask_health(one, "primary")[0] == 200, "the end of the stall", one.text)
