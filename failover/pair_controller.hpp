@@ -302,8 +302,8 @@ class PairController {
   QuorumChange permitted_ = QuorumChange::none;
   std::string reach_;             // Of the last hand_over().
   Instant heard_at_;              // Facts::heard_at at the last look.
-  Instant paused_until_;   // The end of the last pause with a standby in sync. Zero: none.
-  Term promoted_above_;    // highest_term() when this node decided to lead.
+  Instant paused_until_;          // The end of the last pause with a standby in sync. Zero: none.
+  Term promoted_above_;           // highest_term() when this node decided to lead.
   bool followed_ = false;         // Standing::follows at the last look.
   bool forced_ = false;           // The last promote() was forced.
   bool demotes_ = false;          // This node stops leading even if the switchover fails.

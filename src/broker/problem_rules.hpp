@@ -15,7 +15,7 @@ enum class ProblemKind : std::uint8_t {
   disk_full,      // A node.
   store_damaged,  // A node.
   unreadable_message,
-  disk_stalled,  // A node.
+  disk_stalled,         // A node.
   certificate_expired,  // A listener.
   no_standby,           // The other node of the pair.
   repaired,             // A node that leads with data from which a damaged part is missing.

@@ -200,11 +200,12 @@ struct RetainedProgress {
   bool done = false;  // The subscription is owed no more retained messages.
 };
 
-using Mutation = std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded,
-                              Subscribed, Unsubscribed, MessageStored, Queued, Sent, Released,
-                              Acknowledged, Discarded, IncomingTaken, IncomingReleased, RetainedSet,
-                              RetainedCleared, WillSet, WillScheduled, WillCleared, TermStart,
-                              SiteMessageTaken, BridgeSet, SiteNamed, IncomingAccepted, RetainedProgress>;
+using Mutation =
+    std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded, Subscribed,
+                 Unsubscribed, MessageStored, Queued, Sent, Released, Acknowledged, Discarded,
+                 IncomingTaken, IncomingReleased, RetainedSet, RetainedCleared, WillSet,
+                 WillScheduled, WillCleared, TermStart, SiteMessageTaken, BridgeSet, SiteNamed,
+                 IncomingAccepted, RetainedProgress>;
 
 void write_mutation(Writer& writer, const Mutation& mutation);
 // A kind that is not known or fields that do not fit fail the reader.

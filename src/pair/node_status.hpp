@@ -135,7 +135,7 @@ struct NodeStatus {
   std::optional<PairStatus> pair{};           // None: there is no peer.
   std::string store_damage{};                 // Empty: none is known.
   std::optional<std::int64_t> scrubbed_ms{};  // The end of the last complete scrub, if any.
-  std::int64_t disk_stalled_ms = 0;  // See DiskGuard::stalled_ms().
+  std::int64_t disk_stalled_ms = 0;           // See DiskGuard::stalled_ms().
 };
 
 Json to_json(const WitnessStatus& witness);

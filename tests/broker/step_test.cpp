@@ -148,6 +148,7 @@ TEST_CASE("wills and dead letters of QoS 2 wait for their commit") {
         with(message("t", "x", 2), mqtt::PropertyId::message_expiry_interval, 1U));
     lab.holds_commits = true;
     lab.advance_s(10);
+    lab.connect(v5("away", 100));  // The message is found expired when it is to be sent.
     expected = "dead/expired/t x";
   }
   CHECK(watch.all().empty());

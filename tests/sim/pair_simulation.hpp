@@ -103,8 +103,8 @@ class PairSimulation {
   // Of the switchovers: half of the runs have none, and go on as they did before there were any.
   Luck apart_;
   const bool moves_;
-  Luck harm_;           // For damaged stores,
-  const bool damages_;  // which one run in five has, and no regression seed.
+  Luck harm_;                    // For damaged stores,
+  const bool damages_;           // which one run in five has, and no regression seed.
   std::optional<Luck> freezes_;  // Of frozen disks, which one seed in four has.
   const PairPlan plan_;
   std::ostream* const story_;
