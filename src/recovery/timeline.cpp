@@ -44,7 +44,7 @@ Result<bool> passes_through(const std::vector<Segment>& segments, const Position
     return false;
   };
   if (later != segments.begin() && read_segment(*(later - 1), compare) && passes) return *passes;
-  // Neither record was found. This call tells the end of the timeline from damage or a gap.
+  // Neither record was found. This call shows the end of the timeline from damage or a gap.
   return read_history(segments, position, [](const OpenedRecord&, ByteView) { return false; });
 }
 
