@@ -33,9 +33,9 @@ class Disk:
     def adopt(self, daemon):
         """Restarts `daemon` with its data on this disk."""
         daemon.stop()
-        shutil.copytree(daemon.folder / "data", self.path / "data")
-        daemon.options = (*daemon.options, f"--data.dir={self.path / 'data'}",
-                          "--store.low_bytes=16M", "--store.floor_bytes=2M")
+        data = daemon.folder / "data"
+        data.symlink_to(shutil.move(data, self.path / "data"))
+        daemon.options = (*daemon.options, "--store.low_bytes=16M", "--store.floor_bytes=2M")
         daemon.begin()
         daemon.disk = self
 
