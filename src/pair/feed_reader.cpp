@@ -4,25 +4,16 @@
 
 #include <utility>
 
-#include <asio/post.hpp>
-
 namespace tandemq {
 
 FeedReader::FeedReader(const Store& store, std::function<void(FeedAnswer)> answer)
-    : source_(store), answer_(std::move(answer)), work_(io_.get_executor()), thread_([this] {
-        name_thread("feed-reader");
-        io_.run();
-      }) {}
-
-FeedReader::~FeedReader() {
-  io_.stop();
-  thread_.join();
-}
+    : source_(store), answer_(std::move(answer)), worker_(1, [] { name_thread("feed-reader"); }) {}
 
 void FeedReader::read(FeedRequest request) {
-  asio::post(io_, [this, asked = std::move(request)] {
+  const auto job = [this, asked = std::move(request)] {
     if (auto answer = source_.read(asked)) answer_(std::move(*answer));
-  });
+  };
+  if (!worker_.run(job)) job();  // No thread can be started, so the core thread has to wait.
 }
 
 }  // namespace tandemq

@@ -169,7 +169,7 @@ def test_an_idle_pair_has_at_most_20_threads_a_node(consoles):
     assert browser_at(pair.primary).log_in(code_of(pair.primary))[0] == 200
     with pair.connected():
         for node in pair.nodes:
-            pair.until(lambda n=node: len(os.listdir(f"/proc/{n.process.pid}/task")) <= 21,
+            pair.until(lambda n=node: len(os.listdir(f"/proc/{n.process.pid}/task")) <= 20,
                        "the workers to exit")
 
 
