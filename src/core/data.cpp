@@ -74,6 +74,11 @@ std::string aside_for(const Config& config) {
   return config.data_dir + (is_taken ? kRefilled : kDamaged);
 }
 
+// Recovery reads only the end of the log, but the scrub reports damage in all of it.
+Result<void> read_whole_log(const Store& store) {
+  return store.read(store.first_lsn(), [](Lsn, ByteView) { return true; });
+}
+
 class Opener {
  public:
   Opener(const Config& config, spdlog::logger& log,
@@ -100,10 +105,8 @@ class Opener {
     how.progress = [this](const std::string& text) { tell(text); };
     Recovery recovery = recover(*data.store, *data.state, how);
     if (auto known = check_formats(recovery); !known) return tl::unexpected(known.error());
-    // Recovery reads only the end of the log, but the scrub reports damage in all of it.
     if (tolerant && recovery.damage.empty() && skipped_.empty())
-      static_cast<void>(
-          data.store->read(data.store->first_lsn(), [](Lsn, ByteView) { return true; }));
+      static_cast<void>(read_whole_log(*data.store));  // Damage goes to `skipped_`.
     recovery.damage.insert(recovery.damage.begin(), skipped_.begin(), skipped_.end());
     data.position = recovery.position;
     data.tables_at = recovery.tables_at;
@@ -334,6 +337,9 @@ Result<Data> open_single(const Config& config, const NodeState& node, bool toler
   auto data = Opener(config, log, progress).open(false);
   if (data && (is_lost || is_incomplete))
     data->missing = is_lost ? "the whole store" : "see data.dir/store.damaged";
+  if (data && tolerant) {
+    if (const auto read = read_whole_log(*data->store); !read) data = tl::unexpected(read.error());
+  }
   if (data || !tolerant) return data;
   log.warn("{}", data.error().text);
   return Opener(config, log, progress).open(true);
