@@ -37,12 +37,23 @@ constexpr std::uint64_t kUnaskedRepairBytes = 256U << 20U;
 // Whether the error of a store that does not open is about its contents, so that a full sync helps.
 // RocksDB reports damage in too many ways to list them, so this lists the other causes.
 bool is_about_contents(const Error& error) {
-  constexpr std::array kOtherCauses = {"Permission denied",      "Operation not permitted",
-                                       "Read-only file system",  "No space left",
-                                       "quota exceeded",         "Too many open files",
-                                       "Cannot allocate memory", "in use by another process",
-                                       "cannot be made",         "is not known",
-                                       "newer version",          "another version"};
+  constexpr std::array kOtherCauses = {"Permission denied",
+                                       "Operation not permitted",
+                                       "Read-only file system",
+                                       "No space left",
+                                       "quota exceeded",
+                                       "Too many open files",
+                                       "Cannot allocate memory",
+                                       "in use by another process",
+                                       "cannot be made",
+                                       "is not known",
+                                       "newer version",
+                                       "another version",
+                                       "Column families not opened",
+                                       "Stale file handle",
+                                       "timed out",
+                                       "is not connected",
+                                       "are inconsistent"};
   return std::ranges::none_of(
       kOtherCauses, [&](const char* cause) { return error.text.find(cause) != std::string::npos; });
 }
@@ -110,6 +121,10 @@ class Opener {
     recovery.damage.insert(recovery.damage.begin(), skipped_.begin(), skipped_.end());
     data.position = recovery.position;
     data.tables_at = recovery.tables_at;
+    // A fault of the program would be on both nodes, so neither may replace its store.
+    if (!recovery.broken.empty() && recovery.damage.empty())
+      return failure("the data are inconsistent, although all checksums match:\n" +
+                     report_of(recovery));
     if (!recovery.broken.empty()) return failure("the data are damaged:\n" + report_of(recovery));
     if (!recovery.damage.empty()) {
       if (!tolerant)

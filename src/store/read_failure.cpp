@@ -10,8 +10,8 @@ namespace tandemq {
 
 // RocksDB passes errno on only as text.
 void report_read_failure(DamageReport& damage, const std::string& error) {
-  for (const int shortage : {EMFILE, ENFILE, ENOMEM})
-    if (error.find(std::generic_category().message(shortage)) != std::string::npos) return;
+  for (const int cause : {EMFILE, ENFILE, ENOMEM, EACCES, EPERM})
+    if (error.find(std::generic_category().message(cause)) != std::string::npos) return;
   // The advice is for a node that is starting. A running node gives its own.
   damage.report(error.substr(0, error.find("; start tandemqd")));
 }
