@@ -337,7 +337,9 @@ Result<NodeState> open_node_state(const Config& config, spdlog::logger& log,
 
 // A node makes its store before it sees a term.
 bool has_lost_store(const Config& config, const NodeState& node) {
-  return node.term_seen != Term{} && !is_present(config.data_dir + "/store");
+  const std::string store = config.data_dir + "/store";
+  std::error_code error;
+  return node.term_seen != Term{} && (!is_present(store) || fs::is_empty(store, error));
 }
 
 Result<Data> open_single(const Config& config, const NodeState& node, bool tolerant,
