@@ -28,6 +28,7 @@ struct Regression {
 constexpr std::array kRegressions = {
     Regression{1, "a retained message whose body left memory while the tables were loaded"},
     Regression{263, "an output overtook one that waited for the record of a later batch"},
+    Regression{41, "a QoS 2 message reached a subscriber before its commit, and came again"},
 };
 
 std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
