@@ -24,7 +24,9 @@ Result<void> PairController::hand_over(std::string reach) {
   if (view.stops || view.feed == nullptr) return failure("This node is about to stop.");
   const Witnessed witness = facts().witness;
   // A node that clients do not reach may not reach the witness either, but its standby may.
-  if (reach.empty() && dialogue_ && !witness.answers)
+  // Clients pause while an offer is out, and a damaged primary can still serve them.
+  const bool can_wait = reach.empty() || (reach == kDiskFailed && view.disk == Disk::damaged);
+  if (can_wait && dialogue_ && !witness.answers)
     return failure("The witness does not answer, and without it the standby could not lead.");
   if (witness.full)
     return failure("The witness takes no writes, so this node could not be in sync afterwards.");

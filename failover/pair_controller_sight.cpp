@@ -59,7 +59,8 @@ std::optional<Refused> PairController::take_call(const std::string& node, const 
   seen = is_about_to_lead() ? new_term() : file_.state().term_seen;
   const Position end = is_about_to_lead() ? Position{seen, view.end.lsn + 1, 0} : view.end;
   const bool is_old = hello.is_primary && hello.term_seen < seen;
-  const bool is_incomplete = file_.state().damage == NodeState::Damage::incomplete;
+  const bool is_incomplete =
+      file_.state().damage == NodeState::Damage::incomplete && !is_about_to_lead();
   return Refused{is_old ? Refused::Why::superseded : Refused::Why::not_primary, seen,
                  is_incomplete ? file_.state().needed_end : end,
                  is_old ? "a newer term has begun" : "this node does not lead"};

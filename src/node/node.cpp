@@ -141,7 +141,10 @@ void Node::watch_clock() {
 // A primary must stay able to hand over and to close its connections, so it begins no write that is
 // likely to block. After an offer it does not take the risk: a stall may not be noticed yet.
 Result<void> Node::write_state(const NodeState& state) {
-  if (runner_.leads() && !io_.stopped()) {
+  // The write that completes a promotion follows a successful sync of the log.
+  const bool completes_promotion = file_.state().damage == NodeState::Damage::incomplete ||
+                                   file_.state().needed_end != Position{};
+  if (runner_.leads() && !io_.stopped() && !completes_promotion) {
     if (disk_guard_.is_late())
       return failure("node.state is not written: the disk does not respond");
     if (feed_->switchover().has_offered_lead())
