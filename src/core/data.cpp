@@ -277,16 +277,18 @@ Result<NodeState> take_unused(const Config& config, const NodeState& old, spdlog
 
 // Changes no file, and works without the tables.
 LogRescue::Log log_in(const std::string& store) {
-  const auto has_damage = std::make_shared<bool>(false);
+  const auto damage = std::make_shared<std::string>();
   LogFiles::Options options;
   options.folder = store;
-  options.skipped = [has_damage](const std::string&) { *has_damage = true; };
+  options.skipped = [damage](const std::string& text) { *damage += text; };
   options.keeps_tail = true;
   auto opened = LogFiles::open(std::move(options));
   if (!opened) return {};
   const std::shared_ptr<const LogFiles> files = std::move(*opened);
-  return {std::bind_front(&LogFiles::read, files), files->first_lsn(), files->last_lsn(),
-          *has_damage};
+  // If records are missing at the end, the last readable one is not the last one.
+  const bool lacks_tail = damage->find("which belong at the end of") != std::string::npos;
+  return {std::bind_front(&LogFiles::read, files), files->first_lsn(),
+          files->last_lsn() + (lacks_tail ? 1 : 0), !damage->empty()};
 }
 
 // Comes before any repair, after which the store would look sound.
