@@ -83,6 +83,8 @@ Result<void> PairController::follows(Term term) {
   return file_.change([term](NodeState& state) {
     state.term_seen = term;
     state.role = NodeState::Role::standby;
+    // A node that has lost its terms accepts this one, so its unknown end no longer outranks it.
+    if (state.needed_end.term.counter == UINT32_MAX) state.needed_end.term = term;
   });
 }
 

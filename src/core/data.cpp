@@ -418,6 +418,11 @@ Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, s
     data = replace_damaged(config, tolerant, log, progress);
     if (!data) return data;
   }
+  if (node.damage == NodeState::Damage::found && is_restored(config.data_dir)) {
+    node.damage = NodeState::Damage::none;  // The backup has replaced the damaged store.
+    if (auto written = write_node_state(config.data_dir, node); !written)
+      return tl::unexpected(written.error());
+  }
   if (node.damage == NodeState::Damage::found)
     data->store->damage().report("damage was found before the last start; see the log");
   if (node.damage != NodeState::Damage::incomplete) return data;
