@@ -15,7 +15,7 @@ BLOCK = 4096
 REFILLED = "the full sync is complete"
 # The scrub reads a small store several times a second.
 SCRUB = "--store.scrub_bytes_per_day=10000G"
-SMALL = ("--memory.bodies_max_bytes=100K", "--store.log_bytes_max=1M")
+SMALL = ("--memory.bodies_max_bytes=1M", "--store.log_bytes_max=1M")
 
 
 def overwrite(path, offset, size):
