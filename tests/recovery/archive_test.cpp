@@ -105,7 +105,7 @@ TEST_CASE("archived records are the bytes of the log, read from any position on"
                        bytes = record;
                        return false;
                      }));
-  CHECK(bytes == log_of(lab.store)[1].second);
+  CHECK(bytes == tests::log_of(lab.store)[1].second);
   Position other = first;
   other.chain ^= 1U;
   CHECK(lab.read(other).empty());

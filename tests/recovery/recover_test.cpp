@@ -190,7 +190,7 @@ TEST_CASE("a record that stands in the place of a missing one is taken, and the 
   MemoryStore store;
   RecordedHistory history(store);
   history.begin();
-  const LogContent log = log_of(whole);
+  const LogContent log = tests::log_of(whole);
   append(store, 4, log[4].second);  // That is record 5.
   append(store, 5, log[5].second);
   const Recovered recovered(store);

@@ -13,7 +13,6 @@ namespace tandemq {
 namespace {
 
 using tests::append;
-using tests::log_of;
 using tests::LogContent;
 using tests::put;
 using tests::table_of;
@@ -28,7 +27,7 @@ struct Content {
 };
 
 Content content_of(const MemoryStore& store) {
-  return {store.first_lsn(), store.last_lsn(), store.log_bytes(), log_of(store)};
+  return {store.first_lsn(), store.last_lsn(), store.log_bytes(), tests::log_of(store)};
 }
 
 void write_something(MemoryStore& store, std::mt19937& random) {
@@ -78,11 +77,11 @@ TEST_CASE(
   append(store, 2, "two");
   store.write_tables(put(Table::meta, "state", "2"));
   store.lose_power(0);
-  CHECK(log_of(store) == LogContent{{1, "one"}});
+  CHECK(tests::log_of(store) == LogContent{{1, "one"}});
   CHECK(table_of(store, Table::meta) == TableContent{{"state", "1"}});
   append(store, 2, "another two");
   store.lose_power(9);  // More than there were: all survive.
-  CHECK(log_of(store) == LogContent{{1, "one"}, {2, "another two"}});
+  CHECK(tests::log_of(store) == LogContent{{1, "one"}, {2, "another two"}});
 }
 
 TEST_CASE("a crash takes the tables back to where they stood at tables_kept()") {

@@ -23,7 +23,6 @@ namespace {
 namespace fs = std::filesystem;
 
 using tests::append;
-using tests::log_of;
 using tests::LogContent;
 using tests::noise;
 using tests::put;
@@ -131,10 +130,10 @@ TEST_CASE("what was written is there after a reopen, and the log goes on") {
   CHECK(store->first_lsn() == 1);
   CHECK(store->last_lsn() == 90);
   CHECK(store->log_bytes() == 9 + 81 * 2);
-  CHECK(log_of(*store).back() == LogContent::value_type{90, "90"});
+  CHECK(tests::log_of(*store).back() == LogContent::value_type{90, "90"});
   CHECK(table_of(*store, Table::meta).size() == 1);
   append(*store, 91, "another");
-  CHECK(log_of(*store).size() == 91);
+  CHECK(tests::log_of(*store).size() == 91);
 }
 
 TEST_CASE("a damaged block of a table is an error that names it; in repair the rest is read") {
@@ -338,9 +337,9 @@ TEST_CASE("a store that lost a file is rebuilt from the others in repair") {
     const auto store = opened_for_repair(folder.path(), told);
     CHECK(any_says(told, "is rebuilt from the files that can be read"));
     CHECK(table_of(*store, Table::sessions).size() == 300);
-    CHECK(log_of(*store).size() == 10);
+    CHECK(tests::log_of(*store).size() == 10);
   }
-  CHECK(log_of(*opened(folder.path())).size() == 10);
+  CHECK(tests::log_of(*opened(folder.path())).size() == 10);
 }
 
 TEST_CASE("a store belongs to one process, has a place, and says what is wrong with it") {
@@ -382,7 +381,7 @@ TEST_CASE("a copy that is made while others write has a log that leads on from i
   CHECK(table_of(*copy, Table::queue).size() == 100);
   CHECK(copy->tables_kept() <= copy->last_lsn());
   CHECK(copy->first_lsn() <= copy->tables_kept() + 1);
-  for (const auto& [lsn, bytes] : log_of(*copy)) CHECK(bytes == std::to_string(lsn));
+  for (const auto& [lsn, bytes] : tests::log_of(*copy)) CHECK(bytes == std::to_string(lsn));
 }
 
 TEST_CASE("a crash takes the tables back to where tables_kept() stood, and the log has the rest") {
@@ -437,7 +436,7 @@ TEST_CASE("the log of an older store, a column family, is taken over") {
     const auto store = opened(folder.path());
     CHECK(store->first_lsn() == 11);
     CHECK(store->last_lsn() == 30);
-    for (const auto& [lsn, bytes] : log_of(*store)) CHECK(bytes == std::to_string(lsn));
+    for (const auto& [lsn, bytes] : tests::log_of(*store)) CHECK(bytes == std::to_string(lsn));
   }
 }
 

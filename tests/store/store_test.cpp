@@ -18,7 +18,6 @@ namespace tandemq {
 namespace {
 
 using tests::append;
-using tests::log_of;
 using tests::LogContent;
 using tests::put;
 using tests::record_of;
@@ -54,7 +53,7 @@ STORE_TEST("a new store holds nothing, and its first lsn is 1") {
   CHECK(store.first_lsn() == 1);
   CHECK(store.last_lsn() == 0);
   CHECK(store.log_bytes() == 0);
-  CHECK(log_of(store).empty());
+  CHECK(tests::log_of(store).empty());
   for (std::size_t i = 0; i < kTableCount; ++i)
     CHECK(table_of(store, static_cast<Table>(i)).empty());
 }
@@ -68,7 +67,7 @@ STORE_TEST("records are read in order, from anywhere, until the visitor has enou
   store.sync();
   CHECK(store.last_lsn() == 3);
   CHECK(store.log_bytes() == 11);
-  CHECK(log_of(store) == LogContent{{1, "one"}, {2, std::string("t\0o", 3)}, {3, "three"}});
+  CHECK(tests::log_of(store) == LogContent{{1, "one"}, {2, std::string("t\0o", 3)}, {3, "three"}});
   std::vector<Lsn> seen;
   const auto note = [&](Lsn lsn, ByteView) {
     seen.push_back(lsn);
@@ -89,7 +88,7 @@ STORE_TEST("the first record ever may have any lsn") {
   CHECK(store.first_lsn() == 1'000);
   CHECK(store.last_lsn() == 1'000);
   append(store, 1'001, "next");
-  CHECK(log_of(store) == LogContent{{1'000, "restored"}, {1'001, "next"}});
+  CHECK(tests::log_of(store) == LogContent{{1'000, "restored"}, {1'001, "next"}});
 }
 
 STORE_TEST("what was trimmed is neither read nor counted, and the lsn goes on") {
@@ -104,13 +103,13 @@ STORE_TEST("what was trimmed is neither read nor counted, and the lsn goes on") 
   REQUIRE_FALSE(forgotten.has_value());
   CHECK(forgotten.error().text == "record 2 is no longer in the log, which begins at 3");
   store.trim(1);  // What is gone already may be trimmed again.
-  CHECK(log_of(store) == LogContent{{3, "record"}});
+  CHECK(tests::log_of(store) == LogContent{{3, "record"}});
   store.trim(100);  // Beyond the end: all there is.
   CHECK(store.first_lsn() == 4);
   CHECK(store.last_lsn() == 3);
   CHECK(store.log_bytes() == 0);
   append(store, 4, "four");
-  CHECK(log_of(store) == LogContent{{4, "four"}});
+  CHECK(tests::log_of(store) == LogContent{{4, "four"}});
 }
 
 STORE_TEST("a tail that was cut makes room for another one") {
@@ -123,16 +122,16 @@ STORE_TEST("a tail that was cut makes room for another one") {
   CHECK(store.last_lsn() == 2);
   CHECK(store.log_bytes() == 6);
   append(store, 3, "new");
-  CHECK(log_of(store) == LogContent{{1, "old"}, {2, "old"}, {3, "new"}});
+  CHECK(tests::log_of(store) == LogContent{{1, "old"}, {2, "old"}, {3, "new"}});
   store.trim(3);
   store.cut(2);  // Before the beginning: nothing is left.
   CHECK(store.first_lsn() == 2);
   CHECK(store.last_lsn() == 1);
   CHECK(store.log_bytes() == 0);
-  CHECK(log_of(store).empty());
+  CHECK(tests::log_of(store).empty());
   store.cut(1);
   append(store, 77, "anywhere");
-  CHECK(log_of(store) == LogContent{{77, "anywhere"}});
+  CHECK(tests::log_of(store) == LogContent{{77, "anywhere"}});
 }
 
 STORE_TEST("a hundred megabytes of records that come and go leave the last ten") {
@@ -147,7 +146,7 @@ STORE_TEST("a hundred megabytes of records that come and go leave the last ten")
   }
   CHECK(store.first_lsn() == 991);
   CHECK(store.log_bytes() > 9 * bytes.size());
-  CHECK(log_of(store).size() == 10);
+  CHECK(tests::log_of(store).size() == 10);
 }
 
 STORE_TEST("rows are read in the order of their keys, byte by byte") {
@@ -331,12 +330,12 @@ STORE_TEST("another thread reads whole writes while one writes") {
     const TableContent rows = table_of(store, Table::meta);
     whole = whole && (rows.empty() || (rows.size() == 2 && rows[0].second == rows[1].second));
     Lsn expected = 1;
-    for (const auto& [lsn, bytes] : log_of(store))
+    for (const auto& [lsn, bytes] : tests::log_of(store))
       whole = whole && lsn == expected++ && bytes == std::to_string(lsn);
   }
   writer.join();
   CHECK(whole);
-  CHECK(log_of(store).size() == 2'000);
+  CHECK(tests::log_of(store).size() == 2'000);
 }
 
 }  // namespace tandemq
