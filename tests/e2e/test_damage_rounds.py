@@ -182,6 +182,10 @@ def test_rounds_of_damage_on_one_node_lose_nothing(pair):
         detected += node.says(REFILLED) > refills
         with one.connected() as client:
             client.publish(f"round/{number}", b"kept", 1, retain=True)
+        # A primary admits a standby that keeps leaving later each time. A new one starts afresh.
+        if number % 2 == 1:
+            one.switch_over(one.primary)
+            await_health(one)
     print(f"damage was detected in {detected} of {rounds} rounds")
     assert detected >= scaled(1, 100)
     assert len(rows(one.primary, "retained", "list", "round/#")) == rounds
