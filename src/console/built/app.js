@@ -1,4 +1,4 @@
-// a2c44af4444ba4e72019001c448176a60b735f761906345749a0623fafb63ad9 of src/console: see build.mjs
+// 04c37f1e64121e1d3857ae0d4d37626655a4997bfaae4a0100e6f3e5b494f523 of src/console: see build.mjs
 /* Copyright (c) 2015-present Jason Miller
 Copyright (c) 2022-present Preact Team
 Copyright (c) 2022 Leon Sorokin
