@@ -169,7 +169,7 @@ groups:
           summary: "{{ $labels.pair }}: the disk of {{ $labels.instance }} does not respond"
           description: >-
             A write has not returned for {{ $value | humanizeDuration }}. This node can neither
-            acknowledge messages nor take over. To see what is wrong with the disk, run: dmesg
+            acknowledge messages nor take over. To see what is wrong with the disk, run: dmesg -T
 
       - alert: TandemqSlowDisk
         expr: histogram_quantile(0.99, rate(tandemq_fsync_duration_seconds_bucket[5m])) > 0.05
