@@ -140,7 +140,9 @@ Standing PairController::standing(const PairView& view) const {
   standing.was = file_.state().role;
   standing.outdated = file_.state().outdated;
   standing.restored = view.restored;
-  standing.whole = !view.standby.differs && !view.takes_snapshot;
+  // Records from a damaged peer count only on the disk: a claim at the witness outlasts a crash.
+  standing.whole =
+      !view.standby.differs && !view.takes_snapshot && (view.standby.flushed || !peer_.damaged);
   standing.can_serve = view.obstacle.empty();
   standing.follows = view.has_link && !view.standby.greeting;
   standing.in_sync = view.standby.in_sync && !peer_.may_lead;

@@ -13,6 +13,7 @@ struct StandbyStatus {
   bool in_sync = false;   // The last primary has said so last.
   bool differs = false;   // Its State is not what the log says: it needs a full sync.
   Instant heard_at;       // The last frame of a primary. Zero: none yet.
+  bool flushed = true;    // All of its log is on its disk.
 };
 
 }  // namespace tandemq

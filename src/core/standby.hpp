@@ -81,7 +81,9 @@ class Standby {
   [[nodiscard]] std::vector<Demand> take_demands();
 
   [[nodiscard]] StandbyStatus status() const {
-    return {end(), phase_ == Phase::greeting, in_sync_, wants_snapshot_, heard_at_};
+    return {end(),     phase_ == Phase::greeting,
+            in_sync_,  wants_snapshot_,
+            heard_at_, follower_.progress().flushed >= end().lsn};
   }
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] const Position& end() const { return follower_.end(); }

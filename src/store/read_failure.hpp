@@ -8,7 +8,7 @@
 
 namespace tandemq {
 
-// Reports the error as damage, unless it says that the process is out of files or memory.
+// Reports the error as damage, unless it says that the process lacks files, memory or rights.
 void report_read_failure(DamageReport& damage, const std::string& error);
 
 // Evicts the clean pages of the file from the page cache, so that the next read goes to the disk.

@@ -104,7 +104,7 @@ class PairSimulation {
   Luck apart_;
   const bool moves_;
   Luck harm_;                    // For damaged stores,
-  const bool damages_;           // which one run in five has, and no regression seed.
+  const bool damages_;           // which one run in five has.
   std::optional<Luck> freezes_;  // Of frozen disks, which one seed in four has.
   const PairPlan plan_;
   std::ostream* const story_;

@@ -28,6 +28,7 @@ constexpr std::array kRegressions = {
     Regression{56326, "a standby that was about to lead called its old primary, which led as well"},
     Regression{99264, "the same"},
     Regression{45102, "a node that was being promoted answered its peer that it did not lead"},
+    Regression{15403, "a node claimed with records of its damaged peer that were only in memory"},
 };
 
 std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
