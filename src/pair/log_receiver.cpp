@@ -234,11 +234,9 @@ void LogReceiver::note_outdated() {
 void LogReceiver::note_in_sync() {
   trouble_.clear();
   last_words_.clear();
-  const bool was_installed = file_.state().sync == NodeState::Sync::installed;
   log_->info("replication: this node is in sync with {}", peer_);
   require(controller_.in_sync());
-  if (!was_installed) return;
-  std::error_code error;  // What stays is removed with the next snapshot.
+  std::error_code error;  // After an error or a crash, the next call removes the rest.
   std::filesystem::remove_all(config_.data_dir + "/store.old", error);
 }
 
