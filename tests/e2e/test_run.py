@@ -99,8 +99,7 @@ def test_a_single_broker(run):
 
 
 def test_a_node_that_cannot_start_ends_the_pair(run, tmp_path):
-    (tmp_path / "run/b/store").mkdir(parents=True)
-    (tmp_path / "run/b/store/CURRENT").write_text("This names no file of RocksDB.")
+    (tmp_path / "run/b/node.state").mkdir(parents=True)
     one = run()
     assert one.error() == "Node b could not start. The lines above say why."
     assert "b | " in one.text() and "A pair runs" not in one.text()
