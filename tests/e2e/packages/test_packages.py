@@ -1,5 +1,6 @@
 """The packages on bare machines without internet: installed, upgraded, removed, purged."""
 
+import filecmp
 import os
 import pathlib
 import re
@@ -101,9 +102,8 @@ def test_a_package_is_installed_upgraded_removed_and_purged(machines, tmp_path):
 @WITH_REPO
 def test_a_package_that_is_built_again_is_the_same_and_has_no_faults(repo):
     package = built_package()
-    before = package.read_bytes()
     [again] = (repo / "deb").glob("tandemq_*.deb")
-    assert again.read_bytes() == before
+    assert filecmp.cmp(again, package, shallow=False)  # pytest needs many minutes for a diff.
     [sink] = (repo / "deb").glob("tandemq-sink-postgresql_*.deb")
     found = subprocess.run(["lintian", package, sink], capture_output=True, text=True, check=False)
     assert found.stdout == "", found.stdout
