@@ -56,6 +56,7 @@ void Simulation::step() {
     if (luck_.below(3) != 0) Front::feed(*primary_, *link, 1 + luck_.below(6), now_);
   finish_batch();
   may_lose_power();
+  if (broken_) return;
   for (SimClient& client : clients_)
     if (luck_.below(3) != 0) drain(client, 1 + luck_.below(8));
   front_->forget_gone();
