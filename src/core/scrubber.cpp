@@ -39,10 +39,6 @@ void Scrubber::poll(Instant now) {
   const bool has_ended =
       pass_.valid() && pass_.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
   if (has_ended && pass_.get()) completed_at_ = now;
-  const std::string damage = store_.damage().sentence();
-  if (damage_logged_ && damage.empty()) log_.info("a scrub has read all stored data without error");
-  if (!damage_logged_ && !damage.empty()) log_.error("stored data are damaged: {}", damage);
-  damage_logged_ = !damage.empty();
   if (!is_due(now)) return;
   began_at_ = now;
   try {
@@ -70,7 +66,8 @@ bool Scrubber::run_pass() {
   const std::uint64_t reports = store_.damage().count();
   const bool is_clean =
       verify_node_state() && store_.scrub([this](std::uint64_t bytes) { return pace(bytes); });
-  if (is_clean && clears_damage_) store_.damage().clear(reports);
+  if (is_clean && clears_damage_ && store_.damage().clear(reports))
+    log_.info("a scrub has read all stored data without error");
   return is_clean;
 }
 

@@ -30,8 +30,8 @@ class Scrubber {
   Scrubber(const Scrubber&) = delete;
   Scrubber& operator=(const Scrubber&) = delete;
 
-  // Collects the result of a pass, begins the next one if it is due, and logs when damage appears
-  // or disappears. Never blocks. Call it about twice a second.
+  // Collects the result of a pass, and begins the next one if it is due. Never blocks. Call it
+  // about twice a second.
   void poll(Instant now);
   // Returns the end of the last pass that read everything without an error, if there was one.
   [[nodiscard]] std::optional<Instant> completed_at() const { return completed_at_; }
@@ -56,7 +56,6 @@ class Scrubber {
 
   Instant began_at_;  // Of the last pass, or of this object.
   std::optional<Instant> completed_at_;
-  bool damage_logged_ = false;
 
   std::uint64_t unpaced_bytes_ = 0;  // Of the thread of the pass.
   Time next_read_at_;                // The same.

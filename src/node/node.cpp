@@ -113,6 +113,8 @@ Result<void> Node::start() {
 }
 
 bool Node::run() {
+  data_.store->damage().set_listener(
+      [log = log_](const std::string& text) { log->error("stored data are damaged: {}", text); });
   runner_.loop();
   control_->stop_accepting();
   const bool restarts = after_run_ == AfterRun::restart;

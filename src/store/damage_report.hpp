@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -18,7 +19,10 @@ class DamageReport {
   void report(std::string sentence) {
     const std::scoped_lock lock(mutex_);
     ++count_;
-    if (!found_.exchange(true)) sentence_ = std::move(sentence);
+    if (found_) return;
+    sentence_ = std::move(sentence);
+    if (listener_) listener_(sentence_);
+    found_ = true;
   }
   // The same for wrong content in a file whose checksums match. A scrub cannot see such damage, so
   // clear() has no effect from now on.
@@ -26,12 +30,20 @@ class DamageReport {
     permanent_ = true;
     report(std::move(sentence));
   }
-  // Withdraws the report after a clean scrub, unless count() has risen since the scrub began.
-  void clear(std::uint64_t count_before) {
+  // Calls `listener` with the present sentence, if there is one, and with each later one before
+  // found() is true. It runs on the thread of the reader, and must not call this object.
+  void set_listener(std::function<void(const std::string&)> listener) {
     const std::scoped_lock lock(mutex_);
-    if (permanent_ || count_ != count_before) return;
-    found_ = false;
+    listener_ = std::move(listener);
+    if (found_) listener_(sentence_);
+  }
+  // Withdraws the report after a clean scrub, unless count() has risen since the scrub began.
+  // Returns whether there was a report that is now withdrawn.
+  bool clear(std::uint64_t count_before) {
+    const std::scoped_lock lock(mutex_);
+    if (permanent_ || count_ != count_before) return false;
     sentence_.clear();
+    return found_.exchange(false);
   }
 
   [[nodiscard]] std::uint64_t count() const { return count_.load(); }  // Of all reports.
@@ -47,6 +59,7 @@ class DamageReport {
   std::atomic<std::uint64_t> count_{0};
   mutable std::mutex mutex_;
   std::string sentence_;
+  std::function<void(const std::string&)> listener_;
 };
 
 }  // namespace tandemq
