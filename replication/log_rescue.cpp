@@ -1,8 +1,10 @@
 #include "replication/log_rescue.hpp"
 
 #include "replication/follower_check.hpp"
+#include "store/log_files.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <tuple>
 #include <utility>
 
@@ -16,6 +18,21 @@ constexpr std::size_t kRescueCallBytes = 4U << 20U;    // The peer calls again f
 
 LogRescue::Log log_of(const Store& store) {
   return {std::bind_front(&Store::read, &store), store.first_lsn(), store.last_lsn(), false};
+}
+
+LogRescue::Log log_in(const std::string& directory, ReadAt read_at) {
+  const auto has_damage = std::make_shared<bool>(false);
+  LogFiles::Options options;
+  options.folder = directory;
+  options.skipped = [has_damage](const std::string&) { *has_damage = true; };
+  options.keeps_tail = true;
+  options.read_at = std::move(read_at);
+  auto opened = LogFiles::open(std::move(options));
+  if (!opened) return {};
+  const std::shared_ptr<const LogFiles> files = std::move(*opened);
+  // If records are missing at the end, the last readable one is not the last one.
+  return {std::bind_front(&LogFiles::read, files), files->first_lsn(),
+          files->last_lsn() + (files->lacks_tail() ? 1 : 0), *has_damage};
 }
 
 LogRescue::LogRescue(Log log) : log_(std::move(log)), first_(log_.first) {

@@ -5,11 +5,15 @@
 
 #include "replication/node_state.hpp"
 #include "replication/protocol.hpp"
+#include "store/log_file.hpp"
 #include "store/store.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <vector>
+
+#include <unistd.h>
 
 namespace tandemq {
 
@@ -49,5 +53,7 @@ class LogRescue {
 };
 
 LogRescue::Log log_of(const Store& store);  // Refers to the store.
+// Returns the log in the directory of a store. Changes no file, and works without the tables.
+LogRescue::Log log_in(const std::string& directory, ReadAt read_at = ::pread);
 
 }  // namespace tandemq

@@ -3,6 +3,7 @@
 // Owner: none, plain values. Never throws by itself.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <tl/expected.hpp>
@@ -11,13 +12,21 @@ namespace tandemq {
 
 struct Error {
   std::string text;  // A whole sentence for an operator: what, which value, what is allowed.
+  // For callers that must decide whether stored data may be repaired or replaced.
+  enum class Cause : std::uint8_t {
+    other,
+    damage,        // The stored data are lost.
+    newer_format,  // The data are intact, and a newer version has written them.
+    system,        // The process lacks a permission or a resource, so the data may be intact.
+  };
+  Cause cause = Cause::other;
 };
 
 template <class T>
 using Result = tl::expected<T, Error>;
 
-inline tl::unexpected<Error> failure(std::string text) {
-  return tl::unexpected<Error>(Error{std::move(text)});
+inline tl::unexpected<Error> failure(std::string text, Error::Cause cause = Error::Cause::other) {
+  return tl::unexpected<Error>(Error{std::move(text), cause});
 }
 
 }  // namespace tandemq

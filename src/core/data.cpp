@@ -9,7 +9,6 @@
 #include "store/rocks_store.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <filesystem>
 #include <system_error>
@@ -33,30 +32,6 @@ constexpr const char* kDamaged = "/store.damaged";
 constexpr const char* kRefilled = "/quarantine/refilled";
 // A repair holds all messages in memory. Larger tables are repaired only if the operator asks.
 constexpr std::uint64_t kUnaskedRepairBytes = 256U << 20U;
-
-// Whether the error of a store that does not open is about its contents, so that a full sync helps.
-// RocksDB reports damage in too many ways to list them, so this lists the other causes.
-bool is_about_contents(const Error& error) {
-  constexpr std::array kOtherCauses = {"Permission denied",
-                                       "Operation not permitted",
-                                       "Read-only file system",
-                                       "No space left",
-                                       "quota exceeded",
-                                       "Too many open files",
-                                       "Cannot allocate memory",
-                                       "in use by another process",
-                                       "cannot be made",
-                                       "is not known",
-                                       "newer version",
-                                       "another version",
-                                       "Column families not opened",
-                                       "Stale file handle",
-                                       "timed out",
-                                       "is not connected",
-                                       "are inconsistent"};
-  return std::ranges::none_of(
-      kOtherCauses, [&](const char* cause) { return error.text.find(cause) != std::string::npos; });
-}
 
 bool is_present(const std::string& path) {
   std::error_code error;
@@ -115,7 +90,7 @@ class Opener {
     how.bodies_max_bytes = tolerant ? UINT64_MAX : config_.memory.bodies_max_bytes;
     how.progress = [this](const std::string& text) { tell(text); };
     Recovery recovery = recover(*data.store, *data.state, how);
-    if (auto known = check_formats(recovery); !known) return tl::unexpected(known.error());
+    if (auto checked = check_repairable(recovery); !checked) return tl::unexpected(checked.error());
     if (tolerant && recovery.damage.empty() && skipped_.empty())
       static_cast<void>(read_whole_log(*data.store));  // Damage goes to `skipped_`.
     recovery.damage.insert(recovery.damage.begin(), skipped_.begin(), skipped_.end());
@@ -125,10 +100,12 @@ class Opener {
     if (!recovery.broken.empty() && recovery.damage.empty())
       return failure("the data are inconsistent, although all checksums match:\n" +
                      report_of(recovery));
-    if (!recovery.broken.empty()) return failure("the data are damaged:\n" + report_of(recovery));
+    if (!recovery.broken.empty())
+      return failure("the data are damaged:\n" + report_of(recovery), Error::Cause::damage);
     if (!recovery.damage.empty()) {
       if (!tolerant)
-        return failure("a part of the data cannot be read:\n" + report_of(recovery) + kAdvice);
+        return failure("a part of the data cannot be read:\n" + report_of(recovery) + kAdvice,
+                       Error::Cause::damage);
       if (auto replaced = set_aside(data, recovery); !replaced)
         return tl::unexpected(std::move(replaced.error()));
     } else if (tolerant) {
@@ -275,22 +252,6 @@ Result<NodeState> take_unused(const Config& config, const NodeState& old, spdlog
   return fresh;
 }
 
-// Changes no file, and works without the tables.
-LogRescue::Log log_in(const std::string& store) {
-  const auto damage = std::make_shared<std::string>();
-  LogFiles::Options options;
-  options.folder = store;
-  options.skipped = [damage](const std::string& text) { *damage += text; };
-  options.keeps_tail = true;
-  auto opened = LogFiles::open(std::move(options));
-  if (!opened) return {};
-  const std::shared_ptr<const LogFiles> files = std::move(*opened);
-  // If records are missing at the end, the last readable one is not the last one.
-  const bool lacks_tail = damage->find("which belong at the end of") != std::string::npos;
-  return {std::bind_front(&LogFiles::read, files), files->first_lsn(),
-          files->last_lsn() + (lacks_tail ? 1 : 0), !damage->empty()};
-}
-
 // Comes before any repair, after which the store would look sound.
 Result<NodeState> note_incomplete(const Config& config, NodeState node, spdlog::logger& log) {
   log.error(
@@ -404,10 +365,10 @@ Result<void> retire_damaged(const std::string& data_dir, const NodeState& node) 
 
 Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, spdlog::logger& log,
                          const std::function<void(const std::string&)>& progress) {
-  Result<Data> data = failure(config.data_dir + "/store is missing");
+  Result<Data> data = failure(config.data_dir + "/store is missing", Error::Cause::damage);
   if (!has_lost_store(config, node)) data = Opener(config, log, progress).open(false);
   if (!data) {
-    if (!is_about_contents(data.error())) return data;
+    if (data.error().cause != Error::Cause::damage) return data;
     // The advice is for a single node.
     std::string text = data.error().text;
     text.erase(std::min(text.find(kAdvice), text.size()));

@@ -46,7 +46,7 @@ Record RecordDraft::seal(const Position& previous, Term term, Instant at) {
 Result<OpenedRecord> open_record(ByteView bytes, const Position& previous) {
   const Lsn expected = previous.lsn + 1;
   auto record = open_record(bytes);
-  if (!record) return failure(at(expected) + record.error().text);
+  if (!record) return failure(at(expected) + record.error().text, record.error().cause);
   if (record->position.lsn != expected)
     return failure(at(expected) + "found " + std::to_string(record->position.lsn) + " instead");
   if (record->previous_chain != previous.chain)
@@ -65,7 +65,8 @@ Result<OpenedRecord> open_record(ByteView bytes) {
   if (!reader.ok()) return failure("shorter than its header");
   if (format == 0 || format > kRecordFormat)
     return failure("format " + std::to_string(format) + " is not known, only those up to " +
-                   std::to_string(kRecordFormat));
+                       std::to_string(kRecordFormat),
+                   Error::Cause::newer_format);
   if (reader.size() < kChecksumSize) return failure("cut short");
   const std::size_t body_size = bytes.size() - kChecksumSize;
   record.position.chain = checksum(bytes.substr(0, body_size), record.previous_chain);
@@ -76,8 +77,12 @@ Result<OpenedRecord> open_record(ByteView bytes) {
   const std::uint64_t count = body.varint();
   if (count > body.size()) body.fail();
   record.mutations.reserve(std::min(count, kMutationsExpectedMax));
-  for (std::uint64_t i = 0; body.ok() && i < count; ++i)
+  for (std::uint64_t i = 0; body.ok() && i < count; ++i) {
+    if (const std::size_t kind = Reader(body).u8(); kind > std::variant_size_v<Mutation>)
+      return failure("mutation " + std::to_string(kind) + " is not known",
+                     Error::Cause::newer_format);
     record.mutations.push_back(read_mutation(body));
+  }
   if (!body.done()) return failure("mutations do not fit their frame");
   return record;
 }

@@ -47,7 +47,7 @@ class Recoverer {
     const auto read = store_.read_table(Table::meta, [this](ByteView key, ByteView value) {
       const auto at = read_tables_at(key, value);
       if (!at) {
-        add({"table meta", at.error().text, std::string(value)});
+        add({"table meta", at.error().text, std::string(value), at.error().cause});
         return true;
       }
       result_.position = at->position;
@@ -55,7 +55,7 @@ class Recoverer {
       state_.restore(*at);
       return true;
     });
-    if (!read) add({"table meta", read.error().text, {}});
+    if (!read) add({"table meta", read.error().text, {}, read.error().cause});
     // Without the position of the tables the log is replayed from its beginning, and what the
     // tables say already does not fit a second time.
     if (!result_.damage.empty()) result_.position.lsn = store_.first_lsn() - 1;
@@ -76,7 +76,7 @@ class Recoverer {
       if (count % kProgressEvery == 0) tell("loading " + title + ": " + std::to_string(count));
       return true;
     });
-    if (!read) add({"table " + title, read.error().text, {}});
+    if (!read) add({"table " + title, read.error().text, {}, read.error().cause});
     for (const TableRow& row : away) restore_away(row);
     state_.keep_bodies_within(options_.bodies_max_bytes);
     result_.rows += count;
@@ -86,7 +86,7 @@ class Recoverer {
     const auto restored = state_.restore(table, key, value);
     if (restored) return;
     const std::string where = std::string(name(table)) + " row " + shown(key);
-    add({where, restored.error().text, std::string(value)});
+    add({where, restored.error().text, std::string(value), restored.error().cause});
   }
 
   // Whether the body of this retained message has left memory since its row was read.
@@ -111,7 +111,7 @@ class Recoverer {
           replay_record(lsn, bytes);
           return true;
         });
-    if (!read) add({"the log", read.error().text, {}});
+    if (!read) add({"the log", read.error().text, {}, read.error().cause});
     state_.keep_bodies_within(options_.bodies_max_bytes);
   }
 
@@ -131,7 +131,7 @@ class Recoverer {
     const std::string where = "record " + std::to_string(lsn);
     auto record = open_record(bytes, result_.position);
     if (!record) {
-      add({where, record.error().text, std::string(bytes)});
+      add({where, record.error().text, std::string(bytes), record.error().cause});
       record = open_record(bytes);  // Behind a hole: by itself it may be sound.
       if (!record) return;
     }
@@ -169,13 +169,16 @@ Recovery recover(const Store& store, State& state, const RecoverOptions& options
   return Recoverer(store, state, options).run();
 }
 
-Result<void> check_formats(const Recovery& recovery) {
-  // open_row() and open_record() say this only about bytes whose checksum on the disk matches.
-  for (const Damage& one : recovery.damage)
-    if (one.what.find("format ") != std::string::npos &&
-        one.what.find(" is not known") != std::string::npos)
-      return failure("the data were written by a newer version of tandemq (" + one.where + ": " +
-                     one.what + "). Install the newer version again");
+Result<void> check_repairable(const Recovery& recovery) {
+  for (const Damage& one : recovery.damage) {
+    const std::string text = one.where + ": " + one.what;
+    if (one.cause == Error::Cause::system)
+      return failure(text.substr(0, text.find("; start tandemqd")), one.cause);
+    if (one.cause == Error::Cause::newer_format)
+      return failure("the data were written by a newer version of tandemq (" + text +
+                         "). Install the newer version again",
+                     one.cause);
+  }
   return {};
 }
 

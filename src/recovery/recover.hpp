@@ -20,6 +20,7 @@ struct Damage {
   std::string where;  // "session row 00000005", "record 17"
   std::string what;   // "checksum does not match"
   std::string bytes;  // As far as they could be read.
+  Error::Cause cause = Error::Cause::other;
 };
 
 struct Recovery {
@@ -39,9 +40,10 @@ struct RecoverOptions {
 
 Recovery recover(const Store& store, State& state, const RecoverOptions& options);
 
-// Fails if a row or record has the format of a newer version. Such data are intact, so the caller
-// must neither repair nor replace them.
-Result<void> check_formats(const Recovery& recovery);
+// Fails if a row or record has the format of a newer version, or was unreadable for lack of a
+// permission or a resource. Such data are intact, so the caller must neither repair nor replace
+// them.
+Result<void> check_repairable(const Recovery& recovery);
 
 // Writes the whole State at position `at` into a new store. After damage was set aside, the old log
 // has a gap and its files are no longer trusted.

@@ -48,7 +48,8 @@ Result<ByteView> open_row(Table table, ByteView key, ByteView value) {
   const auto format = static_cast<std::uint8_t>(sealed.front());
   if (format == 0 || format > latest_format(table))
     return failure("format " + std::to_string(format) + " is not known; " +
-                   std::to_string(latest_format(table)) + " is");
+                       std::to_string(latest_format(table)) + " is",
+                   Error::Cause::newer_format);
   return sealed.substr(1);
 }
 

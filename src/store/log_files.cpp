@@ -83,8 +83,9 @@ std::string LogFiles::missing_records(Lsn first, Lsn end) {
 
 Result<void> LogFiles::damage_found(const std::string& sentence) const {
   if (!options_.skipped)
-    return failure(sentence +
-                   "; start tandemqd once with --repair, which keeps all that can be read");
+    return failure(
+        sentence + "; start tandemqd once with --repair, which keeps all that can be read",
+        Error::Cause::damage);
   options_.skipped(sentence);
   return {};
 }
@@ -410,7 +411,7 @@ Result<bool> LogFiles::read_file_from(Lsn& next, Lsn end, const Visit& visit) co
   if (next < first_lsn()) return true;  // The file was deleted meanwhile.
   const bool lacks = next < stop && next <= last_lsn();
   if (lacks && reader.error() != 0 && !is_disk_damage(reader.error()))
-    return failure(unreadable_record(path, next, reader));
+    return failure(unreadable_record(path, next, reader), Error::Cause::system);
   if (!options_.skipped) {
     if (lacks) return damage_found(unreadable_record(path, next, reader)).map([] { return true; });
   } else {

@@ -68,6 +68,8 @@ class LogFiles {
   [[nodiscard]] std::uint64_t appended_bytes() const { return appended_bytes_.load(); }  // Ever.
   // The size of the interrupted write that open() found at the end of the log, or 0.
   [[nodiscard]] std::uint64_t torn_bytes() const { return torn_bytes_; }
+  // Whether open(), with `skipped`, found that records are missing after the last readable one.
+  [[nodiscard]] bool lacks_tail() const { return lacks_tail_; }
 
  private:
   static constexpr std::uint64_t kMarkEveryBytes = 64U << 10U;
@@ -117,6 +119,7 @@ class LogFiles {
   std::string headers_;           // Of the records of one append().
   std::uint64_t zeroed_end_ = 0;  // Of the newest file: zeros follow its records up to here.
   std::uint64_t torn_bytes_ = 0;
+  bool lacks_tail_ = false;
   LogSizes sizes_;
   std::future<void> closing_;  // See delete_files().
 

@@ -191,7 +191,8 @@ Lsn LogFiles::scan_newest(Lsn required, Findings& findings) {
   if (invalid && reader.data_bytes_from(invalid->offset) > 0)
     findings.damage.push_back(path + " is damaged behind record " +
                               std::to_string(invalid->lsn - 1));
-  if (end.lsn <= required)
+  lacks_tail_ = end.lsn <= required;
+  if (lacks_tail_)
     findings.damage.push_back(missing_records(end.lsn, required + 1) + ", which belong at the " +
                               "end of " + path + " or in a later file");
   if (findings.damage.empty()) torn_bytes_ = torn_bytes;

@@ -8,10 +8,18 @@
 
 namespace tandemq {
 
-// RocksDB passes errno on only as text.
+// RocksDB passes errno on only as text. It reports damage in too many ways to list them, so this
+// lists the other causes.
+Error::Cause cause_of(const std::string& error) {
+  for (const int cause :
+       {EMFILE, ENFILE, ENOMEM, EACCES, EPERM, EROFS, ENOSPC, EDQUOT, ESTALE, ETIMEDOUT, ENOTCONN})
+    if (error.find(std::generic_category().message(cause)) != std::string::npos)
+      return Error::Cause::system;
+  return Error::Cause::damage;
+}
+
 void report_read_failure(DamageReport& damage, const std::string& error) {
-  for (const int cause : {EMFILE, ENFILE, ENOMEM, EACCES, EPERM})
-    if (error.find(std::generic_category().message(cause)) != std::string::npos) return;
+  if (cause_of(error) != Error::Cause::damage) return;
   // The advice is for a node that is starting. A running node gives its own.
   damage.report(error.substr(0, error.find("; start tandemqd")));
 }

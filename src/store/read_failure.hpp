@@ -2,13 +2,17 @@
 // Any thread.
 #pragma once
 
+#include "base/result.hpp"
 #include "store/damage_report.hpp"
 
 #include <string>
 
 namespace tandemq {
 
-// Reports the error as damage, unless it says that the process lacks files, memory or rights.
+// Returns `system` if the text of a failed read names an errno such as EMFILE or EACCES, and
+// otherwise `damage`.
+Error::Cause cause_of(const std::string& error);
+// Reports the error if its cause is damage.
 void report_read_failure(DamageReport& damage, const std::string& error);
 
 // Evicts the clean pages of the file from the page cache, so that the next read goes to the disk.

@@ -1,5 +1,6 @@
 // Opening a store: what to do when its database is damaged, locked or missing. An older store has
 // its log in a column family of the database, from where it is taken once.
+#include "store/read_failure.hpp"
 #include "store/rocks_store.hpp"
 #include "store/rocks_store_options.hpp"
 
@@ -25,26 +26,31 @@ bool is_damage(const rocksdb::Status& status) {
   return status.IsCorruption() || status.IsPathNotFound();
 }
 
-std::string sentence(const rocksdb::Status& status, const std::string& folder) {
+tl::unexpected<Error> open_failure(const rocksdb::Status& status, const std::string& folder) {
   const std::string text = status.ToString();
+  const auto with = [&](const std::string& sentence, Error::Cause cause) {
+    return failure(sentence + " (" + text + ")", cause);
+  };
   std::error_code ignored;
   if (!fs::exists(folder, ignored) && !status.IsInvalidArgument())
-    return "the folder " + folder + " cannot be made; its parent has to exist and be writable (" +
-           text + ")";
+    return with("the folder " + folder + " cannot be made; its parent has to exist and be writable",
+                Error::Cause::system);
   const auto says = [&](std::string_view words) { return text.find(words) != std::string::npos; };
+  const std::string store = "the store in " + folder;
   if (is_damage(status))
-    return "the store in " + folder +
-           " is damaged; start tandemqd once with --repair, which keeps all that can be read (" +
-           text + ")";
+    return with(
+        store + " is damaged; start tandemqd once with --repair, which keeps all that can be read",
+        cause_of(text));
   if (says("Permission denied") || says("Read-only file system"))
-    return "the store in " + folder +
-           " cannot be written; give the folder and its files to the user of tandemqd (" + text +
-           ")";
+    return with(store + " cannot be written; give the folder and its files to the user of tandemqd",
+                Error::Cause::system);
   if (says("/LOCK"))
-    return "the store in " + folder + " is in use by another process; stop that one first (" +
-           text + ")";
-  if (says("does not exist")) return "there is no store in " + folder + " (" + text + ")";
-  return "the store in " + folder + " cannot be opened (" + text + ")";
+    return with(store + " is in use by another process; stop that one first", Error::Cause::system);
+  if (says("Column families not opened"))
+    return with(store + " was written by a newer version of tandemq; install that version again",
+                Error::Cause::newer_format);
+  if (says("does not exist")) return with("there is no store in " + folder, Error::Cause::damage);
+  return with(store + " cannot be opened", cause_of(text));
 }
 
 // RocksDB takes a folder without this file for an empty one, and would delete all the others.
@@ -104,7 +110,7 @@ Result<std::unique_ptr<RocksStore>> RocksStore::open(RocksOptions options) {
   settings.listeners.push_back(store->compaction_listener());
   const rocksdb::Status status =
       open_or_rebuild(store->options_, std::move(settings), store->db_, store->families_);
-  if (!status.ok()) return failure(sentence(status, store->options_.folder));
+  if (!status.ok()) return open_failure(status, store->options_.folder);
   if (const Result<void> found = store->open_log(); !found) return tl::unexpected(found.error());
   return store;
 }
@@ -135,7 +141,7 @@ Result<void> RocksStore::take_old_log() {
   const rocksdb::Status got =
       db_->Get(rocksdb::ReadOptions(), families_.front(), "log_first", &from);
   if (!got.ok() && !got.IsNotFound() && !options_.skipped)
-    return failure(sentence(got, options_.folder));
+    return open_failure(got, options_.folder);
   Lsn next = 0;
   bool has_gap = false;
   std::vector<Record> records;
@@ -163,8 +169,7 @@ Result<void> RocksStore::take_old_log() {
   if (auto read = walk(family, from, visit, skipped); !read) return read;
   if (has_gap) {
     const std::string lost = "the log cannot be read from record " + std::to_string(next) + " on";
-    if (!options_.skipped)
-      return failure(sentence(rocksdb::Status::Corruption(lost), options_.folder));
+    if (!options_.skipped) return open_failure(rocksdb::Status::Corruption(lost), options_.folder);
     options_.skipped(lost);
   }
   append();

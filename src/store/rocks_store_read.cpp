@@ -88,8 +88,8 @@ std::optional<std::string> next_readable(const NewRows& rows, std::string low) {
 
 tl::unexpected<Error> table_failure(DamageReport& damage, const std::string& sentence) {
   report_read_failure(damage, sentence);
-  return failure(sentence +
-                 "; start tandemqd once with --repair, which keeps all that can be read");
+  return failure(sentence + "; start tandemqd once with --repair, which keeps all that can be read",
+                 cause_of(sentence));
 }
 
 std::string unreadable(const std::string& family, ByteView from, const rocksdb::Status& status) {

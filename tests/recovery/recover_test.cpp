@@ -1,5 +1,6 @@
 #include "recovery/recover.hpp"
 
+#include "base/checksum.hpp"
 #include "session/rows.hpp"
 #include "tests/recovery/history.hpp"
 #include "tests/store/memory_store.hpp"
@@ -219,11 +220,20 @@ TEST_CASE("a log that does not continue from the tables is damage") {
 TEST_CASE("a record of a newer format is distinguished from damage") {
   Sample sample;
   damage_row(sample.store, Table::wills, "ann");
-  CHECK(check_formats(Recovered(sample.store).result).has_value());
-  Record record = RecordDraft().seal(sample.history.position, Term{1, 0}, Instant{1'000});
-  record.bytes[0] = kRecordFormat + 1;
+  CHECK(check_repairable(Recovered(sample.store).result).has_value());
+  RecordDraft draft;
+  draft.add(WillCleared{"x"});
+  Record record = draft.seal(sample.history.position, Term{1, 0}, Instant{1'000});
+  SUBCASE("another format") {
+    record.bytes[0] = kRecordFormat + 1;
+  }
+  SUBCASE("a mutation that was added later") {
+    record.bytes.resize(record.bytes.size() - sizeof(std::uint64_t));
+    record.bytes.end()[-3] = std::variant_size_v<Mutation> + 1;
+    Writer(record.bytes).u64(checksum(record.bytes, sample.history.position.chain));
+  }
   sample.store.append({&record, 1});
-  const Result<void> known = check_formats(Recovered(sample.store).result);
+  const Result<void> known = check_repairable(Recovered(sample.store).result);
   REQUIRE_FALSE(known.has_value());
   CHECK(known.error().text.find("written by a newer version") != std::string::npos);
 }
