@@ -40,6 +40,9 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::refilling, "refilling", 1, 10, 10,
      "Has damaged data, and cannot take over. The full sync that replaces them is {detail}.",
      "Keep the other node running, and check the disk of this one."},
+    {Kind::archive_stalled, "archive_stalled", 1, 10, 10, "Its log cannot be archived: {detail}.",
+     "Repair store.archive_dir; the node then continues by itself. Until then the log grows, and a "
+     "restore cannot reach the present."},
     {Kind::two_sites, "two_sites", 1, kMinute, kMinute,
      "Leads, too, at another site ({detail}): clients of the two sites do not see each other's "
      "messages.",

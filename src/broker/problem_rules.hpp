@@ -20,6 +20,7 @@ enum class ProblemKind : std::uint8_t {
   no_standby,           // The other node of the pair.
   repaired,             // A node that leads with data from which a damaged part is missing.
   refilling,            // A damaged node that does not lead.
+  archive_stalled,      // A node.
   two_sites,            // A node that leads at another site.
   slow_commit,          // A node.
   queue_full,           // The client that does not fetch its messages.

@@ -1,6 +1,6 @@
 // Archiver: a thread that keeps the archive of the log up to date. It follows the log at a distance
 // of about a second, so that it costs a commit nothing.
-// Owned by node; stop() is for its thread, archived() for any.
+// Owned by node; stop() is for its thread, archived() and error() for any.
 #pragma once
 
 #include "recovery/archive.hpp"
@@ -25,6 +25,7 @@ class Archiver {
   void stop();
   // The log must keep all records after this one.
   [[nodiscard]] Lsn archived() const { return archive_.synced_lsn(); }
+  [[nodiscard]] std::string error() const { return archive_.error(); }
 
  private:
   void advance();

@@ -178,6 +178,16 @@ void Node::take_disk_low(bool low) {
   });
 }
 
+void Node::note_storage(Problems& problems, Instant now) const {
+  const auto note = [&](ProblemKind kind, const std::string& detail) {
+    note_condition(problems, kind, config_.node_id, detail, now);
+  };
+  note_damage(problems, config_, data_.store->damage().sentence(), now);
+  note(ProblemKind::disk_stalled, disk_guard_.is_stalled() ? config_.data_dir : "");
+  note(ProblemKind::refilling, pair_ ? pair_->status().replication.refill : "");
+  note(ProblemKind::archive_stalled, archiver_ ? archiver_->error() : "");
+}
+
 void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
   watch_clock();
   scrubber_.poll(clock_.now());
@@ -188,12 +198,10 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
     const Pressure pressure = broker.context().backpressure.memory.pressure();
     Problems& problems = broker.context().telemetry.notes.problems;
     problems.end(ProblemKind::no_primary, config_.node_id);
-    note_refill(problems, config_.node_id, {}, now);
     if (const std::string missing = std::exchange(data_.missing, {}); !missing.empty())
       problems.see({ProblemKind::repaired, config_.node_id, {}, missing, {}, 0}, now);
     if (disk_guard_.is_low()) note_disk(problems, config_, now);
-    note_damage(problems, config_, data_.store->damage().sentence(), now);
-    note_stall(problems, config_, disk_guard_.is_stalled(), now);
+    note_storage(problems, now);
     note_certificates(problems, certificates_.figures(clock_.wall()), now);
     if (pair_) note_nodes(problems, pair_->status(), now);
     note_bridge_file(problems, config_, bridge_file_differs(), now);
@@ -226,10 +234,8 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
     } else {
       problems.end(ProblemKind::disk_full, config_.node_id);
     }
-    note_stall(problems, config_, disk_guard_.is_stalled(), now);
     if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
-    note_damage(problems, config_, data_.store->damage().sentence(), now);
-    if (pair_) note_refill(problems, config_.node_id, pair_->status().replication.refill, now);
+    note_storage(problems, now);
     expire_http_problems(problems, now);
     pass_bridge_file_over();
   });

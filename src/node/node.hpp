@@ -92,6 +92,7 @@ class Node {
   Result<void> write_state(const NodeState& state);
   void take_disk_low(bool low);
   void on_disk_stalled(bool stalled);
+  void note_storage(Problems& problems, Instant now) const;
   void take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes);
   void take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now);
   void note_served(const BrokerContext& context, Instant now);

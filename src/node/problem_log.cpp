@@ -73,11 +73,6 @@ void note_damage(Problems& problems, const Config& config, const std::string& da
   problems.see({ProblemKind::store_damaged, config.node_id, {}, damage, remedy, 0}, now);
 }
 
-void note_stall(Problems& problems, const Config& config, bool stalled, Instant now) {
-  if (!stalled) return problems.end(ProblemKind::disk_stalled, config.node_id);
-  problems.see({ProblemKind::disk_stalled, config.node_id, {}, config.data_dir, {}, 0}, now);
-}
-
 void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
                   Instant now) {
   // "This node sees no primary. If the other node ...: run 'tandemqctl promote' here."
@@ -89,10 +84,10 @@ void note_waiting(Problems& problems, const std::string& node, const std::string
   problems.see({ProblemKind::no_primary, node, {}, reason, remedy, 0}, now);
 }
 
-void note_refill(Problems& problems, const std::string& node, const std::string& refill,
-                 Instant now) {
-  if (refill.empty()) return problems.end(ProblemKind::refilling, node);
-  problems.see({ProblemKind::refilling, node, {}, refill, {}, 0}, now);
+void note_condition(Problems& problems, ProblemKind kind, const std::string& node,
+                    const std::string& detail, Instant now) {
+  if (detail.empty()) return problems.end(kind, node);
+  problems.see({kind, node, {}, detail, {}, 0}, now);
 }
 
 void note_certificates(Problems& problems, const std::vector<CertificateFigures>& certificates,

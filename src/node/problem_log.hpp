@@ -48,16 +48,14 @@ class ProblemLog {
 // The next functions are called about every half a second.
 // The disk of data.dir is nearly full.
 void note_disk(Problems& problems, const Config& config, Instant now);
-// Whether that disk is stalled; see DiskGuard.
-void note_stall(Problems& problems, const Config& config, bool stalled, Instant now);
 // `damage` is the sentence of the store's DamageReport; an empty one ends the problem.
 void note_damage(Problems& problems, const Config& config, const std::string& damage, Instant now);
 // What a node waits for that does not lead; see failover::waits_for().
 void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
                   Instant now);
-// `refill`: see ReplicationStatus.
-void note_refill(Problems& problems, const std::string& node, const std::string& refill,
-                 Instant now);
+// A problem of a node that lasts while `detail` is not empty.
+void note_condition(Problems& problems, ProblemKind kind, const std::string& node,
+                    const std::string& detail, Instant now);
 // Whether a certificate has expired, or should have been renewed by now.
 void note_certificates(Problems& problems, const std::vector<CertificateFigures>& certificates,
                        Instant now);

@@ -32,16 +32,27 @@ bool Archive::advance() {
   const Result<void> found = located_ ? Result<void>() : locate();
   const Result<bool> more = found ? copy_step() : tl::unexpected(found.error());
   if (more) {
-    if (std::exchange(troubled_, false)) callbacks_.news("the log is archived again");
+    if (set_error({})) callbacks_.news("the log is archived again");
     return *more;
   }
   file_.abandon();
   located_ = false;
-  if (!std::exchange(troubled_, true))
+  if (!set_error(more.error().text))
     callbacks_.trouble(
         "the log cannot be archived, and keeps what the archive lacks until it can: " +
         more.error().text);
   return false;
+}
+
+std::string Archive::error() const {
+  const std::scoped_lock lock(error_mutex_);
+  return error_;
+}
+
+// Returns whether there was an error before.
+bool Archive::set_error(std::string text) {
+  const std::scoped_lock lock(error_mutex_);
+  return !std::exchange(error_, std::move(text)).empty();
 }
 
 // ---------------------------------------------------------------- where the archive ends

@@ -5,7 +5,7 @@
 //
 // If the log does not continue the newest timeline, a new one begins (recovery/timeline.hpp).
 // No archived record is ever replaced or deleted.
-// Owned by core/archiver, its thread; synced_lsn() is for any thread.
+// Owned by core/archiver, its thread; synced_lsn() and error() are for any thread.
 #pragma once
 
 #include "recovery/files.hpp"
@@ -15,6 +15,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -41,8 +42,11 @@ class Archive {
 
   // The log may be trimmed up to this record. 0 until the archive has found its own end.
   [[nodiscard]] Lsn synced_lsn() const { return synced_.load(); }
+  // Returns why the last advance() failed; empty if it did not.
+  [[nodiscard]] std::string error() const;
 
  private:
+  bool set_error(std::string text);
   Result<void> locate();
   Result<std::optional<Position>> find_end(std::vector<Segment>& segments, SegmentEnd& end);
   Result<void> go_on_behind(const Position& last, const Segment& newest, const SegmentEnd& end);
@@ -63,7 +67,8 @@ class Archive {
   const std::uint64_t segment_bytes_;
 
   bool located_ = false;
-  bool troubled_ = false;
+  mutable std::mutex error_mutex_;  // Guards `error_`.
+  std::string error_;
   std::uint32_t timeline_ = 1;
   Lsn next_ = 0;        // The next record to copy.
   std::string frames_;  // Copied and not written.

@@ -229,8 +229,15 @@ def test_an_archive_that_cannot_be_written_holds_nobody_up(daemon, tmp_path):
     leave_session(one)
     publish(one, "1", "2")
     one.await_text("the log cannot be archived")
+
+    def is_reported():
+        return any(row.get("kind") == "archive_stalled" and not row["over"]
+                   for row in one.ask_rows("problems") or ())
+
+    wait_until(is_reported, "the problem", one.text)
     archive.unlink()
     one.await_text("the log is archived again")
+    wait_until(lambda: not is_reported(), "the end of the problem", one.text)
     wait_until(lambda: one.ask("store info")["archived"] >= 3, "three archived records")
     assert list(archive.glob("log-*.tqlog"))
 
