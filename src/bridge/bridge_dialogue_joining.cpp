@@ -412,14 +412,20 @@ void BridgeDialogue::join_here() {
   mqtt::Subscribe wanted;
   wanted.entries = subscriptions_here(settings_);
   std::vector<std::string> marks{client_of(settings_) + "/joined"};
+  mqtt::Subscribe fetched;  // Marks that follow the retained messages fetched from the other site.
   for (mqtt::SubscribeEntry& one : wanted.entries) {
     one.qos = std::min(one.qos, static_cast<QoS>(limits_.qos_max));
-    marks.push_back(mark_here(settings_, one.filter));
+    std::string mark = mark_here(settings_, one.filter);
     // Retained messages are sent once. Retain Handling 1 lets an interrupted delivery continue.
     const bool is_compared = std::ranges::count(compare_.question.filters, one.filter) > 0;
-    const bool has_begun = session_.filters.contains(marks.back());
+    const bool has_begun = session_.filters.contains(mark);
     const bool continues = has_begun && !is_compared && session_.filters.contains(one.filter);
     one.retain_handling = continues ? 1 : has_begun || is_compared ? 2 : 0;
+    if (is_compared && !has_begun && !early_.packets.empty()) {
+      fetched.entries.push_back({std::move(mark), QoS::at_most_once, true, true, 2});
+    } else {
+      marks.push_back(std::move(mark));
+    }
   }
   for (const std::string& filter : held_there_) marks.push_back(mark_there(settings_, filter));
   for (std::string& mark : marks)
@@ -435,6 +441,11 @@ void BridgeDialogue::join_here() {
   if (!wanted.entries.empty()) packets_.here.emplace_back(std::move(wanted));
   phase_ = Phase::serving;
   forward_early();
+  // After a takeover before this packet, the next primary fetches the messages again.
+  if (!fetched.entries.empty()) {
+    fetched.packet_id = free_packet_id();
+    packets_.here.emplace_back(std::move(fetched));
+  }
   follow_demand();
 }
 

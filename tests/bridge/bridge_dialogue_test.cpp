@@ -332,8 +332,13 @@ TEST_CASE("retained messages that both sides have replace each other on neither"
   CHECK(wanted.entries[0] == mqtt::SubscribeEntry{"x/t/#", QoS::at_least_once, true, true, 2});
   talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {ReasonCode{}}});
   talk.here<mqtt::Connect>();
-  CHECK(talk.here<mqtt::Subscribe>().entries[0].retain_handling == 2);
+  const auto first = talk.here<mqtt::Subscribe>();
+  CHECK(first.entries[0].retain_handling == 2);
   CHECK(talk.here<mqtt::Publish>().topic == "t/2");
+  // The line counts as begun only after its retained messages, so a takeover cannot lose them.
+  const std::string mark = "$bridge/west/here/t/#";
+  CHECK(std::ranges::count(first.entries, mark, &mqtt::SubscribeEntry::filter) == 0);
+  CHECK(talk.here<mqtt::Subscribe>().entries.at(0).filter == mark);
   CHECK(talk.silent());
 }
 
