@@ -1,22 +1,61 @@
 // Damaged stores: what core/data does about them, and when the random runs cause them.
 #include "tests/sim/pair_simulation.hpp"
 
+#include "broker/step.hpp"
+
+#include <algorithm>
 #include <utility>
 
 namespace tandemq::sim {
 
-// The repaired store is at the same position, and has lost every row.
 void PairNode::damage_store(bool log_too) {
   place_snapshot();
+  tell(log_too ? "cannot read its tables and its log" : "cannot read its tables");
+  replace_store(log_too ? LogRescue::Log{} : log_of(*store_));
+}
+
+void PairNode::damage_log(Luck& luck) {
+  place_snapshot();
+  if (store_->last_lsn() < store_->first_lsn()) return;
+  rescue_.reset();
+  damaged_log_.emplace(*store_, luck);
+  std::optional<Lsn> end = damaged_log_->end_at_start(store_->tables_kept() + 1);
+  if (!end && has(PairFault::cuts_unreadable_log))
+    end = std::max(LogRescue(damaged_log_->rescue()).end().lsn, store_->tables_kept());
+  tell(end ? "starts with a faulty log, up to " + std::to_string(*end) : "cannot read its log");
+  if (!end) return replace_store(damaged_log_->rescue());
+  store_->cut(*end + 1);
+  store_->sync();
+}
+
+// The repaired store is at the same position, and has lost every row.
+void PairNode::replace_store(LogRescue::Log readable) {
   store_->sync();
   const Position end = stored();
-  tell(log_too ? "cannot read its tables and its log" : "cannot read its tables");
   damaged_store_ = std::exchange(store_, std::make_unique<MemoryStore>());
   State rest;
   write_whole(*store_, rest, end);
-  rescue_.emplace(log_too ? LogRescue::Log{} : log_of(*damaged_store_));
+  rescue_.emplace(std::move(readable));
   if (!has(PairFault::trusts_a_repair)) file_ = rescue_->mark_incomplete(file_);
   damaged_at_ = file_.needed_end.lsn == LogRescue::kUnknownEnd ? end : file_.needed_end;
+}
+
+// The fault of an earlier version: messages whose body cannot be read are discarded.
+void PairNode::drop_unreadable() {
+  Primary& primary = *life_->primary;
+  Step step(primary.broker().context(), world_.now, primary.effects());
+  std::vector<Discarded> unreadable;
+  life_->state.for_each_session([&](const Session& session) {
+    const std::size_t next = session.outgoing.inflight_count();
+    if (next < session.outgoing.size() && session.outgoing[next].on_disk())
+      unreadable.push_back({session.id, session.outgoing[next].sequence});
+  });
+  for (const Discarded& one : unreadable) step.apply(one);
+}
+
+void PairNode::set_read_fault(ReadFault fault) {
+  if (std::exchange(read_fault_, fault) == fault) return;
+  tell(fault == ReadFault::none ? "can read its disk again" : "has a disk with read faults");
 }
 
 void PairNode::find_damage() {
@@ -25,7 +64,8 @@ void PairNode::find_damage() {
 }
 
 bool PairNode::is_sound() const {
-  return file_.damage == NodeState::Damage::none && !store_->damage().found();
+  return file_.damage == NodeState::Damage::none && !store_->damage().found() &&
+         read_fault_ == ReadFault::none;
 }
 
 // One node at a time, so that the other one has a sound copy. The judge permits no loss for it.
@@ -37,6 +77,22 @@ void PairSimulation::trouble_stores() {
   if (harm_.once_in(3)) return nodes_[node].find_damage();
   fail(node, false);
   nodes_[node].damage_store(harm_.once_in(4));
+  judge_.failed(node, kept());
+}
+
+// The same for faults below the store: in the files of a stopped node, or while a node runs.
+void PairSimulation::trouble_reads() {
+  if (!misreads_) return;
+  for (PairNode& node : nodes_)
+    if (harm_.once_in(25)) node.set_read_fault(ReadFault::none);
+  if (!harm_.once_in(plan_.trouble / 2) || !nodes_[0].is_sound() || !nodes_[1].is_sound()) return;
+  const NodeIndex node = harm_.below(2);
+  ++outcome_.damages;
+  if (harm_.once_in(2))
+    return nodes_[node].set_read_fault(harm_.once_in(2) ? ReadFault::errors
+                                                        : ReadFault::flipped_rows);
+  fail(node, false);
+  nodes_[node].damage_log(harm_);
   judge_.failed(node, kept());
 }
 

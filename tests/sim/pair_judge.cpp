@@ -105,6 +105,9 @@ void PairJudge::released(NodeIndex node, const Position& end, Lsn lsn) {
   });
   if (at.lsn == 0) return;
   if (!contains(at, released_) && !contains(released_, at)) {
+    // With `async` a primary waits for no standby, so it acknowledges until it notices a partition.
+    if (config_.mode == ReplicationMode::async && at.term < released_.term && !may_miss_)
+      permit_loss(who(node) + " acknowledges without its standby, which has taken over");
     if (!may_miss_)
       find(who(node) + " lets out record " + shown(at) + ", and " + shown(released_) +
            " was let out before");

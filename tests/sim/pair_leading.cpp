@@ -55,8 +55,9 @@ void PairNode::lead_writer() {
                                 return most +
                                        std::min(life_->feed->log_allowance(), UINT64_MAX / 2);
                               });
-  life.source.emplace(*store_);
-  life.reader.emplace(*store_, world_.luck);
+  life.disk.emplace(*store_, read_fault_);
+  life.source.emplace(*life.disk);
+  life.reader.emplace(*life.disk, world_.luck);
 }
 
 // ---------------------------------------------------------------- a batch

@@ -216,7 +216,10 @@ void PairNode::act() {
   } else if (life.primary) {
     const bool reads =
         !life.feed->switchover().has_offered_lead() && life.reader->next_due() <= now;
-    if (!reads || life.reader->act(*life.primary, now)) finish_batch();
+    if (reads && !life.reader->act(*life.primary, now)) return;
+    if (reads && read_fault_ != ReadFault::none && has(PairFault::drops_unreadable))
+      drop_unreadable();
+    finish_batch();
   } else if (!life.stopped) {
     life.standby->tick(now);
     drain();

@@ -16,7 +16,9 @@
 #include "replication/log_rescue.hpp"
 #include "replication/node_file.hpp"
 #include "replication/snapshot.hpp"
+#include "tests/sim/damaged_log.hpp"
 #include "tests/sim/faulty_controller.hpp"
+#include "tests/sim/faulty_disk.hpp"
 #include "tests/sim/front.hpp"
 #include "tests/sim/pair_judge.hpp"
 #include "tests/sim/pair_plan.hpp"
@@ -82,6 +84,8 @@ class PairNode {
   void lose_data();  // Only if it does not run.
   // Only if it does not run: its tables become unreadable, and perhaps its log.
   void damage_store(bool log_too);
+  void damage_log(Luck& luck);  // The same for one fault in the files of its log.
+  void set_read_fault(ReadFault fault);
   void find_damage();  // As the scrub does.
   [[nodiscard]] bool is_sound() const;
   [[nodiscard]] bool runs() const { return life_ != nullptr; }
@@ -168,6 +172,7 @@ class PairNode {
     std::unique_ptr<Standby> standby;
     std::unique_ptr<Primary> primary;
     std::unique_ptr<Feed> feed;
+    std::optional<FaultyDisk> disk;  // For the source and the reader.
     std::optional<FeedSource> source;
     std::deque<Due<FeedRequest>> questions;
     std::optional<SlowReader> reader;
@@ -208,6 +213,10 @@ class PairNode {
   [[nodiscard]] const MemoryStore& next_store() const;  // That the next process would find.
   void note_disk();
   [[nodiscard]] bool is_frozen_for(std::int64_t ms) const;
+
+  // pair_damage.cpp
+  void replace_store(LogRescue::Log readable);
+  void drop_unreadable();
 
   // pair_leading.cpp
   Result<void> lead();
@@ -287,7 +296,9 @@ class PairNode {
   std::unique_ptr<MemoryStore> store_;
   std::unique_ptr<MemoryStore> snapshot_store_;
   std::unique_ptr<MemoryStore> damaged_store_;
-  std::optional<LogRescue> rescue_;  // Of damaged_store_.
+  std::optional<DamagedLog> damaged_log_;
+  ReadFault read_fault_ = ReadFault::none;
+  std::optional<LogRescue> rescue_;  // Of damaged_store_ or damaged_log_.
   Position damaged_at_;              // The end of the log for which the damaged node answers.
   NodeState file_;                   // node.state, as it is on the disk.
   std::unique_ptr<Life> life_;

@@ -38,6 +38,8 @@ constexpr std::array<std::string_view, static_cast<std::size_t>(PairFault::count
     "trusts a repair",
     "ignores its disk",
     "trusts its disk",
+    "cuts an unreadable log",
+    "drops unreadable messages",
 };
 
 // Of the topics of the clients, some.

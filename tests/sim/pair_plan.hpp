@@ -62,6 +62,8 @@ enum class PairFault : std::uint8_t {
   trusts_a_repair,       // A node that has lost rows does not note it.
   ignores_its_disk,      // A node does not notice that its disk is frozen.
   trusts_its_disk,       // A standby accepts the lead without a probe of its disk.
+  cuts_unreadable_log,   // A start takes an unreadable part of the log for a torn write.
+  drops_unreadable,      // A primary discards the messages that it cannot read.
   count
 };
 std::string_view name_of(PairFault fault);

@@ -47,7 +47,10 @@ void PairSimulation::settle() {
   beats_.heal(world_.now);
   world_.off_until = {world_.now, world_.now};
   world_.disks_fail = false;
-  for (PairNode& node : nodes_) node.set_disk_frozen(false);
+  for (PairNode& node : nodes_) {
+    node.set_disk_frozen(false);
+    node.set_read_fault(ReadFault::none);
+  }
   int alone = 0;
   for (int i = 0; i < kRestingMax && !found(); ++i) {
     start_again();

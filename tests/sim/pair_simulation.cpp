@@ -28,6 +28,7 @@ PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream
       moves_(apart_.once_in(2)),
       harm_(~seed),
       damages_(seed % 5 == 3),
+      misreads_(seed % 5 == 0),
       plan_(draw(luck_, more_)),
       story_(story),
       judge_(plan_.plan.config.replication, story),
@@ -122,6 +123,7 @@ void PairSimulation::step() {
   make_trouble();
   trouble_paths();
   trouble_stores();
+  trouble_reads();
   freeze_disks();
   start_again();
   operate();

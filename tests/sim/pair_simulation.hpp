@@ -78,6 +78,7 @@ class PairSimulation {
   void make_trouble();
   void trouble_paths();
   void trouble_stores();
+  void trouble_reads();
   void freeze_disks();
   void start_again();
   void trouble_witness();
@@ -104,7 +105,8 @@ class PairSimulation {
   Luck apart_;
   const bool moves_;
   Luck harm_;                    // For damaged stores,
-  const bool damages_;           // which one run in five has.
+  const bool damages_;           // which one run in five has,
+  const bool misreads_;          // and for read faults, which another one has.
   std::optional<Luck> freezes_;  // Of frozen disks, which one seed in four has.
   const PairPlan plan_;
   std::ostream* const story_;

@@ -1,5 +1,6 @@
 // Two nodes, over many seeds. TANDEMQ_SIM_SEEDS=n runs so many, TANDEMQ_SIM_SEED=n that one, and
 // tells its story; TANDEMQ_SIM_FAULT=n with it, with the deliberate fault of that number.
+// TANDEMQ_SIM_FIRST=n begins with that seed, so that several processes can share a long run.
 #include "tests/sim/pair_simulation.hpp"
 
 #include <array>
@@ -29,6 +30,7 @@ constexpr std::array kRegressions = {
     Regression{99264, "the same"},
     Regression{45102, "a node that was being promoted answered its peer that it did not lead"},
     Regression{15403, "a node claimed with records of its damaged peer that were only in memory"},
+    Regression{60221, "the judge refused a loss that the mode async permits"},
 };
 
 std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
@@ -66,7 +68,8 @@ TEST_CASE("a pair keeps what it acknowledged, whatever fails, and comes together
   }
   PairOutcome sum;
   const std::uint64_t seeds = number_from("TANDEMQ_SIM_SEEDS", kSeeds);
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  const std::uint64_t first = number_from("TANDEMQ_SIM_FIRST", 1);
+  for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
     const PairOutcome outcome = PairSimulation(seed).run();
     check(seed, outcome);
     sum.messages += outcome.messages;
@@ -109,7 +112,12 @@ TEST_CASE("each deliberate fault of a pair is noticed" * doctest::skip(kIsSaniti
   }
 }
 
-TEST_CASE("random runs notice a node that leads after a repair" * doctest::skip(kIsSanitized)) {
-  std::string finding;
-  CHECK(seeds_until_found(PairFault::trusts_a_repair, finding) > 0);
+TEST_CASE("random runs notice a node that trusts its damaged disk" * doctest::skip(kIsSanitized)) {
+  for (const PairFault fault :
+       {PairFault::cuts_unreadable_log, PairFault::drops_unreadable, PairFault::trusts_a_repair}) {
+    std::string finding;
+    const std::uint64_t seeds = seeds_until_found(fault, finding);
+    CHECK_MESSAGE(seeds > 0, name_of(fault));
+    MESSAGE(name_of(fault), ": seed ", seeds, ": ", finding);
+  }
 }
