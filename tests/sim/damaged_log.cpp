@@ -23,15 +23,16 @@ constexpr std::uint64_t kLogSectorBytes = 512;
 ReadAt bad_sector(const std::string& path, std::uint64_t begin) {
   struct stat bad = {};
   ENSURE(::stat(path.c_str(), &bad) == 0, "the file exists");
-  return [inode = bad.st_ino, begin](int file, void* to, std::size_t size, off_t offset) -> ssize_t {
-    struct stat found = {};
-    const auto at = static_cast<std::uint64_t>(offset);
-    if (::fstat(file, &found) != 0 || found.st_ino != inode || at >= begin + kLogSectorBytes)
-      return ::pread(file, to, size, offset);
-    if (at < begin) return ::pread(file, to, std::min<std::uint64_t>(size, begin - at), offset);
-    errno = EIO;
-    return -1;
-  };
+  return
+      [inode = bad.st_ino, begin](int file, void* to, std::size_t size, off_t offset) -> ssize_t {
+        struct stat found = {};
+        const auto at = static_cast<std::uint64_t>(offset);
+        if (::fstat(file, &found) != 0 || found.st_ino != inode || at >= begin + kLogSectorBytes)
+          return ::pread(file, to, size, offset);
+        if (at < begin) return ::pread(file, to, std::min<std::uint64_t>(size, begin - at), offset);
+        errno = EIO;
+        return -1;
+      };
 }
 
 }  // namespace
@@ -97,7 +98,8 @@ std::optional<Lsn> DamagedLog::end_at_start(Lsn from) const {
   if (!log) return std::nullopt;
   const Lsn last = (*log)->last_lsn();
   const auto ignore = [](Lsn, ByteView) { return true; };
-  if (from <= last && !(*log)->read(std::max(from, (*log)->first_lsn()), ignore)) return std::nullopt;
+  if (from <= last && !(*log)->read(std::max(from, (*log)->first_lsn()), ignore))
+    return std::nullopt;
   return last;
 }
 

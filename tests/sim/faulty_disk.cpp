@@ -20,7 +20,8 @@ class FaultySnapshot final : public TableSnapshot {
 
   Result<void> read(Table table, ByteView after,
                     const std::function<bool(ByteView, ByteView)>& visit) const override {
-    if (fault_ == ReadFault::errors || (fault_ == ReadFault::flipped_rows && table == Table::messages))
+    if (fault_ == ReadFault::errors ||
+        (fault_ == ReadFault::flipped_rows && table == Table::messages))
       return disk_error(damage_);
     return snapshot_->read(table, after, visit);
   }

@@ -34,10 +34,13 @@ class FaultyDisk final : public Store {
   void settle() override { store_.settle(); }
   void write_tables(const TableChanges& changes) override { store_.write_tables(changes); }
   [[nodiscard]] Lsn tables_kept() const override { return store_.tables_kept(); }
-  Result<void> read_table(Table table, const std::function<bool(ByteView, ByteView)>& visit) const override {
+  Result<void> read_table(Table table,
+                          const std::function<bool(ByteView, ByteView)>& visit) const override {
     return store_.read_table(table, visit);
   }
-  [[nodiscard]] std::uint64_t rows_about(Table table) const override { return store_.rows_about(table); }
+  [[nodiscard]] std::uint64_t rows_about(Table table) const override {
+    return store_.rows_about(table);
+  }
   [[nodiscard]] DamageReport& damage() const override { return store_.damage(); }
 
  private:
