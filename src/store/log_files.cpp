@@ -333,10 +333,11 @@ Result<void> LogFiles::copy_to(const std::string& folder) const {
   {
     const std::scoped_lock lock(mutex_);
     for (const File& file : files_) paths.push_back(path_of(file.first));
-    if (files_.empty()) return {};
-    newest_size = files_.back().size;
-    end.written = end.synced = last_lsn();
-    end.salt = files_.back().salt;
+    if (!files_.empty()) {
+      newest_size = files_.back().size;
+      end.written = end.synced = last_lsn();
+      end.salt = files_.back().salt;
+    }
   }
   std::error_code error;
   for (std::size_t i = 0; i < paths.size() && !error; ++i) {

@@ -5,12 +5,16 @@
 #include "store/rocks_store_options.hpp"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <string_view>
 #include <utility>
 
+#include <fcntl.h>
 #include <rocksdb/db.h>
 #include <rocksdb/write_batch.h>
+#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -102,15 +106,54 @@ rocksdb::Status open_or_rebuild(const RocksOptions& options, rocksdb::DBOptions 
   return repaired.ok() ? open_database(options, settings, db, families) : repaired;
 }
 
+bool has_file_of_log(const std::string& folder) {
+  std::error_code ignored;
+  const fs::directory_iterator files(folder, ignored);
+  return std::any_of(begin(files), end(files), [](const fs::directory_entry& entry) {
+    return LogFiles::is_file_of_log(entry.path());
+  });
+}
+
+// Every store gets log-end when it is created, so a store without any file of the log has lost
+// them.
+Result<void> check_log_exists(const RocksOptions& options, bool is_new) {
+  if (has_file_of_log(options.folder)) return {};
+  const std::string lost = "all files of the log in " + options.folder + " are missing";
+  if (!is_new && !options.skipped)
+    return failure(lost + "; start tandemqd once with --repair, which keeps all that can be read",
+                   Error::Cause::damage);
+  if (!is_new) {
+    options.skipped(lost);
+    return {};
+  }
+  const std::string path = options.folder + "/" + kLogEndFile;
+  const std::string bytes = encode_log_end({});
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  const bool written = file >= 0 &&
+                       ::write(file, bytes.data(), bytes.size()) == std::ssize(bytes) &&
+                       ::fsync(file) == 0;
+  const std::string why = std::strerror(errno);
+  if (file >= 0) ::close(file);
+  return written ? Result<void>() : failure(path + " cannot be written: " + why);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<RocksStore>> RocksStore::open(RocksOptions options) {
+  std::error_code error;
+  const bool is_new = !fs::exists(options.folder + "/CURRENT", error) && !error;
+  // RocksDB would leave files behind, and the next start would not see that the store is missing.
+  if (is_new && !options.create_if_missing && !lost_its_root(options.folder))
+    return failure("there is no store in " + options.folder);
   std::unique_ptr<RocksStore> store(new RocksStore(std::move(options)));
   rocksdb::DBOptions settings = database_options(store->options_);
   settings.listeners.push_back(store->compaction_listener());
   const rocksdb::Status status =
       open_or_rebuild(store->options_, std::move(settings), store->db_, store->families_);
   if (!status.ok()) return open_failure(status, store->options_.folder);
+  if (const bool has_old_family = store->families_.size() > 1 + kTableCount; !has_old_family)
+    if (auto exists = check_log_exists(store->options_, is_new); !exists)
+      return tl::unexpected(exists.error());
   if (const Result<void> found = store->open_log(); !found) return tl::unexpected(found.error());
   return store;
 }

@@ -1,5 +1,6 @@
 #include "core/data.hpp"
 
+#include "recovery/verify.hpp"
 #include "store/rocks_store.hpp"
 #include "tests/store/samples.hpp"
 
@@ -322,8 +323,14 @@ TEST_CASE("a node of a pair notes any damage, keeps the damaged store, and start
     std::ofstream(config.data_dir + "/node.state") << "nonsense";
     is_kept = false;
   }
-  SUBCASE("the whole store") {
+  SUBCASE("all files of the log") {
+    for (const auto& file : tests::files_in(store))
+      if (LogFiles::is_file_of_log(file.first)) fs::remove(store + "/" + file.first);
+    needed = LogRescue::kUnknownEnd;
+  }
+  SUBCASE("the whole store, which an operator then tries to verify") {
     fs::remove_all(store);
+    CHECK_FALSE(verify_folder(store, [](const std::string&) {}).has_value());
     needed = LogRescue::kUnknownEnd;
     is_kept = false;
   }
