@@ -180,6 +180,8 @@ Result<void> GrowingFile::append(std::string_view bytes) {
 Result<void> GrowingFile::sync() {
   if (synced_ == size_) return {};
   if (::fdatasync(file_) != 0) return error("forced to the disk");
+  if (struct stat found = {}; ::fstat(file_, &found) == 0 && found.st_nlink == 0)
+    return failure(path_ + " was deleted while it was written");
   synced_ = size_;
   return {};
 }

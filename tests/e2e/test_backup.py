@@ -239,7 +239,10 @@ def test_an_archive_that_cannot_be_written_holds_nobody_up(daemon, tmp_path):
     one.await_text("the log is archived again")
     wait_until(lambda: not is_reported(), "the end of the problem", one.text)
     wait_until(lambda: one.ask("store info")["archived"] >= 3, "three archived records")
-    assert list(archive.glob("log-*.tqlog"))
+    shutil.rmtree(archive)
+    publish(one, "3")
+    one.await_text("was deleted while it was written")
+    wait_until(lambda: list(archive.glob("log-*.tqlog")), "a new archive", one.text)
 
 
 def damage(one, marker):
