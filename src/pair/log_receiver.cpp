@@ -17,6 +17,19 @@ namespace {
 constexpr std::uint64_t kReceivedBacklogBytes = 32U << 20U;  // Received, and not taken by the disk.
 constexpr std::int64_t kRoomAgain_ms = 10'000;
 
+// Returns the first readable record from `from` on, or 0, and the last one that follows it without
+// a gap.
+std::pair<Lsn, Position> readable_part(const LogRescue::Log& log, Lsn from) {
+  std::pair<Lsn, Position> part;
+  static_cast<void>(log.read(std::max(from, log.first), [&part](Lsn lsn, ByteView bytes) {
+    const auto record = part.first == 0 ? open_record(bytes) : open_record(bytes, part.second);
+    if (!record) return part.first == 0;
+    part = {part.first == 0 ? lsn : part.first, record->position};
+    return true;
+  }));
+  return part;
+}
+
 }  // namespace
 
 LogReceiver::LogReceiver(asio::io_context& io, const Clock& clock, const Config& config, Data& data,
@@ -290,14 +303,19 @@ Result<void> LogReceiver::keep_damaged_tail() {
   const Lsn end = is_incomplete() ? file_.state().needed_end.lsn : standby_.end().lsn;
   if (fork >= end) return {};
   const LogRescue rescue = is_incomplete() ? *data_.rescue : LogRescue(log_of(*data_.store));
-  const Lsn from = std::max(fork + 1, rescue.first());
-  if (from <= rescue.end().lsn) {
-    const auto path =
-        export_diverged(rescue.log().read, from, rescue.end(), config_.data_dir + "/diverged");
-    log_->error("replication: records {} to {} are not in the log of {}: {}", from,
-                rescue.end().lsn, peer_,
+  // A file holds consecutive records, so there is one for each part between unreadable records.
+  for (Lsn next = fork + 1; next <= rescue.end().lsn;) {
+    const auto [from, last] = readable_part(rescue.log(), next);
+    if (from == 0) break;
+    const auto read = [&rescue, until = last.lsn](Lsn lsn, const auto& visit) {
+      return rescue.log().read(
+          lsn, [&](Lsn at, ByteView bytes) { return visit(at, bytes) && at < until; });
+    };
+    const auto path = export_diverged(read, from, last, config_.data_dir + "/diverged");
+    log_->error("replication: records {} to {} are not in the log of {}: {}", from, last.lsn, peer_,
                 path ? "see 'tandemqctl diverged list': " + *path : path.error().text);
-    if (path && from == fork + 1 && rescue.end().lsn == end) return {};
+    if (path && from == fork + 1 && last.lsn == end) return {};
+    next = last.lsn + 1;
   }
   const auto path = keep_damaged_store(data_, config_.data_dir);
   if (!path) return tl::unexpected(path.error());

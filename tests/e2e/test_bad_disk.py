@@ -124,3 +124,20 @@ def test_a_standby_that_needs_a_damaged_record_gets_a_full_sync(pair):
     one.until(lambda: one.primary.says("stored data are damaged"), "the primary to report damage")
     one.until(lambda: (one.standby.ask("status") or {}).get("durable_sessions") == 1,
               "the session to reach the standby")
+
+
+def test_the_records_before_and_after_the_damage_are_kept_when_the_peer_is_forced(pair):
+    one = pair()
+    one.await_sync()
+    damaged, forced = one.primary, one.standby
+    forced.stop()
+    leave_backlog(damaged)
+    damaged.kill()
+    flip_bit(damaged, "store/records-*", 0.3)
+    damaged.launch()
+    forced.launch()
+    one.until(lambda: ctl_of(forced).run("promote", "--force").returncode == 0, "the promotion")
+    one.until(lambda: damaged.says("a full sync was taken"), "a full sync")
+    files = (damaged.folder / "data").glob("diverged/diverged-*")
+    kept = b"".join(path.read_bytes() for path in files)
+    assert sum(payload(number) in kept for number in range(COUNT)) == COUNT - 1
