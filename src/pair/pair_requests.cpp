@@ -24,11 +24,16 @@ std::string PairRequests::known_data() const {
   const State& state = *node_.data.state;
   std::string known = "Here the log ends at " + shown(standby.end()) + ", with " +
                       std::to_string(state.durable_count()) + " sessions and " +
-                      std::to_string(state.retained_topics().size()) + " retained messages";
+                      std::to_string(state.retained_topics().size()) + " retained messages (" +
+                      std::to_string(state.message_count()) + " stored messages in all)";
   std::optional<Position> peer = controller_.peer().end;
   if (standby.primary_end().lsn > 0) peer = standby.primary_end();
-  known += peer ? "; the peer's was last seen at " + shown(*peer)
-                : "; of the peer's data nothing is known";
+  if (peer && peer->lsn == LogRescue::kUnknownEnd) {
+    known += "; the peer cannot read the end of its log";
+  } else {
+    known += peer ? "; the peer's was last seen at " + shown(*peer)
+                  : "; of the peer's data nothing is known";
+  }
   if (standby.heard_at().ms > 0)
     known +=
         ", " + std::to_string(ms_between(standby.heard_at(), node_.clock.now()) / 1'000) + " s ago";
