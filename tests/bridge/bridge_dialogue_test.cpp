@@ -59,13 +59,14 @@ TEST_CASE("a new bridge greets the other site, subscribes there, and then here")
   CHECK(session.client_id == "$bridge/west");
   CHECK_FALSE(session.clean_start);
   const auto own = talk.here<mqtt::Subscribe>();
-  REQUIRE(own.entries.size() == 6);
+  REQUIRE(own.entries.size() == 5);
   CHECK(own.entries[0].filter == "sensors/#");
   CHECK(own.entries[1].filter == "up");
   CHECK(own.entries[2].filter == "$bridge/west/joined");
-  CHECK(own.entries[3].filter == "$bridge/west/here/sensors/#");
-  CHECK(own.entries[5].filter == "$bridge/west/there/sensors/#");
+  CHECK(own.entries[3].filter == "$bridge/west/here/up");
+  CHECK(own.entries[4].filter == "$bridge/west/there/sensors/#");
   CHECK(talk.here<mqtt::Publish>().topic == "cmd/early");
+  CHECK(talk.here<mqtt::Subscribe>().entries.at(0).filter == "$bridge/west/here/sensors/#");
 }
 
 TEST_CASE("a bridge that comes back ends subscriptions that it has no longer") {
