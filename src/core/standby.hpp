@@ -97,7 +97,10 @@ class Standby {
   [[nodiscard]] bool in_sync() const { return in_sync_; }
   // The local data do not match the log, so this node must not lead.
   [[nodiscard]] bool differs() const { return wants_snapshot_; }
-  [[nodiscard]] bool wants_flush() const { return follower_.wants_flush(); }
+  // Without a primary it always does: it replaces a damaged peer only with records on its disk.
+  [[nodiscard]] bool wants_flush() const {
+    return follower_.wants_flush() || phase_ == Phase::greeting || phase_ == Phase::absent;
+  }
   // Before a promotion, when the writer has finished: what is left to write to the tables, if
   // anything. Then tables_written().
   [[nodiscard]] std::optional<TableChanges> finish_tables();

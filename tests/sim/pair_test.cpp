@@ -31,6 +31,7 @@ constexpr std::array kRegressions = {
     Regression{45102, "a node that was being promoted answered its peer that it did not lead"},
     Regression{15403, "a node claimed with records of its damaged peer that were only in memory"},
     Regression{60221, "the judge refused a loss that the mode async permits"},
+    Regression{3498, "a node never synced the records of its damaged peer, so it never led"},
 };
 
 std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
