@@ -71,8 +71,7 @@ bool CommitQuorum::lose_standby(Instant now) {
 // A node that goes on alone is taken to have all that was committed. Some of that may be on the
 // standby's disk and not yet on this one, so the change waits for this disk.
 QuorumChange CommitQuorum::wanted_change() const {
-  const bool has_all = point_.local().flushed >= committed();
-  return change_ == QuorumChange::alone && !has_all ? QuorumChange::none : change_;
+  return relies_on_lost_standby() ? QuorumChange::none : change_;
 }
 
 bool CommitQuorum::confirm_change(Instant now) {
@@ -92,6 +91,10 @@ bool CommitQuorum::confirm_change(Instant now) {
 
 bool CommitQuorum::in_sync() const {
   return phase() == CommitPoint::Phase::paired && change_ != QuorumChange::alone;
+}
+
+bool CommitQuorum::relies_on_lost_standby() const {
+  return change_ == QuorumChange::alone && point_.local().flushed < committed();
 }
 
 bool CommitQuorum::is_settled() const {

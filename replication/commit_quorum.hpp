@@ -55,6 +55,8 @@ class CommitQuorum {
   [[nodiscard]] const Committed& levels() const { return point_.levels(); }
   [[nodiscard]] Lsn written() const { return point_.local().written; }  // Here.
   [[nodiscard]] bool in_sync() const;
+  // Some committed records are on the disk of the standby that was lost, and not yet on this one.
+  [[nodiscard]] bool relies_on_lost_standby() const;
   // All of the log is committed, and no output waits for another level.
   [[nodiscard]] bool is_settled() const;
   // Something waits for the disk of this node, or of the standby.

@@ -192,8 +192,9 @@ Result<void> LogStream::receive_piece(LogPiece&& piece, Instant now) {
   return {};
 }
 
+// A snapshot replaces the standby's log, so it waits while that log is the only copy on a disk.
 void LogStream::request_rows(Instant now) {
-  if (phase_ != Phase::snapshot || is_reading_) return;
+  if (phase_ != Phase::snapshot || is_reading_ || quorum_.relies_on_lost_standby()) return;
   if (const auto rows = snapshot_.next_request(now)) request(*rows);
 }
 

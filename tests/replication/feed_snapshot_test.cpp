@@ -282,3 +282,22 @@ TEST_CASE("what the status says of a snapshot") {
   CHECK(status.snapshot_ms == 700);
   CHECK(status.lag_records == 4);
 }
+
+TEST_CASE("a snapshot waits until the committed records are on the primary's own disk") {
+  FeedLab lab;
+  lab.pair();
+  const Lsn synced = lab.log.end().lsn;
+  lab.feed.append(lab.log.add_idle(10), lab.now);
+  lab.feed.local(synced + 1, synced);
+  lab.acknowledge();
+  REQUIRE(lab.feed.committed() == synced + 1);
+  Hello damaged = lab.hello(synced + 1);
+  damaged.wants_snapshot = true;
+  lab.connect(damaged);
+  lab.answer(begin_of(lab.request(), 3));
+  lab.feed.tick(lab.now);
+  CHECK(lab.feed.take_requests().empty());
+  lab.feed.local(synced + 1, synced + 1);
+  lab.feed.tick(lab.now);
+  CHECK(std::holds_alternative<ReadSnapshot>(lab.request().what));
+}

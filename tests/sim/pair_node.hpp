@@ -298,7 +298,7 @@ class PairNode {
   std::unique_ptr<MemoryStore> damaged_store_;
   std::optional<DamagedLog> damaged_log_;
   ReadFault read_fault_ = ReadFault::none;
-  std::optional<LogRescue> rescue_;  // Of damaged_store_ or damaged_log_.
+  std::optional<LogRescue> rescue_;  // Reads the records that the damage has left.
   Position damaged_at_;              // The end of the log for which the damaged node answers.
   NodeState file_;                   // node.state, as it is on the disk.
   std::unique_ptr<Life> life_;

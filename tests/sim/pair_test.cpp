@@ -32,6 +32,7 @@ constexpr std::array kRegressions = {
     Regression{15403, "a node claimed with records of its damaged peer that were only in memory"},
     Regression{60221, "the judge refused a loss that the mode async permits"},
     Regression{3498, "a node never synced the records of its damaged peer, so it never led"},
+    Regression{57203, "a full sync replaced records that the primary's frozen disk did not have"},
 };
 
 std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
