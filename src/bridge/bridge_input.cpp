@@ -17,6 +17,7 @@ mqtt::PacketType packet_type_of(ByteView packet) {
 std::optional<mqtt::Ack> improper_refusal(ByteView packet, const mqtt::Frame& frame) {
   const mqtt::PacketType type = packet_type_of(packet);
   if (frame.status != mqtt::FrameStatus::complete ||
+      mqtt::has_padded_length(packet, frame.header_size) ||
       (type != mqtt::PacketType::puback && type != mqtt::PacketType::pubrec))
     return std::nullopt;
   Reader body(packet.substr(frame.header_size));

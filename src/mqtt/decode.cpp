@@ -28,11 +28,15 @@ template <class T>
 Fault decode_as(PacketBody& body, Packet& out) {
   T& packet = out.emplace<T>();
   Fault fault = read_packet(body, packet);
-  if (!fault && !body.reader.done()) {
+  if (fault) return fault;
+  Version version = body.version;
+  if constexpr (std::is_same_v<T, Connect>) version = packet.version;
+  if (!body.reader.done())
     fault = malformed(body.reader.ok() ? "bytes are left over behind the packet"
                                        : "the packet ends too early");
-    if constexpr (std::is_same_v<T, Connect>) fault->connect_version = packet.version;
-  }
+  else if (body.has_padded_length && version == Version::v5)  // [MQTT-1.5.5-1]
+    fault = malformed("the Remaining Length has more bytes than it needs, which MQTT 5 forbids");
+  if (fault && std::is_same_v<T, Connect>) fault->connect_version = version;
   return fault;
 }
 
@@ -53,7 +57,8 @@ Fault decode_into(ByteView frame, std::size_t header_size, Version version, Pack
   PacketBody body{.reader = Reader(frame.substr(header_size)),
                   .type = static_cast<PacketType>(first >> 4U),
                   .flags = static_cast<std::uint8_t>(first & 0x0FU),
-                  .version = version};
+                  .version = version,
+                  .has_padded_length = has_padded_length(frame, header_size)};
   if (!are_flags_valid(body)) {  // [MQTT-2.1.3-1]
     return malformed("the flags of the fixed header are reserved");
   }

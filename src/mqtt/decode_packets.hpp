@@ -17,6 +17,7 @@ struct PacketBody {
   PacketType type;
   std::uint8_t flags;  // The low four bits of the first byte.
   Version version;
+  bool has_padded_length = false;
 };
 
 using Fault = std::optional<DecodeError>;

@@ -24,9 +24,7 @@ Frame cut_frame(ByteView input, std::uint32_t size_max) {
     const std::size_t byte = reader.u8();
     if (!reader.ok()) return {};
     length |= (byte & 0x7FU) << (7 * i);
-    if ((byte & 0x80U) != 0) continue;
-    if (byte == 0 && i > 0) return {FrameStatus::malformed};  // Longer than needed.
-    return sized(2 + i, length, input.size(), size_max);
+    if ((byte & 0x80U) == 0) return sized(2 + i, length, input.size(), size_max);
   }
   return {FrameStatus::malformed};
 }

@@ -1,6 +1,7 @@
 #include "net/fast_path.hpp"
 
 #include "base/wire.hpp"
+#include "mqtt/frame.hpp"
 #include "net/mount_point.hpp"
 
 #include <algorithm>
@@ -27,6 +28,7 @@ PlainPublish read_plain(FastPath::Publisher& publisher, ByteView frame, std::siz
                         mqtt::Version version) {
   const auto qos = static_cast<unsigned>(publisher.lease->qos);
   if (static_cast<unsigned char>(frame.front()) != (kPlainPublish | qos << 1U)) return {};
+  if (version == mqtt::Version::v5 && mqtt::has_padded_length(frame, header_size)) return {};
   Reader reader(frame.substr(header_size));
   const ByteView topic = reader.u16_bytes();
   const std::uint16_t packet_id = qos > 0 ? reader.u16() : 0;

@@ -38,4 +38,15 @@ TEST_CASE("other oversized packets end the connection of a bridge before they ha
   }
 }
 
+TEST_CASE("a bridge accepts a padded Remaining Length unless it speaks MQTT 5") {
+  const auto accepts = [](mqtt::Version version, ByteView bytes) {
+    BridgeInput input(version, 100);
+    input.append(bytes);
+    return input.next().has_value();
+  };
+  CHECK(accepts(mqtt::Version::v311, {"\x40\x82\x00\x00\x01", 5}));
+  CHECK_FALSE(accepts(mqtt::Version::v5, {"\x40\x82\x00\x00\x01", 5}));
+  CHECK_FALSE(accepts(mqtt::Version::v5, {"\x40\x83\x00\x00\x01\x87", 6}));
+}
+
 }  // namespace tandemq

@@ -98,6 +98,27 @@ TEST_CASE("a frame that is not exactly one packet is malformed") {
   }
 }
 
+TEST_CASE("[MQTT-1.5.5-1] only MQTT 5 forbids a Remaining Length that is longer than needed") {
+  const auto padded = [](std::string frame) {
+    frame[1] = static_cast<char>(frame[1] | '\x80');
+    return frame.insert(2, 1, '\0');
+  };
+  for (const ValidPacket& valid : kValid) {
+    INFO(valid.first);
+    // A CONNECT is judged by the version that it names.
+    const bool is_connect = valid.first == 0x10;
+    const auto packet = decode(padded(with_first(valid.first, valid.body)),
+                               is_connect ? Version::v311 : Version::v5);
+    REQUIRE_FALSE(packet.has_value());
+    CHECK(packet.error().reason == kMalformed);
+    CHECK((packet.error().connect_version == Version::v5) == is_connect);
+  }
+  CHECK(decode(padded(framed("10 0004 'MQTT' 04 02 003C 0000")), Version::v5).has_value());
+  for (const Version version : {Version::v31, Version::v311})
+    for (const char* text : {"30 0001 't' 'x'", "40 0001", "82 0001 0001 'a' 00", "C0"})
+      CHECK((decode(padded(framed(text)), version).value() == decoded(text, version)));
+}
+
 TEST_CASE("a byte behind the end of a packet is malformed") {
   for (const ValidPacket& row : kValid) {
     if (row.first == 0x90 || row.first == 0xB0) continue;  // It would be one more Reason Code.

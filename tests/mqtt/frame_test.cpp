@@ -49,11 +49,16 @@ TEST_CASE("the Remaining Length is read at the ends of each of its four sizes") 
   }
 }
 
-TEST_CASE("[MQTT-1.5.5-1] a Remaining Length that is longer than needed is malformed") {
-  for (const char* text : {"30 80 00", "30 FF 00", "30 80 80 00", "30 80 80 80 00"}) {
+TEST_CASE("a Remaining Length that is longer than needed is read, and recognised as padded") {
+  for (const char* text : {"30 80 00", "30 81 00 'a'", "30 80 80 00", "30 80 80 80 00"}) {
     INFO(text);
-    CHECK(cut_frame(bytes(text), kNoLimit).status == FrameStatus::malformed);
+    const Frame frame = cut_frame(bytes(text), kNoLimit);
+    REQUIRE(frame.status == FrameStatus::complete);
+    CHECK(frame.size == bytes(text).size());
+    CHECK(has_padded_length(bytes(text), frame.header_size));
   }
+  CHECK_FALSE(has_padded_length(bytes("C0 00"), 2));
+  CHECK_FALSE(has_padded_length(bytes("30 80 01") + std::string(128, '\0'), 3));
 }
 
 TEST_CASE("a Remaining Length of five bytes is malformed before the fifth has come") {

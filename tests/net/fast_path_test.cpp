@@ -81,6 +81,18 @@ struct Path {
 
 }  // namespace
 
+TEST_CASE(
+    "a padded Remaining Length takes a route with MQTT 3.1.1, and is left to the decoder with 5") {
+  Path hub(0);
+  FastPath::Publisher& publisher =
+      hub.path.add(make_connection_id(0, 1, 0),
+                   route_to(std::make_shared<RouteLease>(), {make_connection_id(0, 1, 1)}), "");
+  const ByteView frame("\x30\x84\x00\x00\x01t\x00", 7);
+  CHECK_FALSE(hub.path.forward(publisher, frame, 3, mqtt::Version::v5));
+  CHECK(hub.path.forward(publisher, frame, 3, mqtt::Version::v311));
+  CHECK(hub.delivered.size() == 1);
+}
+
 TEST_CASE("on the core thread, a read with too many deliveries leaves the rest to the core") {
   Pair one;
   one.loop.put_out(one.from, route_to(std::make_shared<RouteLease>(),
