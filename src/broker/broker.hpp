@@ -52,9 +52,9 @@ class Broker {
   bool check_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes, Instant now,
                     Effects& effects);
 
-  // The node is about to stop serving. Sends DISCONNECT (0x8B, or 0x9C with the Server Reference)
-  // to all clients and closes their connections. Wills are not published, because the sessions
-  // continue on the other node or after a restart.
+  // The node is about to stop serving. Closes all connections, after a DISCONNECT if there is a
+  // Server Reference (0x9C) or the client always_retries() (0x8B). Wills are not published, because
+  // the sessions continue on the other node or after a restart.
   void disconnect_clients(Instant now, Effects& effects);
 
   // Replaces the configuration; `config` is the whole tree. It applies to new connections, packets

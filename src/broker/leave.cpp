@@ -23,7 +23,19 @@ std::string_view reason_for_client(std::string_view why) {
   return why.starts_with("auth.http_url") ? std::string_view(kWrongPassword) : why;
 }
 
+// Returns whether the connection is closed without a packet that names `reason`, so that the client
+// connects again. libmosquitto never does so after a DISCONNECT (docs/CLIENTS.md).
+bool withholds_reason(const Connection& connection, ReasonCode reason) {
+  if (always_retries(connection)) return false;
+  return reason == ReasonCode::server_shutting_down || reason == ReasonCode::keep_alive_timeout ||
+         reason == ReasonCode::quota_exceeded;
+}
+
 }  // namespace
+
+bool always_retries(const Connection& connection) {
+  return connection.bridge || connection.sink || connection.origin->admin;
+}
 
 void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& packet) {
   if (const auto expiry_s = packet.properties.number(PropertyId::session_expiry_interval)) {
@@ -66,6 +78,7 @@ void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_v
 }
 
 void send_disconnect(Step& step, Connection& connection, ReasonCode reason, std::string_view why) {
+  if (withholds_reason(connection, reason)) return;
   // Of a second CONNECT that is wrong in itself: its reasons belong in CONNACK (3.14.2.1).
   if (!mqtt::allowed_in(reason, mqtt::PacketType::disconnect)) reason = ReasonCode::protocol_error;
   mqtt::Properties properties = step.reason_string(connection, why);

@@ -16,10 +16,15 @@ enum class WillFate : std::uint8_t {
 
 void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& packet);
 
+// Returns whether the client is a bridge, a sink or tandemqctl. These cope with every reason code,
+// and need it: a bridge takes an unexplained end as a sign of a bad message or a wrong version.
+bool always_retries(const Connection& connection);
+
 // Sends the reason, if the version of MQTT has an answer for it, and closes. [MQTT-4.13.1-1],
-// [MQTT-4.13.2-1].
+// [MQTT-4.13.2-1]. A temporary reason goes only to clients that always_retries(), because other
+// clients may give up when they get one. Logs and counters have the reason in both cases.
 void refuse(Step& step, Connection& connection, mqtt::ReasonCode reason, std::string_view why);
-// Sends a DISCONNECT. For clients of MQTT 5.
+// Sends a DISCONNECT, with the same exception. For clients of MQTT 5.
 void send_disconnect(Step& step, Connection& connection, mqtt::ReasonCode reason,
                      std::string_view why);
 // Closes without a reply.

@@ -16,7 +16,7 @@ struct MqttConfig {
   std::uint32_t will_grace_s = 15;    // After a takeover or a restart, before wills are published.
   std::uint32_t sys_interval_s = 10;  // $SYS; 0: never.
   std::string dead_letter_topic;      // Prefix; empty: dropped messages are only counted.
-  std::string server_reference;       // Sent to clients on shutdown (0x9C); empty: 0x8B.
+  std::string server_reference;       // Sent to clients on shutdown (0x9C); empty: none.
   std::string response_information;   // Answer to Request Response Information; empty: none.
 };
 

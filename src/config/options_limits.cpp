@@ -116,7 +116,7 @@ constexpr ConfigOption kLimitOptions[] = {
     {"limits.outbox_bytes", [](Config& c) -> ConfigField { return &c.limits.outbox_bytes; },
      size(4 * kKilo, kGiga), kLive,
      "Bytes that may wait to be sent on one connection. A client that reads too slowly first "
-     "loses QoS 0 messages, and is then disconnected (0x97)."},
+     "loses QoS 0 messages, and is then disconnected."},
     {"limits.topic_alias_max", [](Config& c) -> ConfigField { return &c.limits.topic_alias_max; },
      number(0, 65'535), kLive, "Topic aliases of one connection, in each direction. 0: none."},
     {"limits.topic_levels_max", [](Config& c) -> ConfigField { return &c.limits.topic_levels_max; },
@@ -209,7 +209,8 @@ constexpr ConfigOption kLimitOptions[] = {
     {"mqtt.server_reference", [](Config& c) -> ConfigField { return &c.mqtt.server_reference; },
      any(), kLive,
      "The Server Reference that clients get when this node stops (0x9C), such as the address "
-     "of the pair. Empty: none (0x8B)."},
+     "of the pair. Clients on libmosquitto do not reconnect after it. Empty: connections are "
+     "closed without DISCONNECT."},
     {"mqtt.response_information",
      [](Config& c) -> ConfigField { return &c.mqtt.response_information; }, any(), kLive,
      "The Response Information for clients that ask for it. Empty: none."},

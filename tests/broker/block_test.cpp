@@ -104,7 +104,7 @@ TEST_CASE("block: a message is counted once, however often it is tried") {
   CHECK(lab.drops(DropReason::packet_too_large) == 1);
 }
 
-TEST_CASE("block: a publisher that has waited limits.block_max_ms is told 0x97 and closed") {
+TEST_CASE("block: a publisher that has waited limits.block_max_ms is closed") {
   Lab lab(full_at(1, QueueFull::block));
   sleeper(lab);
   Client& publisher = lab.join(v5("p"));
@@ -113,8 +113,7 @@ TEST_CASE("block: a publisher that has waited limits.block_max_ms is told 0x97 a
   lab.advance_ms(29'999);
   CHECK_FALSE(publisher.closed());
   lab.advance_ms(1);
-  CHECK(publisher.next() == "DISCONNECT 0x97");
-  CHECK(publisher.closed());
+  CHECK(publisher.next() == "closed");
 }
 
 TEST_CASE("block: a publisher that gets on, however slowly, is not closed") {

@@ -7,17 +7,20 @@ using mqtt::PropertyId;
 using mqtt::ReasonCode;
 using Lines = std::vector<std::string>;
 
-TEST_CASE("a server that stops says 0x8B to 5.0, closes all, and publishes no will") {
+TEST_CASE("a server that stops closes all, says 0x8B only to bridges, and publishes no will") {
   Lab lab;
   Client& watch = lab.join(v5("w"));
   watch.subscribe("#");
   Client& client = lab.join(with_will(v5("c", 100), will("w", "dead")));
   Client& old = lab.join(v311("o"));
+  mqtt::Connect of_bridge = v5("b");
+  of_bridge.properties.add_user("tandemq-bridge", "site");
+  Client& bridge = lab.join(std::move(of_bridge));
   lab.batch([&] { lab.primary().broker().disconnect_clients(lab.now, lab.primary().effects()); });
-  CHECK(client.next() == "DISCONNECT 0x8B");
+  CHECK(bridge.next() == "DISCONNECT 0x8B");
   CHECK(client.next() == "closed");
   CHECK(old.next() == "closed");
-  CHECK(watch.all() == Lines{"DISCONNECT 0x8B"});
+  CHECK(watch.next() == "closed");
   CHECK(lab.state().wills().size() == 1);
   CHECK(lab.context().clients.connections.size() == 0);
 }

@@ -43,8 +43,7 @@ TEST_CASE(
   lab.advance_ms(14'999);
   CHECK_FALSE(client.closed());
   lab.advance_ms(1);
-  CHECK(client.next() == "DISCONNECT 0x8D");
-  CHECK(client.closed());
+  CHECK(client.next() == "closed");
 }
 
 TEST_CASE("a connection ends when its token expires, its session does not") {

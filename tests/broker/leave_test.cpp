@@ -146,12 +146,11 @@ TEST_CASE("what still comes behind the end is ignored") {
   lab.step(Received{client.id(), mqtt::Ping{}});
 }
 
-TEST_CASE("a receiver that reads too slowly is told 0x97 and closed") {
+TEST_CASE("a receiver that reads too slowly is closed without DISCONNECT") {
   Lab lab;
   Client& client = lab.join(v5("c"));
   lab.step(OutboxOverflowed{client.id()});
-  CHECK(client.next() == "DISCONNECT 0x97");
-  CHECK(client.closed());
+  CHECK(client.next() == "closed");
 }
 
 TEST_CASE("what waited for a session that ends is counted as dropped") {

@@ -256,6 +256,6 @@ TEST_CASE("a primary that rests seals nothing, and what says goodbye leaves with
   lab.primary().rest(true);
   CHECK(lab.primary().next_due().is_never());
   lab.batch([&] { lab.primary().broker().disconnect_clients(lab.now, lab.primary().effects()); });
-  CHECK(client.next().starts_with("DISCONNECT"));
+  CHECK(client.next() == "closed");
   CHECK(lab.primary().position() == before);
 }

@@ -138,7 +138,7 @@ def test_take_over(broker, version):
       "ends the connection", ALL)
 def test_keep_alive(broker, version):
     with broker.connected(version, keep_alive=1) as client:
-        client.expect_refusal(0x8D)
+        client.expect_closed()
 
 
 @rule("any packet keeps the connection alive")
@@ -154,7 +154,7 @@ def test_kept_alive(broker, version):
             watcher.take("tick")
 
         wait_until(lambda: tick() or clock.has_input(), "the end of the silent client")
-        clock.expect_refusal(0x8D)
+        clock.expect_closed()
         tick()
 
 

@@ -289,7 +289,7 @@ def test_session_expiry_of_the_connected(daemon, version):
         one.restart()
     resume(one, version, "other").drop()
     with one.connected(keep_alive=7) as clock:
-        clock.expect_refusal(0x8D)  # After 10.5 s.
+        clock.expect_closed()  # After 10.5 s.
     resume(one, version, "short", present=False).drop()
 
 

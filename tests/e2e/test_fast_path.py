@@ -180,7 +180,7 @@ def test_forwarded_messages_count_for_the_keep_alive(start):
     silent = one.connected(keep_alive=4)  # Its time is up after that of the publisher's last ping.
     wait_until(lambda: publisher.send(wire.publish("t", b"x") * 50) or silent.has_input(),
                "the end of the silent client")
-    silent.expect_refusal(0x8D)
+    silent.expect_closed()
     publisher.ping()
 
 

@@ -173,7 +173,7 @@ def test_full_block_bounded(daemon, version):
         sender.publish(topic, str(n), 1, n + 1)
     started = time.monotonic()
     sender.send(wire.publish(topic, b"3", 1, 4, version=version))
-    sender.expect_refusal(0x97)
+    sender.expect_closed()
     assert time.monotonic() - started > 0.2
     with back() as receiver:
         for n in range(3):

@@ -171,14 +171,14 @@ def await_end(one):
     one.start()  # The fixture stops it once more.
 
 
-@rule("who is connected when the node stops is told so")
+@rule("a node that stops sends DISCONNECT only if it has a Server Reference")
 @pytest.mark.parametrize("reference", ["", "pair.example:1883"])
 def test_goodbye(daemon, version, reference):
     one = daemon(*([f"--mqtt.server_reference={reference}"] if reference else []))
     with one.connected(version) as client:
         one.process.terminate()
-        if version == V5:
-            packet = client.expect(wire.DISCONNECT, reason=0x9C if reference else 0x8B)
+        if version == V5 and reference:
+            packet = client.expect(wire.DISCONNECT, reason=0x9C)
             assert packet.props.get("server_reference", "") == reference
         client.expect_closed()
     await_end(one)
@@ -197,7 +197,7 @@ def test_stop_is_bounded(daemon, version):
         silent.expect_closed()
     for client in clients:
         with client:
-            client.expect_refusal(0x8B)
+            client.expect_closed()
 
 
 @rule("a client that sends DISCONNECT and does not close is closed by the broker")
@@ -217,8 +217,6 @@ def test_no_will_at_stop(daemon, version):
     with one.connected(version) as watcher, one.connected(version, will=wire.Will(topic)) as dying:
         watcher.subscribe(topic)
         one.process.terminate()
-        if version == V5:
-            watcher.expect(wire.DISCONNECT)
         watcher.expect_closed()
         dying.drop()
     await_end(one)

@@ -181,7 +181,7 @@ def test_clients_that_drop(plant, symptoms):
         with plant.device("topic") as client:
             client.send(wire.publish("hall/+", b"", 1, 1))
             client.expect_refusal(0x81)
-        quiet.expect_refusal(0x8D)
+        quiet.expect_closed()
         for client in fighting:
             client.drop()
     symptoms.expect(plant.one, [

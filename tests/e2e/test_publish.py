@@ -274,7 +274,7 @@ def test_message_expiry(broker, version):
         sender.publish(topic, b"long", 1, 2, props={"message_expiry": 600})
         sender.publish(topic, b"forever", 1, 3)
     with broker.connected(keep_alive=1) as clock:
-        clock.expect_refusal(0x8D)  # One and a half seconds, by the broker's own clock.
+        clock.expect_closed()  # One and a half seconds, by the broker's own clock.
     with broker.connected(client_id=reader, clean=False, props=keep) as receiver:
         expect_time_left(receiver.take("long"), 600, began, waited_s=1)
         assert "message_expiry" not in receiver.take("forever").props
@@ -289,7 +289,7 @@ def test_retained_expiry(broker, version):
         sender.subscribe(topic)
         sender.take("x", retain=True)
         with broker.connected(keep_alive=5) as clock:
-            clock.expect_refusal(0x8D)  # After 7.5 s.
+            clock.expect_closed()  # After 7.5 s.
         sender.subscribe(topic)
         sender.expect_silence()
 

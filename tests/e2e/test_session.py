@@ -147,7 +147,7 @@ def test_no_retry_on_the_connection(broker, version):
         with broker.connected(version) as sender:
             sender.publish(topic, b"y", 1)
         client.expect(wire.PUBLISH, payload="y", qos=1)
-        clock.expect_refusal(0x8D)
+        clock.expect_closed()
         client.expect_silence()
 
 
@@ -194,7 +194,7 @@ def test_expiry_on_disconnect(broker, version, first, last, present):
     with broker.connected(client_id=name, clean=False, props={"session_expiry": first}) as client:
         client.disconnect(0, {"session_expiry": last})
     with broker.connected(keep_alive=1) as clock:
-        clock.expect_refusal(0x8D)  # One and a half seconds.
+        clock.expect_closed()  # One and a half seconds.
     resume(broker, version, name, present=present).disconnect()
 
 

@@ -75,8 +75,7 @@ def test_a_switchover_does_not_wait_for_the_disk_of_the_primary(on_disks, pair, 
             client.send(wire.publish("held", b"1", 1, 1, True))
             one.until(lambda: old.status()["lsn"] > end, "the record")
         one.switch_over(old)
-        while packet := client.receive():
-            assert packet.type == wire.DISCONNECT
+        client.expect_closed()
     one.await_equal()
 
 

@@ -122,7 +122,7 @@ def test_delay_cancelled(broker, version, watched):
           props=keep).drop()
     with (broker.connected(client_id=name, clean=False, props=keep),
           broker.connected(keep_alive=5) as clock):
-        clock.expect_refusal(0x8D)  # After 7.5 s, which is later than the delay.
+        clock.expect_closed()  # After 7.5 s, which is later than the delay.
         watcher.expect_silence()
 
 

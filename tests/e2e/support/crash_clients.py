@@ -18,7 +18,6 @@ WINDOW = 16  # Below limits.receive_maximum.
 PACKET_IDS = 40  # Few, so that they are used again soon.
 BURST = 50  # Messages that a publisher may owe its rate.
 GONE = 0x92  # Packet Identifier not found.
-SHUTTING_DOWN = 0x8B  # Server shutting down.
 
 
 def span_of_frame(data, at):
@@ -54,7 +53,7 @@ class Peer(asyncio.Protocol):
             wire.PUBCOMP: self.on_pubcomp,
             wire.SUBACK: self.on_suback,
             wire.UNSUBACK: self.on_unsuback,
-            wire.DISCONNECT: self.on_disconnect,
+            wire.DISCONNECT: self.on_other,
         }
 
     async def live(self):
@@ -128,10 +127,6 @@ class Peer(asyncio.Protocol):
         self.has_session = not self.clean
         self.load.served()
         self.started()
-
-    def on_disconnect(self, packet):
-        """A broker that goes in order says so, and then it closes."""
-        assert packet.reason == SHUTTING_DOWN, f"was sent away: {packet}"
 
     def on_other(self, packet):
         raise AssertionError(f"unexpected {packet}")
