@@ -48,7 +48,7 @@ struct Due {
   enum class Kind : std::uint8_t {
     connect_timeout,  // A connection must have sent CONNECT by now.
     keep_alive,       // A connection must have sent something.
-    login,            // The token of a connection expires.
+    login,            // A held login is tried again, or the token of a connection expires.
     blocked,          // A publisher waits for room in a queue.
     refusal,          // The answer to a wrong login has waited long enough; name says why.
     session,          // A session may have expired.

@@ -46,6 +46,7 @@ void check_keep_alive(Step& step, Connection& connection, const Due& due) {
 }
 
 void check_login(Step& step, Connection& connection) {
+  if (connection.phase == ConnectionPhase::verifying) return retry_login(step, connection);
   if (connection.phase != ConnectionPhase::ready) return;
   if (connection.login_details().ends_at > step.now) return watch_login(step, connection);
   refuse(step, connection, ReasonCode::not_authorized, "the token has expired");

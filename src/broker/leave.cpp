@@ -24,9 +24,12 @@ std::string_view reason_for_client(std::string_view why) {
 }
 
 // Returns whether the connection is closed without a packet that names `reason`, so that the client
-// connects again. libmosquitto never does so after a DISCONNECT (docs/CLIENTS.md).
+// connects again. libmosquitto never does so after a DISCONNECT, and MQTT.js never after a CONNACK
+// that refuses it (docs/CLIENTS.md).
 bool withholds_reason(const Connection& connection, ReasonCode reason) {
   if (always_retries(connection)) return false;
+  if (connection.phase != ConnectionPhase::ready)
+    return reason == ReasonCode::server_busy || reason == ReasonCode::server_unavailable;
   return reason == ReasonCode::server_shutting_down || reason == ReasonCode::keep_alive_timeout ||
          reason == ReasonCode::quota_exceeded;
 }
@@ -63,7 +66,8 @@ void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_v
     step.context.telemetry.notes.visits.add(connection.client_id, step.now, HistoryKind::refused,
                                             static_cast<std::uint8_t>(reason), why);
     // If 3.1 and 3.1.1 have no return code for the reason, the connection is just closed.
-    if (connection.is_v5() || mqtt::connack_code_311(reason)) {
+    if ((connection.is_v5() || mqtt::connack_code_311(reason)) &&
+        !withholds_reason(connection, reason)) {
       step.send(connection, Accepted{connection.version, 0});
       step.send_packet(
           connection,

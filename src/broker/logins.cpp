@@ -3,6 +3,7 @@
 #include "broker/audit.hpp"
 #include "broker/connect.hpp"
 #include "broker/leave.hpp"
+#include "broker/problem_notes.hpp"
 
 #include <algorithm>
 #include <string>
@@ -53,10 +54,11 @@ const RepeatedLogin* RepeatedLogins::worst(Instant now) const {
 void Logins::remove(ConnectionId connection) {
   hashes.waiting.remove(connection);
   remote.waiting.remove(connection);
+  held.remove(connection);
 }
 
 std::size_t Logins::waiting() const {
-  std::size_t count = 0;
+  std::size_t count = held.size();
   for (const LoginDesk* desk : {&hashes, &remote}) {
     count += desk->waiting.size();
     for (const LoginCheck& check : desk->checks) count += check.behind.size();
@@ -65,7 +67,8 @@ std::size_t Logins::waiting() const {
 }
 
 std::int64_t Logins::wait_ms(Instant now) const {
-  const Instant oldest = std::min(hashes.waiting.oldest(), remote.waiting.oldest());
+  const Instant oldest =
+      std::min({hashes.waiting.oldest(), remote.waiting.oldest(), held.oldest()});
   return oldest.is_never() ? 0 : ms_between(oldest, now);
 }
 
@@ -74,6 +77,10 @@ namespace {
 using mqtt::ReasonCode;
 
 constexpr std::int64_t kWaitMaxS = 25;  // Less than the patience of most clients, 30 s.
+constexpr std::int64_t kHoldMaxS = 20;  // Leaves time for the last attempt to end before that.
+constexpr std::int64_t kRetryMinMs = 1'000;
+constexpr std::int64_t kRetryMaxMs = 4'000;
+constexpr std::string_view kLoginsBusy = "too many logins wait to be checked";
 
 LoginBrake::Rules brake_rules(const Step& step) {
   const AuthConfig& auth = step.context.policy.config.auth;
@@ -165,8 +172,24 @@ LoginDesk& desk_of(BrokerContext& context, const Login& login) {
 
 void refuse_busy(Step& step, Connection& connection) {
   ++step.context.telemetry.counters.logins_busy;
-  refuse(step, connection, ReasonCode::server_busy,
-         "too many logins wait to be checked, try again later");
+  refuse(step, connection, ReasonCode::server_busy, kLoginsBusy);
+}
+
+// Holds a login that cannot be checked now, and sets the timer of its next attempt. Returns false
+// if the login has to be refused instead: its time is over, there is no room, or its client
+// retries.
+bool hold_login(Step& step, Connection& connection, ReasonCode reason, std::string_view why) {
+  if (always_retries(connection)) return false;
+  const std::int64_t waited_ms = ms_between(connection.waits_since, step.now);
+  const Instant retry_at = step.now.plus_ms(std::clamp(waited_ms / 2, kRetryMinMs, kRetryMaxMs));
+  if (retry_at > connection.waits_since.plus_s(kHoldMaxS) ||
+      !step.context.logins.held.put({connection.id, connection.waits_since},
+                                    network_of(connection.origin->address), false))
+    return false;
+  // Reported now, because the client may give up before the last attempt.
+  note_refusal(step, connection, reason, std::string(why) + "; the broker tries its login again");
+  step.context.deadlines.timers.set(retry_at, {Due::Kind::login, number(connection.id), {}});
+  return true;
 }
 
 void refuse_braked(Step& step, Connection& connection) {
@@ -181,7 +204,8 @@ void let_wait(Step& step, Connection& connection, const Login& login) {
   const bool known = session != nullptr && !session->filters.empty();
   LoginQueue& queue = desk_of(step.context, login).waiting;
   if (!queue.put({connection.id, connection.waits_since}, network_of(connection.origin->address),
-                 known))
+                 known) &&
+      !hold_login(step, connection, ReasonCode::server_busy, kLoginsBusy))
     refuse_busy(step, connection);
 }
 
@@ -288,8 +312,11 @@ void refuse_in(Step& step, Connection& connection, std::int64_t pause_ms, const 
 
 void answer_checked(Step& step, Connection& connection, CheckResult&& result,
                     std::int64_t pause_ms) {
-  if (result.unavailable)
-    return refuse(step, connection, ReasonCode::server_unavailable, result.reason);
+  if (result.unavailable) {
+    if (!hold_login(step, connection, ReasonCode::server_unavailable, result.reason))
+      refuse(step, connection, ReasonCode::server_unavailable, result.reason);
+    return;
+  }
   if (!result.granted) return refuse_in(step, connection, pause_ms, result.reason);
   connection.user_name = std::move(result.user);
   if (!result.roles.empty() || !result.expires_at.is_never())
@@ -328,6 +355,11 @@ void login_checked(Step& step, PasswordChecked&& checked) {
       if (Connection* other = waiting_connection(later, id)) log_in(later, *other);
     });
   begin_checks(step);
+}
+
+void retry_login(Step& step, Connection& connection) {
+  step.context.logins.held.remove(connection.id);
+  log_in(step, connection);
 }
 
 void check_login_wait(Step& step, Connection& connection, const Due& due) {

@@ -76,6 +76,7 @@ struct Logins {
   LoginDesk hashes;   // Passwords and tokens.
   LoginDesk remote;   // Those that auth.http_url decides.
   LoginMemory known;  // Those that were checked before.
+  LoginQueue held;    // Logins that could not be checked, until their next attempt.
   LoginBrake brake;
   RepeatedLogins repeated;
   std::int64_t clock_ahead_ms = 0;  // Step::now before the wall clock, by which tokens expire.
@@ -90,7 +91,9 @@ void log_in(Step& step, Connection& connection);
 // The result of a check. If the connection was closed meanwhile, the result still helps the next
 // try.
 void login_checked(Step& step, PasswordChecked&& checked);
-// Timers: it may have waited too long for a check; the answer to a wrong guess is due.
+// Timers: a held login has its next attempt; a login may have waited too long for a check; the
+// answer to a wrong guess is due.
+void retry_login(Step& step, Connection& connection);
 void check_login_wait(Step& step, Connection& connection, const Due& due);
 void refuse_late(Step& step, Connection& connection, const Due& due);
 

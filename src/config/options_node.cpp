@@ -113,7 +113,8 @@ constexpr ConfigOption kNodeOptions[] = {
      kAfterRestart,
      "A service that checks users that are not in auth.password_file: http://HOST:PORT/PATH or "
      "https://. docs/SECURITY.md describes the request and the answer. If the service does not "
-     "answer, these users are refused (0x88, MQTT 3: code 3). Empty: off."},
+     "answer, a login is tried again for up to 20 s, and then its connection is closed. Empty: "
+     "off."},
     {"auth.http_ca", [](Config& c) -> ConfigField { return &c.auth.http_ca; }, any(), kAfterRestart,
      "The file of authorities, in PEM, that may sign the certificate of auth.http_url. Empty: "
      "the authorities that this machine trusts."},

@@ -267,14 +267,48 @@ TEST_CASE("logins behind one check are accepted in slices") {
   CHECK(accepted == 3);
 }
 
-TEST_CASE("a login that waits too long for its check is refused as busy, and not as wrong") {
+TEST_CASE("a login that waits too long for its check is closed as busy, without CONNACK") {
   Lab lab(quiet(), with_bob());
   Client& client = begin(lab, "secret");
   Client& old = begin(lab, "secret", v311("old"));
   lab.advance_s(24);  // Longer than limits.connect_timeout_ms.
   CHECK_FALSE(client.closed());
   lab.advance_s(1);
-  CHECK(client.next() == "CONNACK 0x89");
-  CHECK(mqtt::connack_code_311(old.take<mqtt::Connack>().reason) == 3);
+  CHECK(client.next() == "closed");
+  CHECK(old.next() == "closed");
   CHECK(lab.context().telemetry.counters.logins_busy == 2);
+}
+
+TEST_CASE("a login that cannot be checked is held and tried again, for a limited time") {
+  Lab lab(quiet(), with_bob());
+  const Logins& logins = lab.context().logins;
+  const auto& counters = lab.context().telemetry.counters;
+  const auto fail_check = [&](const Client& client) {
+    CheckResult result;
+    result.unavailable = true;
+    lab.step(PasswordChecked{client.id(), result});
+  };
+  Client& client = begin(lab, "secret");
+  fail_check(client);
+  CHECK(client.next().empty());
+  CHECK(logins.waiting() == 1);
+  SUBCASE("the next attempt succeeds") {
+    lab.advance_s(1);
+    client.verify_password();
+    CHECK(client.next() == "CONNACK");
+  }
+  SUBCASE("the client gives up") {
+    client.lose();
+  }
+  SUBCASE("every attempt fails") {
+    for (int second = 0; second < 20; ++second) {
+      lab.advance_s(1);
+      if (!logins.hashes.checks.empty()) fail_check(client);
+    }
+    CHECK(client.next() == "closed");
+    CHECK(counters.logins_checked == 8);
+    CHECK(counters.connections_refused == 1);
+  }
+  CHECK(logins.waiting() == 0);
+  CHECK(counters.logins_failed == 0);
 }

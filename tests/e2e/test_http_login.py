@@ -1,17 +1,16 @@
 """Logins that a server over HTTP decides: a real one, right, wrong, slow, broken and gone."""
 
 import contextlib
-import http.server
 import json
 import select
 import ssl
-import threading
 
 import pytest
 
 from support import wire
 from support.certificates import Authority
 from support.client import unique
+from support.login_service import LONG_TIMEOUT, backend, url
 from support.logins import BAD_PASSWORD, scram_line, written
 from support.ports import free_port
 from support.rule import BOTH, rule
@@ -19,61 +18,18 @@ from support.wait import wait_until
 from support.wire import V5
 
 UNAVAILABLE = {V5: 0x88}  # The older versions: return code 3.
-SHUTDOWN_POLL_S = 0.05
-LONG_TIMEOUT = "--auth.http_timeout_ms=60000"  # The default is too short for a busy machine.
-
-
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def do_POST(self):
-        login = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        self.server.logins.append(login)
-        answer = self.server.answer(login)
-        if answer is None:  # Silent until the end of the test.
-            self.server.over.wait()
-            return
-        status, body = answer
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        with contextlib.suppress(OSError):
-            self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
-
-
-def decide(login):
-    right = login["password"] == f"{login['username']}-password"
-    return 200, json.dumps({"result": "allow" if right else "deny"}).encode()
-
-
-@contextlib.contextmanager
-def backend(answer=decide, port=0, tls=None):
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
-    server.daemon_threads = True
-    server.logins, server.answer, server.over = [], answer, threading.Event()
-    if tls:
-        server.socket = tls.wrap_socket(server.socket, server_side=True)
-    thread = threading.Thread(target=server.serve_forever, args=(SHUTDOWN_POLL_S,))
-    thread.start()
-    try:
-        yield server
-    finally:
-        server.over.set()
-        server.shutdown()
-        thread.join()
-        server.server_close()
-
-
-def url(server, scheme="http"):
-    return f"--auth.http_url={scheme}://127.0.0.1:{server.server_address[1]}/login"
 
 
 def answer_of(one, version, user, password, reason):
     with one.client(version) as client:
         client.connect(user=user, password=password, reason=reason)
+
+
+def expect_unavailable(one, version):
+    """Logs in as a sink, which gets its CONNACK at once. Other clients would be held."""
+    with one.client(version) as client:
+        client.connect("$sink/test", user="ann", password="ann-password",
+                       reason=UNAVAILABLE.get(version, 3))
 
 
 @rule("the server decides who gets in, and what it is told is true", BOTH)
@@ -129,7 +85,7 @@ def test_no_answer(daemon, version, answer, why):
     with backend(answer) as server:
         one = daemon(url(server), "--auth.http_timeout_ms=100" if "time" in why else LONG_TIMEOUT)
         for _ in range(7):
-            answer_of(one, version, "ann", "ann-password", UNAVAILABLE.get(version, 3))
+            expect_unavailable(one, version)
         one.await_text(why)
 
 
@@ -154,7 +110,7 @@ def test_slow(daemon, tmp_path, version):
 def test_gone_and_back(daemon, version):
     port = free_port()
     one = daemon(f"--auth.http_url=http://127.0.0.1:{port}/login", LONG_TIMEOUT)
-    answer_of(one, version, "ann", "ann-password", 0x88)
+    expect_unavailable(one, version)
     with backend(port=port):
         answer_of(one, version, "ann", "ann-password", 0)
 
@@ -169,7 +125,7 @@ def test_tls(daemon, tmp_path, version):
         one = daemon(url(server, "https"), LONG_TIMEOUT, f"--auth.http_ca={authority.pem}")
         answer_of(one, version, "ann", "ann-password", 0)
         two = daemon(url(server, "https"), LONG_TIMEOUT, f"--auth.http_ca={other.pem}")
-        answer_of(two, version, "ann", "ann-password", 0x88)
+        expect_unavailable(two, version)
         two.await_text("its certificate is refused")
         assert len(server.logins) == 1
 
