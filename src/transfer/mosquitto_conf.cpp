@@ -62,6 +62,7 @@ class ConfTranslator {
     translate_sizes();
     translate_persistence();
     translate_connections();
+    name_plugins();
     // The closest to Mosquitto, which acknowledges what a full queue does not take.
     if (target_.present.limits.queue_full != QueueFull::drop_oldest)
       settings_["limits.queue_full"] = "drop_oldest";
@@ -289,6 +290,23 @@ class ConfTranslator {
     }
   }
 
+  void name_plugins() {
+    static constexpr std::pair<std::string_view, std::string_view> kKnown[] = {
+        {"mosquitto_password_file.so", "is replaced by auth.password_file."},
+        {"mosquitto_acl_file.so", "is replaced by auth.acl_file."},
+        {"mosquitto_dynamic_security.so", "is replaced by auth.password_file and auth.acl_file."},
+        {kSqlitePlugin, "is not needed: sessions and retained messages are kept in data.dir."},
+        {"mosquitto_sparkplug_aware.so",
+         "is not needed: tandemq publishes Sparkplug birth certificates by default "
+         "(mqtt.sparkplug_certificates)."}};
+    for (const auto& plugin : given_.plugins) {
+      std::string_view fate = "has no replacement: tandemq does not load plugins.";
+      for (const auto& [file, text] : kKnown)
+        if (file == plugin->file) fate = text;
+      note(Kind::plugin, plugin->place + plugin->file + " " + std::string(fate));
+    }
+  }
+
   // What several listeners have in common is said once.
   void drop_repeated_notes() {
     std::set<std::string> seen;
@@ -334,6 +352,7 @@ std::string report_of(const MosquittoConf& conf) {
   };
   list(Kind::left_out, "LEFT OUT: check whether you need it");
   list(Kind::differs, "DIFFERENT for clients");
+  list(Kind::plugin, "PLUGINS");
   std::string names;
   for (const MosquittoNote& note : conf.notes) {
     if (note.kind != Kind::not_needed) continue;

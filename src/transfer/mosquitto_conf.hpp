@@ -38,6 +38,7 @@ struct MosquittoNote {
     differs,     // Something is different for clients.
     left_out,    // The operator has something to do if it is needed.
     not_needed,  // Nothing is missing here.
+    plugin,      // Names a plugin, and its replacement if there is one.
   };
   Kind kind{};
   std::string text;  // "FILE:LINE: OPTION: what is different and what to do."

@@ -166,6 +166,7 @@ class SettingsReader {
       return false;
     const std::string_view path = is_named ? name_and_value(value).second : value;
     plugin_ = std::make_shared<MosquittoPlugin>(MosquittoPlugin{file_name(path), place, {}});
+    settings_.plugins.push_back(plugin_);
     settings_.is_2_1 = settings_.is_2_1 || is_named || name == "global_plugin";
     if (is_named) {
       loaded_[std::string(name_and_value(value).first)] = plugin_;
@@ -192,7 +193,7 @@ class SettingsReader {
   const std::vector<MosquittoText>& texts_;
   std::vector<MosquittoNote>& notes_;
   MosquittoSettings settings_{
-      .everywhere = {}, .listeners = {}, .bridges = {}, .is_local_only = true};
+      .everywhere = {}, .listeners = {}, .bridges = {}, .plugins = {}, .is_local_only = true};
   std::vector<MosquittoListener> listeners_{1};  // The first is the default one.
   std::map<std::string, std::shared_ptr<MosquittoPlugin>, std::less<>> loaded_;
   std::shared_ptr<MosquittoPlugin> plugin_;  // That plugin_opt_ lines are about.

@@ -54,6 +54,7 @@ struct MosquittoSettings {
   MosquittoScope everywhere;
   std::vector<MosquittoListener> listeners;  // Those that Mosquitto opens.
   std::vector<MosquittoBridge> bridges;
+  std::vector<std::shared_ptr<MosquittoPlugin>> plugins;  // All that are loaded, used or not.
   bool is_local_only = false;  // No line asks for a listener: only this machine may connect.
   bool is_2_1 = false;         // It has options that 2.0 does not know.
   std::size_t log_level = 0;   // Index in kMosquittoLogLevels; 0: not set.

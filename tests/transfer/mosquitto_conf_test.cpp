@@ -167,6 +167,16 @@ TEST_CASE("the database is found where Mosquitto keeps it") {
   CHECK(translated(sqlite + "persistence_location /a/\n").database == "/a/mosquitto.sqlite3");
 }
 
+TEST_CASE("the report names every plugin") {
+  const std::string report = report_of(translated(
+      "plugin /x/one.so\nauth_plugin /x/two.so\nglobal_plugin /x/mosquitto_sparkplug_aware.so\n"
+      "plugin_load a /x/used.so\nplugin_load b /x/unused.so\nlistener 1 ::1\nplugin_use a\n"));
+  for (const char* text :
+       {" one.so has no", " two.so has no", " used.so has no", " unused.so has no",
+        "mosquitto_sparkplug_aware.so is not needed", "by default (mqtt.sparkplug_certificates)"})
+    CHECK_MESSAGE(report.find(text) != std::string::npos, text);
+}
+
 TEST_CASE("the report is a list to be checked off") {
   const std::string report = report_of(translated(
       "listener 1 ::1\nconnection office\nuser x\npid_file y\nupgrade_outgoing_qos true\n"));
