@@ -1,0 +1,60 @@
+"""mosquitto_sub and MQTT.js with default settings come back by themselves (docs/CLIENTS.md)."""
+
+import contextlib
+import time
+
+import pytest
+
+from support.login_service import LONG_TIMEOUT, backend, decide, url
+from support.logins import scram_line, written
+from support.returning import Subscriber, await_all, mosquitto_sub, mqttjs, shared_address
+from support.scale import scaled
+from support.wait import wait_until
+from support.wire import LOGIN
+
+pytestmark = pytest.mark.scaled
+CLIENTS = ((mosquitto_sub, 5), (mqttjs, 4))
+
+
+@contextlib.contextmanager
+def subscribers(folder, port, login=lambda name: LOGIN):
+    with contextlib.ExitStack() as stack:
+        yield [stack.enter_context(Subscriber(folder, make(port, login(make.__name__), version)))
+               for make, version in CLIENTS]
+
+
+def test_clients_return_after_switchovers(pair, tmp_path):
+    one = pair()
+    with shared_address(one) as port, subscribers(tmp_path, port) as clients:
+        await_all(one.primary, clients)
+        for _ in range(scaled(1, 10)):
+            one.await_sync()
+            one.switch_over(one.primary)
+            await_all(one.primary, clients)
+
+
+def test_clients_return_after_restarts_and_an_outage_of_the_login_service(daemon, tmp_path):
+    passwords = written(tmp_path / "passwords", scram_line("local", "right"))
+    local = {"user": "local", "password": "right"}
+    with backend() as server:
+        one = daemon(url(server), LONG_TIMEOUT, f"--auth.password_file={passwords}")
+        with subscribers(tmp_path, one.port, lambda name: (name, f"{name}-password")) as clients:
+            await_all(one, clients, **local)
+            for _ in range(scaled(1, 10)):
+                one.stop()
+                one.start()
+                await_all(one, clients, **local)
+
+            one.stop()
+            server.answer, server.logins = lambda login: (503, b""), []
+            one.start()
+
+            def attempts():
+                users = [login["username"] for login in server.logins]
+                return min(users.count(make.__name__) for make, _ in CLIENTS)
+
+            wait_until(lambda: attempts() >= 2, "a second attempt for each client", one.text)
+            assert "it answers 503" in str(one.ask_rows("problems"))
+            time.sleep(scaled(0, 20))  # The length of the outage.
+            server.answer = decide
+            await_all(one, clients, **local)
