@@ -306,7 +306,7 @@ TEST_CASE("a login that cannot be checked is held and tried again, for a limited
       if (!logins.hashes.checks.empty()) fail_check(client);
     }
     CHECK(client.next() == "closed");
-    CHECK(counters.logins_checked == 8);
+    CHECK(counters.logins_checked == 9);  // At 0, 1, 2, 3, 5, 8, 12, 16 and 20 s.
     CHECK(counters.connections_refused == 1);
   }
   CHECK(logins.waiting() == 0);
