@@ -206,14 +206,14 @@ bool may_connect(Step& step, Connection& connection) {
   if (connection.welcome == Admittance::too_many) {
     refuse(step, connection, ReasonCode::quota_exceeded, kTooMany);
   } else if (connection.welcome == Admittance::too_often) {
-    refuse(step, connection, ReasonCode::connection_rate_exceeded, kTooOften);
+    refuse(step, connection, ReasonCode::connection_rate_exceeded, kTooOften, Refusal::temporary);
   } else if (!has_place(step, connection)) {
     refuse_for_lack_of_places(step, connection);
   } else if (step.context.backpressure.memory.refuses_connections() && !connection.origin->admin &&
              earlier_of(step, connection) == nullptr) {
     step.context.telemetry.limit_hits.add(Limit::memory_connections, connection.origin->address);
     refuse(step, connection, ReasonCode::quota_exceeded,
-           "the memory of the broker is nearly used up");
+           "the memory of the broker is nearly used up", Refusal::temporary);
   } else {
     return true;
   }

@@ -270,7 +270,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
     return refuse(step, connection, ReasonCode::client_identifier_not_valid, why);
   if (step.context.backpressure.disk_low && connection.session_expiry_s > 0 &&
       (packet->clean_start || step.state.find_session(connection.client_id) == nullptr))
-    return refuse(step, connection, ReasonCode::quota_exceeded, kDiskFull);
+    return refuse(step, connection, ReasonCode::quota_exceeded, kDiskFull, Refusal::temporary);
 
   if (packet->will && !check_will(step, connection, *packet)) return;
   if (is_of_other_user(step, connection))

@@ -23,15 +23,11 @@ std::string_view reason_for_client(std::string_view why) {
   return why.starts_with("auth.http_url") ? std::string_view(kWrongPassword) : why;
 }
 
-// Returns whether the connection is closed without a packet that names `reason`, so that the client
-// connects again. libmosquitto never does so after a DISCONNECT, and MQTT.js never after a CONNACK
-// that refuses it (docs/CLIENTS.md).
-bool withholds_reason(const Connection& connection, ReasonCode reason) {
-  if (always_retries(connection)) return false;
-  if (connection.phase != ConnectionPhase::ready)
-    return reason == ReasonCode::server_busy || reason == ReasonCode::server_unavailable;
-  return reason == ReasonCode::server_shutting_down || reason == ReasonCode::keep_alive_timeout ||
-         reason == ReasonCode::quota_exceeded;
+// libmosquitto never connects again after a DISCONNECT (docs/CLIENTS.md).
+bool withholds_disconnect(const Connection& connection, ReasonCode reason) {
+  return !always_retries(connection) &&
+         (reason == ReasonCode::server_shutting_down || reason == ReasonCode::keep_alive_timeout ||
+          reason == ReasonCode::quota_exceeded);
 }
 
 }  // namespace
@@ -54,7 +50,8 @@ void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& pack
         goodbye ? WillFate::discard : WillFate::publish, packet.reason);
 }
 
-void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_view why) {
+void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_view why,
+            Refusal refusal) {
   if (connection.phase == ConnectionPhase::closing) return;
   const bool accepted = connection.phase == ConnectionPhase::ready;
   if (!accepted) ++step.context.telemetry.counters.connections_refused;
@@ -67,7 +64,7 @@ void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_v
                                             static_cast<std::uint8_t>(reason), why);
     // If 3.1 and 3.1.1 have no return code for the reason, the connection is just closed.
     if ((connection.is_v5() || mqtt::connack_code_311(reason)) &&
-        !withholds_reason(connection, reason)) {
+        (refusal == Refusal::lasting || always_retries(connection))) {
       step.send(connection, Accepted{connection.version, 0});
       step.send_packet(
           connection,
@@ -82,7 +79,7 @@ void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_v
 }
 
 void send_disconnect(Step& step, Connection& connection, ReasonCode reason, std::string_view why) {
-  if (withholds_reason(connection, reason)) return;
+  if (withholds_disconnect(connection, reason)) return;
   // Of a second CONNECT that is wrong in itself: its reasons belong in CONNACK (3.14.2.1).
   if (!mqtt::allowed_in(reason, mqtt::PacketType::disconnect)) reason = ReasonCode::protocol_error;
   mqtt::Properties properties = step.reason_string(connection, why);

@@ -20,11 +20,16 @@ void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& pack
 // and need it: a bridge takes an unexplained end as a sign of a bad message or a wrong version.
 bool always_retries(const Connection& connection);
 
+enum class Refusal : std::uint8_t {
+  lasting,
+  temporary,  // Of a CONNECT. It gets no CONNACK, after which some clients never try again.
+};
+
 // Sends the reason, if the version of MQTT has an answer for it, and closes. [MQTT-4.13.1-1],
-// [MQTT-4.13.2-1]. A temporary reason goes only to clients that always_retries(), because other
-// clients may give up when they get one. Logs and counters have the reason in both cases.
-void refuse(Step& step, Connection& connection, mqtt::ReasonCode reason, std::string_view why);
-// Sends a DISCONNECT, with the same exception. For clients of MQTT 5.
+// [MQTT-4.13.2-1]. Logs and counters have the reason even if the client does not get it.
+void refuse(Step& step, Connection& connection, mqtt::ReasonCode reason, std::string_view why,
+            Refusal refusal = Refusal::lasting);
+// For clients of MQTT 5. Sends no DISCONNECT if the client should come back and might not.
 void send_disconnect(Step& step, Connection& connection, mqtt::ReasonCode reason,
                      std::string_view why);
 // Closes without a reply.

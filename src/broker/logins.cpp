@@ -172,7 +172,7 @@ LoginDesk& desk_of(BrokerContext& context, const Login& login) {
 
 void refuse_busy(Step& step, Connection& connection) {
   ++step.context.telemetry.counters.logins_busy;
-  refuse(step, connection, ReasonCode::server_busy, kLoginsBusy);
+  refuse(step, connection, ReasonCode::server_busy, kLoginsBusy, Refusal::temporary);
 }
 
 // Holds a login that cannot be checked now, and sets the timer of its next attempt. Returns false
@@ -314,7 +314,7 @@ void answer_checked(Step& step, Connection& connection, CheckResult&& result,
                     std::int64_t pause_ms) {
   if (result.unavailable) {
     if (!hold_login(step, connection, ReasonCode::server_unavailable, result.reason))
-      refuse(step, connection, ReasonCode::server_unavailable, result.reason);
+      refuse(step, connection, ReasonCode::server_unavailable, result.reason, Refusal::temporary);
     return;
   }
   if (!result.granted) return refuse_in(step, connection, pause_ms, result.reason);

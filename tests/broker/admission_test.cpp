@@ -36,6 +36,12 @@ ReasonCode refusal(Client& client, mqtt::Connect packet) {
   return client.take<mqtt::Connack>().reason;
 }
 
+// A temporary refusal has no CONNACK.
+bool is_put_off(Client& client, mqtt::Connect packet) {
+  client.send(std::move(packet));
+  return client.next() == "closed";
+}
+
 Client& enter(Lab& lab, const std::string& address, mqtt::Connect packet) {
   Client& client = lab.open(from(address));
   client.send(std::move(packet));
@@ -197,9 +203,8 @@ TEST_CASE("an address that connects too often is refused before its password is 
   enter(lab, "192.0.2.1", v5("a")).lose();
   mqtt::Connect login = of_user(v5("a"), "nobody");
   login.password = "wrong";
-  CHECK(refusal(lab.open(from("192.0.2.1")), std::move(login)) ==
-        ReasonCode::connection_rate_exceeded);
-  CHECK(refusal(lab.open(from("192.0.2.1")), v311("b")) == ReasonCode::server_unavailable);
+  CHECK(is_put_off(lab.open(from("192.0.2.1")), std::move(login)));
+  CHECK(is_put_off(lab.open(from("192.0.2.1")), v311("b")));
   CHECK(hits(lab, Limit::connect_rate_per_address) == 2);
   enter(lab, "192.0.2.2", v5("c"));
   lab.advance_ms(500);
@@ -322,12 +327,12 @@ TEST_CASE("when memory is shorter still nobody is let in, and who is here stays"
   Client& here = lab.join(v5("here", 1'000));
   here.subscribe("t", 1);
   memory(lab, 91);
-  CHECK(refusal(lab.open(), v5("a")) == ReasonCode::quota_exceeded);
-  CHECK(refusal(lab.open(), v311("a")) == ReasonCode::server_unavailable);
+  CHECK(is_put_off(lab.open(), v5("a")));
+  CHECK(is_put_off(lab.open(), v311("a")));
   CHECK(hits(lab, Limit::memory_connections) == 2);
   CHECK(here.publish("t", "1", 1) == ReasonCode::success);
   memory(lab, 86);
-  CHECK(refusal(lab.open(), v5("a")) == ReasonCode::quota_exceeded);
+  CHECK(is_put_off(lab.open(), v5("a")));
   memory(lab, 84);
   lab.join(v5("a"));
 }
@@ -385,6 +390,6 @@ TEST_CASE("a client takes over its connection although memory is short") {
   Lab lab;
   enter(lab, "192.0.2.1", v5("a"));
   memory(lab, 95);
-  CHECK(refusal(lab.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
+  CHECK(is_put_off(lab.open(from("192.0.2.1")), v5("b")));
   enter(lab, "192.0.2.1", v5("a"));
 }

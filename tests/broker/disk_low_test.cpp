@@ -166,7 +166,7 @@ TEST_CASE("a new durable session is refused, one that is there goes on") {
   Client& before = lab.join(v311("old", false));
   before.lose();
   set_low(lab, true);
-  CHECK(lab.connect(v5("new", 100)).all() == Lines{"CONNACK 0x97"});
+  CHECK(lab.connect(v5("new", 100)).next() == "closed");
   Client& v3 = lab.connect(v311("new3", false));
   CHECK(v3.closed());
   for (const std::string& line : v3.all()) CHECK_FALSE(line == "CONNACK");
@@ -182,7 +182,7 @@ TEST_CASE("a clean start that would open a durable session keeps the one that is
   Lab lab;
   leave_receiver(lab);
   set_low(lab, true);
-  CHECK(lab.connect(v5("c", 1'000, true)).all() == Lines{"CONNACK 0x97"});
+  CHECK(lab.connect(v5("c", 1'000, true)).next() == "closed");
   REQUIRE(lab.state().find_session("c") != nullptr);
   CHECK(lab.state().find_session("c")->filters.contains("t"));
   lab.join(v5("c", 0, true));

@@ -54,7 +54,7 @@ def refuses_a_new_session(one, version):
     with one.client(version) as client:
         client.send(wire.connect(unique("new"), version, login=one.login, clean=False,
                                  props={"session_expiry": 1000}))
-        return client.expect(wire.CONNACK).reason == QUOTA_EXCEEDED
+        return client.receive() is None
 
 
 @rule("a full disk refuses what is new, loses nothing, and serves again when there is room", NEW)

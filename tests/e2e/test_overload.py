@@ -75,24 +75,20 @@ def test_connections_per_address(daemon, version):
     assert f"last '{HERE}:" in one.text()
 
 
-@rule("limits.connect_rate_per_address: a storm is refused and mostly closed at once", BOTH)
+@rule("limits.connect_rate_per_address: a storm is closed without CONNACK, so that clients retry", BOTH)
 def test_connect_rate_per_address(daemon, version):
     one = daemon(ANY_PORT, "--limits.connect_rate_per_address=20")
-    storm, refusals, closed = [], 0, 0
+    storm = []
     with frozen(one):  # The storm's rate does not depend on how fast this test runs.
         for _ in range(200):
             storm.append(opened(one, version, HERE))
             storm[-1].send(wire.connect(unique("storm"), version=version))
     with joined(one, version, THERE) as other:
         other.ping()
-    for client in storm:
-        answer = client.receive()
-        closed += answer is None
-        refusals += answer is not None and answer.reason == code(version, 0x9F)
-    accepted = len(storm) - refusals - closed
-    assert 20 <= accepted < 150, (accepted, refusals, closed)
-    assert refusals >= 8 and closed > 0, (accepted, refusals, closed)
-    assert hits(one, "connect_rate_per_address") == refusals + closed
+    answers = [client.receive() for client in storm]
+    accepted = [answer for answer in answers if answer is not None]
+    assert 20 <= len(accepted) < 150 and all(answer.reason == 0 for answer in accepted)
+    assert hits(one, "connect_rate_per_address") == len(storm) - len(accepted)
     for client in storm:
         client.drop()
 
@@ -339,9 +335,9 @@ def test_memory(daemon, version, tmp_path):
     def is_let_in():
         with one.client(version) as client:
             client.send(wire.connect(unique("new"), version, login=one.login))
-            reason = client.expect(wire.CONNACK).reason
-        assert reason in (0, code(version, 0x97))
-        return reason == 0
+            connack = client.receive()
+        assert connack is None or connack.reason == 0
+        return connack is not None
 
     def only_the_heavy_one_waits():
         """This stage is narrow. The memory grows until the publisher is held, and shrinks when the
@@ -364,7 +360,7 @@ def test_memory(daemon, version, tmp_path):
     wait_until(is_held, "the heavy publisher to be held")
     refusals = hits(one, "memory_connections")
     with one.client(version) as client:
-        client.connect(reason=code(version, 0x97))
+        client.send(wire.connect(unique("new"), version, login=one.login))
         client.expect_closed()
     light.publish("light", b"x", 1)
     held_at = heavy.acknowledged
