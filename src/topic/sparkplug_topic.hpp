@@ -1,0 +1,54 @@
+// The topics of Sparkplug B 3.0 (section 4.1 of its specification), and those of its birth
+// certificates (section 10.1.4). Pure functions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace tandemq {
+
+inline constexpr std::string_view kSparkplugPrefix = "spBv1.0/";
+inline constexpr std::string_view kOldStatePrefix = "STATE/";  // Sparkplug 2.2.
+inline constexpr std::string_view kCertificatePrefix = "$sparkplug/certificates/";
+
+struct SparkplugTopic {
+  enum class Type : std::uint8_t {
+    none,
+    state,
+    nbirth,
+    ndeath,
+    ndata,
+    ncmd,
+    dbirth,
+    ddeath,
+    ddata,
+    dcmd
+  };
+
+  [[nodiscard]] bool is_birth() const { return type == Type::nbirth || type == Type::dbirth; }
+  [[nodiscard]] bool is_from_node() const {
+    return type != Type::none && type != Type::state && type != Type::ncmd && type != Type::dcmd;
+  }
+  // Returns the topic of the same edge node with another message type, such as "NDEATH".
+  [[nodiscard]] std::string of_node(std::string_view message_type) const;
+
+  Type type = Type::none;
+  std::string_view group{};
+  std::string_view node{};  // For `state`: the id of the host.
+  std::string_view device{};
+};
+
+// A cheap test that is true for all topics that parse_sparkplug() accepts.
+inline bool may_be_sparkplug(std::string_view topic) {
+  return topic.starts_with(kSparkplugPrefix) || topic.starts_with(kOldStatePrefix);
+}
+
+// The result refers to `topic`. Its type is `none` for any other topic.
+SparkplugTopic parse_sparkplug(std::string_view topic);
+
+// Returns the topic of the birth whose certificate has this topic; empty for any other topic.
+std::string_view birth_of_certificate(std::string_view topic);
+
+}  // namespace tandemq
