@@ -141,6 +141,11 @@ Json describe(const SiteMessageTaken&) {
 Json describe(const BridgeSet& m) {
   return what(m.settings.empty() ? "bridge removed" : "bridge set", m.name);
 }
+Json describe(const SparkplugNoted& m) {
+  Json row = what("note for Sparkplug hosts");
+  row["topic"] = m.topic;
+  return row;
+}
 Json describe(const SiteNamed&) {
   return what("site named");
 }

@@ -22,6 +22,7 @@ class Out {
   void operator()(const std::uint8_t& value) { writer_.u8(value); }
   void operator()(const bool& value) { writer_.u8(value ? 1 : 0); }
   void operator()(const mqtt::QoS& qos) { writer_.u8(static_cast<std::uint8_t>(qos)); }
+  void operator()(const SparkplugNoted::Kind& kind) { writer_.u8(static_cast<std::uint8_t>(kind)); }
   void operator()(const MessageRef& message) { write_message(writer_, *message); }
   void operator()(const std::optional<std::uint32_t>& value) {
     writer_.varint(value ? std::uint64_t{*value} + 1 : 0);
@@ -52,6 +53,10 @@ class In {
     value = byte == 1;
   }
   void operator()(mqtt::QoS& qos) { qos = read_qos(reader_, reader_.u8()); }
+  void operator()(SparkplugNoted::Kind& kind) {
+    kind = static_cast<SparkplugNoted::Kind>(reader_.u8());
+    if (kind > SparkplugNoted::Kind::node_dead) reader_.fail();
+  }
   void operator()(MessageRef& message) {
     message = std::make_shared<const Message>(read_message(reader_));
   }
@@ -114,6 +119,9 @@ template <class F, class M> void visit(F f, M& m) {
     f(m.name), f(m.former), f(m.renamed_at);
   } else if constexpr (std::is_same_v<T, IncomingAccepted>) {
     f(m.session), f(m.packet_id), f(m.digest);
+  } else if constexpr (std::is_same_v<T, SparkplugNoted>) {
+    f(m.topic), f(m.kind), f(m.at);
+    for (auto& death : m.deaths) f(death);
   } else {  // Sent, Released, Acknowledged, IncomingTaken, IncomingReleased.
     f(m.session), f(m.packet_id);
   }

@@ -14,6 +14,7 @@
 #include "journal/message.hpp"
 #include "journal/term.hpp"
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -200,12 +201,30 @@ struct RetainedProgress {
   bool done = false;  // The subscription is owed no more retained messages.
 };
 
+// A Sparkplug host that lost its connection in a takeover, or news of an edge node that such a host
+// may have missed (broker/sparkplug_takeover.hpp). Replaces the earlier note of the same topic.
+struct SparkplugNoted {
+  enum class Kind : std::uint8_t {
+    none,           // Removes the note.
+    host_away,      // The host has not caught up yet.
+    node_returned,  // The node has connected again, and has not published its birth yet.
+    node_born,
+    node_dead,
+  };
+  std::string topic;  // The STATE topic of the host, or the NDEATH topic of the node.
+  Kind kind{};
+  Instant at;
+  // Payloads of NDEATH, oldest first; the unused ones are empty. A host accepts only the bdSeq of
+  // the last birth that it has seen, and hosts may have seen different ones.
+  std::array<std::string, 3> deaths{};
+};
+
 using Mutation =
     std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded, Subscribed,
                  Unsubscribed, MessageStored, Queued, Sent, Released, Acknowledged, Discarded,
                  IncomingTaken, IncomingReleased, RetainedSet, RetainedCleared, WillSet,
                  WillScheduled, WillCleared, TermStart, SiteMessageTaken, BridgeSet, SiteNamed,
-                 IncomingAccepted, RetainedProgress>;
+                 IncomingAccepted, RetainedProgress, SparkplugNoted>;
 
 void write_mutation(Writer& writer, const Mutation& mutation);
 // A kind that is not known or fields that do not fit fail the reader.

@@ -464,6 +464,15 @@ void State::apply_to(const SiteNamed& m) {
   marks_.bridges.emplace(kSiteKey);
 }
 
+void State::apply_to(const SparkplugNoted& m) {
+  marks_.add_will(kSparkplugKey + m.topic, m.deaths.size() * m.deaths.front().size());
+  if (m.kind == SparkplugNoted::Kind::none) {
+    sparkplug_notes_.erase(m.topic);
+  } else {
+    sparkplug_notes_.insert_or_assign(m.topic, m);
+  }
+}
+
 const BridgeSet* State::bridge_of(const Session& session) const {
   const std::string_view client_id = session.client_id;
   if (!client_id.starts_with(kBridgePrefix)) return nullptr;

@@ -91,6 +91,8 @@ class State {
   // keeps all its own data in `diverged` before it takes these.
   void forget_terms() { terms_.clear(); }
   [[nodiscard]] const SiteMessages& site_messages() const { return site_messages_; }
+  using SparkplugNotes = std::map<std::string, SparkplugNoted, std::less<>>;  // By topic.
+  [[nodiscard]] const SparkplugNotes& sparkplug_notes() const { return sparkplug_notes_; }
   [[nodiscard]] const std::optional<SiteNamed>& site() const { return site_; }
   // By name, including removed ones.
   [[nodiscard]] const std::map<std::string, BridgeSet, std::less<>>& bridges() const {
@@ -170,6 +172,7 @@ class State {
   void apply_to(const SiteMessageTaken& m);
   void apply_to(const BridgeSet& m);
   void apply_to(const SiteNamed& m);
+  void apply_to(const SparkplugNoted& m);
 
   Session& existing(SessionId id);
   StoredMessage& refer(MessageId id);
@@ -224,6 +227,7 @@ class State {
   TermHistory terms_;
   SiteMessages site_messages_;
   std::map<std::string, BridgeSet, std::less<>> bridges_;
+  SparkplugNotes sparkplug_notes_;
   std::optional<SiteNamed> site_;  // Empty until the first bridge connects.
 
   TableMarks marks_;

@@ -41,7 +41,8 @@ enum Kind : std::uint64_t {
   kCounts,
   kSiteBlock,
   kBridgeSet,
-  kSiteNamed
+  kSiteNamed,
+  kSparkplugNoted
 };
 
 void write_time(Writer& writer, Instant at) {
@@ -131,6 +132,8 @@ std::uint64_t State::digest() const {
     });
   for (const auto& bridge : bridges_)
     sum.add(kBridgeSet, [&](Writer& w) { write_mutation(w, bridge.second); });
+  for (const auto& note : sparkplug_notes_)
+    sum.add(kSparkplugNoted, [&](Writer& w) { write_mutation(w, note.second); });
   if (site_) sum.add(kSiteNamed, [&](Writer& w) { write_mutation(w, *site_); });
   return sum.value();
 }
@@ -162,6 +165,7 @@ std::uint64_t State::digest(std::size_t first, std::size_t last) const {
     if (site_messages_.size() > 0) w.u64(site_messages_.size());
     if (!bridges_.empty()) w.u64(bridges_.size());
     if (site_) w.u64(site_->name);
+    if (!sparkplug_notes_.empty()) w.u64(sparkplug_notes_.size());
   });
   return sum.value();
 }

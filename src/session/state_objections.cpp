@@ -108,6 +108,9 @@ std::string_view objection(const State& state, const SiteMessageTaken& m) {
 std::string_view objection(const State&, const BridgeSet& m) {
   return m.name == kSiteKey ? "its name is not valid" : "";
 }
+std::string_view objection(const State&, const SparkplugNoted& m) {
+  return is_valid_name(m.topic, {UINT32_MAX, UINT16_MAX}) ? "" : "its topic is not valid";
+}
 std::string_view objection(const State&, const SiteNamed&) {
   return {};
 }

@@ -21,6 +21,15 @@ TableRow sealed(Table table, std::string key, ByteView fields) {
   return {table, std::move(key), std::move(value)};
 }
 
+// Returns the fields of the row with this key in Table::wills; empty if there is no such row.
+std::string sparkplug_fields(const State::SparkplugNotes& notes, std::string_view key) {
+  std::string fields;
+  Writer writer(fields);
+  const auto note = key.starts_with(kSparkplugKey) ? notes.find(key.substr(1)) : notes.end();
+  if (note != notes.end()) write_mutation(writer, note->second);
+  return fields;
+}
+
 std::string will_fields(const StoredWill& will) {
   std::string fields;
   Writer writer(fields);
@@ -73,12 +82,14 @@ TableChanges State::collect_changes(const Position& at) {
     }
   }
   marks_.retained.clear();
-  for (const std::string& client_id : marks_.wills) {
-    const auto will = wills_.find(client_id);
-    if (will != wills_.end()) {
-      changes.puts.push_back(sealed(Table::wills, client_id, will_fields(will->second)));
+  for (const std::string& key : marks_.wills) {
+    const auto will = wills_.find(key);
+    const std::string fields =
+        will != wills_.end() ? will_fields(will->second) : sparkplug_fields(sparkplug_notes_, key);
+    if (fields.empty()) {
+      changes.deletes.push_back({Table::wills, key});
     } else {
-      changes.deletes.push_back({Table::wills, client_id});
+      changes.puts.push_back(sealed(Table::wills, key, fields));
     }
   }
   marks_.wills.clear();
@@ -207,6 +218,7 @@ void State::mark_all() {
   retained_topics_.for_each(
       [this](std::string_view topic, std::uint32_t) { marks_.retained.emplace(topic); });
   for (const auto& [client_id, will] : wills_) marks_.wills.insert(client_id);
+  for (const auto& [topic, note] : sparkplug_notes_) marks_.wills.insert(kSparkplugKey + topic);
   for (const SiteBlock& block : site_messages_.blocks()) marks_.site_blocks.insert(block.number);
   for (const auto& [name, bridge] : bridges_) marks_.bridges.insert(name);
   if (site_) marks_.bridges.emplace(kSiteKey);
@@ -377,6 +389,15 @@ Result<void> State::restore_retained(ByteView topic, MessageId id) {
 }
 
 Result<void> State::restore_will(ByteView key, Reader& fields) {
+  if (key.starts_with(kSparkplugKey)) {
+    const Mutation mutation = read_mutation(fields);
+    const auto* note = std::get_if<SparkplugNoted>(&mutation);
+    if (!fields.done() || note == nullptr || note->topic != key.substr(1) ||
+        !objection_to(mutation).empty())
+      return misfit();
+    sparkplug_notes_.insert_or_assign(note->topic, *note);
+    return {};
+  }
   StoredWill will;
   will.at = read_instant(fields);
   Mutation mutation = read_mutation(fields);

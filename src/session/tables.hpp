@@ -10,6 +10,7 @@
 //   queue          u32 session | u64 block            the deliveries of one block
 //   retained       topic                              message
 //   wills          client id                          the will, when it is due
+//                  zero byte | topic                  its last SparkplugNoted
 //   site_messages  u64 block                          digests of messages that other sites sent
 //   bridges        name                               its last BridgeSet
 //                  "$site"                            the last SiteNamed
@@ -35,8 +36,10 @@ namespace tandemq {
 
 // Since 2 a row of the queue is a whole block. 3 has added Message::via, site_messages, bridges.
 // 4 has added the row kSiteKey. 5 has added the digests behind the incoming ids of a session.
-inline constexpr std::uint8_t kTableFormat = 5;
+// 6 has added the rows of kSparkplugKey.
+inline constexpr std::uint8_t kTableFormat = 6;
 
+inline constexpr char kSparkplugKey = '\0';            // In Table::wills; no client id contains it.
 inline constexpr std::string_view kSiteKey = "$site";  // In Table::bridges; not a bridge name.
 
 // In the order in which they have to be loaded: a row refers to rows of earlier tables only.

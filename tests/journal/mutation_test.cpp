@@ -57,7 +57,9 @@ std::vector<Mutation> samples() {
           BridgeSet{"west", "[west]\n", 10, UINT64_MAX, true},
           SiteNamed{UINT64_MAX, 1, kMessage},
           IncomingAccepted{kSession, 6, UINT32_MAX},
-          RetainedProgress{kSession, "a/#", "a/b", true}};
+          RetainedProgress{kSession, "a/#", "a/b", true},
+          SparkplugNoted{
+              "spBv1.0/g/NDEATH/n", SparkplugNoted::Kind::node_dead, Instant{9}, {"a", "b", "c"}}};
 }
 
 std::string bytes_of(const Mutation& mutation) {

@@ -111,6 +111,11 @@ std::vector<Mutation> RandomSteps::of_will(const State& state) {
 Mutation RandomSteps::of_site(const State& state) {
   if (now_ms_ % 3 == 0) return BridgeSet{"west", "[west]\n", luck_.below(100), 7, true};
   if (now_ms_ % 5 == 0) return SiteNamed{luck_.below(100), 7, state.next_message_id()};
+  if (now_ms_ % 7 == 0)
+    return SparkplugNoted{"spBv1.0/g/NDEATH/n" + std::to_string(luck_.below(5)),
+                          static_cast<SparkplugNoted::Kind>(luck_.below(5)),
+                          Instant{now_ms_},
+                          {"first", "second"}};
   const std::uint64_t next = state.site_messages().size() + 1;
   return SiteMessageTaken{next, luck_.below(100), Instant{now_ms_}, 0};
 }
