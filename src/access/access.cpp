@@ -2,6 +2,7 @@
 
 #include "access/lines.hpp"
 #include "access/login_memory.hpp"
+#include "topic/sparkplug_topic.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -156,10 +157,12 @@ std::string_view Access::topic_of_dead_letter(std::string_view topic) const {
 Verdict Access::ask(const Acl* acl, const PrincipalView& client, Action action,
                     std::string_view topic) const {
   if (acl == nullptr || client.operates) return {true, 0};
-  const Verdict verdict = acl->check(client, action, topic);
-  const std::string_view original =
-      action == Action::receive ? topic_of_dead_letter(topic) : std::string_view();
-  return original.empty() || !verdict.allowed ? verdict : acl->check(client, action, original);
+  Verdict verdict = acl->check(client, action, topic);
+  if (action != Action::receive) return verdict;
+  if (const auto original = topic_of_dead_letter(topic); verdict.allowed && !original.empty())
+    verdict = acl->check(client, action, topic = original);
+  const std::string_view birth = birth_of_certificate(topic);
+  return verdict.allowed && !birth.empty() ? acl->check(client, action, birth) : verdict;
 }
 
 Verdict Access::check(const PrincipalView& client, Action action, std::string_view topic) const {

@@ -16,6 +16,7 @@
 #include "broker/retain.hpp"
 #include "broker/share.hpp"
 #include "broker/site.hpp"
+#include "broker/sparkplug.hpp"
 #include "broker/subscribe.hpp"
 #include "broker/trust.hpp"
 #include "broker/will.hpp"
@@ -119,7 +120,6 @@ void end_earlier_connection(Step& step, const Connection& connection) {
 // Ends the earlier connection, and the session if the client wants a new one [MQTT-3.1.2-4] or if
 // it has expired. False: the session takes more than this step to end.
 bool make_way(Step& step, Connection& connection, bool clean_start) {
-  take_back_will(step, connection.client_id);
   end_earlier_connection(step, connection);
   const Session* session = step.state.find_session(connection.client_id);
   // An expiry of 0 marks a session that is partly deleted, perhaps by a node with a later clock.
@@ -283,6 +283,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
     return close(step, connection, "its client had disconnected, and has connected again");
 
   resume_client(step, connection.client_id);
+  take_back_will(step, connection, packet->will && !has_gone ? &*packet->will : nullptr);
   if (!make_way(step, connection, packet->clean_start))
     return await_end(step, step.state.find_session(connection.client_id)->id, connection,
                      std::move(packet), data);
@@ -292,6 +293,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   release_old_packet_ids(step, connection, *packet);
   if (connection.bridge) name_site(step, connection.origin->entropy);
   if (packet->will && !has_gone) set_will(step, connection, *packet->will);
+  if (connection.will_set) note_sparkplug_will(step, connection, *packet->will);
   connection.phase = ConnectionPhase::ready;
   connection.waits_since = Instant::never();
   enter(step.context, connection);

@@ -2,6 +2,7 @@
 
 #include "broker/connect.hpp"
 #include "broker/leave.hpp"
+#include "broker/sparkplug_takeover.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -37,6 +38,7 @@ void serve(Step& step, Connection& connection) {
 
 void receive_connect(Step& step, Connection& connection, mqtt::Connect packet) {
   connection.version = packet.version;  // It may be refused before connect().
+  connection.is_awaited_host = takes_place_of_host(step.context, packet);
   ConnectQueue& queue = step.context.clients.connect_queue;
   // If the client has hung up, what follows its CONNECT decides whether it is served.
   if (!connection.hung_up && queue.empty() && queue.served < kConnectsAtOnce) {
@@ -46,7 +48,11 @@ void receive_connect(Step& step, Connection& connection, mqtt::Connect packet) {
   if (queue.empty()) step.context.deadlines.timers.set(step.now, {Due::Kind::connects, 0, {}});
   const Session* session = step.state.find_session(packet.client_id);
   const bool subscribes = session != nullptr && !session->filters.empty();
-  (subscribes ? queue.subscribers : queue.others).push_back(connection.id);
+  if (connection.is_awaited_host) {
+    queue.subscribers.push_front(connection.id);
+  } else {
+    (subscribes ? queue.subscribers : queue.others).push_back(connection.id);
+  }
   connection.phase = ConnectionPhase::queued;
   connection.connect = std::make_unique<mqtt::Connect>(std::move(packet));
 }

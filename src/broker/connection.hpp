@@ -95,6 +95,8 @@ struct Connection {
   bool sending : 1 = false;              // It is in OngoingWork::sending,
   bool subscribing : 1 = false;          // and in OngoingWork::subscribing.
   bool block_timer : 1 = false;          // A timer is set that looks at waits_since.
+  bool took_back_will : 1 = false;       // One connection cancels one waiting will.
+  bool is_awaited_host : 1 = false;      // See takes_place_of_host().
   bool blocked = false;                  // Its publisher waits for room in a queue,
   bool unread = false;                   // and nothing is read from it: too much is parked.
   bool will_set : 1 = false;             // State holds a will of this connection.

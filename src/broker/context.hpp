@@ -22,12 +22,14 @@
 #include "broker/queue_levels.hpp"
 #include "broker/resume_state.hpp"
 #include "broker/site.hpp"
+#include "broker/sparkplug_view.hpp"
 #include "broker/subscribe.hpp"
 #include "broker/sys.hpp"
 #include "broker/targets.hpp"
 #include "broker/topic_meter.hpp"
 #include "broker/trace.hpp"
 #include "broker/unmatched.hpp"
+#include "broker/waiting_wills.hpp"
 #include "session/state.hpp"
 
 #include <compare>
@@ -59,6 +61,7 @@ struct Due {
     connects,         // CONNECTs wait in the ConnectQueue.
     share,            // Absent members of a shared group may hold messages; name is its filter.
     routes,           // The lease of all FastRoutes ends.
+    sparkplug,        // A Sparkplug host catches up, or notes for hosts expire.
   };
   Kind kind{};
   std::uint64_t subject = 0;  // Connection or session.
@@ -101,6 +104,7 @@ struct Deadlines {
   Timers<Due> timers;
   std::map<Due, Instant> watched;  // When the earliest timer of Step::watch() is set.
   Instant wills_wait_until;        // The end of mqtt.will_grace_s, see broker/will.hpp.
+  WaitingWills waiting_wills;
 };
 
 // Work that is too long for one step. Each tick does another page of it.
@@ -137,6 +141,7 @@ struct Telemetry {
   History history;
   QueueLevels queue_levels;
   Drops drops;
+  WillOutcomes wills;
   Audit audit;
   LimitHits limit_hits;
   Unmatched unmatched;
@@ -158,6 +163,7 @@ struct BrokerContext {
   OngoingWork ongoing;
   Logins logins;
   Sites sites;
+  SparkplugView sparkplug;
   Telemetry telemetry;
 };
 

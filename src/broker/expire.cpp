@@ -8,6 +8,7 @@
 #include "broker/resume_state.hpp"
 #include "broker/retain.hpp"
 #include "broker/share.hpp"
+#include "broker/sparkplug_takeover.hpp"
 #include "broker/sys.hpp"
 #include "broker/trust.hpp"
 #include "broker/will.hpp"
@@ -155,6 +156,8 @@ void expire(Step& step, const Due& due) {
       return serve_connects(step);
     case Due::Kind::share:
       return reclaim_shared(step, due.name.text());
+    case Due::Kind::sparkplug:
+      return catch_up_hosts(step);
     case Due::Kind::routes:
       return revoke_all_routes(step.context);
   }

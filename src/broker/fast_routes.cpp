@@ -1,5 +1,6 @@
 #include "broker/fast_routes.hpp"
 
+#include "broker/sparkplug.hpp"
 #include "broker/step.hpp"
 #include "topic/name.hpp"
 
@@ -152,6 +153,7 @@ void count_forwarded(Step& step, Connection& publisher, const Forwarded& event) 
   telemetry.counters.messages_received[0] += event.count;
   telemetry.counters.messages_on_route += event.count;
   telemetry.counters.bytes_received += event.bytes;
+  note_sparkplug_forwarded(step, route.topic);
   telemetry.unmatched.note(route.topic, !route.receivers.empty());
   if (telemetry.topic_meter.active(step.now))
     telemetry.topic_meter.add(route.topic, event.bytes, route.receivers.size(), step.now,

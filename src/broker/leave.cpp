@@ -6,6 +6,7 @@
 #include "broker/ending.hpp"
 #include "broker/problem_notes.hpp"
 #include "broker/share.hpp"
+#include "broker/sparkplug_takeover.hpp"
 #include "broker/will.hpp"
 
 #include <algorithm>
@@ -105,6 +106,7 @@ void close(Step& step, Connection& connection, std::string why, WillFate will_fa
     step.record_event(HistoryKind::suspended, connection.session, {}, why);
   step.send(connection, Close{std::move(why)});
   detach(step, connection, will_fate);
+  if (was_ready) publish_owed_death(step, connection);
 }
 
 void detach(Step& step, Connection& connection, WillFate will_fate) {

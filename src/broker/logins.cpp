@@ -201,7 +201,8 @@ void refuse_braked(Step& step, Connection& connection) {
 void let_wait(Step& step, Connection& connection, const Login& login) {
   if (connection.waits_since.is_never()) connection.waits_since = step.now;
   const Session* session = step.state.find_session(connection.client_id);
-  const bool known = session != nullptr && !session->filters.empty();
+  const bool known =
+      connection.is_awaited_host || (session != nullptr && !session->filters.empty());
   LoginQueue& queue = desk_of(step.context, login).waiting;
   if (!queue.put({connection.id, connection.waits_since}, network_of(connection.origin->address),
                  known) &&

@@ -57,6 +57,16 @@ enum class ProblemKind : std::uint8_t {
   bad_packet,
   bad_topic,
   denied,
+  sparkplug_host_absent,    // A Sparkplug host.
+  sparkplug_birth_refused,  // A Sparkplug node, as GROUP/NODE; so are the next ones.
+  sparkplug_birth_unseen,
+  sparkplug_no_birth,
+  sparkplug_waiting,
+  sparkplug_dropped,
+  sparkplug_duplicate,
+  sparkplug_will,
+  sparkplug_gap,
+  sparkplug_rebirths,
   too_fast,
   limit,  // A client, a user or an address.
   unconfirmed,

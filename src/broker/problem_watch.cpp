@@ -3,6 +3,7 @@
 #include "base/excerpt.hpp"
 #include "broker/deliver.hpp"
 #include "broker/inspect.hpp"
+#include "broker/sparkplug.hpp"
 #include "config/options.hpp"
 #include "topic/name.hpp"
 #include "topic/near_miss.hpp"
@@ -129,6 +130,25 @@ const Session* session_of_drop(const State& state, const Drop& drop) {
   return is_same ? then : state.find_session(drop.client_id);
 }
 
+void note_sparkplug_drop(BrokerContext& context, const Drop& drop, Instant now) {
+  const bool is_slow =
+      drop.reason == DropReason::outbox_full || drop.reason == DropReason::queue_full;
+  if (!is_slow && drop.reason != DropReason::packet_too_large) return;
+  const SparkplugTopic topic = parse_sparkplug(drop.topic);
+  if (!topic.is_from_node()) return;
+  const auto node = context.sparkplug.nodes.find(node_name(topic));
+  // A full queue may also refuse the publisher.
+  if (node == context.sparkplug.nodes.end() || node->second.client_id == drop.client_id) return;
+  context.telemetry.notes.problems.see(
+      {ProblemKind::sparkplug_dropped,
+       node->first,
+       {},
+       drop.client_id,
+       is_slow ? "reads too slowly" : "takes no packets of that size",
+       drop.count},
+      now);
+}
+
 std::string_view without_share(std::string_view filter) {
   const auto shared = split_shared(filter);
   return shared ? shared->filter : filter;
@@ -219,6 +239,7 @@ std::size_t ProblemWatch::look(BrokerContext& context, Instant now) {
   work += look_at_queues(context, held_up, now);
   look_at_sessions(context, now);
   work += look_at_topics(context, now);
+  sparkplug_.look(context, now);
   look_at_solved(context, now);
   return work;
 }
@@ -288,6 +309,7 @@ std::size_t ProblemWatch::look_at_drops(BrokerContext& context, HeldUp& held_up,
     if (drop->reason == DropReason::packet_too_large)
       problems.see({ProblemKind::too_large, drop->client_id, {}, drop->topic, {}, drop->count},
                    now);
+    note_sparkplug_drop(context, *drop, now);
     if (drop->invalid_topic)
       problems.see({ProblemKind::bad_topic, drop->client_id, {}, drop->topic, {}, drop->count},
                    now);

@@ -8,6 +8,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/context.hpp"
+#include "broker/sparkplug_report.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -62,6 +63,7 @@ class ProblemWatch {
   std::size_t next_session_ = 0;
   std::vector<std::string> topics_;  // That are compared with all subscriptions,
   std::size_t topic_session_ = 0;    // from this session on.
+  SparkplugWatch sparkplug_;
 };
 
 // The clients whose full queues stop the publishers of this topic, by `block` or `reject`. The

@@ -9,6 +9,7 @@
 #include "broker/retain.hpp"
 #include "broker/route.hpp"
 #include "broker/site.hpp"
+#include "broker/sparkplug.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -161,6 +162,7 @@ void reject(Step& step, Connection& connection, const mqtt::Publish& packet,
     step.context.telemetry.limit_hits.add(objection.limit, connection.client_id);
   step.drop(objection.drop, connection.client_id,
             std::make_shared<const Message>(std::move(message)));
+  note_sparkplug_refusal(step, packet.topic, objection.why);
   if (!connection.is_v5() && packet.qos == QoS::at_most_once) return;
   if (is_acknowledged(step, connection, objection)) {
     audit_refused(step, connection, packet.topic, objection.reason, objection.why);
@@ -227,6 +229,7 @@ void route_and_answer(Step& step, Connection& connection, mqtt::Publish& packet,
   const bool qos2 = packet.qos == QoS::exactly_once;
   const std::uint32_t digest = qos2 ? publish_digest(message.topic, message.payload) : kNoDigest;
   message.awaits_commit = qos2 && step.state.session(connection.session)->durable;
+  publication.sender = &connection;
   const Routed routed = route(step, publication);
   if (routed == Routed::queue_full || routed == Routed::disk_full) {
     take_back(packet, message);

@@ -1,6 +1,8 @@
 #include "broker/resume_state.hpp"
 
 #include "broker/site.hpp"
+#include "broker/sparkplug.hpp"
+#include "broker/sparkplug_takeover.hpp"
 #include "broker/will.hpp"
 #include "topic/name.hpp"
 
@@ -93,7 +95,8 @@ void resume_retained(Step& step, StateResumption& resumption, std::size_t budget
   step.state.retained_topics().walk(resumption.retained, budget, page);
   for (const TopicTree::Found& found : page) {
     const Message& message = *step.state.retained(found.value);
-    if (is_reserved(found.topic)) {
+    note_sparkplug_retained(step, message);
+    if (is_reserved(found.topic) && birth_of_certificate(found.topic).empty()) {
       remove_reserved(step, message);
     } else {
       step.watch(message.expires_at, {Due::Kind::retained, 0, std::string(found.topic)});
@@ -106,6 +109,8 @@ void resume_retained(Step& step, StateResumption& resumption, std::size_t budget
 void resume_state(Step& step) {
   adopt_retained_site_name(step);
   if (step.state.site()) name_site(step, {});  // Retained messages need the name before a bridge.
+  resume_sparkplug(step);
+  begin_waiting_wills(step);
   step.context.ongoing.resumption.emplace();
   step.context.ongoing.resumption->session = 1;
   resume_page(step);

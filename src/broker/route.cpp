@@ -7,6 +7,8 @@
 #include "broker/share.hpp"
 #include "broker/site.hpp"
 #include "broker/site_retained.hpp"
+#include "broker/sparkplug.hpp"
+#include "broker/will.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -261,6 +263,20 @@ void assign_targets(Step& step, const MessageRef& message, const Publication& pu
   step.end_routing();
 }
 
+// The broker must see each of these messages, so they get no route.
+bool is_sparkplug_event(std::string_view topic) {
+  using Type = SparkplugTopic::Type;
+  const Type type = parse_sparkplug(topic).type;
+  return type != Type::none && type != Type::ndata && type != Type::ddata && type != Type::dcmd;
+}
+
+// A bridge that reconnects may send back the retained messages that it has got from here.
+bool is_echo(const Step& step, const Publication& publication) {
+  if (publication.sender == nullptr || !publication.sender->bridge) return false;
+  const MessageRef before = step.state.find_retained(publication.message->topic);
+  return before != nullptr && before->payload == publication.message->payload;
+}
+
 // If not, another path may bring the message later, when there is room.
 bool reaches_any(BrokerContext& context) {
   const auto& targets = context.routing.targets.list();
@@ -290,12 +306,13 @@ Routed route(Step& step, Publication& publication) {
     for (const Session* bridge : withhold_from_rings(step, taken, *publication.ring_entry))
       excluded.push_back({bridge, DropReason::ring});
   if (publication.busy_publisher != nullptr)
-    grant_route(step, *publication.busy_publisher, taken,
-                excluded.empty() && (taken.qos != mqtt::QoS::at_most_once ||
-                                     is_only_forwarded(step.context, taken)));
+    grant_route(
+        step, *publication.busy_publisher, taken,
+        excluded.empty() && !is_sparkplug_event(taken.topic) &&
+            (taken.qos != mqtt::QoS::at_most_once || is_only_forwarded(step.context, taken)));
   const bool retains = taken.retain && !is_outdated(step, taken, publication.publisher);
   // Before mark_full(), which may drop messages to make room.
-  if (step.context.backpressure.disk_low && publication.yields && needs_log(step, taken, retains))
+  if (step.context.backpressure.disk_low && !publication.is_will && needs_log(step, taken, retains))
     return Routed::disk_full;
   const bool full = mark_full(step, taken);
   if (full && publication.may_wait) {
@@ -310,6 +327,7 @@ Routed route(Step& step, Publication& publication) {
   const bool logged = needs_log(step, taken, retains);
   if (logged) taken.id = step.state.next_message_id();
   if (retains) outdate_retained(step, taken);
+  const bool is_news = retains && !publication.is_will && !is_echo(step, publication);
   const MessageRef message = std::move(publication.message);
   if (message->id != MessageId::none) step.apply(MessageStored{message});
   if (retains) keep_retained(step, *message);
@@ -317,6 +335,9 @@ Routed route(Step& step, Publication& publication) {
     take_site_message(step, *publication.site_digest, *message, publication.publisher);
   if (!step.context.sites.own.empty()) note_departure(step, *message, publication.publisher);
   assign_targets(step, message, publication);
+  if (is_news) drop_waiting_retained(step, message->topic);
+  if (may_be_sparkplug(message->topic) && !publication.is_repeated_death)
+    note_sparkplug_message(step, publication.sender, *message);
   return full ? Routed::partly_dropped : matched ? Routed::delivered : Routed::no_subscribers;
 }
 

@@ -14,12 +14,14 @@ struct Publication {
   std::shared_ptr<Message> message;       // Without id; the only reference.
   SessionId publisher = SessionId::none;  // For No Local [MQTT-3.8.3-3].
   bool may_wait = false;  // The publisher can get an error for a full queue, or wait.
-  bool yields = true;     // Refused while the disk is nearly full. Not a will: it was accepted.
-  std::uint16_t packet_id = 0;              // As the publisher sent it.
-  bool dup = false;                         // The same.
+  bool is_will = false;   // It was accepted earlier, so a nearly full disk does not refuse it.
+  bool is_repeated_death = false;  // An earlier NDEATH, which says nothing new about its node.
+  std::uint16_t packet_id = 0;     // As the publisher sent it.
+  bool dup = false;                // The same.
   std::optional<SiteDigest> site_digest{};  // Of one from another site, see broker/site.hpp.
   Connection* busy_publisher = nullptr;     // Optional. It may get a FastRoute for the topic.
   const FastRoute* route = nullptr;         // Optional. It is in force, and has the receivers.
+  const Connection* sender = nullptr;       // Of a PUBLISH.
   const Connection* ring_entry = nullptr;   // The bridge that has brought it without tandemq-via.
 };
 

@@ -12,8 +12,9 @@ struct MqttConfig {
   bool allow_empty_client_id = true;
   bool allow_control_characters = true;         // In topics and filters.
   std::string refused_publish = "acknowledge";  // Of MQTT 3: acknowledge | close
-  bool check_payload_format = true;   // Refuse a payload that is not the UTF-8 it claims to be.
-  std::uint32_t will_grace_s = 15;    // After a takeover or a restart, before wills are published.
+  bool check_payload_format = true;  // Refuse a payload that is not the UTF-8 it claims to be.
+  std::uint32_t will_grace_s = 35;   // After a takeover or a restart, before wills are published.
+  bool sparkplug_certificates = true;
   std::uint32_t sys_interval_s = 10;  // $SYS; 0: never.
   std::string dead_letter_topic;      // Prefix; empty: dropped messages are only counted.
   std::string server_reference;       // Sent to clients on shutdown (0x9C); empty: none.

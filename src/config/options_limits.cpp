@@ -23,7 +23,7 @@ constexpr ConfigOption kLimitOptions[] = {
     {"memory.max_bytes", [](Config& c) -> ConfigField { return &c.memory.max_bytes; },
      size(0, kKilo* kGiga), kLive,
      "Memory that this process may use, in bytes. Above 80 % the broker stops reading from the "
-     "clients that publish most, above 90 % it refuses new clients (0x97). Both end when "
+     "clients that publish most, above 90 % it closes new connections. Both end when "
      "memory is free again. Acknowledged messages are never dropped for this. 0: the limit of "
      "the cgroup, or the memory of the machine."},
 
@@ -52,8 +52,7 @@ constexpr ConfigOption kLimitOptions[] = {
      [](Config& c) -> ConfigField { return &c.limits.connect_rate_per_address; },
      number(0, kMillion), kLive,
      "New connections a second from one address, as limits.connections_per_address defines it. "
-     "More are refused (0x9F, "
-     "MQTT 3: code 3). 0: no limit."},
+     "More are closed without CONNACK, so that their clients try again. 0: no limit."},
     {"limits.message_rate", [](Config& c) -> ConfigField { return &c.limits.message_rate; },
      number(0, 10 * kMillion), kLive,
      "PUBLISH packets a second from one client. If a client sends more, the broker reads from "
@@ -200,6 +199,10 @@ constexpr ConfigOption kLimitOptions[] = {
      "Seconds after a takeover or a restart in which wills are not published. If a client that "
      "lost its connection with the node has reconnected by then, its will is not published. A "
      "longer Will Delay Interval of a client counts. 0: such wills are published at once."},
+    {"mqtt.sparkplug_certificates",
+     [](Config& c) -> ConfigField { return &c.mqtt.sparkplug_certificates; }, any(), kLive,
+     "Whether the latest birth of each Sparkplug node and device is kept as a retained message "
+     "under $sparkplug/certificates."},
     {"mqtt.sys_interval_s", [](Config& c) -> ConfigField { return &c.mqtt.sys_interval_s; },
      number(0, 86'400), kLive, "Seconds between two updates of the $SYS topics. 0: off."},
     {"mqtt.dead_letter_topic", [](Config& c) -> ConfigField { return &c.mqtt.dead_letter_topic; },

@@ -125,7 +125,19 @@ void ProblemLog::look(BrokerContext& context, const CommitTimings& timings, Inst
   log_queues(context, now, warn_);
   watch_.look(context, now);
   look_at_commits(context, timings, now);
+  log_sparkplug(context, now);
   report(context.telemetry.notes.problems.look(now));
+}
+
+// Once a term: when all nodes are back, or soon after the wills of the others were published.
+void ProblemLog::log_sparkplug(const BrokerContext& context, Instant now) {
+  constexpr std::int64_t kCatchingUp_s = 5;
+  const SparkplugView& view = context.sparkplug;
+  if (view.lost_count == 0 || summarised_term_at_ == context.telemetry.started_at) return;
+  if (!view.missing.empty() && now < context.deadlines.wills_wait_until.plus_s(kCatchingUp_s))
+    return;
+  summarised_term_at_ = context.telemetry.started_at;
+  (view.missing.empty() ? inform_ : warn_)("Sparkplug: " + takeover_summary(view));
 }
 
 void ProblemLog::look_at_commits(BrokerContext& context, const CommitTimings& timings,

@@ -29,6 +29,7 @@ class ProblemLog {
 
  private:
   void look_at_commits(BrokerContext& context, const CommitTimings& timings, Instant now);
+  void log_sparkplug(const BrokerContext& context, Instant now);
   void report(const std::vector<Problems::News>& news);
 
   const Write warn_;
@@ -42,7 +43,8 @@ class ProblemLog {
     std::uint64_t fsync_ns = 0;
   };
   Sums before_;
-  Instant commits_at_;  // Looked at last.
+  Instant commits_at_;          // Looked at last.
+  Instant summarised_term_at_;  // Telemetry::started_at when log_sparkplug() wrote its line.
 };
 
 // The next functions are called about every half a second.

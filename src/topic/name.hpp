@@ -31,7 +31,8 @@ bool has_wildcard(std::string_view filter);
 // $SYS/broker/connection/ID/state, where a Mosquitto publishes whether its bridge is connected.
 bool is_reserved(std::string_view topic);
 inline constexpr std::string_view kReservedWhy =
-    "clients cannot publish to $SYS, $share or $bridge, except to $SYS/broker/connection/ID/state";
+    "clients cannot publish to $SYS, $share, $bridge or $sparkplug, except to "
+    "$SYS/broker/connection/ID/state";
 
 // The bridges of this broker have client ids that begin so, and no other client has.
 inline constexpr std::string_view kBridgePrefix = "$bridge/";

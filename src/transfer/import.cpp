@@ -6,6 +6,7 @@
 #include "broker/retain.hpp"
 #include "broker/will.hpp"
 #include "topic/name.hpp"
+#include "topic/sparkplug_topic.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -193,7 +194,8 @@ Result<Importer::Taken> Importer::take_line(Step& step, const MessageLine& line)
   const std::string& topic = line.message->topic;
   if (!is_valid_name(topic, {step.context.policy.config.limits.topic_levels_max, UINT16_MAX}))
     return failure("The topic has more levels than limits.topic_levels_max.");
-  if (is_reserved(topic)) return failure(std::string(kReservedWhy) + ".");
+  if (is_reserved(topic) && birth_of_certificate(topic).empty())
+    return failure(std::string(kReservedWhy) + ".");
   if (messages_.contains(line.message->id))
     return failure("The message " + std::to_string(number(line.message->id)) + " has two lines.");
   keep(line.message);
@@ -315,6 +317,7 @@ Result<Importer::Taken> Importer::take_line(Step& step, const WillLine& line) {
       will_problem(step.context, step.context.policy.config.limits, will);
   if (problem != mqtt::ReasonCode::success)
     return failure("The will cannot be accepted: " + std::string(name(problem)) + ".");
+  if (step.state.wills().contains(client)) clear_will(step, client);
   step.apply(line.will);
   // Connected clients have lost the connection now, as after a crash.
   const Instant delayed = session != nullptr ? step.now.plus_s(line.will.delay_s) : step.now;

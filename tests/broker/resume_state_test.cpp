@@ -85,7 +85,7 @@ TEST_CASE("a client that comes back before its page has no will published") {
   REQUIRE(lab.state().wills().contains(last));
   lab.join(v5(last, 100));
   CHECK_FALSE(lab.state().wills().contains(last));
-  lab.advance_s(14);
+  lab.advance_s(34);
   CHECK(lab.state().wills().size() == kMany - 1);
   lab.advance_s(2);
   CHECK(lab.state().wills().empty());

@@ -268,7 +268,7 @@ TEST_CASE("after a takeover the wills of clients that do not come back are publi
   lab.join(v5("y", 60, true));
   lab.join(v5("z"));
   Client& dashboard = lab.join(v5("sleeper", 1'000));
-  lab.advance_ms(9'999);
+  lab.advance_ms(29'999);
   CHECK(dashboard.next().empty());
   lab.advance_ms(1);
   std::vector<std::string> wills;
@@ -283,10 +283,10 @@ TEST_CASE("after a takeover the wills of clients that do not come back are publi
 
 TEST_CASE("a Will Delay that is longer than the grace period holds") {
   Lab lab;
-  lab.join(with_will(v5("c", 60), will("w/c", "dead", 20)));
+  lab.join(with_will(v5("c", 60), will("w/c", "dead", 40)));
   lab.restart();
   Client& watch = watcher(lab);
-  lab.advance_ms(19'999);
+  lab.advance_ms(39'999);
   CHECK(watch.next().empty());
   lab.advance_ms(1);
   CHECK(watch.next() == "w/c dead");
@@ -295,12 +295,12 @@ TEST_CASE("a Will Delay that is longer than the grace period holds") {
 TEST_CASE("a second takeover within the grace period begins a new one, and keeps a longer delay") {
   Lab lab;
   lab.join(with_will(v5("soon", 60), will("w/soon", "dead")));
-  lab.join(with_will(v5("late", 60), will("w/late", "dead", 30)));
+  lab.join(with_will(v5("late", 60), will("w/late", "dead", 50)));
   lab.restart();
   lab.advance_s(10);
   lab.restart();
   Client& watch = watcher(lab);
-  lab.advance_ms(14'999);
+  lab.advance_ms(34'999);
   CHECK(watch.next().empty());
   lab.advance_ms(1);
   CHECK(watch.next() == "w/soon dead");
