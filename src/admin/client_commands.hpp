@@ -276,6 +276,18 @@ inline constexpr CommandColumn kProblemColumns[] = {
     {"count", "TIMES", Show::count},     {"who", "WHO"},
     {"text", "WHAT, AND WHAT TO DO"},
 };
+inline constexpr CommandColumn kSparkplugColumns[] = {
+    {"kind", "KIND"},
+    {"name", "NAME"},
+    {"state", "STATE"},
+    {"since_at", "FOR", Show::age},
+    {"birth_at", "BIRTH", Show::age, 2},
+    {"birth_seen_by", "SEEN BY"},
+    {"data_at", "DATA", Show::age, 1},
+    {"gaps", "GAPS", Show::count, 3},
+    {"rebirths", "REBIRTHS", Show::count, 4},
+    {"client", "CLIENT"},
+};
 inline constexpr CommandColumn kTopColumns[] = {
     {"share_percent", "SHARE %", Show::count}, {"in_s", "PUBLISHED/S", Show::count},
     {"out_s", "DELIVERED/S", Show::count},     {"bytes_s", "BYTES/S", Show::bytes},

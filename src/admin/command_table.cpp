@@ -243,6 +243,10 @@ constexpr Command kCommands[] = {
     {"topics list", Answer::rows, Effect::shows, kBranchArguments, kBranchColumns,
      "Lists the topics directly below a branch, with the messages a second that are published "
      "there and below. Topics without a retained message appear with their next message."},
+    {"sparkplug", Answer::rows, Effect::shows, kListArguments, kSparkplugColumns,
+     "Lists the hosts, edge nodes and devices of Sparkplug B: their state, the last birth and the "
+     "host that received it, the last data, gaps in seq and rebirth requests. After a takeover or "
+     "a restart it also says which nodes are still missing."},
     {"clients kick", Answer::record, Effect::changes, kClientArguments, kKicked,
      "Disconnects a client with reason code 0x98 (Administrative action). Its will is published, "
      "and its session stays if it outlives the connection."},

@@ -15,7 +15,8 @@ const CELL_MAX = 1000;
 const LISTS = [
   ['Problems', 'problems'], ['Doctor', 'findings'], ['Clients', 'clients list'], ['Queues', 'queue list'],
   ['Drops', 'drops'], ['Load', 'clients top', { limit: 50 }], ['Topics', 'topics list'],
-  ['Events', 'events'], ['Bridges', 'bridge list'], ['Settings', 'config show'],
+  ['Events', 'events'], ['Bridges', 'bridge list'], ['Sparkplug', 'sparkplug'],
+  ['Settings', 'config show'],
 ];
 // What the page of a client or a topic shows, and what can be done there.
 const SUBJECTS = {

@@ -305,6 +305,13 @@ std::string listed(const std::vector<std::string>& names) {
 
 Json row_json(const HistoryRow& row);
 
+Result<std::vector<std::string>> about_wills(Runner& runner, const Question& question) {
+  return ask(runner, [question](Primary& primary, Instant) {
+    return explain_wills(primary.broker().context().telemetry.wills, question.client_id,
+                         question.topic, question.since, show_log_time);
+  });
+}
+
 Result<std::vector<Json>> answer_topic(const CommandCallbacks& callbacks,
                                        const Question& question) {
   auto events = topic_events(callbacks.runner, question.topic, question.rows_max);
@@ -327,11 +334,17 @@ Result<std::vector<Json>> answer_topic(const CommandCallbacks& callbacks,
   const auto say = [&lines](std::string text) {
     lines.push_back(Json{{"sentence", std::move(text)}});
   };
-  say(last == nullptr ? "No message of '" + question.topic + "' is among the remembered events."
-                      : "Published last at " + show_log_time(last->row.at.ms) + ", by " +
-                            (last->client.empty() ? "a client that has no session any more"
-                                                  : "'" + last->client + "'") +
-                            ".");
+  const auto wills = about_wills(callbacks.runner, question);
+  if (!wills) return tl::unexpected(wills.error());
+  if (last != nullptr) {
+    say("Published last at " + show_log_time(last->row.at.ms) + ", by " +
+        (last->client.empty() ? "a client that has no session any more"
+                              : "'" + last->client + "'") +
+        ".");
+  } else if (wills->empty()) {
+    say("No message of '" + question.topic + "' is among the remembered events.");
+  }
+  for (const std::string& sentence : *wills) say(sentence);
   say(subscribed->getting.empty()
           ? "No client gets it."
           : "These clients get its next message: " + listed(subscribed->getting) + ".");
@@ -451,6 +464,9 @@ Result<std::vector<Json>> answer(const CommandCallbacks& callbacks, const Questi
                                      : about_topic(callbacks.runner, question, *present, rows);
   if (!more) return tl::unexpected(more.error());
   std::move(more->begin(), more->end(), std::back_inserter(sentences));
+  const auto wills = about_wills(callbacks.runner, question);
+  if (!wills) return tl::unexpected(wills.error());
+  sentences.insert(sentences.end(), wills->begin(), wills->end());
   std::erase_if(rows, [&](const HistoryRow& row) {
     return !question.topic.empty() && !concerns(row, question.topic);
   });

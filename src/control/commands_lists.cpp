@@ -1,5 +1,6 @@
 #include "admin/time_format.hpp"
 #include "broker/inspect.hpp"
+#include "broker/sparkplug_report.hpp"
 #include "config/options.hpp"
 #include "control/ask.hpp"
 #include "control/client_filter.hpp"
@@ -26,14 +27,12 @@ struct Page {
   Cursor cursor;
 };
 
-bool is_done(const SessionCursor& cursor) {
+template <class Cursor>
+bool is_done(const Cursor& cursor) {
   return cursor.done;
 }
 bool is_done(const SubscriptionCursor& cursor) {
   return cursor.session.done;
-}
-bool is_done(const TopicCursor& cursor) {
-  return cursor.done;
 }
 
 Json row_of(const MessageRef& message) {
@@ -46,6 +45,17 @@ Json row_of(const QueueReport& queue) {
             {"percent", queue.percent},
             {"per_hour", queue.per_hour}};
   if (!queue.away_since.is_never()) json["away_since"] = queue.away_since.ms;
+  return json;
+}
+Json row_of(const SparkplugReport& one) {
+  Json json{{"kind", one.kind}, {"name", one.name}, {"state", one.state}};
+  if (!one.client_id.empty()) json["client"] = one.client_id;
+  if (one.since > Instant()) json["since_at"] = one.since.ms;
+  if (one.birth_at > Instant()) json["birth_at"] = one.birth_at.ms;
+  if (one.data_at > Instant()) json["data_at"] = one.data_at.ms;
+  if (!one.birth_seen_by.empty()) json["birth_seen_by"] = one.birth_seen_by;
+  if (one.kind == "node")
+    json.update({{"gaps", one.gaps}, {"rebirths", one.rebirths}, {"unreadable", one.unreadable}});
   return json;
 }
 template <class Report>
@@ -206,6 +216,33 @@ Result<RowSource> list_retained(const CommandCallbacks& callbacks, const Json& a
                             [filter](const BrokerContext& context, TopicCursor& cursor) {
                               return tandemq::list_retained(context, filter, cursor);
                             });
+}
+
+std::vector<std::string> sparkplug_sentences(const SparkplugView& view) {
+  std::vector<std::string> sentences;
+  if (view.hosts.empty() && view.nodes.empty())
+    sentences.emplace_back("No Sparkplug host or edge node is known.");
+  if (view.lost_count > 0)
+    sentences.push_back("Since the takeover or restart, " + takeover_summary(view));
+  if (view.is_full)
+    sentences.push_back("The list is incomplete: it holds at most " +
+                        std::to_string(SparkplugView::kEntriesMax) + " nodes and devices.");
+  return sentences;
+}
+
+Result<RowSource> show_sparkplug(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto sentences = ask(callbacks.runner, [](Primary& primary, Instant) {
+    return sparkplug_sentences(primary.broker().context().sparkplug);
+  });
+  if (!sentences) return tl::unexpected(sentences.error());
+  return RowSource(
+      [list = pages<SparkplugCursor>(callbacks.runner, limit_of(arguments), &list_sparkplug),
+       sentences = *sentences](std::vector<Json>& rows) {
+        if (list(rows)) return true;
+        if (rows.empty() || !rows.back().contains("error"))
+          for (const std::string& one : sentences) rows.push_back(Json{{"sentence", one}});
+        return false;
+      });
 }
 
 bool has_text(std::string_view name, const std::string& text) {
@@ -421,6 +458,7 @@ void add_list_handlers(const CommandCallbacks& callbacks, CommandHandlers& handl
   handlers.rows["retained list"] = [callbacks](const Json& a) {
     return list_retained(callbacks, a);
   };
+  handlers.rows["sparkplug"] = [callbacks](const Json& a) { return show_sparkplug(callbacks, a); };
   handlers.rows["find"] = [callbacks](const Json& a) { return find_names(callbacks, a); };
   handlers.rows["queue peek"] = [callbacks](const Json& a) { return peek(callbacks, a); };
   handlers.rows["drops"] = [callbacks](const Json& a) { return list_drops(callbacks, a); };

@@ -98,7 +98,8 @@ constexpr Group kGroups[] = {
     {"What is wrong, and why",
      " status problems explain doctor findings drops events history watch trace health console "},
     {"Clients, sessions and messages",
-     " find clients sessions subscriptions topics queue retained publish subscribe bridge "},
+     " find clients sessions subscriptions topics queue retained publish subscribe sparkplug "
+     "bridge "},
     {"Users, rights and settings", " passwd acl tls config log "},
     {"The pair",
      " pair switchover promote demote restart verify drill wait fence witness diverged "
