@@ -521,6 +521,7 @@ long:
 	$(STEP) /usr/bin/python3 tests/bench/scrub.py
 	$(STEP) /usr/bin/python3 tests/bench/bookkeeping.py
 	$(STEP) /usr/bin/python3 tests/bench/console_strangers.py
+	$(STEP) /usr/bin/python3 tests/bench/sparkplug.py
 	$(STEP) $(MAKE) bench ARGS=--hostile
 	$(STEP) $(MAKE) bench ARGS=--replicated
 	$(STEP) $(PYTEST) -n0 -s --full tests/e2e/long

@@ -31,7 +31,7 @@ OPTIONS = ("--limits.max_queued_messages=2", "--limits.queue_full=reject", "--au
 QUESTIONS = [("problems", {"all": True}), ("drops", {}), ("find", {"text": "xxxxxxxy"}),
              ("clients list", {"topic": "a/b"}), ("sessions list", {}), ("queue list", {}),
              ("subscriptions list", {"limit": 2000}), ("explain", {"client": "device"}),
-             ("explain", {"topic": "full/a"}), ("status", {})]
+             ("explain", {"topic": "full/a"}), ("status", {}), ("sparkplug", {"limit": 2000})]
 MEASUREMENTS = [("topics list", {"limit": 1000}), ("clients top", {"topics": True}),
                 ("clients top", {})]  # Each takes a second.
 
@@ -128,8 +128,18 @@ def ended_groups(port):
         client.unsubscribe(f"$share/{n}/e")
 
 
+def sparkplug_entries(port):
+    """wills, Sparkplug: nodes and devices with long names, whose wills are published"""
+    for n in itertools.count():
+        name = f"{n:0100}"
+        with joined(port, name, will=wire.Will(f"spBv1.0/g/NDEATH/{name}", b"x")) as client:
+            for device in range(100):
+                client.publish(f"spBv1.0/g/DDATA/{name}/{device:0100}")
+            client.publish(f"spBv1.0/g/NBIRTH/{name}", b"x", qos=1)
+
+
 INPUTS = [long_topics, many_filters, counted_topics, dropped_messages, refused_clients,
-          long_client_ids, full_queues, deleted_messages, ended_groups]
+          long_client_ids, full_queues, deleted_messages, ended_groups, sparkplug_entries]
 
 # ---- The measurement.
 
