@@ -4,12 +4,16 @@ the same load on topics of the same length outside Sparkplug. As in tests/bench/
 difference between a long and a short run. The exit code is 1 if a ratio exceeds its budget.
 
 The nodes wait for the host after each 10 ms of messages, so no message is dropped. Under callgrind
-the daemon may therefore stay below --rate; the rate that it reached is printed."""
+the daemon may therefore stay below --rate; the rate that it reached is printed. The daemon is stopped
+while those messages are sent. Otherwise chance decides the size of its batches, and with it a third
+of the cost."""
 
 import argparse
 import contextlib
+import os
 import pathlib
 import resource
+import signal
 import statistics
 import sys
 import time
@@ -48,7 +52,7 @@ def connect_all(stack, one, namespace, names):
     return host, nodes
 
 
-def send_data(host, nodes, topics, rate, messages):
+def send_data(one, host, nodes, topics, rate, messages):
     """Sends the messages from each node in turn. Returns the rate that was reached."""
     payloads = [encode({VALUE: 1000 + seq}, seq) for seq in range(256)]
     burst = max(1, rate // BURSTS_PER_S)
@@ -56,11 +60,14 @@ def send_data(host, nodes, topics, rate, messages):
     for first in range(0, messages, burst):
         time.sleep(max(0, began + first / rate - time.monotonic()))
         pending = 0
+        one.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, one.process.pid, os.WSTOPPED)
         for number in range(first, min(first + burst, messages)):
             turn, index = divmod(number, len(nodes))
             packet = wire.publish(topics[index], payloads[(turn + 1) % 256], version=wire.V311)
             nodes[index].send(packet)
             pending += len(packet)
+        one.process.send_signal(signal.SIGCONT)
         while pending:
             data = host.socket.recv(pending)
             assert data, "the daemon has closed the connection of the host"
@@ -77,7 +84,7 @@ def count(program, namespace, options, messages):
         with contextlib.ExitStack() as stack:
             names = [f"node-{number:05}" for number in range(options.nodes)]
             host, nodes = connect_all(stack, one, namespace, names)
-            rate = send_data(host, nodes, [topic("NDATA", name, namespace) for name in names],
+            rate = send_data(one, host, nodes, [topic("NDATA", name, namespace) for name in names],
                              options.rate, messages)
             one.stop()
         lines = (one.folder / "callgrind").read_text().splitlines()
