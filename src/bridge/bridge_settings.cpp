@@ -62,6 +62,31 @@ Result<void> take_text(std::string& text, std::string_view value) {
   return {};
 }
 
+Result<void> take_packet_size(std::uint32_t& bytes, std::string_view value) {
+  const std::uint64_t size = parse_number(value, true).value_or(0);
+  if (size < 128 || size > 256U << 20U)
+    return failure(quoted(value) + ": expected a size from 128 to 256M, such as 128K");
+  bytes = static_cast<std::uint32_t>(size);
+  return {};
+}
+
+Result<void> take_protocol(std::optional<mqtt::Version>& version, std::string_view value) {
+  version.reset();
+  if (value == "5") version = mqtt::Version::v5;
+  if (value == "3.1.1") version = mqtt::Version::v311;
+  if (value == "3.1") version = mqtt::Version::v31;
+  if (version || value == "auto") return {};
+  return failure(quoted(value) + ": expected auto, 5, 3.1.1 or 3.1");
+}
+
+Result<void> take_state_topic(std::string& topic, std::string_view value) {
+  if (!is_mqtt_utf8(value) || !is_valid_name(value) || is_reserved(value))
+    return failure(quoted(value) +
+                   ": expected a topic without wildcards to which clients may publish");
+  topic = value;
+  return {};
+}
+
 Result<void> take_parameters(BridgeAddress& address, std::string_view query) {
   while (!query.empty()) {
     const std::string_view one = query.substr(0, query.find('&'));
@@ -183,9 +208,17 @@ Result<void> take_key(BridgeSettings& bridge, std::string_view key, std::string_
     return take_number<std::uint64_t>(bridge.queue_messages, value, 1, UINT32_MAX);
   if (key == "queue.bytes") return take_size(bridge.queue_bytes, value);
   if (key == "queue.qos0") return take_flag(bridge.queue_qos0, value);
+  if (key == "protocol") return take_protocol(bridge.protocol, value);
+  if (key == "try_private") return take_flag(bridge.try_private, value);
+  if (key == "clean_session") return take_flag(bridge.clean_session, value);
+  if (key == "retain") return take_flag(bridge.retain, value);
+  if (key == "max_qos") return take_number<std::uint8_t>(bridge.max_qos, value, 0, 2);
+  if (key == "max_packet_size") return take_packet_size(bridge.max_packet_size, value);
+  if (key == "state_topic") return take_state_topic(bridge.state_topic, value);
   return failure(
       "the key is not known: expected address, topic, client_id, resume, user, password_file, "
-      "window, keep_alive_s, session_expiry_s, queue.messages, queue.bytes or queue.qos0");
+      "window, keep_alive_s, session_expiry_s, queue.messages, queue.bytes, queue.qos0, protocol, "
+      "try_private, clean_session, retain, max_qos, max_packet_size or state_topic");
 }
 
 bool is_name(std::string_view name) {

@@ -10,8 +10,10 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "mqtt/packet.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -57,6 +59,14 @@ struct BridgeSettings {
   std::uint64_t queue_messages = 0;  // 0: limits.bridge_queued_messages.
   std::uint64_t queue_bytes = 0;     // 0: limits.bridge_queued_bytes.
   bool queue_qos0 = false;
+  std::optional<mqtt::Version> protocol{};  // None: the best one that the other site accepts.
+  bool try_private = true;                  // Tell the other site that this client is a bridge.
+  bool clean_session = false;               // The other site keeps nothing while the link is down.
+  // Limits of the other site, which MQTT 3.1.1 cannot announce.
+  bool retain = true;
+  std::uint8_t max_qos = 2;
+  std::uint32_t max_packet_size = UINT32_MAX;
+  std::string state_topic{};  // Gets a retained "1" or "0" at both sites; empty: none.
   std::vector<BridgeTopic> topics;
   std::string text;  // Its lines from [NAME] on, without comments and extra blanks.
 
