@@ -74,6 +74,7 @@ inline constexpr CommandColumn kBridgeDetails[] = {
     {"text", "state"},
     {"since", "- for", CommandColumn::Show::age},
     {"address", "address"},
+    {"protocol", "protocol"},
     {"queued", "waiting messages", CommandColumn::Show::count},
     {"queued_bytes", "- size", CommandColumn::Show::bytes},
     {"oldest_at", "- oldest", CommandColumn::Show::age},
@@ -87,7 +88,8 @@ inline constexpr CommandColumn kBridgeDetails[] = {
     {"sessions_lost", "sessions lost there", CommandColumn::Show::count},
     {"last_error", "last error"},
     {"last_error_at", "- at", CommandColumn::Show::time},
-    {"standby", "standby"}};
+    {"standby", "standby"},
+    {"caveats", "caveats"}};
 inline constexpr CommandColumn kBridgeDone[] = {
     {"name", "bridge"},
     {"result", "result"},

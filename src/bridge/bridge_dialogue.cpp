@@ -1,6 +1,7 @@
 #include "bridge/bridge_dialogue.hpp"
 
 #include "base/shell_word.hpp"
+#include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_suspects.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "topic/name.hpp"
@@ -17,13 +18,7 @@ using mqtt::PropertyId;
 using mqtt::QoS;
 using mqtt::ReasonCode;
 
-constexpr std::int64_t kGreetingMax_ms = 10'000;
-constexpr std::int64_t kJoiningMax_ms = 900'000;  // While the other site keeps sending.
-constexpr std::int64_t kAnswerMax_ms = 60'000;
 constexpr std::size_t kQuotedMax = 200;  // Bytes of a text from outside, in logs and reports.
-constexpr std::int64_t kDeniedAgain_ms = 300'000;  // An operator may have granted it.
-constexpr std::int64_t kSilence_ms = 2'000;        // With messages unanswered: then it is asked.
-constexpr std::int64_t kNoRoom_ms = 60'000;        // As long as messages go out meanwhile.
 
 // The same message may be taken later.
 bool is_for_now(ReasonCode reason) {
@@ -86,9 +81,14 @@ BridgeDialogue::BridgeDialogue(const BridgeSettings& settings, BridgeGreeting gr
       greeting_(std::move(greeting)),
       session_(std::move(session)),
       joined_(session_.filters.contains(client_of(settings) + "/joined")),
+      session_flag_(greeting_.session_flag),
+      denied_(greeting_.denied),
+      denied_at_(now),
       begun_at_(now),
       now_(now),
       heard_at_(now),
+      message_at_(now),
+      backlog_at_(now),
       pinged_at_(now) {
   answers_.at = now;
   for (const std::uint16_t id : session_.packet_ids) answers_.ids.set(id);
@@ -131,11 +131,13 @@ void BridgeDialogue::finish(End::Kind kind, std::string why) {
   end.unanswered = answers_.missing;
   if (answers_.missing == 1 && answers_.open[answers_.last_id])
     end.only_unanswered = answers_.last_id;
-  end.proved = answers_.count >= limits_.window;
+  end.proved = answers_.count >= limits_.window || counts_.received > 0;
   end.stuck = answers_.missing > 0 && answers_.count < limits_.window && answers_.no_room.empty() &&
               no_room_here_.empty();
   end_ = std::move(end);
-  if (phase_ != Phase::greeting) packets_.there.emplace_back(mqtt::Disconnect{});
+  // Without DISCONNECT the other site publishes the will, which is the state "0".
+  const bool leaves_will = phase_ == Phase::serving && !settings_.state_topic.empty();
+  if (phase_ != Phase::greeting && !leaves_will) packets_.there.emplace_back(mqtt::Disconnect{});
 }
 
 void BridgeDialogue::fail(std::string why) {
@@ -147,6 +149,7 @@ void BridgeDialogue::closed_there(std::string why) {
   if (end_) return;
   finish(phase_ == Phase::greeting ? End::Kind::other_version : End::Kind::lost, std::move(why));
   end_->closed_there = true;
+  end_->denied = last_denied_;
 }
 
 void BridgeDialogue::warn(std::string text) {
@@ -171,12 +174,30 @@ void BridgeDialogue::from_there(mqtt::Packet&& packet, Instant now) {
   now_ = heard_at_ = now;
   if (const auto* disconnect = std::get_if<mqtt::Disconnect>(&packet))
     return take_goodbye(*disconnect);
+  last_denied_.clear();
+  if (const auto* message = std::get_if<mqtt::Publish>(&packet); message && was_greeted()) {
+    message_at_ = now;
+    if (message->qos != QoS::at_most_once) backlog_at_ = now;
+    if (session_flag_ != SessionFlag::checking && is_own(*message))
+      return acknowledge_there(*message);
+  }
+  if (std::holds_alternative<mqtt::Ping>(packet) && !answers_.pings.empty()) {
+    answers_.answered_ping = answers_.pings.front();
+    answers_.pings.pop_front();
+  }
   if (phase_ == Phase::serving) return take_serving(std::move(packet));
   if (phase_ == Phase::joining) return take_joining(std::move(packet));
   if (phase_ == Phase::comparing) return take_comparing(std::move(packet));
   const auto* connack = std::get_if<mqtt::Connack>(&packet);
   if (connack == nullptr) return finish(End::Kind::lost, "it does not answer CONNECT with CONNACK");
   take_connack(*connack);
+}
+
+// Returns true for a message that this site has already, because it came from here or was compared.
+bool BridgeDialogue::is_own(const mqtt::Publish& packet) {
+  if (is_v5() || (phase_ == Phase::comparing && packet.retain)) return false;
+  if (packet.retain && compare_.repeats.erase(BridgeEchoes::digest_of(packet)) > 0) return true;
+  return greeting_.echoes != nullptr && greeting_.echoes->is_echo(packet);
 }
 
 void BridgeDialogue::take_goodbye(const mqtt::Disconnect& packet) {
@@ -191,6 +212,7 @@ void BridgeDialogue::take_goodbye(const mqtt::Disconnect& packet) {
   end_->taken_over = taken_over;
   end_->closed_there = true;
   end_->reason = packet.reason;
+  end_->denied = last_denied_;
   name_other_server(packet.properties);
 }
 
@@ -216,6 +238,10 @@ void BridgeDialogue::take_serving(mqtt::Packet&& packet) {
 void BridgeDialogue::take_message(mqtt::Publish&& packet) {
   if (!no_room_here_.empty() && packet.qos != QoS::at_most_once) return;  // It waits there.
   if (copies_.is_copy(packet)) return acknowledge_there(packet);
+  if (!is_valid_name(packet.topic)) {
+    drop(packet.topic, "it came from the other site, and its topic or its properties are invalid");
+    return acknowledge_there(packet);
+  }
   auto topic = topic_here(settings_.topics, packet.topic);
   keep_forwarded(packet.properties);
   if (topic) packet.topic = std::move(topic->topic);
@@ -247,6 +273,8 @@ void BridgeDialogue::take_answer_there(Ack&& packet) {
   // This broker would take a response to a message that has not left yet, and send the next one.
   if (!answers_.open[packet.packet_id]) return;
   if (greeting_.suspects != nullptr) greeting_.suspects->note_response(packet.packet_id);
+  if (greeting_.suspects != nullptr && packet.type == PacketType::pubrec)
+    greeting_.suspects->note_qos2_taken();
   const bool refused = packet.type != PacketType::pubcomp && is_error(packet.reason);
   if (refused && is_for_now(packet.reason)) return take_no_room(packet.reason);
   if (refused) {
@@ -255,7 +283,9 @@ void BridgeDialogue::take_answer_there(Ack&& packet) {
          shell_argument(client_of(settings_) + "/refused"));
     ++counts_.refused;
   }
+  const bool was_lowered = packet.type == PacketType::puback && answers_.lowered[packet.packet_id];
   if (refused || packet.type != PacketType::pubrec) count_answer(packet.packet_id);
+  if (was_lowered) packet.type = PacketType::pubrec;
   ReasonCode reason = refused ? packet.reason : ReasonCode::success;
   if (!mqtt::allowed_in(reason, packet.type)) reason = ReasonCode::unspecified_error;
   Ack answer{packet.type, packet.packet_id, reason, {}};
@@ -313,12 +343,15 @@ void BridgeDialogue::from_here(mqtt::Packet&& packet) {
 }
 
 std::string_view BridgeDialogue::obstacle_to(const mqtt::Publish& packet) {
-  if (static_cast<std::uint8_t>(packet.qos) > limits_.qos_max)
-    return "the other site has no such QoS";
   if (size_on_wire(packet, greeting_.dialect.version) >
       std::min(limits_.packet_size_max, greeting_.bounds.encoded_size))
     return "it is larger than the other site takes";
-  return greeting_.suspects != nullptr ? greeting_.suspects->check(packet, now_) : "";
+  if (greeting_.suspects == nullptr) return {};
+  const std::string_view why =
+      greeting_.suspects->check(packet, now_, !is_v5() && limits_.qos_max == 2);
+  if (greeting_.suspects->lacks_qos2())
+    limits_.qos_max = std::min<std::uint8_t>(limits_.qos_max, 1);
+  return why;
 }
 
 void BridgeDialogue::reject_here(const mqtt::Publish& packet, std::string_view why) {
@@ -345,12 +378,7 @@ void BridgeDialogue::send_message(mqtt::Publish&& packet) {
          client_of(settings_) + "/refused': " + std::string(obstacle));
     return reject_here(packet, obstacle);
   }
-  if (packet.qos == QoS::at_most_once) {
-    ++counts_.sent;
-    if (greeting_.suspects != nullptr) greeting_.suspects->note_sent(packet);
-    packets_.there.emplace_back(std::move(packet));
-    return;
-  }
+  if (packet.qos == QoS::at_most_once) return transmit(std::move(packet));
   if (is_idle()) answers_.at = now_;
   answers_.behind.push_back(std::move(packet));
   send_behind();
@@ -360,18 +388,45 @@ void BridgeDialogue::send_message(mqtt::Publish&& packet) {
 void BridgeDialogue::send_behind() {
   while (!answers_.behind.empty() && answers_.missing < limits_.window &&
          answers_.no_room.empty() && !congested_ && !end_) {
-    mqtt::Publish& packet = answers_.behind.front();
-    ++counts_.sent;
-    if (greeting_.suspects != nullptr) greeting_.suspects->note_sent(packet);
-    answers_.ids.set(packet.packet_id);
-    answers_.last_id = packet.packet_id;
-    expect_answer(packet.packet_id);
-    packets_.there.emplace_back(std::move(packet));
+    mqtt::Publish packet = std::move(answers_.behind.front());
     answers_.behind.pop_front();
+    const bool is_qos2 = packet.qos == QoS::exactly_once;
+    packet.qos = std::min(packet.qos, static_cast<QoS>(limits_.qos_max));
+    if (packet.qos == QoS::at_most_once) {
+      packets_.here.emplace_back(Ack{is_qos2 ? PacketType::pubrec : PacketType::puback,
+                                     std::exchange(packet.packet_id, 0),
+                                     {},
+                                     {}});
+      packet.dup = false;
+      answers_.at = now_;
+    } else {
+      answers_.lowered[packet.packet_id] = is_qos2 && packet.qos != QoS::exactly_once;
+      answers_.ids.set(packet.packet_id);
+      answers_.last_id = packet.packet_id;
+      expect_answer(packet.packet_id);
+    }
+    transmit(std::move(packet));
   }
 }
 
+void BridgeDialogue::transmit(mqtt::Publish&& packet) {
+  ++counts_.sent;
+  message_at_ = now_;
+  if (greeting_.suspects != nullptr) greeting_.suspects->note_sent(packet);
+  if (!is_v5() && greeting_.echoes != nullptr && topic_here(settings_.topics, packet.topic))
+    greeting_.echoes->note_sent(packet);
+  packets_.there.emplace_back(std::move(packet));
+}
+
 void BridgeDialogue::take_answer_here(Ack&& packet) {
+  if (packet.type == PacketType::puback && packet.packet_id == state_packet_id_) {
+    state_packet_id_ = 0;
+    return;
+  }
+  if (packet.type == PacketType::pubrel && limits_.qos_max < 2) {
+    packets_.here.emplace_back(Ack{PacketType::pubcomp, packet.packet_id, {}, {}});
+    return;
+  }
   const bool refused = is_error(packet.reason);
   if (refused && is_for_now(packet.reason)) {
     if (no_room_here_.empty()) no_room_at_ = now_;
@@ -381,49 +436,6 @@ void BridgeDialogue::take_answer_here(Ack&& packet) {
   if (refused) ++counts_.dropped;
   if (packet.type == PacketType::pubrel) expect_answer(packet.packet_id);
   packets_.there.emplace_back(Ack{packet.type, packet.packet_id, {}, {}});
-}
-
-// ---------------------------------------------------------------- time
-
-void BridgeDialogue::tick(Instant now) {
-  if (end_) return;
-  now_ = now;
-  if (phase_ != Phase::serving) {
-    const bool sends_backlog = phase_ == Phase::comparing || early_.connected_here;
-    if (ms_between(sends_backlog ? heard_at_ : begun_at_, now) > kGreetingMax_ms ||
-        ms_between(begun_at_, now) > kJoiningMax_ms)
-      finish(End::Kind::lost, "it does not answer CONNECT and SUBSCRIBE in time");
-    return;
-  }
-  const std::int64_t keep_alive_ms = limits_.keep_alive_s * 1'000LL;
-  if (keep_alive_ms > 0 && ms_between(heard_at_, now) > keep_alive_ms * 3 / 2)
-    return finish(End::Kind::lost, "it has said nothing for " +
-                                       std::to_string(ms_between(heard_at_, now) / 1'000) + " s");
-  if (!is_idle() && ms_between(answers_.at, now) > kAnswerMax_ms)
-    return finish(End::Kind::lost, "it does not acknowledge messages");
-  // What goes out may be what makes room. Only another connection gets the message again.
-  const bool goes_out = answers_.missing > 0 || ms_between(answers_.at, now) < kSilence_ms;
-  if (!no_room_here_.empty() && (!goes_out || ms_between(no_room_at_, now) > kNoRoom_ms))
-    return finish(End::Kind::lost, no_room_here_);
-  if (!denied_.empty() && ms_between(denied_at_, now) >= kDeniedAgain_ms) {
-    denied_at_ = now;
-    std::vector<mqtt::SubscribeEntry> again = subscriptions_there();
-    std::erase_if(again, [&](const auto& one) { return !denied_.contains(one.filter); });
-    ask_for(std::move(again));
-    for (const std::string& filter : denied_)
-      demand_.changed |= demand_.subscribed.erase(filter) > 0;
-    follow_demand();
-  }
-  // If another node of that site has its address now, this ends the connection at once.
-  const bool is_silent = answers_.missing > 0 && ms_between(heard_at_, now) >= kSilence_ms;
-  const std::int64_t usual_ms =
-      (keep_alive_ms > 0 ? keep_alive_ms : settings_.keep_alive_s * 1'000LL) / 2;
-  const std::int64_t interval_ms = is_silent ? std::min(usual_ms, kSilence_ms) : usual_ms;
-  if (ms_between(pinged_at_, now) < interval_ms) return;
-  pinged_at_ = now;
-  if (greeting_.suspects != nullptr) greeting_.suspects->note_ping();
-  packets_.there.emplace_back(mqtt::Ping{PacketType::pingreq});
-  packets_.here.emplace_back(mqtt::Ping{PacketType::pingreq});
 }
 
 }  // namespace tandemq

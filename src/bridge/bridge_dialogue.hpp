@@ -19,7 +19,6 @@
 #include "mqtt/frame.hpp"
 #include "mqtt/packet.hpp"
 
-#include <array>
 #include <bitset>
 #include <cstdint>
 #include <deque>
@@ -29,10 +28,12 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 namespace tandemq {
 
+class BridgeEchoes;
 class BridgeSuspects;
 
 // The mark of an operator, behind the client id.
@@ -79,13 +80,15 @@ struct BridgeDialect {
   // User Property, which some clouds refuse.
   bool says_bridge = false;
 };
-// In the order in which they are tried.
-inline constexpr std::array<BridgeDialect, 4> kBridgeDialects = {{{mqtt::Version::v5, true},
-                                                                  {mqtt::Version::v5, false},
-                                                                  {mqtt::Version::v311, true},
-                                                                  {mqtt::Version::v311, false}}};
 
-// What the other site has said of itself.
+// What is known about the Session Present flag of the other site. Some brokers always clear it, and
+// others do for a session without subscriptions. So the first CONNACK without it is checked: the
+// bridge subscribes, and connects again.
+enum class SessionFlag : std::uint8_t { unknown, checking, reliable, useless };
+
+inline constexpr std::int64_t kDeniedAgain_ms = 300'000;  // An operator may have granted a filter.
+
+// What the other site has said of itself or shown, and the limits in the settings.
 struct SiteLimits {
   std::uint8_t qos_max = 2;
   bool retains = true;
@@ -93,6 +96,9 @@ struct SiteLimits {
   std::uint16_t window = UINT16_MAX;  // Messages that it has not acknowledged.
   std::uint16_t keep_alive_s = 0;
   std::uint32_t packet_size_max = UINT32_MAX;
+  std::uint32_t session_expiry_s = UINT32_MAX;
+  bool lacks_bridge_flag = false;  // It speaks MQTT 3, and is not known to obey Mosquitto's flag.
+  bool hides_session = false;      // See SessionFlag.
 };
 
 // The bounds of a link, in bytes. Only tests use other values.
@@ -114,6 +120,12 @@ struct BridgeGreeting {
   bool wants_retained = true;          // False: of a trial, which keeps nothing.
   bool after_loss = false;  // The last connection found the session lost, and did not serve.
   BridgeBounds bounds{};
+  // The rest comes from BridgeAttempts.
+  bool only_probes = false;  // The connection ends at its CONNACK.
+  bool was_probed = false;   // Such a connection came just before.
+  SessionFlag session_flag = SessionFlag::reliable;
+  BridgeEchoes* echoes = nullptr;               // Outlives the dialogue; optional.
+  std::set<std::string, std::less<>> denied{};  // Filters that are not asked for now.
 };
 
 class BridgeDialogue {
@@ -124,17 +136,20 @@ class BridgeDialogue {
       lost,           // It may work at the next try.
       refused,        // It will not, before a setting changes.
       other_version,  // The next version of MQTT may do.
+      probed,         // See BridgeGreeting::only_probes.
+      checked,        // See SessionFlag.
     };
     Kind kind{};
     std::string why;             // A clause.
     std::size_t unanswered = 0;  // Messages that it had to acknowledge.
     bool stuck = false;          // It had some, and has acknowledged less than a window of them.
-    bool proved = false;         // It has acknowledged a window of messages or more.
+    bool proved = false;         // A window of messages has gone out, or some have come in.
     std::uint16_t only_unanswered = 0;  // The packet id, if one PUBLISH alone is unanswered.
     bool closed_there = false;          // The other site has ended the connection.
     mqtt::ReasonCode reason{};          // From the remote DISCONNECT, or success.
     bool taken_over = false;            // Another client has our client id.
     std::string elsewhere;              // The server that it names instead; empty: none.
+    std::string denied;  // The filter that it has denied just before it closed; empty: none.
   };
   struct Dropped {         // Messages that were neither carried nor kept, for one reason.
     std::string_view why;  // A constant clause.
@@ -152,6 +167,8 @@ class BridgeDialogue {
 
   void from_there(mqtt::Packet&& packet, Instant now);
   void from_here(mqtt::Packet&& packet);
+  // Bytes have crossed the line, perhaps without completing a packet.
+  void note_traffic(Instant now) { heard_at_ = now; }
   void tick(Instant now);              // Once a second or so.
   void fail(std::string why);          // The connection is lost, or no longer wanted.
   void closed_there(std::string why);  // By the other site.
@@ -169,7 +186,10 @@ class BridgeDialogue {
   [[nodiscard]] bool serves() const { return phase_ == Phase::serving && !end_; }
   [[nodiscard]] bool is_idle() const { return answers_.missing == 0 && answers_.behind.empty(); }
   [[nodiscard]] bool was_greeted() const { return phase_ != Phase::greeting; }
+  [[nodiscard]] bool has_served() const { return phase_ == Phase::serving; }
+  [[nodiscard]] const BridgeDialect& dialect() const { return greeting_.dialect; }
   [[nodiscard]] const SiteLimits& limits() const { return limits_; }
+  [[nodiscard]] SessionFlag session_flag() const { return session_flag_; }
   [[nodiscard]] const std::set<std::string, std::less<>>& filters_there() const {
     return held_there_;
   }
@@ -188,6 +208,8 @@ class BridgeDialogue {
     bool more = false;             // Since the last PINGREQ.
     bool complete = false;         // The last retained message has arrived.
     bool asks = false;
+    // Digests of retained messages that the next SUBSCRIBE of MQTT 3 brings a second time.
+    std::unordered_set<std::uint64_t> repeats;
   };
   struct Early {  // Packets of the other site that arrive before the bridge serves.
     std::vector<mqtt::Packet> packets;
@@ -197,10 +219,13 @@ class BridgeDialogue {
   struct Answers {          // Of the other site, to messages of QoS 1 and 2.
     std::size_t count = 0;  // Since the connection began.
     std::size_t missing = 0;
-    std::uint16_t last_id = 0;  // The packet id of the last PUBLISH.
-    Instant at;                 // The last one, or when it got the first message.
-    std::bitset<65'536> ids;    // Packet ids of this connection, and what was in flight before.
-    std::bitset<65'536> open;   // The ids that are still unacknowledged.
+    std::uint16_t last_id = 0;    // The packet id of the last PUBLISH.
+    Instant at;                   // The last one, or when it got the first message.
+    std::bitset<65'536> ids;      // Packet ids of this connection, and what was in flight before.
+    std::bitset<65'536> open;     // The ids that are still unacknowledged.
+    std::bitset<65'536> lowered;  // Those that have QoS 2 here, and went out with QoS 1.
+    std::deque<Instant> pings;    // When each unanswered PINGREQ was sent,
+    Instant answered_ping;        // and the last answered one.
     std::deque<mqtt::Publish> behind;  // Messages that go out when one has come.
     std::string no_room;               // Why it takes no more; empty: it does.
   };
@@ -212,7 +237,10 @@ class BridgeDialogue {
   enum class Phase : std::uint8_t { greeting, comparing, joining, serving };
 
   void greet();
+  [[nodiscard]] bool is_probe() const;
   void take_connack(const mqtt::Connack& packet);
+  void take_limits(const mqtt::Properties& properties);
+  void take_session_flag(bool present);
   void compare();
   void take_comparing(mqtt::Packet&& packet);
   void note_retained(mqtt::Publish&& message);
@@ -223,9 +251,12 @@ class BridgeDialogue {
   void give_up(const std::vector<std::string>& filters);  // At the other site.
   void follow_demand();
   [[nodiscard]] std::vector<mqtt::SubscribeEntry> subscriptions_there();
+  void note_denial(const std::vector<mqtt::SubscribeEntry>& asked,
+                   const mqtt::SubscriptionAck& packet);
   void take_suback(const mqtt::SubscriptionAck& packet);
   void connect_here();
   void join_here();
+  void announce_state();
   void forward_early();
   void take_joining(mqtt::Packet&& packet);
   void take_serving(mqtt::Packet&& packet);
@@ -234,6 +265,8 @@ class BridgeDialogue {
   void acknowledge_there(const mqtt::Publish& packet);
   void send_message(mqtt::Publish&& packet);
   void send_behind();
+  void transmit(mqtt::Publish&& packet);
+  [[nodiscard]] bool is_own(const mqtt::Publish& packet);
   void take_answer_there(mqtt::Ack&& packet);
   void take_answer_here(mqtt::Ack&& packet);
   [[nodiscard]] std::string_view obstacle_to(const mqtt::Publish& packet);  // Empty: none.
@@ -246,6 +279,12 @@ class BridgeDialogue {
   void count_answer(std::uint16_t packet_id);
   void take_no_room(mqtt::ReasonCode reason);
   [[nodiscard]] std::uint16_t free_packet_id();
+  [[nodiscard]] bool is_v5() const { return greeting_.dialect.version == mqtt::Version::v5; }
+  void check_deadlines();
+  void ask_again();
+  void fetch_retained();
+  void watch_echoes();
+  void ping();
 
   const BridgeSettings& settings_;
   const BridgeGreeting greeting_;
@@ -253,6 +292,7 @@ class BridgeDialogue {
   const bool joined_;  // Before.
   Phase phase_ = Phase::greeting;
   bool session_present_ = false;
+  SessionFlag session_flag_;
   Comparing compare_;
   Demanded demand_;
   BridgeCopies copies_;
@@ -264,11 +304,14 @@ class BridgeDialogue {
   std::optional<End> end_;
   BridgeCounts counts_;
   SiteLimits limits_;
-  // Filters of each SUBSCRIBE that waits for its answer, by packet id; and what it holds then.
-  std::map<std::uint16_t, std::vector<std::string>> asked_;
+  // Each SUBSCRIBE that waits for its answer, by packet id; and what the other site holds then.
+  std::map<std::uint16_t, std::vector<mqtt::SubscribeEntry>> asked_;
   std::set<std::string, std::less<>> held_there_;
   std::set<std::string, std::less<>> denied_;
-  Instant denied_at_;  // The last time.
+  Instant denied_at_;        // The last time.
+  std::string last_denied_;  // The first such filter of a SUBACK, if that was the last packet.
+  std::vector<mqtt::SubscribeEntry> stale_;  // Their retained messages are yet to be fetched again.
+  std::uint16_t state_packet_id_ = 0;        // Of the state message here, until its PUBACK.
   Early early_;
   std::uint16_t window_here_ = 0;  // The window, without the reduction of the greeting.
   std::uint16_t last_packet_id_ = 0;
@@ -276,6 +319,8 @@ class BridgeDialogue {
   Instant now_;       // Of the last packet or tick.
   Instant warned_at_;
   Instant heard_at_;
+  Instant message_at_;  // The last one in either direction,
+  Instant backlog_at_;  // and the last one that came in with QoS 1 or 2.
   Instant pinged_at_;
   Answers answers_;
   std::string no_room_here_;  // Why this broker takes nothing for now; empty: it does.

@@ -1,6 +1,7 @@
-// BridgeDialogue until it serves: the greetings and the subscriptions of both sides.
+// BridgeDialogue from the CONNACK until it serves: the subscriptions of both sides.
 #include "base/excerpt.hpp"
 #include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "mqtt/via.hpp"
 #include "topic/name.hpp"
@@ -13,13 +14,10 @@ namespace {
 
 using mqtt::PropertyId;
 using mqtt::QoS;
-using mqtt::ReasonCode;
 
-constexpr std::uint16_t kReceiveMaximum = 1'000;  // Towards us: it is a whole site.
-constexpr std::size_t kFiltersOfPacket = 8;       // AWS takes no more.
-constexpr std::size_t kDemandedAtOnce = 1'000;    // Filters that wait for their SUBACK.
-constexpr std::size_t kDeniedLogged = 20;         // Filters.
-constexpr std::uint16_t kAheadMax = 1'000;        // Messages that wait here for room in the window.
+constexpr std::size_t kFiltersOfPacket = 8;     // AWS takes no more.
+constexpr std::size_t kDemandedAtOnce = 1'000;  // Filters that wait for their SUBACK.
+constexpr std::size_t kDeniedLogged = 20;       // Filters.
 // The memory of an element of a std::set or std::map, without its text.
 constexpr std::size_t kNodeBytes = 96;
 
@@ -30,23 +28,11 @@ std::size_t memory_of(const mqtt::Publish& packet) {
          packet.properties.list().capacity() * sizeof(mqtt::Property);
 }
 
-BridgeDialogue::End::Kind kind_of(ReasonCode reason) {
-  using Kind = BridgeDialogue::End::Kind;
-  switch (reason) {
-    case ReasonCode::unsupported_protocol_version:
-    case ReasonCode::malformed_packet:
-    case ReasonCode::protocol_error:
-    case ReasonCode::implementation_specific_error:
-      return Kind::other_version;
-    case ReasonCode::client_identifier_not_valid:
-    case ReasonCode::bad_user_name_or_password:
-    case ReasonCode::not_authorized:
-    case ReasonCode::banned:
-    case ReasonCode::bad_authentication_method:
-      return Kind::refused;
-    default:
-      return Kind::lost;
-  }
+// Returns false if the filter shares topics with a line of QoS 2, or with one that also goes out.
+bool may_come_twice(const std::vector<BridgeTopic>& rows, std::string_view filter) {
+  return std::ranges::none_of(overlapping_rows(rows, filter), [](const BridgeTopic* row) {
+    return row->qos == 2 || goes_out(*row);
+  });
 }
 
 std::string mark_there(const BridgeSettings& settings, std::string_view filter) {
@@ -68,55 +54,6 @@ std::vector<std::string> filters_marked_there(const BridgeSettings& settings,
   return filters;
 }
 
-void BridgeDialogue::greet() {
-  mqtt::Connect connect;
-  connect.version = greeting_.dialect.version;
-  const bool is_v5 = greeting_.dialect.version == mqtt::Version::v5;
-  connect.bridge = greeting_.dialect.says_bridge && !is_v5;
-  if (greeting_.dialect.says_bridge && is_v5)
-    connect.properties.add_user(mqtt::kBridgeProperty, settings_.name);
-  connect.clean_start =
-      !joined_ && !settings_.resume;  // What it knows of an earlier one is not ours.
-  connect.keep_alive_s = settings_.keep_alive_s;
-  connect.client_id = settings_.client_id;
-  if (!settings_.user.empty()) connect.user_name = settings_.user;
-  connect.password = greeting_.password;
-  connect.properties.add(PropertyId::session_expiry_interval, settings_.session_expiry_s);
-  connect.properties.add(PropertyId::receive_maximum, std::uint32_t{kReceiveMaximum});
-  connect.properties.add(PropertyId::maximum_packet_size, greeting_.packet_size_max);
-  packets_.there.emplace_back(std::move(connect));
-}
-
-void BridgeDialogue::take_connack(const mqtt::Connack& packet) {
-  if (packet.reason != ReasonCode::success) {
-    const End::Kind kind = kind_of(packet.reason);
-    finish(kind, "it refuses the connection: " + std::string(name(packet.reason)) +
-                     (kind == End::Kind::refused
-                          ? "; check user, password_file and client_id of the bridge"
-                          : ""));
-    return name_other_server(packet.properties);
-  }
-  const auto number = [&](PropertyId id, std::uint32_t absent) {
-    return packet.properties.number(id).value_or(absent);
-  };
-  limits_.qos_max = static_cast<std::uint8_t>(number(PropertyId::maximum_qos, 2));
-  limits_.retains = number(PropertyId::retain_available, 1) == 1;
-  limits_.subscription_ids = greeting_.dialect.version == mqtt::Version::v5 &&
-                             number(PropertyId::subscription_identifier_available, 1) == 1;
-  window_here_ = static_cast<std::uint16_t>(
-      std::min<std::uint32_t>(settings_.window, number(PropertyId::receive_maximum, UINT16_MAX)));
-  limits_.window = std::min(limits_.window, window_here_);
-  limits_.keep_alive_s =
-      static_cast<std::uint16_t>(number(PropertyId::server_keep_alive, limits_.keep_alive_s));
-  limits_.packet_size_max = number(PropertyId::maximum_packet_size, UINT32_MAX);
-  has_lost_session_ = joined_ && !packet.session_present;
-  if (has_lost_session_ && !session_.packet_ids.empty())
-    warnings_.emplace_back(
-        "the other site has forgotten the session: what was on its way may come twice there");
-  session_present_ = packet.session_present;
-  compare();
-}
-
 // ---------------------------------------------------------------- retained messages of both sides
 
 // A Mosquitto and a tandemq send those that they have in answer to SUBSCRIBE, before they answer a
@@ -125,14 +62,17 @@ void BridgeDialogue::compare() {
   std::vector<mqtt::SubscribeEntry> wanted;
   const std::vector<mqtt::SubscribeEntry> all = subscriptions_there();
   // The other site may have lost retained messages that it was sent.
-  const bool again = (has_lost_session_ || greeting_.after_loss) && limits_.qos_max > 0;
+  const bool again = has_lost_session_ || greeting_.after_loss;
   for (const BridgeTopic& row : settings_.topics) {
     if (!goes_out(row) || !limits_.retains || !greeting_.wants_retained) continue;
     const std::string filter = row.there + row.filter;
     const bool comes = row.direction == BridgeDirection::both &&
-                       std::ranges::count(all, filter, &mqtt::SubscribeEntry::filter) > 0;
+                       std::ranges::count(all, filter, &mqtt::SubscribeEntry::filter) > 0 &&
+                       !denied_.contains(filter);
     const bool was_sent = session_.filters.contains(mark_here(settings_, row.here + row.filter));
-    if (was_sent ? !again : !comes) continue;
+    // With MQTT 3 a new subscription would bring our own retained messages back.
+    const bool returns = comes && !is_v5() && !session_present_;
+    if (was_sent ? !again && !returns : !comes) continue;
     compare_.question.filters.push_back(row.here + row.filter);
     if (comes) wanted.push_back({filter, QoS::at_most_once, true, true, 0});
   }
@@ -144,7 +84,7 @@ void BridgeDialogue::compare() {
 
 void BridgeDialogue::take_comparing(mqtt::Packet&& packet) {
   if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) {
-    asked_.erase(suback->packet_id);
+    if (const auto asked = asked_.extract(suback->packet_id)) note_denial(asked.mapped(), *suback);
     return;
   }
   if (std::holds_alternative<mqtt::Ping>(packet)) {
@@ -165,8 +105,10 @@ void BridgeDialogue::note_retained(mqtt::Publish&& message) {
   auto name = topic_here(settings_.topics, message.topic);
   if (!name) return;
   if (compare_.topics_bytes <= greeting_.bounds.comparison &&
-      compare_.question.there.insert(name->topic).second)
+      compare_.question.there.insert(name->topic).second) {
     compare_.topics_bytes += kNodeBytes + name->topic.size();
+    if (!is_v5()) compare_.repeats.insert(BridgeEchoes::digest_of(message));
+  }
   // Only a new line fetches them. Else the message may be on its way by another path, with a higher
   // QoS, or its deletion may wait here.
   const auto is_new = [&](const BridgeTopic& row) {
@@ -218,22 +160,11 @@ void BridgeDialogue::join() {
 // ---------------------------------------------------------------- subscriptions
 
 std::vector<mqtt::SubscribeEntry> BridgeDialogue::subscriptions_there() {
-  // Without No Local our own messages would come back, and each would be here twice.
-  const bool echoes =
-      greeting_.dialect.version != mqtt::Version::v5 && !greeting_.dialect.says_bridge;
   std::vector<mqtt::SubscribeEntry> all;
   std::set<std::string, std::less<>> filters;
   for (const BridgeTopic& row : settings_.topics) {
     const std::string filter = row.there + row.filter;
     if (!comes_in(row) || row.demand) continue;
-    if (echoes && row.direction == BridgeDirection::both && row.here == row.there) {
-      if (phase_ != Phase::joining) continue;  // Once.
-      warnings_.push_back(
-          "'" + filter +
-          "' goes out only: the other site speaks MQTT 3.1.1 and would send our own "
-          "messages back; with a prefix on one side it can go both ways");
-      continue;
-    }
     if (!filters.insert(filter).second) continue;
     // Retained messages of a `both` row come from here: else each side would get the other's.
     const bool from_here = row.direction == BridgeDirection::both || !greeting_.wants_retained;
@@ -247,13 +178,17 @@ std::vector<mqtt::SubscribeEntry> BridgeDialogue::subscriptions_there() {
 // last connection ended before SUBSCRIBE arrived, the session there is a new one without
 // subscriptions.
 void BridgeDialogue::subscribe_there(bool session_present) {
-  const bool again = greeting_.dialect.version == mqtt::Version::v5;
+  const bool again = is_v5();
   std::vector<mqtt::SubscribeEntry> wanted = subscriptions_there();
   std::vector<std::string> old;
   for (const std::string& filter : filters_marked_there(settings_, session_)) {
     if (!session_present) break;
     const auto is_it = [&](const mqtt::SubscribeEntry& entry) { return entry.filter == filter; };
-    const bool is_fixed = std::any_of(wanted.begin(), wanted.end(), is_it);
+    const auto fixed = std::find_if(wanted.begin(), wanted.end(), is_it);
+    const bool is_fixed = fixed != wanted.end();
+    // Retained messages that were published with QoS 0 have not waited for the bridge.
+    if (is_fixed && may_come_twice(settings_.topics, filter))
+      stale_.push_back({filter, fixed->qos, true, true, 0});
     if (!is_fixed && demand_.wanted.empty()) {
       old.push_back(filter);
     } else if (!is_fixed || !again) {  // follow_demand() decides about those that are not fixed.
@@ -261,6 +196,7 @@ void BridgeDialogue::subscribe_there(bool session_present) {
       held_there_.insert(filter);
     }
   }
+  std::erase_if(wanted, [this](const auto& one) { return denied_.contains(one.filter); });
   ask_for(std::move(wanted));
   give_up(old);
 }
@@ -276,7 +212,8 @@ void BridgeDialogue::follow_demand() {
   if (!demand_.changed || !serves() || !asked_.empty()) return;
   std::vector<mqtt::SubscribeEntry> added;
   for (const auto& [filter, qos] : demand_.wanted)
-    if (added.size() < kDemandedAtOnce && demand_.subscribed.insert(filter).second)
+    if (added.size() < kDemandedAtOnce && demand_.subscribed.insert(filter).second &&
+        !(greeting_.denied.contains(filter) && ms_between(begun_at_, now_) < kDeniedAgain_ms))
       added.push_back({filter, static_cast<QoS>(qos), true, true, 2});
   if (!added.empty()) return ask_for(std::move(added), true);
   demand_.changed = false;
@@ -342,21 +279,34 @@ void BridgeDialogue::ask_with(std::vector<mqtt::SubscribeEntry> wanted, std::uin
     if (identifier != 0) packet.properties.add(PropertyId::subscription_identifier, identifier);
     const std::size_t end = std::min(wanted.size(), i + kFiltersOfPacket);
     for (std::size_t k = i; k < end; ++k) {
-      asked_[packet.packet_id].push_back(wanted[k].filter);
+      asked_[packet.packet_id].push_back(wanted[k]);
       packet.entries.push_back(std::move(wanted[k]));
     }
     packets_.there.emplace_back(std::move(packet));
   }
 }
 
+// RabbitMQ closes the connection after such a SUBACK.
+void BridgeDialogue::note_denial(const std::vector<mqtt::SubscribeEntry>& asked,
+                                 const mqtt::SubscriptionAck& packet) {
+  const auto first = static_cast<std::size_t>(std::ranges::find_if(packet.reasons, mqtt::is_error) -
+                                              packet.reasons.begin());
+  if (first < std::min(asked.size(), packet.reasons.size())) last_denied_ = asked[first].filter;
+}
+
 void BridgeDialogue::take_suback(const mqtt::SubscriptionAck& packet) {
   const auto asked = asked_.find(packet.packet_id);
   if (asked == asked_.end()) return;  // Of an UNSUBSCRIBE.
   if (denied_.empty()) denied_at_ = now_;
+  note_denial(asked->second, packet);
   mqtt::Subscribe marks;
   for (std::size_t i = 0; i < asked->second.size(); ++i) {
-    const std::string& filter = asked->second[i];
+    const std::string& filter = asked->second[i].filter;
     if (i < packet.reasons.size() && !is_error(packet.reasons[i])) {
+      // MQTT 3 has no other way to say that it lacks QoS 2.
+      if (!is_v5() && asked->second[i].qos == QoS::exactly_once &&
+          packet.reasons[i] == mqtt::ReasonCode::granted_qos1)
+        limits_.qos_max = std::min<std::uint8_t>(limits_.qos_max, 1);
       held_there_.insert(filter);
       denied_.erase(filter);
       marks.entries.push_back({mark_there(settings_, filter), QoS::at_most_once, true, true, 2});
@@ -374,13 +324,14 @@ void BridgeDialogue::take_suback(const mqtt::SubscriptionAck& packet) {
 }
 
 // A broker may send all that has waited for the bridge before it responds to SUBSCRIBE. Ending the
-// connection would only repeat that, so a full buffer starts the forwarding early.
+// connection would only repeat that, so a full buffer or the next tick starts the forwarding early.
+// During a check of the session the packets are ignored: the site repeats them afterwards.
 void BridgeDialogue::take_joining(mqtt::Packet&& packet) {
   if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) return take_suback(*suback);
   if (early_.connected_here) return take_serving(std::move(packet));
   const auto* const message = std::get_if<mqtt::Publish>(&packet);
   auto* const ack = std::get_if<mqtt::Ack>(&packet);
-  if (message == nullptr && ack == nullptr) return;
+  if ((message == nullptr && ack == nullptr) || session_flag_ == SessionFlag::checking) return;
   if (ack != nullptr) ack->properties = {};
   early_.bytes += message != nullptr ? memory_of(*message) : sizeof packet;
   early_.packets.push_back(std::move(packet));
@@ -393,28 +344,16 @@ void BridgeDialogue::forward_early() {
   for (mqtt::Packet& packet : std::exchange(early_.packets, {})) take_serving(std::move(packet));
 }
 
-void BridgeDialogue::connect_here() {
-  if (std::exchange(early_.connected_here, true)) return;
-  mqtt::Connect connect;
-  connect.version = mqtt::Version::v5;
-  connect.clean_start = false;
-  connect.client_id = client_of(settings_);
-  connect.properties.add(PropertyId::session_expiry_interval, UINT32_MAX);
-  const std::uint32_t ahead = std::min(window_here_, kAheadMax);
-  connect.properties.add(PropertyId::receive_maximum,
-                         std::min<std::uint32_t>(window_here_ + ahead, UINT16_MAX));
-  if (!session_present_) connect.properties.add_user(mqtt::kNewSessionProperty, "");
-  packets_.here.emplace_back(std::move(connect));
-}
-
 void BridgeDialogue::join_here() {
+  if (session_flag_ == SessionFlag::checking)
+    return finish(End::Kind::checked, "it connects again");
   connect_here();
   mqtt::Subscribe wanted;
   wanted.entries = subscriptions_here(settings_);
   std::vector<std::string> marks{client_of(settings_) + "/joined"};
   mqtt::Subscribe fetched;  // Marks that follow the retained messages fetched from the other site.
   for (mqtt::SubscribeEntry& one : wanted.entries) {
-    one.qos = std::min(one.qos, static_cast<QoS>(limits_.qos_max));
+    if (limits_.qos_max < 2) one.qos = std::min(one.qos, QoS::at_least_once);  // It still waits.
     std::string mark = mark_here(settings_, one.filter);
     // Retained messages are sent once. Retain Handling 1 lets an interrupted delivery continue.
     const bool is_compared = std::ranges::count(compare_.question.filters, one.filter) > 0;
@@ -440,6 +379,7 @@ void BridgeDialogue::join_here() {
   if (!old.filters.empty()) packets_.here.emplace_back(std::move(old));
   if (!wanted.entries.empty()) packets_.here.emplace_back(std::move(wanted));
   phase_ = Phase::serving;
+  announce_state();
   forward_early();
   // After a takeover before this packet, the next primary fetches the messages again.
   if (!fetched.entries.empty()) {

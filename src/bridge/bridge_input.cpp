@@ -16,8 +16,7 @@ mqtt::PacketType packet_type_of(ByteView packet) {
 // too large". Its meaning is clear, and a new connection would only get the same answer.
 std::optional<mqtt::Ack> improper_refusal(ByteView packet, const mqtt::Frame& frame) {
   const mqtt::PacketType type = packet_type_of(packet);
-  if (frame.status != mqtt::FrameStatus::complete ||
-      mqtt::has_padded_length(packet, frame.header_size) ||
+  if (mqtt::has_padded_length(packet, frame.header_size) ||
       (type != mqtt::PacketType::puback && type != mqtt::PacketType::pubrec))
     return std::nullopt;
   Reader body(packet.substr(frame.header_size));
@@ -31,6 +30,18 @@ Result<std::optional<mqtt::Packet>> decode_packet(ByteView bytes, mqtt::Version 
   auto packet = mqtt::decode(bytes, version);
   if (!packet) return failure("it sends a packet that is not valid: " + packet.error().why);
   return std::optional(std::move(*packet));
+}
+
+// Returns a PUBLISH that has only the QoS and the packet id of an invalid one, if they can be read.
+std::optional<mqtt::Publish> outline_of(ByteView packet, const mqtt::Frame& frame) {
+  mqtt::Publish outline;
+  const unsigned qos = (Reader(packet).u8() >> 1U) & 0x03U;
+  Reader body(packet.substr(frame.header_size));
+  body.u16_bytes();
+  if (qos > 0) outline.packet_id = body.u16();
+  if (!body.ok() || qos > 2 || (qos > 0 && outline.packet_id == 0)) return std::nullopt;
+  outline.qos = static_cast<mqtt::QoS>(qos);
+  return outline;
 }
 
 }  // namespace
@@ -49,9 +60,18 @@ Result<std::optional<mqtt::Packet>> BridgeInput::next() {
   if (frame.status == mqtt::FrameStatus::too_large) return skip_too_large(rest, frame);
   used_ += frame.size;
   auto packet = decode_packet(rest.substr(0, frame.size), version_);
-  if (!packet && version_ == mqtt::Version::v5)
-    if (auto refusal = improper_refusal(rest.substr(0, frame.size), frame))
-      return std::optional<mqtt::Packet>(std::move(*refusal));
+  if (packet || frame.status != mqtt::FrameStatus::complete) return packet;
+  const ByteView bytes = rest.substr(0, frame.size);
+  if (packet_type_of(bytes) == mqtt::PacketType::publish)
+    if (auto outline = outline_of(bytes, frame))
+      return std::optional<mqtt::Packet>(std::move(*outline));
+  if (version_ != mqtt::Version::v5) return packet;
+  // A broker without MQTT 5 refuses it in the format of its own version [MQTT311-3.1.2-2].
+  if (packet_type_of(bytes) == mqtt::PacketType::connack && bytes.size() == 4)
+    return std::optional<mqtt::Packet>(
+        mqtt::Connack{false, mqtt::ReasonCode::unsupported_protocol_version, {}});
+  if (auto refusal = improper_refusal(bytes, frame))
+    return std::optional<mqtt::Packet>(std::move(*refusal));
   return packet;
 }
 

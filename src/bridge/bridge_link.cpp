@@ -1,6 +1,7 @@
 #include "bridge/bridge_link.hpp"
 
 #include "base/shell_word.hpp"
+#include "bridge/bridge_caveats.hpp"
 #include "bridge/bridge_files.hpp"
 #include "bridge/bridge_input.hpp"
 #include "mqtt/encode.hpp"
@@ -195,6 +196,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   template <class Stream>
   void take(Side<Stream>& side) {
     const Instant now = link->callbacks_.now();
+    if (&side.input == &there.input) dialogue.note_traffic(now);
     while (!dialogue.end()) {
       auto packet = side.input.next();
       if (!packet) return dialogue.fail(packet.error().text);
@@ -240,6 +242,7 @@ BridgeLink::BridgeLink(asio::io_context& io, BridgeSettings settings,
       callbacks_(callbacks),
       prefix_("bridge '" + settings_.name + "': "),
       timer_(io),
+      attempts_(settings_.addresses.size(), BridgeAttempts(settings_)),
       random_(std::random_device()()) {
   status_.name = settings_.name;
   status_.since = callbacks_.now();
@@ -262,13 +265,17 @@ void BridgeLink::tick() {
   const std::shared_ptr<Wire> wire = wire_;
   if (!wire) return;
   if (wire->dialogue.end()) return wire->finish();  // The other site does not take the rest.
+  if (wire->there.stream->is_sending()) wire->dialogue.note_traffic(callbacks_.now());
   wire->dialogue.tick(callbacks_.now());
   wire->report_dropped();
   wire->go_on();
-  if (wire->link != nullptr && wire->dialogue.serves()) widen_window();
+  if (wire->link == nullptr || !wire->dialogue.serves()) return;
+  status_.caveats = caveats_of(settings_, wire->dialogue.limits());
+  widen_window();
 }
 
 void BridgeLink::look_again() {
+  for (BridgeAttempts& one : attempts_) one.forget_denials();
   timer_.cancel();
   if (dialer_) std::exchange(dialer_, nullptr)->cancel();
   if (!wire_) return dial();
@@ -379,20 +386,28 @@ void BridgeLink::begin(const std::shared_ptr<ClientStream>& there, BridgeSession
                        std::optional<std::string> password) {
   if (!std::exchange(demand_restored_, true))
     for (const std::string& filter : filters_marked_there(settings_, session)) demand_.keep(filter);
-  wire_ = std::make_shared<Wire>(
-      *this, there,
-      BridgeGreeting{kBridgeDialects[version_], std::move(password), callbacks_.packet_size_max,
-                     suspects_.window(), &suspects_, true, after_loss_, callbacks_.bounds},
-      std::move(session));
+  BridgeGreeting greeting = attempts_[address_].greeting(callbacks_.now());
+  greeting.password = std::move(password);
+  greeting.packet_size_max = callbacks_.packet_size_max;
+  greeting.window = suspects_.window();
+  greeting.suspects = &suspects_;
+  greeting.bounds = callbacks_.bounds;
+  wire_ = std::make_shared<Wire>(*this, there, std::move(greeting), std::move(session));
   wire_->dialogue.set_demand(demand_.filters());
   wire_->run();
 }
 
 void BridgeLink::serves() {
   ++status_.connects;
-  if (wire_->dialogue.has_lost_session()) ++status_.sessions_lost;
+  if (wire_->dialogue.has_lost_session() || attempts_[address_].is_after_loss()) {
+    ++status_.sessions_lost;
+    status_.session_lost_at = callbacks_.now();
+  }
+  status_.protocol = protocol_name(wire_->dialogue.dialect().version);
+  status_.caveats = caveats_of(settings_, wire_->dialogue.limits());
   enter(BridgeState::connected, "");
-  callbacks_.inform(prefix_ + "connected to " + status_.address);
+  callbacks_.inform(prefix_ + "connected to " + status_.address + " with " +
+                    std::string(status_.protocol));
 }
 
 // ---------------------------------------------------------------- the end of a connection
@@ -401,28 +416,24 @@ void BridgeLink::ended(const BridgeDialogue::End& end) {
   using Kind = BridgeDialogue::End::Kind;
   const auto wire = std::exchange(wire_, nullptr);
   status_.counts += wire->dialogue.counts();
-  after_loss_ = !wire->served && (after_loss_ || wire->dialogue.has_lost_session());
+  const bool goes_on = attempts_[address_].note_end(wire->dialogue, callbacks_.now());
   if (stopped_) return std::exchange(stopped_, nullptr)();
   if (std::exchange(again_, false)) {
     suspects_.note_end({}, false, callbacks_.now());
     return dial();
   }
+  if (goes_on && !wire->served) return dial();
   const bool lasted = status_.state == BridgeState::connected &&
                       ms_between(status_.since, callbacks_.now()) >= kProven_ms;
   pauses_.note_end(end, lasted);
   const bool has_sent = wire->served || end.unanswered > 0;
-  if (has_sent && suspects_.note_end(end, lasted, callbacks_.now()) &&
+  if (has_sent &&
+      (suspects_.note_end(goes_on ? BridgeDialogue::End() : end, lasted, callbacks_.now()) ||
+       goes_on) &&
       pauses_.skip_pause(callbacks_.now())) {
     note_failure(end.why, false);
     return dial();
   }
-  if (wire->served) version_ = 0;  // It may have been upgraded.
-  const bool next = end.kind == Kind::other_version;
-  if (next && version_ + 1 < kBridgeDialects.size()) {
-    ++version_;
-    return dial();
-  }
-  if (next) version_ = 0;
   fail(end.why, end.kind == Kind::refused, find_address(end.elsewhere));
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
+#include "bridge/bridge_attempts.hpp"
 #include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_pauses.hpp"
 #include "bridge/bridge_settings.hpp"
@@ -20,6 +21,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
@@ -48,6 +50,9 @@ struct BridgeStatus {
   std::size_t subscriptions = 0;                // At the other site, while it is connected.
   std::string last_error{};                     // Empty: none since the process has started.
   Instant last_error_at{};
+  Instant session_lost_at{};           // The last time.
+  std::string_view protocol{};         // Of the last connection, like the caveats.
+  std::vector<std::string> caveats{};  // See caveats_of().
 };
 
 struct BridgeCallbacks {
@@ -116,13 +121,12 @@ class BridgeLink {
   asio::steady_timer timer_;  // Of the next try, or of the one under way.
   std::shared_ptr<Dialer> dialer_;
   std::shared_ptr<Wire> wire_;
-  std::uint64_t number_ = 0;  // Of the try; what comes of an older one is not for us.
-  std::size_t address_ = 0;   // Of the addresses,
-  std::size_t version_ = 0;   // and of the versions of MQTT.
+  std::uint64_t number_ = 0;              // Of the try; what comes of an older one is not for us.
+  std::size_t address_ = 0;               // Of the addresses.
+  std::vector<BridgeAttempts> attempts_;  // For each of them.
   BridgePauses pauses_;
   BridgeSuspects suspects_{settings_.window};
-  bool again_ = false;       // It reconnects as soon as this connection has ended.
-  bool after_loss_ = false;  // See BridgeGreeting.
+  bool again_ = false;  // It reconnects as soon as this connection has ended.
   BridgeDemand demand_{settings_.topics};
   bool demand_restored_ = false;  // From the session, before the first connection.
   BridgeStatus status_;

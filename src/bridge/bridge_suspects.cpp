@@ -30,8 +30,15 @@ BridgeSuspects::Shape BridgeSuspects::shape_of(const mqtt::Publish& packet) {
           packet.payload.size()};
 }
 
-std::string_view BridgeSuspects::check(const mqtt::Publish& packet, Instant now) {
+std::string_view BridgeSuspects::check(const mqtt::Publish& packet, Instant now,
+                                       bool may_lack_qos2) {
   if (strikes_ == kStrikesMax && packet.dup && packet.packet_id == suspect_id_) {
+    if (may_lack_qos2 && !has_taken_qos2_ && packet.qos == mqtt::QoS::exactly_once) {
+      lowered_id_ = packet.packet_id;
+      strikes_ = 0;
+      return {};
+    }
+    if (lowered_id_ == packet.packet_id) lowered_id_ = 0;  // Its QoS was not the cause.
     convict(packet, now);
     return "the other site closes the connection each time that it gets it";
   }

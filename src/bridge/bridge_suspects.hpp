@@ -26,8 +26,11 @@ class BridgeSuspects {
   explicit BridgeSuspects(std::uint16_t window_max);
 
   // Returns why the message must not be sent, as a clause; empty if it may be sent. The message has
-  // its topic at the other site.
-  std::string_view check(const mqtt::Publish& packet, Instant now);
+  // its topic at the other site. `may_lack_qos2`: the site cannot announce its limits. Then a
+  // culprit of QoS 2 gets a second chance with QoS 1, unless the site has taken QoS 2 before.
+  std::string_view check(const mqtt::Publish& packet, Instant now, bool may_lack_qos2 = false);
+  [[nodiscard]] bool lacks_qos2() const { return lowered_id_ != 0; }
+  void note_qos2_taken() { has_taken_qos2_ = true; }
 
   // A response proves that the broker has read all earlier packets without closing. The packet id
   // of PINGRESP is 0.
@@ -66,6 +69,8 @@ class BridgeSuspects {
   std::uint16_t window_;
   std::uint16_t suspect_id_ = 0;  // The packet id that has the strikes; 0: none.
   int strikes_ = 0;
+  std::uint16_t lowered_id_ = 0;  // The culprit that got the second chance; 0: none.
+  bool has_taken_qos2_ = false;
   bool topic_blamed_ = false;  // The last DISCONNECT has named the topic as its reason.
   Shape accepted_;             // The maxima that the broker is known to accept.
   Shape sent_{};               // The maxima of this connection,

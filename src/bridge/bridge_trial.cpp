@@ -1,6 +1,8 @@
 #include "bridge/bridge_trial.hpp"
 
+#include "bridge/bridge_caveats.hpp"
 #include "bridge/bridge_input.hpp"
+#include "bridge/bridge_topics.hpp"
 #include "mqtt/encode.hpp"
 
 #include <algorithm>
@@ -24,8 +26,14 @@ constexpr int kTalkMax_s = 30;
 constexpr std::int64_t kUsPerSecond = 1'000'000;
 constexpr std::string_view kConnect = "CONNECT";
 
-std::string_view name_of(mqtt::Version version) {
-  return version == mqtt::Version::v5 ? "MQTT 5" : "MQTT 3.1.1";
+// Only the probe asks for a persistent session, and it does not subscribe. With MQTT 3 the SUBACK
+// for an `out` line shows whether the other site has QoS 2.
+BridgeSettings settings_of_talk(BridgeSettings settings, const BridgeGreeting& greeting) {
+  settings.clean_session = !greeting.only_probes;
+  for (BridgeTopic& row : settings.topics)
+    if (row.qos == 2 && greeting.dialect.version != mqtt::Version::v5)
+      row.direction = BridgeDirection::in;
+  return settings;
 }
 
 std::string sentence_of(const SiteLimits& limits) {
@@ -56,7 +64,8 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
       : trial(&owner),
         stream(std::move(to)),
         version(greeting.dialect.version),
-        dialogue(owner.settings_, std::move(greeting), {}, owner.now_()),
+        settings(settings_of_talk(owner.settings_, greeting)),
+        dialogue(settings, std::move(greeting), {}, owner.now_()),
         timer(owner.io_),
         input(version, kTrialPacketMax) {}
 
@@ -147,6 +156,7 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
   BridgeTrial* trial;  // Null: closed.
   std::shared_ptr<ClientStream> stream;
   mqtt::Version version;
+  const BridgeSettings settings;
   BridgeDialogue dialogue;
   asio::steady_timer timer;
   BridgeInput input;
@@ -167,7 +177,7 @@ BridgeTrial::BridgeTrial(asio::io_context& io, BridgeSettings settings, Depth de
   } else {
     settings_.client_id += ".test";
   }
-  settings_.session_expiry_s = 0;
+  settings_.state_topic.clear();
   settings_.resume = false;
   for (BridgeTopic& topic : settings_.topics) topic.demand = false;  // A client may want all of it.
   begin();
@@ -188,7 +198,7 @@ void BridgeTrial::add(std::string_view step, bool passed, std::string found) {
 }
 
 void BridgeTrial::next_address() {
-  dialect_ = 0;
+  attempts_.reset();
   ++address_;
   if (!done()) begin();
 }
@@ -219,7 +229,7 @@ void BridgeTrial::dial() {
     add(step_, false, std::move(why));
     next_address();
   };
-  const bool again = dialect_ > 0;  // What was found is known.
+  const bool again = attempts_.has_value();  // What was found is known.
   dialer_ = Dialer::dial(
       io_, {address.host, address.port, files_.tls},
       [this, failed](auto dialled) {
@@ -241,7 +251,10 @@ void BridgeTrial::dial() {
 }
 
 void BridgeTrial::talk(std::shared_ptr<ClientStream> stream) {
-  BridgeGreeting greeting{kBridgeDialects[dialect_], files_.password, kTrialPacketMax};
+  if (!attempts_) attempts_.emplace(settings_, depth_ == Depth::all);
+  BridgeGreeting greeting = attempts_->greeting(now_());
+  greeting.password = files_.password;
+  greeting.packet_size_max = kTrialPacketMax;
   greeting.wants_retained = false;
   talk_ = std::make_shared<Talk>(*this, std::move(stream), std::move(greeting));
   talk_->run();
@@ -252,23 +265,28 @@ void BridgeTrial::take_end(const Talk& talk) {
   const BridgeDialogue& dialogue = talk.dialogue;
   const auto& end = dialogue.end();
   ended->close();
-  if (end && end->kind == BridgeDialogue::End::Kind::other_version &&
-      dialect_ + 1 < kBridgeDialects.size()) {
-    ++dialect_;
-    return dial();
-  }
+  if (end && end->kind == BridgeDialogue::End::Kind::probed)
+    session_expiry_s_ = dialogue.limits().session_expiry_s;
+  if (end && end->denied.empty() && attempts_->note_end(dialogue, now_())) return dial();
   if (end && !dialogue.was_greeted()) {
     add(kConnect, false, end->why);
     return next_address();
   }
   add(kConnect, true,
       "it accepts '" + settings_.client_id + "' with " +
-          std::string(name_of(kBridgeDialects[dialect_].version)));
+          std::string(protocol_name(dialogue.dialect().version)));
   add("limits", true, sentence_of(dialogue.limits()));
-  for (const std::string& filter : dialogue.filters_there())
-    add("subscribe", true, "'" + filter + "' is granted");
-  for (const std::string& filter : dialogue.denied_there())
-    add("subscribe", false, "'" + filter + "' is denied: the login there may not read it");
+  SiteLimits limits = dialogue.limits();
+  limits.session_expiry_s = session_expiry_s_;
+  for (std::string& caveat : caveats_of(settings_, limits))
+    add(kCaveatStep, true, std::move(caveat));
+  for (const BridgeTopic& row : settings_.topics) {
+    const std::string filter = row.there + row.filter;
+    if (comes_in(row) && dialogue.filters_there().contains(filter))
+      add("subscribe", true, "'" + filter + "' is granted");
+    if (comes_in(row) && dialogue.denied_there().contains(filter))
+      add("subscribe", false, "'" + filter + "' is denied: the login there may not read it");
+  }
   if (end) {
     add("subscribe", false, end->why);
   } else {

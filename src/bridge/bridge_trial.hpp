@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "bridge/bridge_attempts.hpp"
 #include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_files.hpp"
 #include "bridge/bridge_settings.hpp"
@@ -14,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +24,9 @@
 #include <asio/steady_timer.hpp>
 
 namespace tandemq {
+
+// The name of a step that has passed with a warning; see caveats_of().
+inline constexpr std::string_view kCaveatStep = "caveat";
 
 struct BridgeStep {
   std::string address;  // "mqtts://west.example.com:8883"
@@ -65,7 +70,8 @@ class BridgeTrial {
   const std::function<Instant()> now_;
   asio::steady_timer deadline_;
   std::size_t address_ = 0;
-  std::size_t dialect_ = 0;
+  std::optional<BridgeAttempts> attempts_;  // Of this address; none before its first connection.
+  std::uint32_t session_expiry_s_ = UINT32_MAX;  // As the other site has granted it to the probe.
   BridgeFiles files_;
   std::string_view step_;           // Under way.
   std::shared_ptr<Dialer> dialer_;  // Null: it has done its work.

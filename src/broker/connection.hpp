@@ -97,14 +97,17 @@ struct Connection {
   bool block_timer : 1 = false;          // A timer is set that looks at waits_since.
   bool took_back_will : 1 = false;       // One connection cancels one waiting will.
   bool is_awaited_host : 1 = false;      // See takes_place_of_host().
-  bool blocked = false;                  // Its publisher waits for room in a queue,
-  bool unread = false;                   // and nothing is read from it: too much is parked.
-  bool will_set : 1 = false;             // State holds a will of this connection.
-  bool page_sent : 1 = true;             // The last page of retained messages is with the kernel.
-  bool held : 1 = false;                 // Not read from for lack of memory.
-  bool hung_up : 1 = false;              // Its client, before its CONNECT was answered.
-  bool refused : 1 = false;              // Its refusal waits; further packets are ignored.
-  bool fetching : 1 = false;             // It is in OngoingWork::fetching or fetch_retry.
+  // A bridge of a tandemq was refused for lack of room. It sends that message again on its next
+  // connection, so later ones must not overtake it.
+  bool is_put_off : 1 = false;
+  bool blocked = false;       // Its publisher waits for room in a queue,
+  bool unread = false;        // and nothing is read from it: too much is parked.
+  bool will_set : 1 = false;  // State holds a will of this connection.
+  bool page_sent : 1 = true;  // The last page of retained messages is with the kernel.
+  bool held : 1 = false;      // Not read from for lack of memory.
+  bool hung_up : 1 = false;   // Its client, before its CONNECT was answered.
+  bool refused : 1 = false;   // Its refusal waits; further packets are ignored.
+  bool fetching : 1 = false;  // It is in OngoingWork::fetching or fetch_retry.
   mqtt::QoS plain_qos : 2 = mqtt::QoS::at_most_once;  // See plain_count.
   CommitLevel held_level{};                           // Of held_until.
   CommitLevel ack{};               // Of its PUBACKs and PUBRECs, unless its topic has a rule.

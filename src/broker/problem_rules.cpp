@@ -58,6 +58,11 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "This bridge to another site is not connected to {other}: {detail}.",
      "Run 'tandemqctl bridge test' with its name, and look at the other site. Until then messages "
      "wait here: 'tandemqctl bridge list'."},
+    {Kind::bridge_session_lost, "bridge_session_lost", 1, kMinute, kHour,
+     "The other site, {detail}, has lost the session of this bridge, and the messages that waited "
+     "there.",
+     "Switch on persistence at that broker, and check how long it keeps sessions and how many "
+     "messages."},
     {Kind::not_carried, "not_carried", 1, kMinute, 10 * kMinute,
      "This bridge does not carry some messages, such as one to '{other}': {detail}.",
      "Check the access rules of the other site, and 'tandemqctl bridge settings'. 'bridge show' "

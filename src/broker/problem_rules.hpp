@@ -25,6 +25,7 @@ enum class ProblemKind : std::uint8_t {
   slow_commit,          // A node.
   queue_full,           // The client that does not fetch its messages.
   bridge_down,          // The client id of a bridge of this broker.
+  bridge_session_lost,  // The same.
   not_carried,          // The same.
   sink_stalled,         // The client id of a sink, which reports this itself (mqtt/identity.hpp).
   sink_unsubscribed,    // The same.

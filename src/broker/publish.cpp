@@ -170,6 +170,8 @@ void reject(Step& step, Connection& connection, const mqtt::Publish& packet,
                       packet.packet_id, {});
     return acknowledge_unrouted(step, connection, packet, connection.ack);
   }
+  if (objection.reason == ReasonCode::quota_exceeded && packet.qos != QoS::at_most_once)
+    connection.is_put_off = connection.of_tandemq || connection.origin->bridge;
   if (objection.ends_connection || !connection.is_v5())
     return refuse(step, connection, objection.reason, objection.why);
   answer(step, connection, packet, connection.ack, objection.reason, objection.why);
@@ -260,6 +262,9 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
                  mqtt::Ack{mqtt::PacketType::pubrec, packet.packet_id, {}, {}});
     return;
   }
+  if (connection.is_put_off && packet.qos != QoS::at_most_once)
+    return answer(step, connection, packet, connection.ack, ReasonCode::quota_exceeded,
+                  "an earlier message has found no room");
   const Objection objection = message_objection(step, connection, packet);
   if (objection.reason != ReasonCode::success) return reject(step, connection, packet, objection);
 
@@ -290,7 +295,7 @@ void publish(Step& step, Connection& connection, ReceivedOnRoute&& event) {
                          !connection.blocked && !connection.subscribing;
   const bool may_be_repeat = is_served && packet.qos == QoS::exactly_once &&
                              step.state.session(connection.session)->has_incoming(packet.packet_id);
-  if (!is_served || may_be_repeat || event.route->lease->revoked ||
+  if (!is_served || may_be_repeat || connection.is_put_off || event.route->lease->revoked ||
       protocol_objection(step, connection, packet).reason != ReasonCode::success) {
     take_back(packet, message);
     return handle(step, connection, std::move(packet));

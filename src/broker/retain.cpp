@@ -37,8 +37,9 @@ std::size_t send_page(Step& step, Connection& connection, const std::string& fil
   for (const TopicTree::Found& topic : found) {
     const MessageRef message = step.state.retained(topic.value);
     if (!is_wanted(step, connection, subscription, *message)) continue;
-    const auto qos =
+    auto qos =
         std::min<std::uint8_t>(subscription.options.qos, static_cast<std::uint8_t>(message->qos));
+    if (qos == 0 && connection.origin->bridge) qos = 1;  // See broker/bridge_retained.hpp.
     if (qos > 0 && is_full(step.context, session, message->size())) {
       if (session.outgoing.queued_count() > 0) {
         cursor = {std::string(topic.topic), false};  // It continues when the queue is empty.

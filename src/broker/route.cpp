@@ -1,6 +1,7 @@
 #include "broker/route.hpp"
 
 #include "broker/audit.hpp"
+#include "broker/bridge_retained.hpp"
 #include "broker/deliver.hpp"
 #include "broker/problem_notes.hpp"
 #include "broker/queue_room.hpp"
@@ -19,12 +20,15 @@
 namespace tandemq {
 namespace {
 
-// A bridge with queue.qos0 carries QoS 0 as QoS 1, so that its window paces the backlog, too. Not
-// while the disk is full: the message would be refused, and clients here would not get it either.
-void raise_qos(Step& step, Target& target) {
+// A bridge carries retained QoS 0 as QoS 1 (broker/bridge_retained.hpp), and with queue.qos0 all of
+// it, so that its window paces the backlog, too. Not while the disk is full: the message would be
+// refused, and clients here would not get it either.
+void raise_qos(Step& step, Target& target, bool retain) {
   const BridgeSet* const bridge = step.state.bridge_of(*target.session);
-  if (bridge == nullptr || !bridge->queue_qos0 || step.context.backpressure.disk_low) return;
+  if (bridge == nullptr || (!bridge->queue_qos0 && !retain) || step.context.backpressure.disk_low)
+    return;
   target.qos = 1;
+  target.supersedes = !bridge->queue_qos0;
   step.context.routing.qos_raised = true;
 }
 
@@ -55,7 +59,7 @@ void choose_targets(Step& step, const Publication& publication) {
   for (Target& target : context.routing.targets.list()) {
     target.session = step.state.session(target.session_id);
     target.connection = context.clients.connections.of(target.session_id);
-    if (target.session->bridge && target.qos == 0) raise_qos(step, target);
+    if (target.session->bridge && target.qos == 0) raise_qos(step, target, message.retain);
   }
 }
 
@@ -254,6 +258,7 @@ void assign_targets(Step& step, const MessageRef& message, const Publication& pu
       step.drop(DropReason::queue_full, target.session->client_id, message);
       continue;
     }
+    if (target.supersedes) supersede_retained(step, *target.session, *message);
     // [MQTT-3.3.1-12] without Retain As Published the flag is cleared.
     const bool retain = target.retain_as_published && message->retain;
     assign(step, *target.session, target.connection, message,

@@ -22,8 +22,8 @@ constexpr std::int64_t kPassingMax_ms = 600'000;
 constexpr std::size_t kDigestedBytes = 65'536;  // Of a payload: a large one must not stop the core.
 
 constexpr std::string_view kNoWait =
-    "it is retained, but QoS 0 does not wait for a connection without queue.qos0, so the other "
-    "site keeps the old value";
+    "it is retained, but cannot wait because the disk is nearly full, so the other site keeps the "
+    "old value";
 constexpr std::size_t kSiteNameDigits = 16;
 
 bool is_via(const mqtt::Property& one) {

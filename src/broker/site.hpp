@@ -51,6 +51,12 @@ struct Sites {
   std::uint64_t unlogged = 0;     // Such messages so far.
   // Messages that a bridge of this broker has brought again, by its client id.
   std::map<std::string, std::uint64_t, std::less<>> repeated;
+  struct Waiting {
+    std::uint64_t sequence = 0;
+    MessageId message = MessageId::none;
+  };
+  // By bridge and topic; see broker/bridge_retained.hpp.
+  std::map<std::pair<SessionId, std::string>, Waiting> waiting_retained;
   std::function<void(const std::string& filter)> demanded;  // Optional, see broker/demand.hpp.
 };
 

@@ -21,6 +21,7 @@ struct Target {
   Connection* connection = nullptr;  // Null: the client is away.
   std::uint8_t qos = 0;  // The highest of its subscriptions, at most that of the message.
   bool retain_as_published = false;
+  bool supersedes = false;  // See supersede_retained().
   bool full = false;        // Its queue has no room.
   bool denied = false;      // The rules in force grant none of its subscriptions.
   bool granted = false;     // It is known already that the session may read the topic.

@@ -43,6 +43,7 @@ Json to_json(const BridgeReport& report) {
             {"repeated", report.repeated},
             {"refused", status.counts.refused},
             {"dropped", status.counts.dropped}};
+  if (!status.protocol.empty()) json["protocol"] = status.protocol;
   if (!status.why.empty()) json["why"] = status.why;
   return json;
 }
@@ -119,7 +120,9 @@ class BridgeTest {
     rows.push_back(Json{{"node", node},
                         {"address", address},
                         {"step", step},
-                        {"result", passed ? "ok" : "failed"},
+                        {"result", step == kCaveatStep ? "warning"
+                                   : passed            ? "ok"
+                                                       : "failed"},
                         {"found", found}});
     if (!passed && failed_.empty())
       failed_ = "Bridge '" + name_ + "', node " + node + ": the step '" + step +
@@ -308,7 +311,7 @@ Result<Json> give_site_new_name(const CommandCallbacks& callbacks) {
 std::string sentence_of(const BridgeStatus& status) {
   switch (status.state) {
     case BridgeState::connected:
-      return "connected: messages go both ways";
+      return status.denied.empty() ? "connected" : "connected, but the other site denies topics";
     case BridgeState::connecting:
       return "connecting";
     case BridgeState::waiting:
@@ -344,6 +347,7 @@ Result<Json> show_bridge(const CommandCallbacks& callbacks, const std::string& n
   json["received_per_s"] = status.counts.received - before->status.counts.received;
   if (before->queued > report->queued)
     json["empty_in_ms"] = report->queued * 1'000 / (before->queued - report->queued);
+  json["caveats"] = status.caveats;
   json["sessions_lost"] = status.sessions_lost;
   json["refused_kept"] = report->refused_kept;
   if (const auto replication = callbacks.replication())

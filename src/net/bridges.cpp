@@ -21,7 +21,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::chrono::seconds kAnswerMax{1};
-constexpr std::chrono::seconds kWatchInterval{10};
+constexpr std::chrono::seconds kWatchInterval{5};
 constexpr std::chrono::seconds kScanInterval{60 / BridgeDemand::kScansKept};
 
 using CompareAnswer = std::function<void(std::set<std::string>)>;
@@ -216,13 +216,26 @@ void Bridges::leave() {
 void Bridges::watch() {
   for (const auto& link : links_) {
     const BridgeStatus status = link->status();
-    runner_.post([status](Primary& primary, Instant now) {
+    const bool has_lost_session =
+        status.sessions_lost > 0 &&
+        callbacks_.now() < status.session_lost_at.plus_s(2 * kWatchInterval.count());
+    runner_.post([status, has_lost_session](Primary& primary, Instant now) {
       BrokerContext& context = primary.broker().context();
       const std::string client_id = std::string(kBridgePrefix) + status.name;
       report_refused(context, client_id, now);
-      if (status.why.empty()) return;
-      context.telemetry.notes.problems.see(
-          {ProblemKind::bridge_down, client_id, {}, status.why, status.address}, now);
+      Problems& problems = context.telemetry.notes.problems;
+      if (!status.why.empty())
+        problems.see({ProblemKind::bridge_down, client_id, {}, status.why, status.address}, now);
+      if (has_lost_session)
+        problems.see({ProblemKind::bridge_session_lost, client_id, {}, status.address, {}, 0}, now);
+      if (!status.denied.empty())
+        problems.see({ProblemKind::not_carried,
+                      client_id,
+                      {},
+                      "the other site denies this subscription",
+                      *status.denied.begin(),
+                      0},
+                     now);
     });
   }
   watch_timer_.expires_after(kWatchInterval);

@@ -29,6 +29,14 @@ void look_when_silent(asio::ip::tcp::socket& socket) {
 
 using asio::ip::tcp;
 
+bool ClientStream::is_sending() {
+  constexpr std::uint32_t kRecent_ms = 2'000;
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return ::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+         info.tcpi_unacked > 1 && info.tcpi_last_ack_recv < kRecent_ms;
+}
+
 void ClientStream::close() {
   asio::error_code ignored;  // Closing is all that can be done.
   socket.close(ignored);

@@ -30,6 +30,9 @@ struct ClientStream {
     use(socket);
   }
   void close();  // What is under way on it ends with an error.
+  // Whether the peer has acknowledged data in the last seconds while more is on its way. On a slow
+  // line that is the only sign of life during a large write.
+  [[nodiscard]] bool is_sending();
 
   asio::ip::tcp::socket socket;
   std::optional<asio::ssl::stream<asio::ip::tcp::socket&>> tls;

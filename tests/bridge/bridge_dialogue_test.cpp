@@ -209,20 +209,6 @@ TEST_CASE("the limits of the other site are kept") {
   CHECK(talk.dialogue.take_warnings()[0] ==
         "a message of 'b' is not sent, and kept in '$bridge/west/refused': it is larger than the "
         "other site takes");
-  // Was queued when the site took more.
-  talk.dialogue.from_here(message("a", QoS::exactly_once));
-  CHECK(is_error(talk.here<Ack>().reason));
-}
-
-TEST_CASE("without No Local a topic that goes both ways needs a prefix") {
-  Talk talk({{"a", both, 1, "", ""}, {"b", both, 1, "", "x/"}}, {}, mqtt::Version::v311);
-  talk.there<mqtt::Connect>();
-  talk.answer(mqtt::Connack{});
-  talk.compare();
-  const auto wanted = talk.there<mqtt::Subscribe>();
-  REQUIRE(wanted.entries.size() == 1);
-  CHECK(wanted.entries[0].filter == "x/b");
-  CHECK(talk.dialogue.take_warnings()[0].starts_with("'a' goes out only"));
 }
 
 TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {

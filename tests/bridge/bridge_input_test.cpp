@@ -38,6 +38,19 @@ TEST_CASE("other oversized packets end the connection of a bridge before they ha
   }
 }
 
+TEST_CASE("a CONNACK of MQTT 3.1.1 in response to MQTT 5 refuses the version") {
+  BridgeInput input(mqtt::Version::v5, 100);
+  input.append({"\x20\x02\x00\x01", 4});
+  CHECK(std::get<mqtt::Connack>(*input.next().value()).reason ==
+        mqtt::ReasonCode::unsupported_protocol_version);
+}
+
+TEST_CASE("of an invalid PUBLISH the packet id is kept, so that it can be acknowledged") {
+  BridgeInput input(mqtt::Version::v311, 100);
+  input.append({"\x32\x05\x00\x01\xFF\x00\x09", 7});
+  CHECK(std::get<mqtt::Publish>(*input.next().value()) == message("", "", 1, 9));
+}
+
 TEST_CASE("a bridge accepts a padded Remaining Length unless it speaks MQTT 5") {
   const auto accepts = [](mqtt::Version version, ByteView bytes) {
     BridgeInput input(version, 100);

@@ -48,6 +48,21 @@ TEST_CASE("one search holds back all messages that are unusual in the same way, 
   CHECK(passes(suspects, kDeep, 1, kNow.plus_s(60)));
 }
 
+TEST_CASE("a culprit of QoS 2 is tried with QoS 1 at a site that cannot announce its limits") {
+  BridgeSuspects suspects(1);
+  mqtt::Publish culprit = message("a", "x", 2, 7);
+  culprit.dup = true;
+  const auto strike_out = [&] {
+    for (int i = 0; i < 3; ++i) suspects.note_end(closed(7), false, kNow);
+  };
+  strike_out();
+  CHECK(suspects.check(culprit, kNow, true).empty());
+  CHECK(suspects.lacks_qos2());
+  strike_out();
+  CHECK_FALSE(suspects.check(culprit, kNow, false).empty());
+  CHECK_FALSE(suspects.lacks_qos2());
+}
+
 TEST_CASE("ever smaller culprits need two searches in all") {
   BridgeSuspects suspects(100);
   CHECK(search(suspects, kDeep) > 0);

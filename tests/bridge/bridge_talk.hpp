@@ -3,6 +3,7 @@
 #pragma once
 
 #include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_echoes.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -20,18 +21,10 @@ namespace tandemq {
 
 struct Talk {
   explicit Talk(std::vector<BridgeTopic> topics, BridgeSession session = {{}, {}},
-                mqtt::Version version = mqtt::Version::v5, BridgeBounds bounds = {})
-      : settings(settings_with(std::move(topics))),
-        dialogue(settings,
-                 {{version, version == mqtt::Version::v5},
-                  {},
-                  2'000'000,
-                  UINT16_MAX,
-                  nullptr,
-                  true,
-                  false,
-                  bounds},
-                 std::move(session), now) {}
+                mqtt::Version version = mqtt::Version::v5, BridgeBounds bounds = {},
+                BridgeSettings more = {})
+      : settings(settings_with(std::move(topics), std::move(more))),
+        dialogue(settings, greeting_with(version, bounds), std::move(session), now) {}
 
   template <class Packet>
   Packet there() {
@@ -106,12 +99,19 @@ struct Talk {
   BridgeSettings settings;
   std::optional<BridgeComparison> question;
   Instant now{1'000};
+  BridgeEchoes echoes;
   BridgeDialogue dialogue;
   BridgeDialogue::Packets kept;
 
  private:
-  static BridgeSettings settings_with(std::vector<BridgeTopic> topics) {
-    BridgeSettings settings;
+  BridgeGreeting greeting_with(mqtt::Version version, BridgeBounds bounds) {
+    BridgeGreeting greeting{{version, version == mqtt::Version::v5}, {}, 2'000'000};
+    greeting.bounds = bounds;
+    greeting.was_probed = true;
+    greeting.echoes = &echoes;
+    return greeting;
+  }
+  static BridgeSettings settings_with(std::vector<BridgeTopic> topics, BridgeSettings settings) {
     settings.name = "west";
     settings.client_id = "plant.west";
     settings.topics = std::move(topics);

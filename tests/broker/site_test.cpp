@@ -146,6 +146,7 @@ TEST_CASE("a message that had no room is taken when it comes by the other path")
   CHECK(one.publish(from_far("x", 1)) == ReasonCode::quota_exceeded);
   Client& back = lab.join(v5("reader", 1'000));
   CHECK(payloads(back).size() == 1);
+  CHECK(one.publish("t", "must not overtake", 2) == ReasonCode::quota_exceeded);
   CHECK(join_bridge(lab, "two").publish(from_far("x", 1)) == ReasonCode::success);
   CHECK(payloads(back).size() == 1);
 }

@@ -14,7 +14,7 @@ namespace tandemq::sim {
 void SimBridge::begin(Instant now) {
   BridgeSession session = bridge_session(here_.primary(), settings_, now, here_.entropy());
   here_.finish(now, false);
-  BridgeGreeting greeting{kBridgeDialects.front(), {}, UINT32_MAX};
+  BridgeGreeting greeting{{mqtt::Version::v5, true}, {}, UINT32_MAX};
   dialogue_.emplace(settings_, std::move(greeting), std::move(session), now);
   link_there_ = &there_.open(false);
 }

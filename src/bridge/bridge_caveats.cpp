@@ -1,0 +1,65 @@
+#include "bridge/bridge_caveats.hpp"
+
+#include "bridge/bridge_topics.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+
+namespace tandemq {
+namespace {
+
+bool has_way_back(const std::vector<BridgeTopic>& rows) {
+  return std::ranges::any_of(rows, [&rows](const BridgeTopic& out) {
+    return goes_out(out) && std::ranges::any_of(rows, [&out](const BridgeTopic& in) {
+             return comes_in(in) && intersection(out.there + out.filter, in.there + in.filter);
+           });
+  });
+}
+
+}  // namespace
+
+std::string_view protocol_name(mqtt::Version version) {
+  if (version == mqtt::Version::v5) return "MQTT 5";
+  return version == mqtt::Version::v311 ? "MQTT 3.1.1" : "MQTT 3.1";
+}
+
+std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLimits& site) {
+  const std::vector<BridgeTopic>& rows = settings.topics;
+  const bool receives = std::ranges::any_of(rows, comes_in);
+  std::vector<std::string> caveats;
+  if (std::ranges::any_of(rows, [&site](const BridgeTopic& row) { return row.qos > site.qos_max; }))
+    caveats.emplace_back(
+        site.qos_max == 0
+            ? "QoS 0 is all that the other site takes, so messages in flight are lost when the "
+              "link fails."
+            : "QoS 2 is carried as QoS 1, so a message can arrive twice when the link fails.");
+  if (!site.retains && std::ranges::any_of(rows, goes_out))
+    caveats.emplace_back(
+        "Retained messages go out as ordinary ones, so the other site does not keep them.");
+  if (site.lacks_bridge_flag && receives)
+    caveats.emplace_back(
+        "Retained messages of the other site may arrive as ordinary ones, because MQTT 3.1.1 "
+        "clears their flag. This site stores those of 'in' lines at the next connection.");
+  if (settings.clean_session && receives) {
+    caveats.emplace_back(
+        "Session: with clean_session, messages that the other site gets while the link is down do "
+        "not arrive.");
+  } else if (site.session_expiry_s < settings.session_expiry_s && receives) {
+    caveats.push_back("Session: the other site keeps it for only " +
+                      std::to_string(site.session_expiry_s) +
+                      " s. After a longer outage the messages that waited there are lost.");
+  }
+  if (site.hides_session)
+    caveats.emplace_back(
+        "Session: the other site never says that it has kept the session, so a lost one is not "
+        "noticed.");
+  if (site.lacks_bridge_flag && has_way_back(rows))
+    caveats.emplace_back(
+        "Echo: the other site may send our own messages back. They are recognised by topic and "
+        "payload, so an equal message that is published there at the same time can be dropped. "
+        "After a failover or a restart here, echoes that were on their way arrive as second "
+        "copies.");
+  return caveats;
+}
+
+}  // namespace tandemq

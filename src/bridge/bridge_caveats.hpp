@@ -1,0 +1,18 @@
+// The promises of a bridge that its other site cannot keep, for `bridge test` and `bridge show`.
+// Pure functions.
+#pragma once
+
+#include "bridge/bridge_dialogue.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace tandemq {
+
+std::string_view protocol_name(mqtt::Version version);  // "MQTT 3.1.1"
+
+// Each sentence begins with its subject: "QoS", "Retained", "Session" or "Echo".
+std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLimits& site);
+
+}  // namespace tandemq

@@ -1,0 +1,168 @@
+// BridgeDialogue: the CONNECT to each side, and what the other site's CONNACK means.
+#include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_echoes.hpp"
+#include "bridge/bridge_suspects.hpp"
+#include "mqtt/via.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+using mqtt::PropertyId;
+using mqtt::ReasonCode;
+
+constexpr std::uint16_t kReceiveMaximum = 1'000;  // Towards us: it is a whole site.
+constexpr std::uint16_t kAheadMax = 1'000;        // Messages that wait here for room in the window.
+
+BridgeDialogue::End::Kind kind_of(ReasonCode reason) {
+  using Kind = BridgeDialogue::End::Kind;
+  switch (reason) {
+    case ReasonCode::unsupported_protocol_version:
+    case ReasonCode::malformed_packet:
+    case ReasonCode::protocol_error:
+    case ReasonCode::implementation_specific_error:
+      return Kind::other_version;
+    case ReasonCode::client_identifier_not_valid:
+    case ReasonCode::bad_user_name_or_password:
+    case ReasonCode::not_authorized:
+    case ReasonCode::banned:
+    case ReasonCode::bad_authentication_method:
+      return Kind::refused;
+    default:
+      return Kind::lost;
+  }
+}
+
+std::unique_ptr<mqtt::Will> state_will(const std::string& topic, std::uint8_t qos_max,
+                                       bool retain) {
+  if (topic.empty()) return nullptr;
+  const auto qos = static_cast<mqtt::QoS>(std::min<std::uint8_t>(qos_max, 1));
+  return std::make_unique<mqtt::Will>(mqtt::Will{qos, retain, topic, "0", {}});
+}
+
+}  // namespace
+
+// Clean Session of MQTT 3 also ends the session with this connection. So a new bridge removes an
+// old session, which is not its own, with a connection of its own.
+bool BridgeDialogue::is_probe() const {
+  const bool is_new = !joined_ && !settings_.resume && !settings_.clean_session;
+  return greeting_.only_probes || (is_new && !is_v5() && !greeting_.was_probed);
+}
+
+void BridgeDialogue::greet() {
+  mqtt::Connect connect;
+  connect.version = greeting_.dialect.version;
+  connect.bridge = greeting_.dialect.says_bridge && !is_v5();
+  if (greeting_.dialect.says_bridge && is_v5())
+    connect.properties.add_user(mqtt::kBridgeProperty, settings_.name);
+  connect.clean_start =
+      settings_.clean_session || (!joined_ && !settings_.resume && (is_v5() || is_probe()));
+  connect.keep_alive_s = settings_.keep_alive_s;
+  connect.client_id = settings_.client_id;
+  if (!is_probe())
+    connect.will = state_will(settings_.state_topic, settings_.max_qos, settings_.retain);
+  if (!settings_.user.empty()) connect.user_name = settings_.user;
+  connect.password = greeting_.password;
+  connect.properties.add(PropertyId::session_expiry_interval,
+                         settings_.clean_session ? 0 : settings_.session_expiry_s);
+  connect.properties.add(PropertyId::receive_maximum, std::uint32_t{kReceiveMaximum});
+  connect.properties.add(PropertyId::maximum_packet_size, greeting_.packet_size_max);
+  packets_.there.emplace_back(std::move(connect));
+}
+
+void BridgeDialogue::take_connack(const mqtt::Connack& packet) {
+  if (packet.reason != ReasonCode::success) {
+    const End::Kind kind = kind_of(packet.reason);
+    finish(kind, "it refuses the connection: " + std::string(name(packet.reason)) +
+                     (kind == End::Kind::refused
+                          ? "; check user, password_file and client_id of the bridge"
+                          : ""));
+    return name_other_server(packet.properties);
+  }
+  phase_ = Phase::joining;
+  take_limits(packet.properties);
+  if (is_probe()) return finish(End::Kind::probed, "it connects again");
+  take_session_flag(packet.session_present);
+  if (session_flag_ == SessionFlag::checking) return join();
+  compare();
+}
+
+void BridgeDialogue::take_limits(const mqtt::Properties& properties) {
+  const auto number = [&properties](PropertyId id, std::uint32_t absent) {
+    return properties.number(id).value_or(absent);
+  };
+  const bool lacks_qos2 = greeting_.suspects != nullptr && greeting_.suspects->lacks_qos2();
+  limits_.qos_max =
+      std::min(settings_.max_qos,
+               static_cast<std::uint8_t>(number(PropertyId::maximum_qos, lacks_qos2 ? 1 : 2)));
+  limits_.retains = settings_.retain && number(PropertyId::retain_available, 1) == 1;
+  limits_.subscription_ids =
+      is_v5() && number(PropertyId::subscription_identifier_available, 1) == 1;
+  window_here_ = static_cast<std::uint16_t>(
+      std::min<std::uint32_t>(settings_.window, number(PropertyId::receive_maximum, UINT16_MAX)));
+  limits_.window = std::min(limits_.window, window_here_);
+  limits_.keep_alive_s =
+      static_cast<std::uint16_t>(number(PropertyId::server_keep_alive, limits_.keep_alive_s));
+  limits_.packet_size_max =
+      std::min(settings_.max_packet_size, number(PropertyId::maximum_packet_size, UINT32_MAX));
+  limits_.session_expiry_s = number(PropertyId::session_expiry_interval, UINT32_MAX);
+  if (is_v5() || greeting_.echoes == nullptr) return;
+  greeting_.echoes->connect(!greeting_.dialect.says_bridge);
+  limits_.lacks_bridge_flag = greeting_.echoes->is_active();
+}
+
+void BridgeDialogue::take_session_flag(bool present) {
+  session_present_ = present;
+  if (present) {
+    has_lost_session_ = session_flag_ == SessionFlag::checking;
+    session_flag_ = SessionFlag::reliable;
+  } else if (joined_ && !settings_.clean_session) {
+    has_lost_session_ = session_flag_ == SessionFlag::reliable;
+    if (!has_lost_session_)
+      session_flag_ =
+          session_flag_ == SessionFlag::unknown ? SessionFlag::checking : SessionFlag::useless;
+  }
+  limits_.hides_session = session_flag_ == SessionFlag::useless;
+  if (has_lost_session_)
+    warnings_.emplace_back(
+        "the other site has forgotten the session: messages that waited there are lost, and those "
+        "that were on their way there may arrive twice");
+}
+
+void BridgeDialogue::connect_here() {
+  if (std::exchange(early_.connected_here, true)) return;
+  mqtt::Connect connect;
+  connect.version = mqtt::Version::v5;
+  connect.clean_start = false;
+  connect.client_id = client_of(settings_);
+  connect.will = state_will(settings_.state_topic, 1, true);
+  connect.properties.add(PropertyId::session_expiry_interval, UINT32_MAX);
+  const std::uint32_t ahead = std::min(window_here_, kAheadMax);
+  connect.properties.add(PropertyId::receive_maximum,
+                         std::min<std::uint32_t>(window_here_ + ahead, UINT16_MAX));
+  if (has_lost_session_ || (!session_present_ && !limits_.hides_session))
+    connect.properties.add_user(mqtt::kNewSessionProperty, "");
+  packets_.here.emplace_back(std::move(connect));
+}
+
+// The other site's PUBACK is ignored: the next connection publishes the state again.
+void BridgeDialogue::announce_state() {
+  if (settings_.state_topic.empty()) return;
+  const auto state = [this](std::uint8_t qos_max, bool retain) {
+    mqtt::Publish packet;
+    packet.topic = settings_.state_topic;
+    packet.payload = "1";
+    packet.retain = retain;
+    packet.qos = qos_max > 0 ? mqtt::QoS::at_least_once : mqtt::QoS::at_most_once;
+    if (qos_max > 0) packet.packet_id = state_packet_id_;
+    return packet;
+  };
+  state_packet_id_ = free_packet_id();
+  packets_.here.emplace_back(state(1, true));
+  packets_.there.emplace_back(state(limits_.qos_max, limits_.retains));
+}
+
+}  // namespace tandemq

@@ -1,0 +1,74 @@
+#include "bridge/bridge_echoes.hpp"
+
+#include "base/checksum.hpp"
+
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kAwaitedEchoesMax = 100'000;  // About 6 MB.
+constexpr std::uint64_t kEchoAwaited_s = 3'600;     // It may wait behind a backlog.
+constexpr std::uint64_t kFirstEchoAwaited_s = 30;
+
+}  // namespace
+
+std::uint64_t BridgeEchoes::digest_of(const mqtt::Publish& packet) {
+  return checksum(packet.payload, checksum(packet.topic));
+}
+
+void BridgeEchoes::connect(bool is_certain) {
+  is_certain_ = is_certain;
+  dropped_.merge(dropped_before_);
+  dropped_before_ = std::exchange(dropped_, {});
+}
+
+void BridgeEchoes::note_sent(const mqtt::Publish& packet) {
+  if (!is_active()) return;
+  if (sent_.size() == kAwaitedEchoesMax) forget_oldest();
+  sent_.push_back({digest_of(packet), second_});
+  Count& count = counts_[sent_.back().digest];
+  ++count.sent;
+  ++count.expected;
+}
+
+bool BridgeEchoes::is_echo(const mqtt::Publish& packet) {
+  if (!is_active() || (counts_.empty() && dropped_before_.empty() && dropped_.empty()))
+    return false;
+  const std::uint64_t digest = digest_of(packet);
+  const auto before = dropped_before_.extract(packet.packet_id);
+  const auto count = counts_.find(digest);
+  if (count != counts_.end() && count->second.expected > 0) {
+    --count->second.expected;
+    ++matched_;
+  } else if (before.empty() || before.mapped() != digest) {
+    dropped_.erase(packet.packet_id);
+    return false;
+  }
+  if (packet.qos != mqtt::QoS::at_most_once) dropped_[packet.packet_id] = digest;
+  return true;
+}
+
+void BridgeEchoes::tick(bool is_quiet) {
+  ++second_;
+  const std::uint64_t awaited_s =
+      is_certain_ || matched_ > 0 ? kEchoAwaited_s : kFirstEchoAwaited_s;
+  while (!sent_.empty() && (is_quiet || sent_.front().second + awaited_s <= second_))
+    forget_oldest();
+  if (!is_quiet) return;
+  dropped_.clear();
+  dropped_before_.clear();
+}
+
+void BridgeEchoes::forget_oldest() {
+  const auto found = counts_.find(sent_.front().digest);
+  Count& count = found->second;
+  sent_.pop_front();
+  if (count.expected == count.sent--) {
+    --count.expected;
+    ++missed_;
+  }
+  if (count.sent == 0) counts_.erase(found);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,28 @@
+#include "bridge/bridge_caveats.hpp"
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+
+TEST_CASE("a caveat is named only if a line of the bridge needs what the other site lacks") {
+  BridgeSettings settings;
+  SiteLimits site;
+  const auto subjects = [&] {
+    std::string words;
+    for (const std::string& one : caveats_of(settings, site))
+      words += one.substr(0, one.find_first_of(" :")) + " ";
+    return words;
+  };
+  settings.topics = {{"a/#", BridgeDirection::both, 2, "", ""}};
+  CHECK(subjects().empty());
+  site.qos_max = 1;
+  site.session_expiry_s = 300;
+  site.lacks_bridge_flag = true;
+  CHECK(subjects() == "QoS Retained Session Echo ");
+  settings.topics = {{"a/#", BridgeDirection::out, 1, "", ""}};
+  CHECK(subjects().empty());
+  site.retains = false;
+  CHECK(subjects() == "Retained ");
+}
+
+}  // namespace tandemq

@@ -1,0 +1,142 @@
+// BridgeDialogue with sites of other makes, and on slow lines.
+#include "tests/bridge/bridge_talk.hpp"
+
+namespace tandemq {
+namespace {
+
+using enum BridgeDirection;
+using mqtt::Ack;
+using mqtt::PacketType;
+using mqtt::QoS;
+
+mqtt::Publish message(std::string topic, QoS qos = QoS::at_least_once, std::uint16_t id = 7) {
+  mqtt::Publish packet;
+  packet.topic = std::move(topic);
+  packet.payload = "p";
+  packet.qos = qos;
+  packet.packet_id = id;
+  return packet;
+}
+
+void grant(Talk& talk, const mqtt::Subscribe& asked, mqtt::ReasonCode reason = {}) {
+  talk.answer(mqtt::SubscriptionAck{
+      PacketType::suback, asked.packet_id, {}, std::vector(asked.entries.size(), reason)});
+}
+
+}  // namespace
+
+TEST_CASE("a backlog ahead of the SUBACK is forwarded, however long it takes") {
+  Talk talk({{"#", in, 1, "", ""}});
+  talk.there<mqtt::Connect>();
+  talk.answer(mqtt::Connack{});
+  const auto asked = talk.there<mqtt::Subscribe>();
+  talk.answer(message("first"));
+  talk.dialogue.tick(talk.now);
+  talk.here<mqtt::Connect>();
+  CHECK(talk.here<mqtt::Publish>().topic == "first");
+  for (int i = 0; i < 200; ++i) {
+    talk.now = talk.now.plus_s(9);
+    talk.dialogue.tick(talk.now);
+    talk.dialogue.note_traffic(talk.now);
+  }
+  grant(talk, asked);
+  CHECK(talk.dialogue.serves());
+}
+
+TEST_CASE("an acknowledgement is awaited while bytes move and no later PINGREQ is answered") {
+  Talk talk({{"#", out, 1, "", ""}});
+  talk.begin();
+  talk.dialogue.from_here(message("large"));
+  for (int i = 0; i < 100; ++i) {
+    talk.now = talk.now.plus_s(10);
+    talk.dialogue.note_traffic(talk.now);
+    talk.dialogue.tick(talk.now);
+  }
+  CHECK_FALSE(talk.dialogue.end());
+}
+
+TEST_CASE("retained messages of `in` lines are fetched again, those of QoS 1 after the backlog") {
+  const std::string mark = "$bridge/west/there/";
+  Talk talk({{"q0", in, 0, "", ""}, {"q1", in, 1, "", ""}, {"q2", in, 2, "", ""}},
+            {{"$bridge/west/joined", mark + "q0", mark + "q1", mark + "q2"}, {}});
+  talk.there<mqtt::Connect>();
+  talk.answer(mqtt::Connack{true, {}, {}});
+  grant(talk, talk.there<mqtt::Subscribe>());
+  for (const char* filter : {"q0", "q1"}) {
+    talk.dialogue.tick(talk.now);
+    const auto again = talk.there<mqtt::Subscribe>();
+    REQUIRE(again.entries.size() == 1);
+    CHECK(again.entries[0].filter == filter);
+    CHECK(again.entries[0].retain_handling == 0);
+    talk.now = talk.now.plus_s(1);
+  }
+  talk.dialogue.tick(talk.now);
+  CHECK(talk.there_is_silent());
+}
+
+TEST_CASE("a message above the QoS of the other site goes out with a lower one") {
+  for (const QoS most : {QoS::at_least_once, QoS::at_most_once}) {
+    BridgeSettings limits;
+    limits.max_qos = static_cast<std::uint8_t>(most);
+    Talk talk({{"#", out, 2, "", ""}}, {}, mqtt::Version::v5, {}, limits);
+    talk.begin();
+    talk.dialogue.from_here(message("a", QoS::exactly_once));
+    CHECK(talk.there<mqtt::Publish>().qos == most);
+    if (most == QoS::at_least_once) talk.answer(Ack{PacketType::puback, 7, {}, {}});
+    CHECK(talk.here<Ack>() == Ack{PacketType::pubrec, 7, {}, {}});
+    talk.dialogue.from_here(Ack{PacketType::pubrel, 7, {}, {}});
+    CHECK(talk.here<Ack>() == Ack{PacketType::pubcomp, 7, {}, {}});
+    CHECK(talk.silent());
+    CHECK(talk.dialogue.is_idle());
+  }
+}
+
+TEST_CASE("with MQTT 3.1.1 a granted QoS of 1 is the limit for what goes out, too") {
+  Talk talk({{"down", in, 2, "", ""}}, {}, mqtt::Version::v311);
+  talk.there<mqtt::Connect>();
+  talk.answer(mqtt::Connack{});
+  grant(talk, talk.there<mqtt::Subscribe>(), mqtt::ReasonCode::granted_qos1);
+  CHECK(talk.dialogue.limits().qos_max == 1);
+}
+
+TEST_CASE("without No Local a line goes both ways, and our own messages are dropped") {
+  Talk talk({{"a", both, 1, "", ""}}, {}, mqtt::Version::v311);
+  talk.begin();
+  talk.dialogue.from_here(message("a"));
+  talk.there<mqtt::Publish>();
+  talk.answer(message("a", QoS::at_least_once, 1));
+  CHECK(talk.there<Ack>().packet_id == 1);
+  CHECK(talk.silent());
+  talk.answer(message("a", QoS::at_least_once, 2));
+  CHECK(talk.here<mqtt::Publish>().packet_id == 2);
+}
+
+TEST_CASE("a message with an invalid topic is acknowledged, dropped and reported") {
+  Talk talk({{"#", in, 1, "", ""}});
+  talk.begin();
+  for (const char* topic : {"", "a/#"}) {
+    talk.answer(message(topic));
+    CHECK(talk.there<Ack>().type == PacketType::puback);
+  }
+  CHECK(talk.silent());
+  CHECK(talk.dialogue.take_dropped().at(0).count == 2);
+}
+
+TEST_CASE("the state topic gets 1 at both sites, and 0 is the will at both") {
+  BridgeSettings with_state;
+  with_state.state_topic = "up";
+  Talk talk({{"a", out, 1, "", ""}}, {}, mqtt::Version::v5, {}, with_state);
+  CHECK(*talk.there<mqtt::Connect>().will == mqtt::Will{QoS::at_least_once, true, "up", "0", {}});
+  talk.answer(mqtt::Connack{});
+  CHECK(talk.here<mqtt::Connect>().will->payload == "0");
+  talk.here<mqtt::Subscribe>();
+  const auto state = talk.here<mqtt::Publish>();
+  CHECK((state.payload == "1" && state.retain));
+  CHECK(talk.there<mqtt::Publish>() == state);
+  talk.dialogue.from_here(Ack{PacketType::puback, state.packet_id, {}, {}});
+  talk.answer(Ack{PacketType::puback, state.packet_id, {}, {}});
+  talk.dialogue.fail("it is stopped");
+  CHECK(talk.silent());
+}
+
+}  // namespace tandemq
