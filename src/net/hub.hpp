@@ -16,7 +16,7 @@
 #include "net/net_event.hpp"
 #include "net/poller.hpp"
 #include "net/publish_throttle.hpp"
-#include "net/websocket_input.hpp"
+#include "transport/websocket_input.hpp"
 
 #include <array>
 #include <atomic>

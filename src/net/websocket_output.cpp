@@ -3,7 +3,8 @@
 #include "base/ensure.hpp"
 #include "base/wire.hpp"
 #include "mqtt/frame.hpp"
-#include "net/websocket_input.hpp"
+#include "transport/websocket_input.hpp"
+#include "transport/websocket_wire.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -11,23 +12,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint8_t kFinal = 0x80;
 constexpr std::size_t kCopiedMax = 4'096;     // Bytes of a packet that is copied.
 constexpr std::size_t kGatherBytes = 16'384;  // Of frames that leave together.
-
-void add_header(std::string& to, std::uint8_t opcode, std::size_t size) {
-  Writer writer(to);
-  writer.u8(kFinal | opcode);
-  if (size <= 125) {
-    writer.u8(static_cast<std::uint8_t>(size));
-  } else if (size <= 0xFFFF) {
-    writer.u8(126);
-    writer.u16(static_cast<std::uint16_t>(size));
-  } else {
-    writer.u8(127);
-    writer.u64(size);
-  }
-}
 
 }  // namespace
 
@@ -46,7 +32,7 @@ void WebSocketOutput::close(std::uint16_t code) {
 void WebSocketOutput::begin(Outbox& outbox, PendingPool& pool) {
   if (close_sent_) return;
   if (pong_) {
-    add_header(head_, kWebSocketPong, pong_->size());
+    add_websocket_header(head_, kWebSocketPong, pong_->size());
     head_ += *pong_;
     pong_.reset();
   }
@@ -54,7 +40,7 @@ void WebSocketOutput::begin(Outbox& outbox, PendingPool& pool) {
     const ByteView bytes = outbox.front();
     const mqtt::Frame packet = mqtt::cut_frame(bytes, mqtt::kPacketSizeMax);
     ENSURE(packet.size > 0, "an outbox holds whole packets");
-    add_header(head_, kWebSocketBinary, packet.size);
+    add_websocket_header(head_, kWebSocketBinary, packet.size);
     if (packet.status != mqtt::FrameStatus::complete || packet.size > kCopiedMax) {
       frame_left_ = packet.size;
       return;
@@ -63,7 +49,7 @@ void WebSocketOutput::begin(Outbox& outbox, PendingPool& pool) {
     outbox.sent(packet.size, pool);
   }
   if (!outbox.empty() || close_ == 0) return;
-  add_header(head_, kWebSocketClose, sizeof(close_));
+  add_websocket_header(head_, kWebSocketClose, sizeof(close_));
   Writer(head_).u16(close_);
   close_sent_ = true;
 }

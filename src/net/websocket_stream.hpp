@@ -2,8 +2,8 @@
 // any, is below it. It decides nothing. Owned by a ClientSocket; its hub's thread.
 #pragma once
 
-#include "net/websocket_input.hpp"
 #include "net/websocket_output.hpp"
+#include "transport/websocket_input.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -3,20 +3,15 @@
 #include "base/base64.hpp"
 #include "config/ip_network.hpp"
 #include "transport/http_message.hpp"
+#include "transport/websocket_wire.hpp"
 
 #include <algorithm>
-#include <array>
 #include <optional>
-
-#include <openssl/sha.h>
 
 namespace tandemq {
 namespace {
 
 constexpr ByteView kEndOfHead = "\r\n\r\n";
-// RFC 6455 section 1.3: shows that we have understood what we were asked for.
-constexpr ByteView kWebSocketGuid = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-constexpr std::size_t kWebSocketKeyBytes = 16;
 
 ByteView without_blanks(ByteView text) {
   const std::size_t begin = std::min(text.find_first_not_of(" \t"), text.size());
@@ -122,14 +117,6 @@ bool is_of_host(ByteView origin, ByteView host, bool is_local) {
          (!is_local || is_number || same_http_word(page, "localhost"));
 }
 
-std::string accept_value(ByteView key) {
-  std::string text(key);
-  text += kWebSocketGuid;
-  std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
-  SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
-  return encode_base64({reinterpret_cast<const char*>(digest.data()), digest.size()});
-}
-
 }  // namespace
 
 std::size_t upgrade_size(ByteView received, std::size_t seen) {
@@ -180,7 +167,7 @@ UpgradeAnswer answer_upgrade(ByteView text, const ListenerWebSocket& rules, bool
   answer.bytes =
       "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
       "Sec-WebSocket-Accept: " +
-      accept_value(*request.key) + "\r\nSec-WebSocket-Protocol: " +  // [MQTT-6.0.0-4]
+      websocket_accept(*request.key) + "\r\nSec-WebSocket-Protocol: " +  // [MQTT-6.0.0-4]
       std::string(request.protocol) + "\r\n\r\n";
   return answer;
 }

@@ -1,4 +1,4 @@
-#include "net/websocket_input.hpp"
+#include "transport/websocket_input.hpp"
 
 #include "tests/net/websocket_frames.hpp"
 

@@ -1,8 +1,8 @@
-// WebSocketInput: frames of a client in, the bytes in their binary messages out, in place and as
+// WebSocketInput: frames of the peer in, the bytes in their binary messages out, in place and as
 // they come: nothing is put together, for packets of MQTT need not begin or end with a frame
 // [MQTT-6.0.0-2]. Between two frames it holds no memory (RFC 6455 sections 5 and 7). Touches no
 // socket.
-// Owned by a WebSocketStream; its hub's thread.
+// Owned by a WebSocketStream or a ClientWebSocket, and used on its thread.
 #pragma once
 
 #include "base/wire.hpp"
@@ -36,11 +36,17 @@ inline constexpr std::uint64_t kWebSocketFrameMax = 1'073'741'824;
 
 class WebSocketInput {
  public:
+  enum class From : std::uint8_t { client, server };  // Only a client masks its frames.
+
+  WebSocketInput() = default;
+  explicit WebSocketInput(From from) : from_(from) {}
+
   struct Taken {
     std::size_t size = 0;             // Bytes of MQTT, now at the front of what was given.
     std::optional<std::string> ping;  // The last one is the only one that wants an answer.
     std::uint16_t close = 0;          // Not 0: the connection ends with this code,
     std::string why;                  // for this reason; nothing behind it was read.
+    bool invalid = false;             // The end is due to an invalid frame, not to a close frame.
   };
 
   // After an end it takes no more.
@@ -69,6 +75,7 @@ class WebSocketInput {
   std::unique_ptr<Frame> frame_;  // Null between frames.
   bool in_message_ = false;       // Of which the last frame has not come.
   bool ended_ = false;
+  From from_ = From::client;
 };
 
 }  // namespace tandemq

@@ -1,4 +1,4 @@
-#include "net/websocket_input.hpp"
+#include "transport/websocket_input.hpp"
 
 #include "base/utf8.hpp"
 
@@ -66,7 +66,9 @@ void WebSocketInput::begin(Frame& frame, Taken& taken) {
   if (frame.size < size_min || frame.size >> 63U != 0 ||
       (control && (!frame.final || frame.size > kControlSizeMax)))
     return refuse("a frame is malformed");
-  if (frame.mask.empty()) return refuse("a frame is not masked");
+  if (frame.mask.empty() != (from_ == From::server))
+    return refuse(frame.mask.empty() ? "a frame is not masked" : "a frame of a server is masked");
+  frame.mask.resize(4);  // A mask of zeros changes nothing.
   if ((first & 0x70U) != 0) return refuse("a frame of an extension; none was agreed on");
   switch (frame.opcode) {
     case kWebSocketPing:
@@ -113,6 +115,7 @@ void WebSocketInput::end(const Frame& frame, Taken& taken) {
 void WebSocketInput::fail(std::uint16_t code, const char* why, Taken& taken) {
   ended_ = true;
   taken.close = code;
+  taken.invalid = true;
   taken.why = std::string("WebSocket: ") + why;
 }
 
@@ -125,7 +128,7 @@ void WebSocketInput::take_close(ByteView body, Taken& taken) {
     return fail(kInvalidText, "the reason of a close is not UTF-8", taken);
   ended_ = true;
   taken.close = code;
-  taken.why = "closed by the client";
+  taken.why = from_ == From::client ? "closed by the client" : "closed by the server";
 }
 
 }  // namespace tandemq
