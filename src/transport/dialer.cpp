@@ -1,11 +1,15 @@
 #include "transport/dialer.hpp"
 
+#include "transport/client_handshakes.hpp"
 #include "transport/client_tls.hpp"
+#include "transport/http_message.hpp"
 
 #include <utility>
 
 #include <asio/connect.hpp>
 #include <asio/ip/address.hpp>
+#include <asio/ssl/error.hpp>
+#include <asio/write.hpp>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -15,6 +19,7 @@ namespace tandemq {
 namespace {
 
 constexpr int kSilence_s = 10;
+constexpr std::size_t kResponseHeadMax = 16'384;  // Bytes.
 
 // If the server's address has moved to another machine, that one answers with a reset. A client
 // that only waits for something would not notice it.
@@ -29,21 +34,9 @@ void look_when_silent(asio::ip::tcp::socket& socket) {
 
 using asio::ip::tcp;
 
-bool ClientStream::is_sending() {
-  constexpr std::uint32_t kRecent_ms = 2'000;
-  tcp_info info{};
-  socklen_t size = sizeof info;
-  return ::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-         info.tcpi_unacked > 1 && info.tcpi_last_ack_recv < kRecent_ms;
-}
-
-void ClientStream::close() {
-  asio::error_code ignored;  // Closing is all that can be done.
-  socket.close(ignored);
-}
-
 Dialer::Dialer(asio::io_context& io, ServerAddress address, Done done, Passed passed)
     : address_(std::move(address)),
+      first_hop_(address_.proxy.value_or(HostPort{address_.host, address_.port})),
       resolver_(io),
       stream_(std::make_shared<ClientStream>(io)),
       done_(std::move(done)),
@@ -74,60 +67,124 @@ auto Dialer::step(Then then) {
 // An address needs no resolver, which a server of names that is silent may keep busy.
 void Dialer::resolve() {
   asio::error_code error;
-  const asio::ip::address address = asio::ip::make_address(address_.host, error);
+  const asio::ip::address address = asio::ip::make_address(first_hop_.host, error);
   if (!error) {
-    pass(kDialName, address_.host + " is an address");
-    return connect({tcp::endpoint(address, address_.port)});
+    pass(first_hop_.host + " is an address");
+    return connect({tcp::endpoint(address, first_hop_.port)});
   }
   resolver_.async_resolve(
-      address_.host, std::to_string(address_.port), tcp::resolver::numeric_service,
+      first_hop_.host, std::to_string(first_hop_.port), tcp::resolver::numeric_service,
       step([](Dialer& self, const asio::error_code& failed,
               const tcp::resolver::results_type& found) {
         if (failed) return self.fail("no such name: " + failed.message());
         std::string addresses;
         for (const auto& one : found)
           addresses += (addresses.empty() ? "" : ", ") + one.endpoint().address().to_string();
-        self.pass(kDialName, addresses);
+        self.pass(addresses);
         self.connect({found.begin(), found.end()});
       }));
 }
 
 void Dialer::connect(const std::vector<tcp::endpoint>& endpoints) {
+  step_ = kDialTcp;
   asio::async_connect(stream_->socket, endpoints,
                       step([](Dialer& self, const asio::error_code& error, const auto&) {
                         if (error) return self.fail("it cannot be reached: " + error.message());
                         tcp::socket& socket = self.stream_->socket;
                         asio::error_code gone;  // Reading finds it.
                         const tcp::endpoint end = socket.remote_endpoint(gone);
-                        self.pass(kDialTcp, end.address().to_string() + " port " +
-                                                std::to_string(self.address_.port) + " answers");
+                        self.pass(end.address().to_string() + " port " +
+                                  std::to_string(self.first_hop_.port) + " answers");
                         ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
                         socket.set_option(tcp::no_delay(true), gone);
                         look_when_silent(socket);
-                        if (self.address_.tls) return self.secure();
-                        self.finish(self.stream_);
+                        self.tunnel();
                       }));
 }
 
+void Dialer::tunnel() {
+  if (!address_.proxy) return secure();
+  step_ = kDialProxy;
+  request(proxy_request({address_.host, address_.port}, address_.proxy_login), [](Dialer& self) {
+    const ServerAddress& server = self.address_;
+    const auto opened = check_proxy_response(self.response_, !server.proxy_login.empty());
+    if (!opened) return self.fail(opened.error().text);
+    self.pass("it has opened a tunnel to " + http_authority(server.host, server.port));
+    self.secure();
+  });
+}
+
 void Dialer::secure() {
+  if (!address_.tls) return upgrade();
+  step_ = kDialTls;
   auto& tls = stream_->tls.emplace(stream_->socket, *address_.tls);
   expect_server_name(tls.native_handle(), address_.host);
   tls.async_handshake(asio::ssl::stream_base::client,
                       step([](Dialer& self, const asio::error_code& failed) {
                         SSL* const connection = self.stream_->tls->native_handle();
                         if (failed) return self.fail(client_tls_failure(connection, failed));
-                        if (self.passed_) self.pass(kDialTls, client_tls_finding(connection));
-                        self.finish(self.stream_);
+                        if (self.passed_) self.pass(client_tls_finding(connection));
+                        self.upgrade();
                       }));
 }
 
-void Dialer::pass(std::string_view step, const std::string& found) {
-  if (passed_) passed_(step, found);
+void Dialer::upgrade() {
+  if (address_.websocket_path.empty()) return finish(stream_);
+  step_ = kDialWebSocket;
+  const std::string key = new_websocket_key();
+  request(websocket_request({address_.host, address_.port}, address_.tls != nullptr,
+                            address_.websocket_path, key),
+          [key](Dialer& self) {
+            const auto opened = check_websocket_response(self.response_, key);
+            if (!opened) return self.fail(opened.error().text);
+            self.stream_->websocket.emplace(*self.stream_);
+            self.pass(self.address_.websocket_path + " has the subprotocol mqtt");
+            self.finish(self.stream_);
+          });
 }
 
-void Dialer::fail(std::string why) {
+void Dialer::request(std::string text, std::function<void(Dialer&)> then) {
+  request_ = std::move(text);
+  response_.clear();
+  on_response_ = std::move(then);
+  stream_->below_websocket([this](auto& stream) {
+    // After an error reading fails, too.
+    asio::async_write(
+        stream, asio::buffer(request_),
+        step([](Dialer& self, const asio::error_code&, std::size_t) { self.read_response(); }));
+  });
+}
+
+// Reads single bytes, because the bytes after the head belong to the next layer.
+void Dialer::read_response() {
+  const auto on_byte = step([](Dialer& self, const asio::error_code& error, std::size_t size) {
+    const std::string_view head = self.response_;
+    // An alert of TLS 1.3 about our certificate arrives after the handshake.
+    if (error.category() == asio::error::get_ssl_category())
+      return self.fail(client_tls_failure(self.stream_->tls->native_handle(), error));
+    if (size == 1 && is_http_text(head.substr(head.size() - 1)) && !head.ends_with("\r\n\r\n") &&
+        head.size() < kResponseHeadMax)
+      return self.read_response();
+    std::exchange(self.on_response_, nullptr)(self);
+  });
+  response_ += '\0';
+  stream_->below_websocket(
+      [&](auto& stream) { stream.async_read_some(asio::buffer(&response_.back(), 1), on_byte); });
+}
+
+void Dialer::pass(const std::string& found) {
+  if (passed_) passed_(step_, about_step(found));
+}
+
+// Names the proxy in the steps that concern it: the operator sees only the address of the server.
+std::string Dialer::about_step(const std::string& clause) const {
+  if (!address_.proxy || step_ == kDialTls || step_ == kDialWebSocket) return clause;
+  return "proxy " + http_authority(first_hop_.host, first_hop_.port) + ": " + clause;
+}
+
+void Dialer::fail(const std::string& why) {
   stream_->close();
-  finish(failure(std::move(why)));
+  finish(failure(about_step(why)));
 }
 
 void Dialer::finish(Result<std::shared_ptr<ClientStream>> result) {

@@ -1,9 +1,11 @@
-// Dialer: opens a connection to a server: its name, TCP, and TLS if asked for. The first address of
-// a name that answers is taken. ClientStream: that connection.
+// Dialer: opens a connection to a server: its name, TCP, and if asked for a tunnel through an HTTP
+// proxy, TLS and WebSocket. The first address of a name that answers is taken.
 // One io_context, one thread.
 #pragma once
 
 #include "base/result.hpp"
+#include "config/host_port.hpp"
+#include "transport/client_stream.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -16,38 +18,24 @@
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/ssl/context.hpp>
-#include <asio/ssl/stream.hpp>
 
 namespace tandemq {
-
-// What is still under way on a stream keeps it, so that it may be given up at any time.
-struct ClientStream {
-  explicit ClientStream(asio::io_context& io) : socket(io) {}
-
-  template <class Use>
-  void with(Use use) {
-    if (tls) return use(*tls);
-    use(socket);
-  }
-  void close();  // What is under way on it ends with an error.
-  // Whether the peer has acknowledged data in the last seconds while more is on its way. On a slow
-  // line that is the only sign of life during a large write.
-  [[nodiscard]] bool is_sending();
-
-  asio::ip::tcp::socket socket;
-  std::optional<asio::ssl::stream<asio::ip::tcp::socket&>> tls;
-};
 
 struct ServerAddress {
   std::string host;  // A name or an address; IPv6 without brackets.
   std::uint16_t port = 0;
   std::shared_ptr<asio::ssl::context> tls = nullptr;  // Null: plain TCP.
+  std::string websocket_path{};                       // Empty: no WebSocket.
+  std::optional<HostPort> proxy{};                    // An HTTP proxy, which resolves `host`.
+  std::string proxy_login{};                          // "USER:PASSWORD"; empty: none.
 };
 
-// The steps of a connection, in their order.
+// The steps of a connection, in their order. With a proxy, the first two lead to the proxy.
 inline constexpr std::string_view kDialName = "name";
 inline constexpr std::string_view kDialTcp = "TCP";
+inline constexpr std::string_view kDialProxy = "proxy";
 inline constexpr std::string_view kDialTls = "TLS";
+inline constexpr std::string_view kDialWebSocket = "WebSocket";
 
 class Dialer : public std::enable_shared_from_this<Dialer> {
  public:
@@ -60,23 +48,36 @@ class Dialer : public std::enable_shared_from_this<Dialer> {
   static std::shared_ptr<Dialer> dial(asio::io_context& io, ServerAddress address, Done done,
                                       Passed passed = nullptr);
   void cancel();  // `done` is not called any more.
+  // Returns the step that is under way, or has failed.
+  [[nodiscard]] std::string_view current_step() const { return step_; }
 
  private:
   Dialer(asio::io_context& io, ServerAddress address, Done done, Passed passed);
   void resolve();
   void connect(const std::vector<asio::ip::tcp::endpoint>& endpoints);
+  void tunnel();
   void secure();
-  void pass(std::string_view step, const std::string& found);
-  void fail(std::string why);
+  void upgrade();
+  // Sends an HTTP request, and calls `then` when `response_` has as much of a head as it will get.
+  void request(std::string text, std::function<void(Dialer&)> then);
+  void read_response();
+  void pass(const std::string& found);
+  [[nodiscard]] std::string about_step(const std::string& clause) const;
+  void fail(const std::string& why);
   void finish(Result<std::shared_ptr<ClientStream>> result);
   template <class Then>
   auto step(Then then);
 
   const ServerAddress address_;
+  const HostPort first_hop_;  // The proxy, or else the server.
   asio::ip::tcp::resolver resolver_;
   std::shared_ptr<ClientStream> stream_;
   Done done_;  // Null: it is over.
   const Passed passed_;
+  std::string_view step_ = kDialName;
+  std::string request_;
+  std::string response_;
+  std::function<void(Dialer&)> on_response_;
 };
 
 }  // namespace tandemq

@@ -18,11 +18,6 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kReadBytes = 8'192;
 
-std::string authority_of(const EtcdUrl& url) {
-  const bool v6 = url.host.find(':') != std::string::npos;
-  return (v6 ? "[" + url.host + "]" : url.host) + ":" + std::to_string(url.port);
-}
-
 }  // namespace
 
 // One request after the other. Each has a number; what comes of an older one is not for us.
@@ -68,7 +63,7 @@ void HttpClient::Wire::post(const HttpRequest& request, const std::string& token
   ENSURE(done == nullptr, "one request at a time");
   ++number;
   done = std::move(then);
-  outgoing = http_text(request, authority_of(url), token);
+  outgoing = http_text(request, http_authority(url.host, url.port), token);
   incoming.clear();
   kept = connection != nullptr;
   timer.expires_at(deadline);

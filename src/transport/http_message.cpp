@@ -131,7 +131,37 @@ Parsed parse_chunks(const Head& head, std::string_view rest, bool ended) {
   return answer_of(head, std::move(body), rest.size() > end + kHeadEnd.size());
 }
 
+// Returns the first line of a head and adds its fields, or returns "" if the head is malformed.
+std::string_view split_head(std::string_view text, HttpFields& fields) {
+  constexpr std::size_t kNone = std::string_view::npos;
+  const std::size_t head_end = text.find(kHeadEnd);
+  if (head_end == kNone || !is_http_text(text)) return {};
+  text = text.substr(0, head_end + kLineEnd.size());
+  const auto take_line = [&text] {
+    const std::string_view line = text.substr(0, text.find(kLineEnd));
+    text.remove_prefix(line.size() + kLineEnd.size());
+    return line;
+  };
+  const std::string_view first = take_line();
+  if (first.find_first_of(kLineEnd) != kNone) return {};
+  while (!text.empty()) {
+    const std::string_view line = take_line();
+    const std::size_t colon = line.find(':');
+    // This also refuses the obsolete folding of a field over several lines.
+    if (colon == kNone || !is_http_token(line.substr(0, colon)) ||
+        line.find_first_of(kLineEnd) != kNone)
+      return {};
+    fields.emplace_back(line.substr(0, colon), trimmed(line.substr(colon + 1)));
+  }
+  return first;
+}
+
 }  // namespace
+
+std::string http_authority(const std::string& host, std::uint16_t port) {
+  const bool v6 = host.find(':') != std::string::npos;
+  return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+}
 
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token) {
@@ -160,34 +190,24 @@ Result<std::optional<HttpAnswer>> parse_http_answer(std::string_view bytes, bool
 }
 
 std::optional<HttpRequestHead> split_request_head(std::string_view text) {
-  constexpr std::size_t kNone = std::string_view::npos;
-  const std::size_t head_end = text.find(kHeadEnd);
-  if (head_end == kNone || !is_http_text(text)) return std::nullopt;
-  text = text.substr(0, head_end + kLineEnd.size());
-  const auto take_line = [&text] {
-    const std::string_view line = text.substr(0, text.find(kLineEnd));
-    text.remove_prefix(line.size() + kLineEnd.size());
-    return line;
-  };
-  const std::string_view first = take_line();
+  HttpRequestHead head;
+  const std::string_view first = split_head(text, head.fields);
   const std::size_t target = first.find(' ');
   const std::size_t version = first.rfind(' ');
-  if (version == target || first.find_first_of(kLineEnd) != kNone) return std::nullopt;
-  HttpRequestHead head;
+  if (version == target) return std::nullopt;
   head.method = first.substr(0, target);
   head.target = first.substr(target + 1, version - target - 1);
   head.version = first.substr(version + 1);
-  if (!is_http_token(head.method) || head.target.find(' ') != kNone) return std::nullopt;
-  while (!text.empty()) {
-    const std::string_view line = take_line();
-    const std::size_t colon = line.find(':');
-    // This also refuses the obsolete folding of a field over several lines.
-    if (colon == kNone || !is_http_token(line.substr(0, colon)) ||
-        line.find_first_of(kLineEnd) != kNone)
-      return std::nullopt;
-    head.fields.emplace_back(line.substr(0, colon), trimmed(line.substr(colon + 1)));
-  }
+  if (!is_http_token(head.method) || head.target.find(' ') != std::string_view::npos)
+    return std::nullopt;
   return head;
+}
+
+std::optional<HttpResponseHead> split_response_head(std::string_view text) {
+  HttpFields fields;
+  const auto status = status_of(split_head(text, fields));
+  if (!status) return std::nullopt;
+  return HttpResponseHead{*status, std::move(fields)};
 }
 
 bool is_http_text(std::string_view bytes) {

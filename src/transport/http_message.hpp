@@ -1,13 +1,14 @@
 // http_message: a POST of HTTP/1.1, and its answer from the bytes that have come so far. Of RFC
 // 9112 it knows what such answers use: a body by Content-Length, in chunks, or up to the end of the
 // connection. The bytes are not trusted, and the reader bounds them by kHttpAnswerMax.
-// Also splits the head of a request, for the servers.
+// Also splits the head of a request, for the servers, and that of a response to a handshake.
 // Pure values; any thread.
 #pragma once
 
 #include "base/result.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,6 +24,9 @@ struct HttpRequest {
   std::string body;
 };
 
+// Returns "HOST:PORT", with brackets around an IPv6 address.
+std::string http_authority(const std::string& host, std::uint16_t port);
+
 // The whole of it as HTTP; without a token there is no header for it.
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token);
@@ -36,18 +40,26 @@ struct HttpAnswer {
 // Nothing: more is to come. `ended`: the server has closed, there is no more.
 Result<std::optional<HttpAnswer>> parse_http_answer(std::string_view bytes, bool ended);
 
+using HttpFields = std::vector<std::pair<std::string_view, std::string_view>>;
+
 // Views into the text of a request.
 struct HttpRequestHead {
   std::string_view method;
   std::string_view target;
   std::string_view version;
-  std::vector<std::pair<std::string_view, std::string_view>> fields;  // Names and trimmed values.
+  HttpFields fields;  // Names and trimmed values.
+};
+
+struct HttpResponseHead {
+  int status = 0;
+  HttpFields fields;
 };
 
 // Splits a request line and its header fields. Returns nothing if they are malformed, or if the
 // empty line is missing. The caller bounds the size of `text`.
 std::optional<HttpRequestHead> split_request_head(std::string_view text);
-// Returns whether a request head may contain all these bytes.
+std::optional<HttpResponseHead> split_response_head(std::string_view text);  // The same.
+// Returns whether a head may contain all these bytes.
 bool is_http_text(std::string_view bytes);
 bool same_http_word(std::string_view one, std::string_view other);  // Ignores ASCII case.
 

@@ -1,0 +1,124 @@
+#include "transport/client_stream.hpp"
+
+#include "base/base64.hpp"
+#include "base/ensure.hpp"
+#include "transport/websocket_wire.hpp"
+
+#include <system_error>
+
+#include <asio/post.hpp>
+#include <asio/write.hpp>
+#include <netinet/tcp.h>
+#include <openssl/rand.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kFramePayloadMax = 65'535;
+
+// The value is the code of the server's close frame, or minus the code with which we refuse a
+// frame.
+class WebSocketErrors final : public std::error_category {
+ public:
+  [[nodiscard]] const char* name() const noexcept override { return "websocket"; }
+  [[nodiscard]] std::string message(int code) const override {
+    if (code > 0) return "WebSocket close code " + std::to_string(code);
+    return -code == kWebSocketUnsupportedData ? "a WebSocket text frame, but MQTT is binary"
+                                              : "an invalid WebSocket frame";
+  }
+};
+
+asio::error_code websocket_error(const WebSocketInput::Taken& taken) {
+  static const WebSocketErrors category;
+  return {taken.invalid ? -taken.close : taken.close, category};
+}
+
+std::string unpredictable_bytes(std::size_t size) {
+  std::string bytes(size, '\0');
+  ENSURE(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(size)) == 1,
+         "OpenSSL has random bytes");
+  return bytes;
+}
+
+}  // namespace
+
+std::string new_websocket_key() {
+  return encode_base64(unpredictable_bytes(kWebSocketKeyBytes));
+}
+
+ClientWebSocket::executor_type ClientWebSocket::get_executor() {
+  return owner_.socket.get_executor();
+}
+
+void ClientWebSocket::async_read_some(asio::mutable_buffer buffer, Done done) {
+  if (end_) return asio::post(get_executor(), [done, error = end_] { done(error, 0); });
+  const Done unpack = [this, keep = owner_.shared_from_this(), buffer, done = std::move(done)](
+                          const asio::error_code& error, std::size_t size) {
+    WebSocketInput::Taken taken = input_.take({static_cast<char*>(buffer.data()), size});
+    if (taken.close != 0) {
+      close_code_ = taken.close;
+      end_ = websocket_error(taken);
+    } else if (taken.ping) {
+      pong_ = std::move(taken.ping);
+      flush();
+    }
+    if (error || taken.size > 0) return done(error, taken.size);
+    async_read_some(buffer, done);
+  };
+  owner_.below_websocket([&](auto& stream) { stream.async_read_some(buffer, unpack); });
+}
+
+void ClientWebSocket::async_write_some(asio::const_buffer buffer, Done done) {
+  waiting_ = ByteView(static_cast<const char*>(buffer.data()), buffer.size());
+  waiting_ = waiting_.substr(0, kFramePayloadMax);
+  on_written_ = std::move(done);
+  flush();
+}
+
+// asio tries to write at once, so the frame leaves before the socket is closed.
+void ClientWebSocket::close() {
+  if (!sending_.empty()) return;
+  std::string code;
+  Writer(code).u16(close_code_);
+  add_frame(kWebSocketClose, code);
+  send(nullptr, 0);
+}
+
+void ClientWebSocket::add_frame(std::uint8_t opcode, ByteView payload) {
+  add_masked_frame(sending_, opcode, payload, unpredictable_bytes(kWebSocketMaskBytes));
+}
+
+void ClientWebSocket::flush() {
+  if (!sending_.empty() || (!pong_ && !on_written_)) return;
+  if (pong_) add_frame(kWebSocketPong, *pong_);
+  pong_.reset();
+  if (on_written_) add_frame(kWebSocketBinary, waiting_);
+  send(std::exchange(on_written_, nullptr), waiting_.size());
+}
+
+void ClientWebSocket::send(Done done, std::size_t payload_size) {
+  const Done sent = [this, keep = owner_.shared_from_this(), done = std::move(done), payload_size](
+                        const asio::error_code& error, std::size_t) {
+    sending_.clear();
+    if (done) done(error, error ? 0 : payload_size);
+    flush();
+  };
+  owner_.below_websocket(
+      [&](auto& stream) { asio::async_write(stream, asio::buffer(sending_), sent); });
+}
+
+bool ClientStream::is_sending() {
+  constexpr std::uint32_t kRecent_ms = 2'000;
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return ::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+         info.tcpi_unacked > 1 && info.tcpi_last_ack_recv < kRecent_ms;
+}
+
+void ClientStream::close() {
+  if (websocket && socket.is_open()) websocket->close();
+  asio::error_code ignored;  // Closing is all that can be done.
+  socket.close(ignored);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,85 @@
+// ClientStream: a connection that this node has opened: TCP, perhaps TLS on it, perhaps WebSocket
+// on that. ClientWebSocket: that top layer, as a stream of bytes for asio.
+// Made by a Dialer; one io_context, one thread.
+#pragma once
+
+#include "transport/websocket_input.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <asio/buffer.hpp>
+#include <asio/io_context.hpp>
+#include <asio/ip/tcp.hpp>
+#include <asio/ssl/stream.hpp>
+
+namespace tandemq {
+
+struct ClientStream;
+
+// Returns a new Sec-WebSocket-Key.
+std::string new_websocket_key();
+
+// Allows one read and one write at a time, each with a single buffer that is not empty. A read
+// unpacks frames in the caller's buffer as they arrive, and responds to pings. Whatever the server
+// sends, this class holds at most one write and two pongs. A close frame or an invalid frame is an
+// error of the read, after the bytes that came before it.
+class ClientWebSocket {
+ public:
+  using Done = std::function<void(const asio::error_code&, std::size_t)>;
+  using executor_type = asio::ip::tcp::socket::executor_type;
+
+  explicit ClientWebSocket(ClientStream& owner) : owner_(owner) {}
+
+  executor_type get_executor();
+  void async_read_some(asio::mutable_buffer buffer, Done done);
+  void async_write_some(asio::const_buffer buffer, Done done);  // Sends one frame.
+  // Sends a close frame if that is possible without waiting. The owner then closes the socket.
+  void close();
+
+ private:
+  void add_frame(std::uint8_t opcode, ByteView payload);
+  void flush();
+  void send(Done done, std::size_t payload_size);  // Writes `sending_`; `done` may be null.
+
+  ClientStream& owner_;
+  WebSocketInput input_{WebSocketInput::From::server};
+  asio::error_code end_;  // The error of all further reads.
+  std::uint16_t close_code_ = kWebSocketNormal;
+  std::string sending_;              // The frames of the write under way.
+  std::optional<std::string> pong_;  // The payload of the last ping without a response.
+  ByteView waiting_;                 // The caller's bytes that are not yet in a frame.
+  Done on_written_;                  // The handler of `waiting_`; null: no bytes wait.
+};
+
+// What is still under way on a stream keeps it, so that it may be given up at any time.
+struct ClientStream : std::enable_shared_from_this<ClientStream> {
+  explicit ClientStream(asio::io_context& io) : socket(io) {}
+
+  // Calls `use` with the top layer.
+  template <class Use>
+  void with(Use use) {
+    if (websocket) return use(*websocket);
+    below_websocket(std::move(use));
+  }
+  template <class Use>
+  void below_websocket(Use use) {
+    if (tls) return use(*tls);
+    use(socket);
+  }
+  void close();  // What is under way on it ends with an error.
+  // Whether the peer has acknowledged data in the last seconds while more is on its way. On a slow
+  // line that is the only sign of life during a large write.
+  [[nodiscard]] bool is_sending();
+
+  asio::ip::tcp::socket socket;  // To the proxy, if there is one.
+  std::optional<asio::ssl::stream<asio::ip::tcp::socket&>> tls;
+  std::optional<ClientWebSocket> websocket;
+};
+
+}  // namespace tandemq
