@@ -24,30 +24,43 @@ bool is_secret_of_pair(const std::string& path) {
   return false;
 }
 
+Result<std::string> read_bridge_password(const std::string& key, const std::string& path) {
+  if (is_secret_of_pair(path)) return failure(key + ": '" + path + "' is a secret of the pair");
+  auto line = read_first_line(path);
+  if (!line) return failure(key + ": " + line.error().text);
+  return line;
+}
+
 }  // namespace
 
 Result<BridgeFiles> read_bridge_files(const BridgeSettings& settings,
                                       const BridgeAddress& address) {
   BridgeFiles files;
   if (!settings.password_file.empty()) {
-    if (is_secret_of_pair(settings.password_file))
-      return failure("password_file: '" + settings.password_file + "' is a secret of the pair");
-    auto line = read_first_line(settings.password_file);
-    if (!line) return failure("password_file: " + line.error().text);
-    files.password = std::move(*line);
+    auto password = read_bridge_password("password_file", settings.password_file);
+    if (!password) return tl::unexpected(std::move(password.error()));
+    files.password = std::move(*password);
+  }
+  files.server = {address.host, address.port, nullptr, address.websocket_path};
+  if (!address.proxy_host.empty())
+    files.server.proxy = HostPort{address.proxy_host, address.proxy_port};
+  if (!address.proxy_user.empty()) {
+    auto password = read_bridge_password("proxy_password_file", address.proxy_password_file);
+    if (!password) return tl::unexpected(std::move(password.error()));
+    files.server.proxy_login = address.proxy_user + ":" + *password;
   }
   if (!address.tls) return files;
   auto context = make_client_context({"", address.ca, address.cert, address.key});
   if (!context) return tl::unexpected(std::move(context.error()));
-  files.tls = std::move(*context);
+  files.server.tls = std::move(*context);
   if (!address.alpn.empty()) {
     std::vector<unsigned char> list{static_cast<unsigned char>(address.alpn.size())};
     for (const char c : address.alpn) list.push_back(static_cast<unsigned char>(c));
-    if (SSL_CTX_set_alpn_protos(files.tls->native_handle(), list.data(),
+    if (SSL_CTX_set_alpn_protos(files.server.tls->native_handle(), list.data(),
                                 static_cast<unsigned>(list.size())) != 0)
       return failure("alpn: it is not accepted by OpenSSL");
   }
-  if (const X509* const own = SSL_CTX_get0_certificate(files.tls->native_handle())) {
+  if (const X509* const own = SSL_CTX_get0_certificate(files.server.tls->native_handle())) {
     files.own_objection = objection_to_dates(own);
     files.own_expires_at_s = expiry_s(own);
   }

@@ -1,24 +1,22 @@
-// bridge_files: what a connection to another site takes from files: a password, certificates. They
+// bridge_files: what a connection to another site takes from files: passwords, certificates. They
 // are read again for each connection, so a new file needs no restart.
 #pragma once
 
 #include "base/result.hpp"
 #include "bridge/bridge_settings.hpp"
+#include "transport/dialer.hpp"
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
-
-#include <asio/ssl/context.hpp>
 
 namespace tandemq {
 
 struct BridgeFiles {
   std::optional<std::string> password;
-  std::shared_ptr<asio::ssl::context> tls;  // Null: plain TCP.
-  std::string own_objection;                // Why our certificate is not valid now; empty: it is.
-  std::int64_t own_expires_at_s = 0;        // As Unix time; 0: there is none.
+  ServerAddress server;       // For the Dialer, with the TLS context and the login at the proxy.
+  std::string own_objection;  // Why our certificate is not valid now; empty: it is.
+  std::int64_t own_expires_at_s = 0;  // As Unix time; 0: there is none.
 };
 
 // The error names the key of bridge.file and the file.

@@ -366,7 +366,7 @@ void BridgeLink::dial_with(BridgeSession session) {
   auto files = read_bridge_files(settings_, address);
   // Another address may have files that can be read.
   if (!files) return fail(files.error().text, settings_.addresses.size() == 1);
-  dialer_ = Dialer::dial(io_, {address.host, address.port, files->tls},
+  dialer_ = Dialer::dial(io_, files->server,
                          [this, session = std::move(session),
                           secret = std::move(files->password)](auto dialled) mutable {
                            dialer_ = nullptr;

@@ -15,8 +15,6 @@ namespace tandemq {
 namespace {
 
 constexpr std::string_view kBlanks = " \t\r";
-constexpr std::uint16_t kPort = 1883;
-constexpr std::uint16_t kTlsPort = 8883;
 constexpr std::size_t kNameMax = 64;
 // A text in a packet has at most 65,535 bytes, also a filter with "$bridge/NAME/there/" before it.
 constexpr std::size_t kLineBytesMax = 60'000;
@@ -87,48 +85,94 @@ Result<void> take_state_topic(std::string& topic, std::string_view value) {
   return {};
 }
 
+// The errors do not quote the URL, in which an operator may have put a password.
+Result<void> parse_proxy(BridgeAddress& address, std::string_view url) {
+  constexpr std::string_view kHttp = "http://";
+  if (url.ends_with('/')) url.remove_suffix(1);
+  const auto proxy = parse_host_port(url.starts_with(kHttp) ? url.substr(kHttp.size()) : "");
+  if (!proxy || proxy->port == 0)
+    return failure(
+        "the parameter 'proxy': expected http://HOST:PORT; for a login, use the parameters "
+        "proxy_user and proxy_password_file");
+  address.proxy_host = proxy->host;
+  address.proxy_port = proxy->port;
+  return {};
+}
+
 Result<void> take_parameters(BridgeAddress& address, std::string_view query) {
+  std::string proxy;
   while (!query.empty()) {
     const std::string_view one = query.substr(0, query.find('&'));
     query.remove_prefix(std::min(one.size() + 1, query.size()));
     const std::size_t equals = std::min(one.find('='), one.size());
     const std::string_view key = one.substr(0, equals);
-    std::string* const to = key == "ca"     ? &address.ca
-                            : key == "cert" ? &address.cert
-                            : key == "key"  ? &address.key
-                            : key == "alpn" ? &address.alpn
-                                            : nullptr;
-    if (to == nullptr || !address.tls)
+    std::string* const to = key == "proxy"                 ? &proxy
+                            : key == "proxy_user"          ? &address.proxy_user
+                            : key == "proxy_password_file" ? &address.proxy_password_file
+                            : !address.tls                 ? nullptr
+                            : key == "ca"                  ? &address.ca
+                            : key == "cert"                ? &address.cert
+                            : key == "key"                 ? &address.key
+                            : key == "alpn"                ? &address.alpn
+                                                           : nullptr;
+    if (to == nullptr)
       return failure("the parameter " + quoted(key) +
-                     " is not known: expected ca, cert, key or alpn, with mqtts://");
+                     " is not known: expected proxy, proxy_user or proxy_password_file, or with "
+                     "mqtts:// and wss:// also ca, cert, key or alpn");
     auto value = decoded_url_value(one.substr(std::min(equals + 1, one.size())));
     if (!value) return tl::unexpected(std::move(value.error()));
     if (value->empty()) return failure("the parameter " + quoted(key) + " is empty");
     *to = std::move(*value);
+    if (to != &proxy) continue;
+    if (auto parsed = parse_proxy(address, proxy); !parsed) return parsed;
   }
   if (address.alpn.size() > UINT8_MAX) return failure("the parameter 'alpn' is too long");
   if (address.cert.empty() != address.key.empty())
     return failure("the parameters cert and key: one needs the other");
+  if (address.proxy_user.empty() != address.proxy_password_file.empty())
+    return failure("the parameters proxy_user and proxy_password_file: one needs the other");
+  if (!address.proxy_user.empty() && proxy.empty())
+    return failure("the parameter 'proxy_user' needs the parameter 'proxy'");
+  if (address.proxy_user.find(':') != std::string::npos)
+    return failure("the parameter 'proxy_user': HTTP allows no ':' in a user name");
   return {};
 }
 
 Result<BridgeAddress> parse_address(std::string_view text) {
-  constexpr std::string_view kPlain = "mqtt://";
-  constexpr std::string_view kTls = "mqtts://";
+  struct Scheme {
+    std::string_view prefix;
+    std::uint16_t port;
+    bool tls;
+    bool websocket;
+  };
+  constexpr std::array<Scheme, 4> kSchemes = {{{"mqtt://", 1883, false, false},
+                                               {"mqtts://", 8883, true, false},
+                                               {"ws://", 80, false, true},
+                                               {"wss://", 443, true, true}}};
   BridgeAddress address;
-  address.tls = text.starts_with(kTls);
-  if (!address.tls && !text.starts_with(kPlain))
-    return failure(quoted(text) + ": expected mqtt://HOST:PORT or mqtts://HOST:PORT");
   const std::size_t query = std::min(text.find('?'), text.size());
   address.text = text.substr(0, query);
-  std::string place(text.substr(0, query).substr((address.tls ? kTls : kPlain).size()));
-  const std::size_t colon = place.rfind(':');
-  if (colon == std::string::npos || place.ends_with(']'))
-    place += ":" + std::to_string(address.tls ? kTlsPort : kPort);
+  const auto scheme = std::ranges::find_if(
+      kSchemes, [&](const Scheme& one) { return text.starts_with(one.prefix); });
+  if (scheme == kSchemes.end())
+    return failure(quoted(address.text) + ": expected mqtt://HOST:PORT, mqtts://HOST:PORT, " +
+                   "ws://HOST:PORT/PATH or wss://HOST:PORT/PATH");
+  address.tls = scheme->tls;
+  std::string place = address.text.substr(scheme->prefix.size());
+  if (scheme->websocket) {
+    const std::size_t slash = std::min(place.find('/'), place.size());
+    address.websocket_path = slash < place.size() ? place.substr(slash) : "/mqtt";
+    place.resize(slash);
+    if (!std::ranges::all_of(address.websocket_path,
+                             [](char c) { return is_alphanumeric_or("/-._~%!$&'()*+,;=:@", c); }))
+      return failure(quoted(address.text) + ": write special characters of the path as %XX");
+  }
+  if (place.find(':') == std::string::npos || place.ends_with(']'))
+    place += ":" + std::to_string(scheme->port);
   const auto parsed = parse_host_port(place);
   if (!parsed) return tl::unexpected(parsed.error());
   if (parsed->host.empty() || parsed->port == 0)
-    return failure(quoted(text) + ": expected a host and a port from 1 to 65535");
+    return failure(quoted(address.text) + ": expected a host and a port from 1 to 65535");
   address.host = parsed->host;
   address.port = parsed->port;
   if (auto taken = take_parameters(address, text.substr(std::min(query + 1, text.size()))); !taken)

@@ -41,7 +41,12 @@ struct BridgeAddress {
   std::string ca;  // PEM; empty: the authorities that this machine trusts.
   std::string cert;
   std::string key;
-  std::string alpn{};  // The protocol that TLS asks for; empty: none.
+  std::string alpn{};            // The protocol that TLS asks for; empty: none.
+  std::string websocket_path{};  // Empty: no WebSocket.
+  std::string proxy_host{};      // Empty: no HTTP proxy.
+  std::uint16_t proxy_port = 0;
+  std::string proxy_user{};           // Empty: no login at the proxy.
+  std::string proxy_password_file{};  // Its first line is the password.
 
   bool operator==(const BridgeAddress&) const = default;
 };

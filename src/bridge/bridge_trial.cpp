@@ -214,24 +214,22 @@ void BridgeTrial::begin() {
   const std::string& cert = settings_.addresses[address_].cert;
   if (!files_.own_objection.empty()) {  // Some sites do not look at it.
     add(kFiles, false, "our certificate '" + cert + "' " + files_.own_objection);
-  } else if (files_.tls || files_.password) {
+  } else if (files_.server.tls || files_.password || !files_.server.proxy_login.empty()) {
     add(kFiles, true, "all can be read");
   }
   dial();
 }
 
 void BridgeTrial::dial() {
-  const BridgeAddress& address = settings_.addresses[address_];
-  step_ = kDialName;
   const auto failed = [this](std::string why) {
     deadline_.cancel();
-    if (dialer_) std::exchange(dialer_, nullptr)->cancel();
-    add(step_, false, std::move(why));
+    add(dialer_->current_step(), false, std::move(why));
+    std::exchange(dialer_, nullptr)->cancel();
     next_address();
   };
   const bool again = attempts_.has_value();  // What was found is known.
   dialer_ = Dialer::dial(
-      io_, {address.host, address.port, files_.tls},
+      io_, files_.server,
       [this, failed](auto dialled) {
         if (!dialled) return failed(dialled.error().text);
         deadline_.cancel();
@@ -241,7 +239,6 @@ void BridgeTrial::dial() {
       },
       [this, again](std::string_view step, const std::string& found) {
         if (!again) add(step, true, found);
-        step_ = step == kDialName ? kDialTcp : kDialTls;
       });
   deadline_.expires_after(kDialMax);
   deadline_.async_wait(

@@ -1,7 +1,7 @@
 // BridgeTrial: goes the way of a bridge to its other site, step by step, and says what it has
-// found: files, name, TCP, TLS, CONNECT, limits, subscriptions, round trip. It connects under a
-// client id of its own, so the bridge that works goes on; it publishes nothing and keeps no
-// message. One io_context, one thread.
+// found: files, name, TCP, proxy, TLS, WebSocket, CONNECT, limits, subscriptions, round trip. It
+// connects under a client id of its own, so the bridge that works goes on; it publishes nothing and
+// keeps no message. One io_context, one thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -38,7 +38,7 @@ struct BridgeStep {
 class BridgeTrial {
  public:
   enum class Depth : std::uint8_t {
-    as_far_as_tls,
+    as_far_as_tls,  // And WebSocket: all steps before MQTT.
     all,
     ends_session,  // Of the bridge itself, which must not be connected.
   };
@@ -73,7 +73,6 @@ class BridgeTrial {
   std::optional<BridgeAttempts> attempts_;  // Of this address; none before its first connection.
   std::uint32_t session_expiry_s_ = UINT32_MAX;  // As the other site has granted it to the probe.
   BridgeFiles files_;
-  std::string_view step_;           // Under way.
   std::shared_ptr<Dialer> dialer_;  // Null: it has done its work.
   std::shared_ptr<Talk> talk_;      // Null: none.
   std::vector<BridgeStep> steps_;

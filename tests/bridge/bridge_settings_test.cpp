@@ -1,6 +1,7 @@
 #include "bridge/bridge_settings.hpp"
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -83,6 +84,43 @@ TEST_CASE("what is wrong in a file of bridges is named with its line") {
   CHECK(complaint_about("topic = a#/b out 1").find("is not a topic filter") != std::string::npos);
   CHECK(complaint_about("topic = a out 1 x+/").find("is not a topic filter") != std::string::npos);
   CHECK(complaint_about("topic = $share/g/a in 1").find("is not a topic") != std::string::npos);
+}
+
+TEST_CASE("an address can be a WebSocket, and can have a proxy") {
+  const auto bridges = parse_bridges(
+      "[west]\ntopic = a out 0\naddress = ws://w\naddress = ws://[::1]:81/\n"
+      "address = "
+      "wss://w/a:b/c?ca=/ca&proxy=http://p:3128/&proxy_user=a%26b&proxy_password_file=/p\n"
+      "address = mqtt://w?proxy=http://[::1]:8080\n",
+      "b.conf", "plant");
+  REQUIRE(bridges);
+  const std::vector<BridgeAddress> expected = {
+      {"ws://w", "w", 80, false, "", "", "", "", "/mqtt"},
+      {"ws://[::1]:81/", "::1", 81, false, "", "", "", "", "/"},
+      {"wss://w/a:b/c", "w", 443, true, "/ca", "", "", "", "/a:b/c", "p", 3128, "a&b", "/p"},
+      {"mqtt://w", "w", 1883, false, "", "", "", "", "", "::1", 8080}};
+  CHECK(bridges->front().addresses == expected);
+}
+
+TEST_CASE("the error about a WebSocket or proxy names the mistake, and never a password") {
+  const std::vector<std::pair<std::string, std::string>> mistakes = {
+      {"ws://w/a b", "special characters of the path"},
+      {"ws://w/?ca=/a", "with mqtts:// and wss://"},
+      {"mqtt://w/path", "expected HOST:PORT"},
+      {"ws://w?proxy=http://p", "expected http://HOST:PORT"},
+      {"ws://w?proxy=https://p:1", "expected http://HOST:PORT"},
+      {"ws://w?proxy=http://u:secret@p:1", "use the parameters proxy_user and"},
+      {"http://w?proxy=http://u:secret@p:1", "ws://HOST:PORT/PATH"},
+      {"ws://w?proxy=http://p:1&proxy_password=secret", "'proxy_password' is not known"},
+      {"ws://w?proxy=http://p:1&proxy_user=u", "one needs the other"},
+      {"ws://w?proxy_user=u&proxy_password_file=/p", "needs the parameter 'proxy'"},
+      {"ws://w?proxy=http://p:1&proxy_user=u:secret&proxy_password_file=/p", "no ':'"}};
+  for (const auto& [address, expected] : mistakes) {
+    const std::string error = complaint_about("address = " + address);
+    CAPTURE(error);
+    CHECK(error.find(expected) != std::string::npos);
+    CHECK(error.find("secret") == std::string::npos);
+  }
 }
 
 TEST_CASE("two bridges cannot have one session at the other site") {
