@@ -177,6 +177,7 @@ class AccessTranslator {
   void close_for_plugin() {
     access_.anonymous = false;
     const std::string& name = unknown_.front()->file;
+    const std::string unused_rules = access_.acl_file;
     access_.acl_file = files_.add("# Mosquitto got access rights from its plugin " + name +
                                       ". Until you write rules here, all access is refused.\n",
                                   kRuleSuffix, name, false);
@@ -186,6 +187,14 @@ class AccessTranslator {
                     "clients need a password (auth.password_file or auth.http_url), and may do "
                     "nothing before you write rules into " +
                     access_.acl_file + ".");
+    if (unused_rules.empty()) return;
+    const MosquittoValue& source = *(rules_.empty() ? dynamics_ : rules_).front();
+    files_.note(Kind::left_out,
+                source.place + "your access rules in " + source.value +
+                    " are left out: NONE of them is in force, and all access is refused. If the "
+                    "plugin " +
+                    name + " does not restrict access, put them in force with: cp " + unused_rules +
+                    " " + access_.acl_file);
   }
 
   const MosquittoSettings& settings_;

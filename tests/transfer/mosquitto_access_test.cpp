@@ -107,6 +107,15 @@ TEST_CASE("what is not understood is closed") {
   }
 }
 
+TEST_CASE("the report says that an unknown plugin puts the user's access rules out of force") {
+  const MosquittoConf conf =
+      translated("listener 1 ::1\nacl_file /a\nplugin /x/timestamp.so\n", {{"/a", "topic x\n"}});
+  CHECK(has_line(conf, "auth.acl_file = /new-2.acl"));
+  CHECK(text_of(conf, "/new.acl") == "topic x\n");
+  CHECK(has_note(conf, "m.conf:2: acl_file: your access rules in /a are left out"));
+  CHECK(has_note(conf, "cp /new.acl /new-2.acl"));
+}
+
 TEST_CASE("a client id that had to be the user name gives no rights of others") {
   const MosquittoConf conf = translated(
       "acl_file /a\npassword_file /p\nallow_anonymous true\n"
