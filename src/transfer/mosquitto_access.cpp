@@ -62,7 +62,9 @@ class AccessTranslator {
   MosquittoAccess run() {
     collect(settings_.everywhere);
     collect(listener_.own);
-    access_.anonymous = allows_anonymous();
+    // A client without a certificate must not get in by another kind of login.
+    const bool needs_certificate = listener_.has_users_from_proxy();
+    access_.anonymous = allows_anonymous() && !needs_certificate;
     const bool combined = passwords_.size() > 1 || rules_.size() > 1 || dynamics_.size() > 1 ||
                           (!dynamics_.empty() && !(passwords_.empty() && rules_.empty()));
     if (combined) {
@@ -71,9 +73,10 @@ class AccessTranslator {
           "them into one password file and one ACL file, then add the listener.";
       return access_;
     }
-    if (!passwords_.empty()) take_passwords(*passwords_.front());
+    if (!passwords_.empty() && !needs_certificate) take_passwords(*passwords_.front());
     if (!rules_.empty()) take_rules(*rules_.front());
     if (!dynamics_.empty()) take_dynamic(*dynamics_.front());
+    if (needs_certificate) access_.password_file.clear();
     if (listener_.own.is_true("use_username_as_clientid")) access_.anonymous = false;
     if (!unknown_.empty()) close_for_plugin();
     return access_;

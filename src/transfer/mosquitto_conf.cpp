@@ -191,9 +191,9 @@ class ConfTranslator {
     for (const MosquittoOption& option : mosquitto_options()) {
       const MosquittoValue* given = option.key.empty() ? nullptr : everywhere_.find(option.name);
       if (given == nullptr) continue;
-      const std::string value(first_word(given->value));
+      const std::string& value = given->value;
       if (option.value != Value::number) {
-        set(option.key, value == "1" ? "true" : value == "0" ? "false" : value, given->place);
+        set(option.key, value, given->place);
       } else if (const auto number = mosquitto_number(value); !number) {
         note(Kind::left_out, given->place + "its value is not a number; it is left out.");
       } else {
@@ -203,7 +203,7 @@ class ConfTranslator {
     }
     const MosquittoValue* expiry = everywhere_.find("persistent_client_expiration");
     if (expiry == nullptr) return;
-    if (const auto seconds = duration_of(first_word(expiry->value)))
+    if (const auto seconds = duration_of(expiry->value))
       return set_number("limits.session_expiry_max_s", *seconds, expiry->place);
     note(Kind::left_out,
          expiry->place + "its value is not a number with one of s, h, d, w, m, y; it is left out.");
@@ -213,7 +213,7 @@ class ConfTranslator {
   void translate_window() {
     const MosquittoValue* given = everywhere_.find("max_inflight_messages");
     if (given == nullptr) return;
-    const auto number = mosquitto_number(first_word(given->value));
+    const auto number = mosquitto_number(given->value);
     if (!number)
       return note(Kind::left_out, given->place + "its value is not a number; it is left out.");
     const std::uint64_t window = *number == 0 ? UINT16_MAX : *number;
@@ -239,8 +239,7 @@ class ConfTranslator {
   void translate_sizes() {
     constexpr std::string_view kKey = "limits.max_packet_size";
     const MosquittoValue* payload = everywhere_.find("message_size_limit");
-    const auto limit =
-        payload == nullptr ? std::nullopt : mosquitto_number(first_word(payload->value));
+    const auto limit = payload == nullptr ? std::nullopt : mosquitto_number(payload->value);
     const auto before = settings_.find(kKey);
     if (limit && *limit > 0) {
       const std::uint64_t size = std::min<std::uint64_t>(*limit, UINT32_MAX) + kPublishHeaderSize;

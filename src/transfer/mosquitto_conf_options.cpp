@@ -25,6 +25,13 @@ constexpr std::string_view kSystemd = "not needed, the service file of the packa
 constexpr std::string_view kWebsockets =
     "not needed, a request for a WebSocket has at most 8 KB, and log.level is for all.";
 constexpr std::string_view kInside = "not needed, it has no equivalent and nothing depends on it.";
+constexpr std::string_view kBridgeCiphers =
+    "the bridge offers the default ciphers of OpenSSL. Restrict them at the other site.";
+constexpr std::string_view kBridgeTimeouts =
+    "the bridge ends a connection after 1.5 times keep_alive_s without a byte, or 60 s without an "
+    "acknowledgement.";
+constexpr std::string_view kBridgeRights =
+    "the access rules of this broker do not apply to a bridge. Only its topic lines limit it.";
 
 constexpr Option copied(std::string_view name, Scope scope, Value value, std::string_view key,
                         std::uint64_t zero_means = 0) {
@@ -32,15 +39,20 @@ constexpr Option copied(std::string_view name, Scope scope, Value value, std::st
 }
 constexpr Option advised(std::string_view name, std::string_view advice,
                          Kind kind = Kind::not_needed, Scope scope = Scope::everywhere) {
-  return {name, scope, Value::other, {}, 0, advice, kind};
+  return {name, scope, Value::word, {}, 0, advice, kind};
 }
-constexpr Option seen(std::string_view name, Scope scope) {
-  return {name, scope, Value::other, {}, 0, {}};
+// An option that a translator reads by its name.
+constexpr Option seen(std::string_view name, Scope scope, Value value = Value::text) {
+  return {name, scope, value, {}, 0, {}};
 }
-constexpr std::string_view kBridgeDoes = "not needed, a bridge finds it out by itself.";
 constexpr Option of_bridge(std::string_view name, std::string_view advice,
                            Kind kind = Kind::not_needed) {
   return advised(name, advice, kind, Scope::bridge);
+}
+constexpr Option unless(std::string_view harmless, Option option) {
+  option.harmless = harmless;
+  if (harmless == "false") option.value = Value::flag;
+  return option;
 }
 constexpr Option since_2_1(Option option) {
   option.is_2_1 = true;
@@ -62,32 +74,32 @@ constexpr Option kOptions[] = {
     since_2_1(copied("global_max_connections", Scope::everywhere, Value::number,
                      "limits.max_connections")),
 
-    seen("max_inflight_messages", Scope::everywhere),
-    seen("allow_zero_length_clientid", Scope::security),
+    seen("max_inflight_messages", Scope::everywhere, Value::number),
+    seen("allow_zero_length_clientid", Scope::security, Value::flag),
     seen("password_file", Scope::security),
     seen("acl_file", Scope::security),
-    seen("allow_anonymous", Scope::security),
-    since_2_1(seen("listener_allow_anonymous", Scope::listener)),
-    seen("per_listener_settings", Scope::everywhere),
-    seen("persistence", Scope::everywhere),
+    seen("allow_anonymous", Scope::security, Value::flag),
+    since_2_1(seen("listener_allow_anonymous", Scope::listener, Value::flag)),
+    seen("per_listener_settings", Scope::everywhere, Value::flag),
+    seen("persistence", Scope::everywhere, Value::flag),
     seen("persistence_file", Scope::everywhere),
     seen("persistence_location", Scope::everywhere),
-    seen("persistent_client_expiration", Scope::everywhere),
-    seen("message_size_limit", Scope::everywhere),
+    seen("persistent_client_expiration", Scope::everywhere, Value::word),
+    seen("message_size_limit", Scope::everywhere, Value::number),
     seen("clientid_prefixes", Scope::everywhere),
     seen("log_type", Scope::everywhere),
-    seen("port", Scope::listener),
+    seen("port", Scope::listener, Value::number),
     seen("bind_address", Scope::listener),
     seen("bind_interface", Scope::listener),
-    seen("socket_domain", Scope::listener),
-    seen("protocol", Scope::listener),
+    seen("socket_domain", Scope::listener, Value::word),
+    seen("protocol", Scope::listener, Value::word),
     seen("mount_point", Scope::listener),
-    seen("max_connections", Scope::listener),
-    seen("max_qos", Scope::listener),
-    seen("max_topic_alias", Scope::listener),
+    seen("max_connections", Scope::listener, Value::number),
+    seen("max_qos", Scope::listener, Value::number),
+    seen("max_topic_alias", Scope::listener, Value::number),
     since_2_1(seen("accept_protocol_versions", Scope::listener)),
-    since_2_1(seen("enable_proxy_protocol", Scope::listener)),
-    since_2_1(seen("proxy_protocol_v2_require_tls", Scope::listener)),
+    since_2_1(seen("enable_proxy_protocol", Scope::listener, Value::number)),
+    since_2_1(seen("proxy_protocol_v2_require_tls", Scope::listener, Value::flag)),
     since_2_1(seen("websockets_origin", Scope::listener)),
 
     seen("cafile", Scope::listener),
@@ -99,13 +111,13 @@ constexpr Option kOptions[] = {
     seen("ciphers_tls1.3", Scope::listener),
     advised("dhparamfile", "not needed, OpenSSL chooses the parameters.", Kind::not_needed,
             Scope::listener),
-    seen("require_certificate", Scope::listener),
+    seen("require_certificate", Scope::listener, Value::flag),
     seen("tls_engine", Scope::listener),
     seen("tls_engine_kpass_sha1", Scope::listener),
     seen("tls_keyform", Scope::listener),
     seen("tls_version", Scope::listener),
-    seen("use_identity_as_username", Scope::listener),
-    seen("use_subject_as_username", Scope::listener),
+    seen("use_identity_as_username", Scope::listener, Value::flag),
+    seen("use_subject_as_username", Scope::listener, Value::flag),
     seen("psk_hint", Scope::listener),
     seen("psk_file", Scope::security),
     since_2_1(advised("disable_client_cert_date_checks",
@@ -147,9 +159,9 @@ constexpr Option kOptions[] = {
         Kind::differs),
     advised("max_inflight_bytes", "messages in flight are counted, see limits.max_inflight.",
             Kind::differs),
-    since_2_1(advised("retain_expiry_interval",
-                      "a retained message stays until its own Message Expiry Interval has run out.",
-                      Kind::differs)),
+    advised("retain_expiry_interval",
+            "a retained message stays until its own Message Expiry Interval has run out.",
+            Kind::differs),
     since_2_1(advised("global_max_clients", "see limits.sessions_max.", Kind::differs)),
     advised("memory_limit",
             "see memory.bodies_max_bytes, and MemoryMax= of the systemd service for a hard limit.",
@@ -157,63 +169,77 @@ constexpr Option kOptions[] = {
     advised("set_tcp_nodelay", "not needed, it is always on."),
     advised("upgrade_outgoing_qos",
             "a message is never sent with a higher QoS than it was published with.", Kind::differs),
-    advised(
-        "use_username_as_clientid",
-        "client ids stay what the clients say. Their rights follow from the user name: %c in the "
-        "ACL file has become %u.",
-        Kind::differs, Scope::listener),
+    unless("false", advised("use_username_as_clientid",
+                            "client ids stay what the clients say. Their rights follow from the "
+                            "user name: %c in the "
+                            "ACL file has become %u.",
+                            Kind::differs, Scope::listener)),
 
-    seen("connection", Scope::bridge),
+    seen("connection", Scope::bridge, Value::word),
     seen("address", Scope::bridge),
     seen("addresses", Scope::bridge),
+    seen("bridge_alpn", Scope::bridge),
     seen("bridge_cafile", Scope::bridge),
     seen("bridge_capath", Scope::bridge),
     seen("bridge_certfile", Scope::bridge),
-    seen("bridge_keyfile", Scope::bridge),
-    seen("bridge_psk", Scope::bridge),
     seen("bridge_identity", Scope::bridge),
-    seen("bridge_session_expiry_interval", Scope::bridge),
-    seen("bridge_use_os_certs", Scope::bridge),
+    seen("bridge_keyfile", Scope::bridge),
+    seen("bridge_max_packet_size", Scope::bridge, Value::number),
+    seen("bridge_outgoing_retain", Scope::bridge, Value::flag),
+    seen("bridge_protocol_version", Scope::bridge, Value::word),
+    seen("bridge_psk", Scope::bridge),
+    seen("bridge_require_ocsp", Scope::bridge, Value::flag),
+    since_2_1(seen("bridge_session_expiry_interval", Scope::bridge, Value::number)),
+    since_2_1(seen("bridge_tls_use_os_certs", Scope::bridge, Value::flag)),
+    seen("cleansession", Scope::bridge, Value::flag),
     seen("clientid", Scope::bridge),
-    seen("keepalive_interval", Scope::bridge),
+    seen("keepalive_interval", Scope::bridge, Value::number),
+    seen("local_cleansession", Scope::bridge, Value::flag),
     seen("local_clientid", Scope::bridge),
-    seen("notifications", Scope::bridge),
-    seen("notifications_local_only", Scope::bridge),
+    seen("notification_topic", Scope::bridge),
+    seen("notifications", Scope::bridge, Value::flag),
+    seen("notifications_local_only", Scope::bridge, Value::flag),
     seen("password", Scope::bridge),
     seen("remote_clientid", Scope::bridge),
     seen("remote_password", Scope::bridge),
     seen("remote_username", Scope::bridge),
+    seen("round_robin", Scope::bridge, Value::flag),
     seen("topic", Scope::bridge),
+    seen("try_private", Scope::bridge, Value::flag),
     seen("username", Scope::bridge),
-    of_bridge("bridge_alpn", "a bridge sends no ALPN; ask the other site for a port without.",
-              Kind::left_out),
     of_bridge("bridge_bind_address",
               "the routes of this machine decide; on a pair both nodes need "
               "a way to the other site.",
               Kind::left_out),
-    of_bridge("bridge_insecure",
-              "the certificate of the other site must have the name of the "
-              "address: connect by that name.",
-              Kind::left_out),
-    of_bridge("bridge_outgoing_retain", "retained messages stay retained at the other site.",
+    unless("false", of_bridge("bridge_insecure",
+                              "the certificate of the other site must have the name of the "
+                              "address: connect by that name.",
+                              Kind::left_out)),
+    unless(
+        "tlsv1.2",
+        of_bridge(
+            "bridge_tls_version",
+            "the bridge uses TLS 1.3 if the other site offers it, and otherwise TLS 1.2. Set the "
+            "lowest version at the other site.",
+            Kind::left_out)),
+    since_2_1(of_bridge("bridge_ciphers", kBridgeCiphers, Kind::left_out)),
+    since_2_1(of_bridge("bridge_ciphers_tls1.3", kBridgeCiphers, Kind::left_out)),
+    since_2_1(of_bridge("bridge_tcp_keepalive", kBridgeTimeouts, Kind::differs)),
+    since_2_1(of_bridge("bridge_tcp_user_timeout", kBridgeTimeouts, Kind::differs)),
+    of_bridge("local_password", kBridgeRights, Kind::differs),
+    of_bridge("local_username", kBridgeRights, Kind::differs),
+    of_bridge("restart_timeout", "the pause before the next attempt grows, up to a minute.",
               Kind::differs),
-    of_bridge("cleansession", "the other site always keeps the session, so that nothing is lost.",
-              Kind::differs),
-    of_bridge("notification_topic", "see 'tandemqctl bridge list'.", Kind::left_out),
-    of_bridge("round_robin", "a bridge goes back to the first address.", Kind::differs),
-    of_bridge("start_type", "a bridge is always connected; see 'tandemqctl bridge pause'.",
-              Kind::differs),
-    of_bridge("idle_timeout", kBridgeDoes),
-    of_bridge("local_cleansession", kBridgeDoes),
-    of_bridge("local_password", kBridgeDoes),
-    of_bridge("local_username", kBridgeDoes),
-    of_bridge("restart_timeout", kBridgeDoes),
-    of_bridge("threshold", kBridgeDoes),
-    of_bridge("try_private", kBridgeDoes),
+    unless("automatic",
+           of_bridge("start_type", "a bridge is always connected; see 'tandemqctl bridge pause'.",
+                     Kind::differs)),
+    of_bridge("idle_timeout", "not needed, a bridge is always connected."),
+    of_bridge("threshold", "not needed, a bridge is always connected."),
+    of_bridge("bridge_attempt_unsubscribe", "not needed, a bridge remembers its subscriptions."),
+    since_2_1(of_bridge("bridge_max_topic_alias", kInside)),
+    since_2_1(of_bridge("bridge_receive_maximum", kInside)),
+    since_2_1(of_bridge("bridge_reload_type", "not needed, a changed bridge reconnects at once.")),
 };
-
-// Such as bridge_tcp_keepalive, bridge_protocol_version and bridge_attempt_unsubscribe.
-constexpr Option kBridgeOption = of_bridge("bridge_", kBridgeDoes);
 
 }  // namespace
 
@@ -223,9 +249,7 @@ std::span<const MosquittoOption> mosquitto_options() {
 
 const MosquittoOption* find_mosquitto_option(std::string_view name) {
   const auto* found = std::ranges::find(kOptions, name, &Option::name);
-  if (found != std::end(kOptions)) return found;
-  if (name.starts_with("bridge_")) return &kBridgeOption;
-  return nullptr;
+  return found == std::end(kOptions) ? nullptr : found;
 }
 
 }  // namespace tandemq

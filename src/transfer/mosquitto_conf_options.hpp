@@ -17,12 +17,12 @@ struct MosquittoOption {
     security,    // Of the listener above it if per_listener_settings is true, or else everywhere.
     bridge,      // Of the `connection` above it.
   };
-  // What becomes of the value.
+  // Mosquitto reads only the first word of a value, so a comment may follow, unless it is a text.
   enum class Value : std::uint8_t {
     number,
-    flag,
-    path,
-    other,  // It is read by its name, or only reported.
+    flag,  // 1 and 0 stand for true and false.
+    word,
+    text,  // The rest of the line.
   };
 
   std::string_view name;
@@ -33,10 +33,11 @@ struct MosquittoOption {
   std::string_view advice;       // Reported whenever the option is set. Empty: nothing.
   MosquittoNote::Kind kind{};    // Of the advice.
   bool is_2_1 = false;           // 2.0 does not know it.
+  std::string_view harmless{};   // A value that needs no advice.
 };
 
 std::span<const MosquittoOption> mosquitto_options();
-// Null: Mosquitto has no such option.
+// Null: Mosquitto 2.0 and 2.1 have no such option.
 const MosquittoOption* find_mosquitto_option(std::string_view name);
 
 }  // namespace tandemq

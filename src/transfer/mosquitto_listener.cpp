@@ -1,5 +1,7 @@
 #include "transfer/mosquitto_listener.hpp"
 
+#include "access/lines.hpp"
+#include "config/listener_url.hpp"
 #include "config/tls_chain.hpp"
 
 #include <algorithm>
@@ -29,10 +31,7 @@ class ListenerTranslator {
 
  private:
   [[nodiscard]] bool has(std::string_view option) const { return own_.find(option) != nullptr; }
-  [[nodiscard]] std::string value(std::string_view option) const {
-    const MosquittoValue* found = own_.find(option);
-    return found == nullptr ? std::string() : found->value;
-  }
+  [[nodiscard]] std::string value(std::string_view option) const { return own_.value(option); }
   void add(std::string parameter, std::string text) {
     out_.parameters.emplace_back(std::move(parameter), std::move(text));
   }
@@ -41,6 +40,8 @@ class ListenerTranslator {
 
   // What protects it there must not be gone here.
   Result<void> check() {
+    for (const MosquittoScope* scope : {&settings_.everywhere, &own_})
+      if (auto known = scope->check_known(); !known) return known;
     if (has("protocol") && value("protocol") != "mqtt" && !is_websocket())
       return failure("of the protocols only mqtt and websockets exist here.");
     if (is_unix() && is_websocket())
@@ -51,14 +52,40 @@ class ListenerTranslator {
       return failure(
           "a listener names an address and no interface here. Add it with the address of "
           "the interface.");
-    if (own_.is_true("proxy_protocol_v2_require_tls"))
+    if (own_.is_true("proxy_protocol_v2_require_tls") && !listener_.has_users_from_proxy())
       return failure(
           "whether a proxy has used TLS is not checked here. Add the listener with "
           "?proxy=ADDRESS of a proxy that takes TLS only.");
     return {};
   }
 
+  [[nodiscard]] bool has_proxy() const {
+    return has("enable_proxy_protocol") && value("enable_proxy_protocol") != "0";
+  }
+
+  // The proxy ends TLS, and its header describes the certificate of the client.
+  Result<void> take_tls_of_proxy() {
+    if (listener_.has_users_from_proxy()) {
+      add("proxy_user", "cn");
+      note(Kind::differs,
+           "the common name of the certificate that the proxy has verified is the user. This "
+           "listener has no password file and no anonymous clients, so that each client needs a "
+           "certificate.");
+    } else if (own_.is_true("require_certificate")) {
+      return failure(
+          "behind a proxy, a certificate can be required only if its common name is the user. Set "
+          "enable_proxy_protocol 2 and use_identity_as_username true, and import again.");
+    } else if (own_.is_true("use_identity_as_username")) {
+      note(Kind::differs,
+           "use_identity_as_username has no effect without require_certificate, as in Mosquitto. "
+           "To take the user from the certificate, add proxy_user=cn to the listener.");
+    }
+    return {};
+  }
+
   Result<void> take_tls() {
+    if (has_proxy() && !has("certfile") && !has("keyfile") && !has("psk_hint"))
+      return take_tls_of_proxy();
     const bool has_certificate = has("certfile") && has("keyfile");
     const bool names_user =
         own_.is_true("use_identity_as_username") || own_.is_true("use_subject_as_username");
@@ -171,7 +198,7 @@ class ListenerTranslator {
   }
 
   Result<void> take_proxy() {
-    if (!has("enable_proxy_protocol") || value("enable_proxy_protocol") == "0") return {};
+    if (!has_proxy()) return {};
     add("proxy", "127.0.0.1");
     note(Kind::left_out,
          "only a proxy on this machine may connect (proxy=127.0.0.1). If the proxy runs elsewhere, "
@@ -188,18 +215,39 @@ class ListenerTranslator {
       const auto number = mosquitto_number(value(option));
       const bool is_default =
           std::string_view(option) == "max_connections" ? number == 0U : !number.has_value();
+      if (has(option) && !number && value(option) != "-1")
+        note(Kind::left_out, std::string(option) + " is not a decimal number; it is left out.");
       if (number && !is_default) add(parameter, std::to_string(*number));
     }
     if (has("mount_point")) add("mount_point", value("mount_point"));
     if (const MosquittoValue* prefix = settings_.everywhere.find("clientid_prefixes"))
       add("client_id_prefix", prefix->value);
-    if (!own_.origins.empty()) add("origin", own_.origins);
+    if (is_websocket() && !own_.origins.empty()) take_origins();
     return {};
+  }
+
+  // Mosquitto compares the whole header, so a value that no browser sends admits no page.
+  void take_origins() {
+    constexpr const char* kNoPage = "https://none.invalid";
+    std::string origins;
+    for (const auto& [origin, line] : own_.origins) {
+      if (origin.find(',') == std::string::npos &&
+          parse_listener_url("ws://127.0.0.1:1?origin=" + url_value(origin)))
+        origins += (origins.empty() ? "" : ",") + origin;
+      else
+        files_.note(Kind::left_out,
+                    line + quoted(origin) +
+                        " is left out and admits no web page, because browsers send "
+                        "SCHEME://HOST or SCHEME://HOST:PORT. Write the site in that form into "
+                        "the parameter 'origin' of the listener.");
+    }
+    add("origin", origins.empty() ? kNoPage : origins);
   }
 
   // "3, 4, 5" are the levels of the protocol.
   Result<void> take_versions() {
-    const std::string levels = value("accept_protocol_versions");
+    const std::string line = value("accept_protocol_versions");
+    const std::string levels = line.substr(0, line.find('#'));
     if (levels.empty()) return {};
     constexpr std::array<std::pair<char, const char*>, 3> kVersions = {
         {{'3', "3.1"}, {'4', "3.1.1"}, {'5', "5"}}};

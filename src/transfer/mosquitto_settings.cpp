@@ -19,6 +19,14 @@ std::pair<std::string_view, std::string_view> name_and_value(std::string_view li
   return {line.substr(0, end), trimmed(line.substr(end))};
 }
 
+// Returns the part of `rest`, the line after the name of the option, that Mosquitto reads.
+std::string_view value_read(const MosquittoOption& option, std::string_view rest) {
+  if (option.value == MosquittoOption::Value::text) return rest;
+  const std::string_view word = name_and_value(rest).first;
+  if (option.value != MosquittoOption::Value::flag) return word;
+  return word == "1" ? "true" : word == "0" ? "false" : word;
+}
+
 std::string file_name(std::string_view path) {
   return std::string(path.substr(path.rfind('/') + 1));
 }
@@ -105,25 +113,24 @@ class SettingsReader {
     return name == "retained_persistence" ? "persistence" : name;
   }
 
-  void take(std::string_view written, std::string_view value, const std::string& place) {
+  void take(std::string_view written, std::string_view rest, const std::string& place) {
     const std::string_view name = current_name(written);
-    if (name == "listener") return take_listener(value, place);
-    if (name == "log_type") return take_log_type(value, place);
-    if (take_plugin(name, value, place)) return;
+    if (name == "listener") return take_listener(rest, place);
+    if (name == "log_type") return take_log_type(name_and_value(rest).first, place);
+    if (take_plugin(name, rest, place)) return;
     const MosquittoOption* option = find_mosquitto_option(name);
-    if (option == nullptr)
-      return note(Kind::left_out, place + "Mosquitto has no such option; it is left out.");
-    if (!option->advice.empty()) note(option->kind, place + std::string(option->advice));
+    if (option == nullptr) return take_unknown(name, place);
+    const std::string_view value = value_read(*option, rest);
+    if (!option->advice.empty() && (value.empty() || value != option->harmless))
+      note(option->kind, place + std::string(option->advice));
     settings_.is_2_1 = settings_.is_2_1 || option->is_2_1;
     if (name == "per_listener_settings") per_listener_ = per_listener_ || value == "true";
     if (name == "port" || name == "bind_address") {
       settings_.is_local_only = false;
       (name == "port" ? listeners_.front().port : listeners_.front().host) = value;
     }
-    if (name == "websockets_origin") {
-      std::string& origins = listeners_.back().own.origins;
-      origins.append(origins.empty() ? "" : ",").append(value);
-    }
+    if (name == "websockets_origin")
+      listeners_.back().own.origins.push_back({std::string(value), place});
     if (option->scope == Scope::bridge) return take_bridge(name, value, place);
     const bool of_listener =
         option->scope == Scope::listener || (option->scope == Scope::security && per_listener_);
@@ -131,21 +138,36 @@ class SettingsReader {
     scope.options.insert_or_assign(std::string(name), MosquittoValue{std::string(value), place});
   }
 
+  // The option counts for the bridge or listener above it, or for all listeners if there is none.
+  void take_unknown(std::string_view name, const std::string& place) {
+    note(Kind::left_out,
+         place + "Mosquitto 2.0 and 2.1 have no such option, so its effect is not known.");
+    const bool of_bridge =
+        in_bridge_ || (name.starts_with("bridge_") && !settings_.bridges.empty());
+    MosquittoScope& scope = of_bridge               ? settings_.bridges.back().own
+                            : listeners_.size() > 1 ? listeners_.back().own
+                                                    : settings_.everywhere;
+    scope.unknown = name;
+  }
+
   void take_listener(std::string_view value, const std::string& place) {
+    in_bridge_ = false;
     settings_.is_local_only = false;
     MosquittoListener& listener = listeners_.emplace_back();
     listener.place = place;
     const auto [port, host] = name_and_value(value);
     listener.port = port;
-    listener.host = host.substr(0, host.find(" #"));
+    if (!host.starts_with('#')) listener.host = name_and_value(host).first;
   }
 
   void take_bridge(std::string_view name, std::string_view value, const std::string& place) {
     if (name == "connection") settings_.bridges.push_back({std::string(value), place, {}, {}});
-    if (name == "connection" || settings_.bridges.empty()) return;
+    if (settings_.bridges.empty()) return;
+    in_bridge_ = true;
     MosquittoBridge& bridge = settings_.bridges.back();
-    if (name == "topic") return bridge.topics.emplace_back(value), void();
-    bridge.options.insert_or_assign(std::string(name), MosquittoValue{std::string(value), place});
+    if (name == "topic") return bridge.topics.push_back({std::string(value), place});
+    bridge.own.options.insert_or_assign(std::string(name),
+                                        MosquittoValue{std::string(value), place});
   }
 
   // True: the line is about a plugin.
@@ -198,6 +220,7 @@ class SettingsReader {
   std::map<std::string, std::shared_ptr<MosquittoPlugin>, std::less<>> loaded_;
   std::shared_ptr<MosquittoPlugin> plugin_;  // That plugin_opt_ lines are about.
   bool per_listener_ = false;
+  bool in_bridge_ = false;  // No `listener` line has followed the last option of a bridge.
 };
 
 }  // namespace
@@ -207,12 +230,24 @@ const MosquittoValue* MosquittoScope::find(std::string_view option) const {
   return found == options.end() ? nullptr : &found->second;
 }
 
+std::string MosquittoScope::value(std::string_view option) const {
+  const MosquittoValue* found = find(option);
+  return found == nullptr ? std::string() : found->value;
+}
+
 bool MosquittoScope::is_true(std::string_view option) const {
-  const MosquittoValue* value = find(option);
-  const std::string_view word =
-      value == nullptr ? std::string_view()
-                       : std::string_view(value->value).substr(0, value->value.find(' '));
-  return word == "true" || word == "1";
+  return value(option) == "true";
+}
+
+Result<void> MosquittoScope::check_known() const {
+  if (unknown.empty()) return {};
+  return failure("the unknown option " + quoted(unknown) +
+                 " may protect it. If the option is not needed, remove it and import again.");
+}
+
+bool MosquittoListener::has_users_from_proxy() const {
+  return own.value("enable_proxy_protocol") == "2" && own.find("certfile") == nullptr &&
+         own.is_true("require_certificate") && own.is_true("use_identity_as_username");
 }
 
 MosquittoSettings read_mosquitto_settings(const std::vector<MosquittoText>& texts,

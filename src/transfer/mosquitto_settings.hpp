@@ -26,14 +26,19 @@ struct MosquittoPlugin {
   MosquittoValues options;  // plugin_opt_NAME as NAME.
 };
 
-// The options of the broker, or those of a listener. Logins and rights can be in either.
+// The options of the broker, of a listener or of a bridge. Logins and rights can be in the first
+// two.
 struct MosquittoScope {
   MosquittoValues options;
   std::vector<std::shared_ptr<MosquittoPlugin>> plugins;
-  std::string origins;  // Of websockets_origin, divided by commas.
+  std::vector<MosquittoValue> origins;  // The lines with websockets_origin.
+  std::string unknown;                  // The last option that is not known; empty: none.
 
   [[nodiscard]] const MosquittoValue* find(std::string_view option) const;  // Null: not set.
+  [[nodiscard]] std::string value(std::string_view option) const;           // Empty: not set.
   [[nodiscard]] bool is_true(std::string_view option) const;
+  // Fails if the scope has an unknown option, because that may restrict access or turn on TLS.
+  [[nodiscard]] Result<void> check_known() const;
 };
 
 struct MosquittoListener {
@@ -41,13 +46,16 @@ struct MosquittoListener {
   std::string host;
   std::string place;
   MosquittoScope own;
+
+  // Whether each client needs a certificate that a proxy has verified, and is named after it.
+  [[nodiscard]] bool has_users_from_proxy() const;
 };
 
 struct MosquittoBridge {  // A `connection`.
   std::string name;
   std::string place;
-  MosquittoValues options;
-  std::vector<std::string> topics;
+  MosquittoScope own;
+  std::vector<MosquittoValue> topics;
 };
 
 struct MosquittoSettings {

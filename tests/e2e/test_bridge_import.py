@@ -21,7 +21,7 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
     far = Edge(tmp_path / "far", None)
     old = Edge(tmp_path / "old", far.port, "topic up/# out 2 here/ there/", "topic down/# in 2",
                "remote_username plant7", "remote_password secret",
-               "bridge_attempt_unsubscribe false", "start_type automatic")
+               "bridge_attempt_unsubscribe false", "notifications false")
     client_id = f"{socket.gethostname()}.site"
     wait_until(lambda: f"Sending SUBACK to {client_id}" in far.text(),
                "the bridge of the Mosquitto to subscribe", far.text)
@@ -44,7 +44,7 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
                                f"--out={tmp_path / 'moved.conf'}", f"--config={conf}"],
                               capture_output=True, text=True, timeout=30)
         assert done.returncode == 0, done.stderr
-        assert "start_type: a bridge is always connected" in done.stderr
+        assert "the bridge uses MQTT 5 if the other site has it" in done.stderr
         assert "secret" not in done.stderr + done.stdout
         bridges = tmp_path / "moved.bridges"
         assert f"bridge.file = {bridges}" in (tmp_path / "moved.conf").read_text()

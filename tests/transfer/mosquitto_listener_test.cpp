@@ -105,3 +105,41 @@ TEST_CASE("a listener is left out if what protects it is not there") {
   const MosquittoConf none = translated("listener 0\n");
   CHECK(none.lines.front() == "auth.anonymous = false");  // Also on the default listener.
 }
+
+TEST_CASE("an unknown option closes its listener, or all listeners if it stands above them") {
+  CHECK(urls_of("listener 1 ::1\ncolour red\nlistener 2 ::1\n") == Lines{"mqtt://[::1]:2"});
+  CHECK(urls_of("colour red\nlistener 1 ::1\n").empty());
+  CHECK(refusal_of("colour red\n").find("unknown option 'colour'") != std::string::npos);
+}
+
+TEST_CASE("a comment after a value does not change the listener") {
+  CHECK(urls_of("listener 1 # web\nsocket_domain ipv6 # a\nprotocol websockets # b\n"
+                "max_connections 10 # c\nmax_qos 1 # d\n") ==
+        Lines{"ws://[::]:1/*?max_connections=10&max_qos=1"});
+  CHECK(urls_of("port 1 # old\nbind_address ::1\n") == Lines{"mqtt://[::1]:1"});
+  for (const std::string yes : {"true # each its own", "1"})
+    CHECK(urls_of("per_listener_settings " + yes +
+                  "\nlistener 1 ::1\nlistener 2 ::1\nallow_anonymous true\n") ==
+          Lines{"mqtt://[::1]:1?auth.anonymous=false", "mqtt://[::1]:2?auth.anonymous=true"});
+}
+
+TEST_CASE("an origin that no browser sends admits no page, and the listener stays") {
+  const std::string ws = "listener 1 ::1\nprotocol websockets\nwebsockets_origin example.org\n";
+  CHECK(urls_of(ws) == Lines{"ws://[::1]:1/*?origin=https://none.invalid"});
+  CHECK(urls_of(ws + "websockets_origin http://a\nwebsockets_origin http://b,http://c\n") ==
+        Lines{"ws://[::1]:1/*?origin=http://a"});
+  CHECK(report_of(translated(ws)).find("m.conf:3: websockets_origin: 'example.org' is left out") !=
+        std::string::npos);
+  CHECK(urls_of("listener 1 ::1\nwebsockets_origin http://a\n") == Lines{"mqtt://[::1]:1"});
+}
+
+TEST_CASE("behind a proxy the certificate names the user, and is the only way in") {
+  const std::string proxy = "enable_proxy_protocol 2\nuse_identity_as_username true\n";
+  CHECK(
+      urls_of("allow_anonymous true\nlistener 1 ::1\npassword_file p\n" + proxy +
+              "require_certificate true\nproxy_protocol_v2_require_tls true\nlistener 2 ::1\n") ==
+      Lines{"mqtt://[::1]:1?proxy_user=cn&proxy=127.0.0.1&auth.password_file=&auth.anonymous=false",
+            "mqtt://[::1]:2?auth.password_file=p&auth.anonymous=true"});
+  CHECK(urls_of("listener 1 ::1\n" + proxy) == Lines{"mqtt://[::1]:1?proxy=127.0.0.1"});
+  CHECK(refusal_of("enable_proxy_protocol 2\nrequire_certificate true\n") != "none");
+}
