@@ -20,9 +20,9 @@ STATE = "$SYS/broker/connection/+/state"
 class Address:
     """What a virtual IP address is for clients: it leads to the node of `one` that serves."""
 
-    def __init__(self, one):
+    def __init__(self, one, port=0):
         self.one, self.links = one, []
-        self._listener = socket.create_server(("127.0.0.1", 0))
+        self._listener = socket.create_server(("127.0.0.1", port))
         self.port = self._listener.getsockname()[1]
         threading.Thread(target=self._accept, daemon=True).start()
 
