@@ -68,8 +68,8 @@ class End:
     """One side of the bridge: a client that publishes, and one that counts what it sees. Both come
     back by themselves and keep their sessions."""
 
-    def __init__(self, name, port, *filters):
-        self.name, self.retained = name, {}
+    def __init__(self, name, port, *filters, login=(USER, PASSWORD)):
+        self.name, self.login, self.retained = name, login, {}
         self.sent, self.seen = set(), collections.Counter()  # Topic and payload.
         self.first = collections.Counter()  # Of `seen` those that are no repetitions.
         self.connections = 0
@@ -82,7 +82,7 @@ class End:
     def _client(self, port, filters):
         ready = threading.Event()
         client = paho.Client(unique(self.name), clean_session=False)
-        client.username_pw_set(USER, PASSWORD)
+        client.username_pw_set(*self.login)
         client.reconnect_delay_set(1, 1)
         # Mosquitto 2.0.11 loses QoS 1 messages of a client with more than 20 others in flight.
         client.max_inflight_messages_set(10)

@@ -1,0 +1,22 @@
+"""The contract of support/bridge_contract.py against the brokers that are small enough for CI.
+With -s, each test prints its row for the table in docs/BRIDGES.md."""
+
+import pytest
+
+from support.bridge_contract import Line, check_contract
+from support.other_brokers import Aedes, Nats, OpenMosquitto
+
+pytestmark = pytest.mark.scaled
+
+
+def test_mosquitto_keeps_every_promise(pair, tmp_path):
+    assert check_contract(pair(), OpenMosquitto(tmp_path), Line(), tmp_path) == []
+
+
+def test_mosquitto_with_mqtt_311(pair, tmp_path):
+    check_contract(pair(), OpenMosquitto(tmp_path), Line(), tmp_path, settings=["protocol = 3.1.1"])
+
+
+@pytest.mark.parametrize("broker", [Nats, Aedes])
+def test_a_broker_without_mqtt_5(pair, tmp_path, broker):
+    check_contract(pair(), broker(tmp_path), Line(), tmp_path)
