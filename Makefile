@@ -507,7 +507,7 @@ soak: all
 # fuzzing, the soak, hundreds of failovers (ARGS goes to these), and upgrades on booted machines.
 long:
 	$(STEP) $(MAKE) ci-deps
-	$(STEP) packaging/install_deps <(echo g++-aarch64-linux-gnu)
+	$(STEP) packaging/install_deps <(printf '%s\n' g++-aarch64-linux-gnu default-jre-headless)
 	$(STEP) packaging/unpack <(echo qemu-user-static qemu-aarch64-static) $(dir $(TOOLS))
 	$(STEP) $(MAKE) test-programs
 	$(STEP) $(MAKE) e2e ARGS='--full -m scaled'
@@ -522,6 +522,7 @@ long:
 	$(STEP) /usr/bin/python3 tests/bench/bookkeeping.py
 	$(STEP) /usr/bin/python3 tests/bench/console_strangers.py
 	$(STEP) /usr/bin/python3 tests/bench/sparkplug.py
+	$(STEP) /usr/bin/python3 tests/bench/slow_line.py
 	$(STEP) $(MAKE) bench ARGS=--hostile
 	$(STEP) $(MAKE) bench ARGS=--replicated
 	$(STEP) $(PYTEST) -n0 -s --full tests/e2e/long

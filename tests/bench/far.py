@@ -8,6 +8,7 @@ import select
 import struct
 import subprocess
 import sys
+import threading
 import time
 
 ADDRESSES = ("198.18.0.1", "198.18.0.2")
@@ -34,6 +35,70 @@ def connect(network, hosts, round_trip_ms):
         [sys.executable, __file__, str(round_trip_ms), *map(str, devices)], pass_fds=devices))
     for device in devices:
         os.close(device)
+
+
+class SlowLine:
+    """A mobile line from the host "a" of `network` to PORT of the host "b". It begins down. It has
+    the interface of Line in tests/e2e/support/bridge_contract.py."""
+
+    RATE, ROUND_TRIP_MS, CUT_EVERY_S, PORT = "64kbit", 600, 30, 1883
+
+    def __init__(self, network):
+        self.network, self.cuts = network, 0
+        self._closed = threading.Event()
+        self._cutter = threading.Thread(target=self._cut_regularly, daemon=True)
+        connect(network, "ab", self.ROUND_TRIP_MS)
+        for host in "ab":
+            network.run(host, ["tc", "qdisc", "add", "dev", "far", "root", "tbf", "rate", self.RATE,
+                               "burst", "8k", "latency", "400ms"])
+        self.down()
+
+    def address(self, _port=None):
+        return f"{ADDRESSES[1]}:{self.PORT}"
+
+    def far_side(self):
+        return self.network.inside("b")
+
+    def up(self):
+        self.network.ip("a", f"route replace {ADDRESSES[1]} dev far metric 0")
+
+    def down(self):
+        self.network.ip("a", f"route replace unreachable {ADDRESSES[1]} metric 0")
+        self.cut()
+
+    def cut(self):
+        """Aborts the connections at both ends, so that each loses its socket buffers."""
+        for host, other in zip("ab", reversed(ADDRESSES)):
+            self.network.run(host, ["ss", "--kill", "--tcp", "dst", other])
+
+    def hold(self, *_directions):
+        """Nothing is needed: bytes are under way for seconds on this line."""
+
+    def start_cuts(self):
+        self._cutter.start()
+
+    def _cut_regularly(self):
+        while not self._closed.wait(self.CUT_EVERY_S):
+            self.cut()
+            self.cuts += 1
+
+    def _table(self, name):
+        with self.network.inside("a"), open(f"/proc/thread-self/net/{name}", "rb") as table:
+            return [line.split() for line in table]
+
+    def is_dialled(self):
+        """Whether "a" has a connection over the line, or has begun to make one."""
+        return any(row[2].endswith(b":%04X" % self.PORT) for row in self._table("tcp"))
+
+    def bytes_passed(self):
+        """Returns the bytes of all IP packets so far, in both directions."""
+        row = next(row for row in self._table("dev") if row[0] == b"far:")
+        return int(row[1]) + int(row[9])
+
+    def close(self):
+        self._closed.set()
+        if self._cutter.is_alive():
+            self._cutter.join()
 
 
 def relay(delay_s, devices):
