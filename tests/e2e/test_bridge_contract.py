@@ -17,6 +17,12 @@ def test_mosquitto_with_mqtt_311(pair, tmp_path):
     check_contract(pair(), OpenMosquitto(tmp_path), Line(), tmp_path, settings=["protocol = 3.1.1"])
 
 
-@pytest.mark.parametrize("broker", [Nats, Aedes])
-def test_a_broker_without_mqtt_5(pair, tmp_path, broker):
-    check_contract(pair(), broker(tmp_path), Line(), tmp_path)
+def test_nats(pair, tmp_path):
+    check_contract(pair(), Nats(tmp_path), Line(), tmp_path)
+
+
+def test_aedes(pair, tmp_path):
+    """aedes loses messages with QoS 2, and with the bridge flag on a `both` line, although it
+    accepts both. Only publishing shows that, so the operator has to switch them off."""
+    check_contract(pair(), Aedes(tmp_path), Line(), tmp_path,
+                   settings=["max_qos = 1", "try_private = false"])

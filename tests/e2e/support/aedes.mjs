@@ -2,4 +2,6 @@
 import { createServer } from 'node:net'
 import { Aedes } from '../../../src/console/node_modules/aedes/aedes.js'
 
-createServer((await Aedes.createBroker()).handle).listen(Number(process.argv[2]), '127.0.0.1')
+const broker = await Aedes.createBroker()
+broker.on('clientError', (client, error) => console.log(`${client.id}: ${error.message}`))
+createServer(broker.handle).listen(Number(process.argv[2]), '127.0.0.1')

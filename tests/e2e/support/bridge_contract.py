@@ -247,7 +247,7 @@ class Contract:
 
     def burst(self, count=BURST, origins=(HERE, THERE), until_seen=None):
         """Publishes on each stream and returns the messages. With `until_seen`, it waits until one
-        of them has arrived at that end."""
+        of them has arrived at that end, so that the next fault finds the others under way."""
         messages = []
         for _ in range(count):
             for stream in (one for one in STREAMS if one.origin in origins):
@@ -256,9 +256,11 @@ class Contract:
                 self.ends[stream.origin].publish(stream.topic, payload, qos)
                 self.sent[stream, payload] = self.phase
                 messages.append((stream, payload))
-        if until_seen:
-            self.wait(lambda: any(self.arrivals(*one) for one in messages
-                                  if one[0].origin != until_seen), f"a message {until_seen}")
+        # None may arrive: on a line that is held, the bridge may just be reconnecting.
+        deadline = time.monotonic() + self.timeout_s / 10
+        while until_seen and time.monotonic() < deadline and not any(
+                self.arrivals(*one) for one in messages if one[0].origin != until_seen):
+            time.sleep(0.002)
         return messages
 
     def retain(self, origin, name, payload):
@@ -299,9 +301,9 @@ class Contract:
         return [one for one in self.deviations.values() if not one.excuse]
 
     def becomes_true(self, condition, is_required=True):
-        """Polls `condition`. The wait is short if the result cannot change the verdict."""
-        is_decisive = is_required and not self.failures()
-        deadline = time.monotonic() + self.timeout_s / (1 if is_decisive else scaled(30, 6))
+        """Polls `condition`. The wait is shorter if the result cannot change the verdict."""
+        timeout_s = self.timeout_s / 4 if self.failures() else self.timeout_s
+        deadline = time.monotonic() + (timeout_s if is_required else scaled(1, 10))
         while not (result := condition()) and time.monotonic() < deadline:
             time.sleep(POLL_S)
         return result
@@ -364,6 +366,7 @@ class Contract:
             client.send(wire.subscribe([(one, 0) for one in (*topics, fence)], version=wire.V311))
             while (packet := client.receive()).topic != fence:
                 if packet.type == wire.SUBACK:
+                    time.sleep(POLL_S)  # In aedes the fence can overtake the retained messages.
                     client.publish(fence, "end")
                 elif packet.retain:
                     found[packet.topic] = packet.payload

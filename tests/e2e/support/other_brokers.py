@@ -52,7 +52,7 @@ class OtherBroker:
 
     name = ""
     login = wire.LOGIN  # A broker without accounts accepts any.
-    max_qos = 2  # The highest QoS with which a client may publish.
+    max_qos = 2  # The highest QoS with which a client can publish safely.
     is_durable = True  # Whether sessions and their messages survive a restart.
 
     def __init__(self, directory):
@@ -138,7 +138,8 @@ class Nats(OtherBroker):
 
 
 class Aedes(OtherBroker):
-    name, is_durable = "aedes", False
+    # It loses messages when QoS 1 and 2 are in flight together, see findings/aedes_mixed_qos.sh.
+    name, max_qos, is_durable = "aedes", 1, False
 
     def prepare(self):
         package = ROOT / "src/console/node_modules/aedes/package.json"
