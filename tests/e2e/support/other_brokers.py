@@ -54,6 +54,7 @@ class OtherBroker:
     login = wire.LOGIN  # A broker without accounts accepts any.
     max_qos = 2  # The highest QoS with which a client can publish safely.
     is_durable = True  # Whether sessions and their messages survive a restart.
+    stop_signal = signal.SIGTERM
 
     def __init__(self, directory):
         self.directory, self.port = directory, free_port()
@@ -96,7 +97,7 @@ class OtherBroker:
 
     def stop(self):
         """Ends the broker in an orderly way, as systemd does."""
-        self.process.terminate()
+        self.process.send_signal(self.stop_signal)
         self.process.wait(STOP_TIMEOUT_S)
 
     def restart(self):
@@ -126,6 +127,7 @@ class OpenMosquitto(Mosquitto):
 
 class Nats(OtherBroker):
     name, max_qos = "NATS", 1
+    stop_signal = signal.SIGINT  # As in its systemd unit.
 
     def prepare(self):
         # After a reconnect NATS repeats a message only when ack_wait has passed, 30 s by default.
