@@ -11,7 +11,9 @@ each. A deviation fails the test unless `bridge test` has announced it beforehan
     a retained value differs                            Retained
 
 No test of a connection shows that a broker keeps its sessions only in memory. When such a broker
-restarts, the messages that waited there need no caveat, but `problems` must report the loss.
+restarts, the messages that waited there need no caveat, but `problems` must report the loss. A
+broker that drops them and still claims to have the session leaves no trace for a bridge, so no
+message waits in such a broker during its restart.
 """
 
 import collections
@@ -179,7 +181,7 @@ class Contract:
     def far_restart(self):
         """The line stays down until the subscriber there is back."""
         with self.outage():
-            self.burst()
+            self.burst(origins=(HERE,) if self.broker.skips_after_restart else (HERE, THERE))
             self.settle()
             before = self.ends.pop(THERE)
             before.close()

@@ -54,6 +54,7 @@ class OtherBroker:
     login = wire.LOGIN  # A broker without accounts accepts any.
     max_qos = 2  # The highest QoS with which a client can publish safely.
     is_durable = True  # Whether sessions and their messages survive a restart.
+    skips_after_restart = False  # Whether it may keep a session but not send its messages.
     stop_signal = signal.SIGTERM
 
     def __init__(self, directory):
@@ -118,6 +119,7 @@ class OpenMosquitto(Mosquitto):
     """Debian's Mosquitto with the interface of OtherBroker."""
 
     name, login, max_qos, is_durable = "Mosquitto", wire.LOGIN, 2, True
+    skips_after_restart = False
     close = Mosquitto.kill
 
     def __init__(self, directory, *lines):
@@ -127,6 +129,7 @@ class OpenMosquitto(Mosquitto):
 
 class Nats(OtherBroker):
     name, max_qos = "NATS", 1
+    skips_after_restart = True  # Seen with 2.9.10, after about one restart in three.
     stop_signal = signal.SIGINT  # As in its systemd unit.
 
     def prepare(self):
