@@ -33,13 +33,18 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
             ? "QoS 0 is all that the other site takes, so messages in flight are lost when the "
               "link fails."
             : "QoS 2 is carried as QoS 1, so a message can arrive twice when the link fails.");
+  if (site.qos_max == 2 && site.lacks_bridge_flag &&
+      std::ranges::count(rows, 2, &BridgeTopic::qos) > 0)
+    caveats.emplace_back(
+        "QoS 2 cannot be promised: some brokers with MQTT 3.1.1 deliver a message twice when the "
+        "link fails.");
   if (!site.retains && std::ranges::any_of(rows, goes_out))
     caveats.emplace_back(
         "Retained messages go out as ordinary ones, so the other site does not keep them.");
   if (site.lacks_bridge_flag && receives)
     caveats.emplace_back(
         "Retained messages of the other site may arrive as ordinary ones, because MQTT 3.1.1 "
-        "clears their flag. This site stores those of 'in' lines at the next connection.");
+        "clears their flag. The bridge asks for those of 'in' lines again at each connection.");
   if (settings.clean_session && receives) {
     caveats.emplace_back(
         "Session: with clean_session, messages that the other site gets while the link is down do "

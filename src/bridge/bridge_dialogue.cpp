@@ -197,6 +197,11 @@ void BridgeDialogue::from_there(mqtt::Packet&& packet, Instant now) {
 bool BridgeDialogue::is_own(const mqtt::Publish& packet) {
   if (is_v5() || (phase_ == Phase::comparing && packet.retain)) return false;
   if (packet.retain && compare_.repeats.erase(BridgeEchoes::digest_of(packet)) > 0) return true;
+  // Such a site gets a SUBSCRIBE on each connection, and sets RETAIN only in response to that.
+  if (packet.retain && limits_.hides_session && !greeting_.dialect.says_bridge)
+    if (const auto topic = topic_here(settings_.topics, packet.topic);
+        topic && goes_out(*topic->row))
+      return true;
   return greeting_.echoes != nullptr && greeting_.echoes->is_echo(packet);
 }
 
@@ -283,7 +288,8 @@ void BridgeDialogue::take_answer_there(Ack&& packet) {
          shell_argument(client_of(settings_) + "/refused"));
     ++counts_.refused;
   }
-  const bool was_lowered = packet.type == PacketType::puback && answers_.lowered[packet.packet_id];
+  const bool was_lowered = packet.type == PacketType::puback && answers_.qos2[packet.packet_id];
+  if (was_lowered) note_lack_of_qos2();  // RabbitMQ 3 responds to QoS 2 with PUBACK.
   if (refused || packet.type != PacketType::pubrec) count_answer(packet.packet_id);
   if (was_lowered) packet.type = PacketType::pubrec;
   ReasonCode reason = refused ? packet.reason : ReasonCode::success;
@@ -400,7 +406,7 @@ void BridgeDialogue::send_behind() {
       packet.dup = false;
       answers_.at = now_;
     } else {
-      answers_.lowered[packet.packet_id] = is_qos2 && packet.qos != QoS::exactly_once;
+      answers_.qos2[packet.packet_id] = is_qos2;
       answers_.ids.set(packet.packet_id);
       answers_.last_id = packet.packet_id;
       expect_answer(packet.packet_id);

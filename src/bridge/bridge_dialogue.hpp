@@ -7,7 +7,8 @@
 //
 // That it has been connected, and which filters the other site holds, is known from subscriptions
 // of that session to `$bridge/NAME/joined` and `$bridge/NAME/there/FILTER`, which no message has.
-// Of filters with a `$bridge/NAME/here/FILTER` the retained messages were sent.
+// Of filters with a `$bridge/NAME/here/FILTER` the retained messages were sent. `$bridge/NAME/qos1`
+// says that a site with MQTT 3 has shown that it lacks QoS 2.
 //
 // Pure: packets and time come in, packets go out. Owned by a BridgeLink.
 #pragma once
@@ -208,6 +209,8 @@ class BridgeDialogue {
     bool more = false;             // Since the last PINGREQ.
     bool complete = false;         // The last retained message has arrived.
     bool asks = false;
+    // With MQTT 3. RabbitMQ 3 would keep these subscriptions beside those with another QoS.
+    std::vector<std::string> subscribed;
     // Digests of retained messages that the next SUBSCRIBE of MQTT 3 brings a second time.
     std::unordered_set<std::uint64_t> repeats;
   };
@@ -219,13 +222,13 @@ class BridgeDialogue {
   struct Answers {          // Of the other site, to messages of QoS 1 and 2.
     std::size_t count = 0;  // Since the connection began.
     std::size_t missing = 0;
-    std::uint16_t last_id = 0;    // The packet id of the last PUBLISH.
-    Instant at;                   // The last one, or when it got the first message.
-    std::bitset<65'536> ids;      // Packet ids of this connection, and what was in flight before.
-    std::bitset<65'536> open;     // The ids that are still unacknowledged.
-    std::bitset<65'536> lowered;  // Those that have QoS 2 here, and went out with QoS 1.
-    std::deque<Instant> pings;    // When each unanswered PINGREQ was sent,
-    Instant answered_ping;        // and the last answered one.
+    std::uint16_t last_id = 0;  // The packet id of the last PUBLISH.
+    Instant at;                 // The last one, or when it got the first message.
+    std::bitset<65'536> ids;    // Packet ids of this connection, and what was in flight before.
+    std::bitset<65'536> open;   // The ids that are still unacknowledged.
+    std::bitset<65'536> qos2;   // Those that have QoS 2 here.
+    std::deque<Instant> pings;  // When each unanswered PINGREQ was sent,
+    Instant answered_ping;      // and the last answered one.
     std::deque<mqtt::Publish> behind;  // Messages that go out when one has come.
     std::string no_room;               // Why it takes no more; empty: it does.
   };
@@ -257,6 +260,7 @@ class BridgeDialogue {
   void connect_here();
   void join_here();
   void announce_state();
+  void note_lack_of_qos2();
   void forward_early();
   void take_joining(mqtt::Packet&& packet);
   void take_serving(mqtt::Packet&& packet);
@@ -297,6 +301,7 @@ class BridgeDialogue {
   Demanded demand_;
   BridgeCopies copies_;
   bool congested_ = false;
+  bool lacks_qos2_ = false;  // See note_lack_of_qos2().
   bool has_lost_session_ = false;
   Packets packets_;
   std::vector<std::string> warnings_;

@@ -2,6 +2,7 @@
 #include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_suspects.hpp"
+#include "bridge/bridge_topics.hpp"
 #include "mqtt/via.hpp"
 
 #include <algorithm>
@@ -16,6 +17,7 @@ using mqtt::ReasonCode;
 
 constexpr std::uint16_t kReceiveMaximum = 1'000;  // Towards us: it is a whole site.
 constexpr std::uint16_t kAheadMax = 1'000;        // Messages that wait here for room in the window.
+constexpr std::uint16_t kMosquittoInflightMax = 20;  // The default of max_inflight_messages.
 
 BridgeDialogue::End::Kind kind_of(ReasonCode reason) {
   using Kind = BridgeDialogue::End::Kind;
@@ -86,6 +88,9 @@ void BridgeDialogue::take_connack(const mqtt::Connack& packet) {
   take_limits(packet.properties);
   if (is_probe()) return finish(End::Kind::probed, "it connects again");
   take_session_flag(packet.session_present);
+  // A site that has lost the session may be a newer one.
+  if (!is_v5() && !has_lost_session_ && session_.filters.contains(client_of(settings_) + "/qos1"))
+    note_lack_of_qos2();
   if (session_flag_ == SessionFlag::checking) return join();
   compare();
 }
@@ -103,6 +108,10 @@ void BridgeDialogue::take_limits(const mqtt::Properties& properties) {
       is_v5() && number(PropertyId::subscription_identifier_available, 1) == 1;
   window_here_ = static_cast<std::uint16_t>(
       std::min<std::uint32_t>(settings_.window, number(PropertyId::receive_maximum, UINT16_MAX)));
+  // Mosquitto cannot refuse a message in MQTT 3, and drops those of QoS 2 beyond its limit.
+  const auto sends_qos2 = [](const BridgeTopic& row) { return goes_out(row) && row.qos == 2; };
+  if (!is_v5() && limits_.qos_max == 2 && std::ranges::any_of(settings_.topics, sends_qos2))
+    window_here_ = std::min(window_here_, kMosquittoInflightMax);
   limits_.window = std::min(limits_.window, window_here_);
   limits_.keep_alive_s =
       static_cast<std::uint16_t>(number(PropertyId::server_keep_alive, limits_.keep_alive_s));
@@ -130,6 +139,16 @@ void BridgeDialogue::take_session_flag(bool present) {
     warnings_.emplace_back(
         "the other site has forgotten the session: messages that waited there are lost, and those "
         "that were on their way there may arrive twice");
+}
+
+// MQTT 3 cannot announce this limit. The mark keeps it for later connections, also of the standby.
+void BridgeDialogue::note_lack_of_qos2() {
+  limits_.qos_max = std::min<std::uint8_t>(limits_.qos_max, 1);
+  if (is_v5() || std::exchange(lacks_qos2_, true) || phase_ != Phase::serving) return;
+  mqtt::Subscribe mark;
+  mark.packet_id = free_packet_id();
+  mark.entries.push_back({client_of(settings_) + "/qos1", mqtt::QoS::at_most_once, true, true, 2});
+  packets_.here.emplace_back(std::move(mark));
 }
 
 void BridgeDialogue::connect_here() {

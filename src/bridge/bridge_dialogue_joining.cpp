@@ -70,14 +70,14 @@ void BridgeDialogue::compare() {
                        std::ranges::count(all, filter, &mqtt::SubscribeEntry::filter) > 0 &&
                        !denied_.contains(filter);
     const bool was_sent = session_.filters.contains(mark_here(settings_, row.here + row.filter));
-    // With MQTT 3 a new subscription would bring our own retained messages back.
-    const bool returns = comes && !is_v5() && !session_present_;
-    if (was_sent ? !again && !returns : !comes) continue;
+    if (was_sent ? !again : !comes) continue;
     compare_.question.filters.push_back(row.here + row.filter);
     if (comes) wanted.push_back({filter, QoS::at_most_once, true, true, 0});
   }
   if (compare_.question.filters.empty()) return join();
   phase_ = Phase::comparing;
+  if (!is_v5())
+    for (const mqtt::SubscribeEntry& one : wanted) compare_.subscribed.push_back(one.filter);
   ask_with(std::move(wanted), 0);
   packets_.there.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
 }
@@ -147,6 +147,7 @@ void BridgeDialogue::compared(const std::set<std::string>& both) {
   for (auto& [topic, message] : std::exchange(compare_.theirs, {}))
     if (!both.contains(topic)) early_.packets.emplace_back(std::move(message));
   if (early_.connected_here) forward_early();
+  give_up(compare_.subscribed);
   join();
 }
 
@@ -169,7 +170,8 @@ std::vector<mqtt::SubscribeEntry> BridgeDialogue::subscriptions_there() {
     // Retained messages of a `both` row come from here: else each side would get the other's.
     const bool from_here = row.direction == BridgeDirection::both || !greeting_.wants_retained;
     const std::uint8_t retain_handling = from_here ? 2 : 1;
-    all.push_back({filter, static_cast<QoS>(row.qos), true, true, retain_handling});
+    const auto qos = static_cast<QoS>(std::min(row.qos, settings_.max_qos));
+    all.push_back({filter, qos, true, true, retain_handling});
   }
   return all;
 }
@@ -306,7 +308,7 @@ void BridgeDialogue::take_suback(const mqtt::SubscriptionAck& packet) {
       // MQTT 3 has no other way to say that it lacks QoS 2.
       if (!is_v5() && asked->second[i].qos == QoS::exactly_once &&
           packet.reasons[i] == mqtt::ReasonCode::granted_qos1)
-        limits_.qos_max = std::min<std::uint8_t>(limits_.qos_max, 1);
+        note_lack_of_qos2();
       held_there_.insert(filter);
       denied_.erase(filter);
       marks.entries.push_back({mark_there(settings_, filter), QoS::at_most_once, true, true, 2});
@@ -351,6 +353,7 @@ void BridgeDialogue::join_here() {
   mqtt::Subscribe wanted;
   wanted.entries = subscriptions_here(settings_);
   std::vector<std::string> marks{client_of(settings_) + "/joined"};
+  if (lacks_qos2_) marks.push_back(client_of(settings_) + "/qos1");
   mqtt::Subscribe fetched;  // Marks that follow the retained messages fetched from the other site.
   for (mqtt::SubscribeEntry& one : wanted.entries) {
     if (limits_.qos_max < 2) one.qos = std::min(one.qos, QoS::at_least_once);  // It still waits.

@@ -99,6 +99,21 @@ TEST_CASE("with MQTT 3.1.1 a granted QoS of 1 is the limit for what goes out, to
   CHECK(talk.dialogue.limits().qos_max == 1);
 }
 
+TEST_CASE("a PUBACK for QoS 2 lowers the limit, and the next connection knows that") {
+  const std::string mark = "$bridge/west/qos1";
+  Talk talk({{"up", out, 2, "", ""}}, {}, mqtt::Version::v311);
+  talk.begin();
+  CHECK(talk.dialogue.limits().window == 20);
+  talk.dialogue.from_here(message("up", QoS::exactly_once));
+  talk.answer(Ack{PacketType::puback, 7, {}, {}});
+  CHECK(talk.here<mqtt::Subscribe>().entries.at(0).filter == mark);
+  CHECK(talk.here<Ack>().type == PacketType::pubrec);
+
+  Talk next({{"up", out, 2, "", ""}}, {{"$bridge/west/joined", mark}, {}}, mqtt::Version::v311);
+  next.answer(mqtt::Connack{true, {}, {}});
+  CHECK(next.dialogue.limits().qos_max == 1);
+}
+
 TEST_CASE("without No Local a line goes both ways, and our own messages are dropped") {
   Talk talk({{"a", both, 1, "", ""}}, {}, mqtt::Version::v311);
   talk.begin();

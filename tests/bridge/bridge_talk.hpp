@@ -73,6 +73,7 @@ struct Talk {
     question = dialogue.take_question();
     REQUIRE(question);
     dialogue.compared(both);
+    if (dialogue.dialect().version != mqtt::Version::v5) there<mqtt::Unsubscribe>();
   }
   void begun() { packets().here.clear(); }
   std::set<std::uint16_t> releases() {
