@@ -13,7 +13,8 @@ each. A deviation fails the test unless `bridge test` has announced it beforehan
 No test of a connection shows that a broker keeps its sessions only in memory. When such a broker
 restarts, the messages that waited there need no caveat, but `problems` must report the loss. A
 broker that drops them and still claims to have the session leaves no trace for a bridge, so no
-message waits in such a broker during its restart.
+message waits in such a broker during its restart. Nor can a bridge tell a broker without retained
+messages from one that sends none for a wildcard. docs/BRIDGES.md names all three limits.
 """
 
 import collections
@@ -383,9 +384,12 @@ class Contract:
             return [pair for pair in pairs if ("retained", *pair) not in self.deviations]
 
         excuse = self.announced("Retained")
-        if not self.becomes_true(lambda: not wrong(HERE) and not wrong(THERE), not excuse):
-            for topic, detail in wrong(HERE) + wrong(THERE):
-                self.note("retained", self.phase, topic, detail, excuse)
+        for origin in (HERE, THERE):
+            if origin == THERE and not self.broker.has_retained_for_wildcards:
+                excuse = excuse or "it sends no retained messages for a wildcard"
+            if not self.becomes_true(lambda origin=origin: not wrong(origin), not excuse):
+                for topic, detail in wrong(origin):
+                    self.note("retained", self.phase, topic, detail, excuse)
 
     # --- the results
 
