@@ -34,6 +34,7 @@ bool BridgeAttempts::note_end(const BridgeDialogue& dialogue, Instant now) {
     ++tried_;
     return true;
   }
+  if (dialogue.was_greeted()) after_loss_ = end.found_no_session;
   if (end.kind == Kind::probed) {
     if (has_doubt_) tried_ = 0;
     site_is_up_ = true;
@@ -42,7 +43,6 @@ bool BridgeAttempts::note_end(const BridgeDialogue& dialogue, Instant now) {
   if (dialogue.was_greeted()) {
     const auto accepted = dialects_.begin() + static_cast<std::ptrdiff_t>(tried_);
     std::rotate(dialects_.begin(), accepted, accepted + 1);
-    after_loss_ = !dialogue.has_served() && (after_loss_ || dialogue.has_lost_session());
     // A check counts only if its subscriptions were made.
     if (dialogue.session_flag() != SessionFlag::checking || end.kind == Kind::checked)
       session_flag_ = dialogue.session_flag();

@@ -28,7 +28,6 @@ class BridgeAttempts {
   // The dialogue has ended. Returns true if the next connection follows at once.
   bool note_end(const BridgeDialogue& dialogue, Instant now);
   void forget_denials() { fatal_filters_.clear(); }
-  [[nodiscard]] bool is_after_loss() const { return after_loss_; }
 
  private:
   std::vector<BridgeDialect> dialects_;  // The one that has worked last comes first.

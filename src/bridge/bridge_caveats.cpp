@@ -61,8 +61,8 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
   if (site.lacks_bridge_flag && has_way_back(rows))
     caveats.emplace_back(
         "Echo: the other site may send our own messages back. They are recognised by topic and "
-        "payload, so an equal message that is published there at the same time can be dropped. "
-        "After a failover or a restart here, echoes that were on their way arrive as second "
+        "payload, so if an echo does not come, an equal message from there can be dropped in its "
+        "place. After a failover or a restart here, echoes that were on their way arrive as second "
         "copies.");
   return caveats;
 }

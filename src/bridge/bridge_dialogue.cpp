@@ -129,6 +129,8 @@ void BridgeDialogue::finish(End::Kind kind, std::string why) {
   end.kind = kind;
   end.why = std::move(why);
   end.unanswered = answers_.missing;
+  end.found_no_session = joined_ && (has_lost_session_ || !session_present_) &&
+                         phase_ != Phase::serving && kind != End::Kind::checked;
   if (answers_.missing == 1 && answers_.open[answers_.last_id])
     end.only_unanswered = answers_.last_id;
   end.proved = answers_.count >= limits_.window || counts_.received > 0;
@@ -289,7 +291,11 @@ void BridgeDialogue::take_answer_there(Ack&& packet) {
     ++counts_.refused;
   }
   const bool was_lowered = packet.type == PacketType::puback && answers_.qos2[packet.packet_id];
-  if (was_lowered) note_lack_of_qos2();  // RabbitMQ 3 responds to QoS 2 with PUBACK.
+  // RabbitMQ 3 responds to QoS 2 with PUBACK.
+  if (was_lowered && (!answers_.lowered[packet.packet_id] ||
+                      (greeting_.suspects != nullptr && greeting_.suspects->lacks_qos2())))
+    note_lack_of_qos2();
+  if (was_lowered) answers_.lowered.set(packet.packet_id);
   if (refused || packet.type != PacketType::pubrec) count_answer(packet.packet_id);
   if (was_lowered) packet.type = PacketType::pubrec;
   ReasonCode reason = refused ? packet.reason : ReasonCode::success;
@@ -353,10 +359,11 @@ std::string_view BridgeDialogue::obstacle_to(const mqtt::Publish& packet) {
       std::min(limits_.packet_size_max, greeting_.bounds.encoded_size))
     return "it is larger than the other site takes";
   if (greeting_.suspects == nullptr) return {};
+  const bool lacked_qos2 = greeting_.suspects->lacks_qos2();
   const std::string_view why =
       greeting_.suspects->check(packet, now_, !is_v5() && limits_.qos_max == 2);
-  if (greeting_.suspects->lacks_qos2())
-    limits_.qos_max = std::min<std::uint8_t>(limits_.qos_max, 1);
+  if (greeting_.suspects->lacks_qos2() != lacked_qos2 && !lacks_qos2_)
+    limits_.qos_max = lacked_qos2 ? 2 : 1;
   return why;
 }
 
@@ -398,6 +405,7 @@ void BridgeDialogue::send_behind() {
     answers_.behind.pop_front();
     const bool is_qos2 = packet.qos == QoS::exactly_once;
     packet.qos = std::min(packet.qos, static_cast<QoS>(limits_.qos_max));
+    answers_.lowered[packet.packet_id] = is_qos2 && packet.qos != QoS::exactly_once;
     if (packet.qos == QoS::at_most_once) {
       packets_.here.emplace_back(Ack{is_qos2 ? PacketType::pubrec : PacketType::puback,
                                      std::exchange(packet.packet_id, 0),
@@ -425,12 +433,14 @@ void BridgeDialogue::transmit(mqtt::Publish&& packet) {
 }
 
 void BridgeDialogue::take_answer_here(Ack&& packet) {
-  if (packet.type == PacketType::puback && packet.packet_id == state_packet_id_) {
-    state_packet_id_ = 0;
-    return;
-  }
-  if (packet.type == PacketType::pubrel && limits_.qos_max < 2) {
-    packets_.here.emplace_back(Ack{PacketType::pubcomp, packet.packet_id, {}, {}});
+  // The message went out with a lower QoS, so its PUBREL ends here. One from an earlier connection
+  // may have had QoS 2, and wait at the other site for this packet.
+  const std::uint16_t id = packet.packet_id;
+  if (packet.type == PacketType::pubrel && !answers_.open[id] &&
+      (limits_.qos_max < 2 || answers_.lowered[id])) {
+    packets_.here.emplace_back(Ack{PacketType::pubcomp, id, {}, {}});
+    if (!answers_.lowered[id] && !lacks_qos2_)
+      packets_.there.emplace_back(Ack{PacketType::pubrel, id, {}, {}});
     return;
   }
   const bool refused = is_error(packet.reason);

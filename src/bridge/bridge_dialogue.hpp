@@ -119,7 +119,7 @@ struct BridgeGreeting {
   std::uint16_t window = UINT16_MAX;   // Less than that of the settings for a site that is crowded.
   BridgeSuspects* suspects = nullptr;  // Outlives the dialogue; null: nothing is held back.
   bool wants_retained = true;          // False: of a trial, which keeps nothing.
-  bool after_loss = false;  // The last connection found the session lost, and did not serve.
+  bool after_loss = false;             // An earlier connection found no session, and did not serve.
   BridgeBounds bounds{};
   // The rest comes from BridgeAttempts.
   bool only_probes = false;  // The connection ends at its CONNACK.
@@ -150,6 +150,7 @@ class BridgeDialogue {
     mqtt::ReasonCode reason{};          // From the remote DISCONNECT, or success.
     bool taken_over = false;            // Another client has our client id.
     std::string elsewhere;              // The server that it names instead; empty: none.
+    bool found_no_session = false;      // The next CONNACK may speak of the empty one that it left.
     std::string denied;  // The filter that it has denied just before it closed; empty: none.
   };
   struct Dropped {         // Messages that were neither carried nor kept, for one reason.
@@ -187,7 +188,6 @@ class BridgeDialogue {
   [[nodiscard]] bool serves() const { return phase_ == Phase::serving && !end_; }
   [[nodiscard]] bool is_idle() const { return answers_.missing == 0 && answers_.behind.empty(); }
   [[nodiscard]] bool was_greeted() const { return phase_ != Phase::greeting; }
-  [[nodiscard]] bool has_served() const { return phase_ == Phase::serving; }
   [[nodiscard]] const BridgeDialect& dialect() const { return greeting_.dialect; }
   [[nodiscard]] const SiteLimits& limits() const { return limits_; }
   [[nodiscard]] SessionFlag session_flag() const { return session_flag_; }
@@ -222,13 +222,14 @@ class BridgeDialogue {
   struct Answers {          // Of the other site, to messages of QoS 1 and 2.
     std::size_t count = 0;  // Since the connection began.
     std::size_t missing = 0;
-    std::uint16_t last_id = 0;  // The packet id of the last PUBLISH.
-    Instant at;                 // The last one, or when it got the first message.
-    std::bitset<65'536> ids;    // Packet ids of this connection, and what was in flight before.
-    std::bitset<65'536> open;   // The ids that are still unacknowledged.
-    std::bitset<65'536> qos2;   // Those that have QoS 2 here.
-    std::deque<Instant> pings;  // When each unanswered PINGREQ was sent,
-    Instant answered_ping;      // and the last answered one.
+    std::uint16_t last_id = 0;    // The packet id of the last PUBLISH.
+    Instant at;                   // The last one, or when it got the first message.
+    std::bitset<65'536> ids;      // Packet ids of this connection, and what was in flight before.
+    std::bitset<65'536> open;     // The ids that are still unacknowledged.
+    std::bitset<65'536> qos2;     // Those that have QoS 2 here,
+    std::bitset<65'536> lowered;  // and those of them that have a lower one there.
+    std::deque<Instant> pings;    // When each unanswered PINGREQ was sent,
+    Instant answered_ping;        // and the last answered one.
     std::deque<mqtt::Publish> behind;  // Messages that go out when one has come.
     std::string no_room;               // Why it takes no more; empty: it does.
   };
@@ -243,7 +244,7 @@ class BridgeDialogue {
   [[nodiscard]] bool is_probe() const;
   void take_connack(const mqtt::Connack& packet);
   void take_limits(const mqtt::Properties& properties);
-  void take_session_flag(bool present);
+  void take_session_flag();
   void compare();
   void take_comparing(mqtt::Packet&& packet);
   void note_retained(mqtt::Publish&& message);
@@ -284,6 +285,9 @@ class BridgeDialogue {
   void take_no_room(mqtt::ReasonCode reason);
   [[nodiscard]] std::uint16_t free_packet_id();
   [[nodiscard]] bool is_v5() const { return greeting_.dialect.version == mqtt::Version::v5; }
+  [[nodiscard]] bool is_persistent() const {
+    return !settings_.clean_session && settings_.session_expiry_s > 0;
+  }
   void check_deadlines();
   void ask_again();
   void fetch_retained();
@@ -316,7 +320,6 @@ class BridgeDialogue {
   Instant denied_at_;        // The last time.
   std::string last_denied_;  // The first such filter of a SUBACK, if that was the last packet.
   std::vector<mqtt::SubscribeEntry> stale_;  // Their retained messages are yet to be fetched again.
-  std::uint16_t state_packet_id_ = 0;        // Of the state message here, until its PUBACK.
   Early early_;
   std::uint16_t window_here_ = 0;  // The window, without the reduction of the greeting.
   std::uint16_t last_packet_id_ = 0;

@@ -38,11 +38,9 @@ BridgeDialogue::End::Kind kind_of(ReasonCode reason) {
   }
 }
 
-std::unique_ptr<mqtt::Will> state_will(const std::string& topic, std::uint8_t qos_max,
-                                       bool retain) {
+std::unique_ptr<mqtt::Will> state_will(const std::string& topic, bool retain) {
   if (topic.empty()) return nullptr;
-  const auto qos = static_cast<mqtt::QoS>(std::min<std::uint8_t>(qos_max, 1));
-  return std::make_unique<mqtt::Will>(mqtt::Will{qos, retain, topic, "0", {}});
+  return std::make_unique<mqtt::Will>(mqtt::Will{mqtt::QoS::at_most_once, retain, topic, "0", {}});
 }
 
 }  // namespace
@@ -50,7 +48,7 @@ std::unique_ptr<mqtt::Will> state_will(const std::string& topic, std::uint8_t qo
 // Clean Session of MQTT 3 also ends the session with this connection. So a new bridge removes an
 // old session, which is not its own, with a connection of its own.
 bool BridgeDialogue::is_probe() const {
-  const bool is_new = !joined_ && !settings_.resume && !settings_.clean_session;
+  const bool is_new = !joined_ && !settings_.resume && is_persistent();
   return greeting_.only_probes || (is_new && !is_v5() && !greeting_.was_probed);
 }
 
@@ -61,11 +59,10 @@ void BridgeDialogue::greet() {
   if (greeting_.dialect.says_bridge && is_v5())
     connect.properties.add_user(mqtt::kBridgeProperty, settings_.name);
   connect.clean_start =
-      settings_.clean_session || (!joined_ && !settings_.resume && (is_v5() || is_probe()));
+      !is_persistent() || (!joined_ && !settings_.resume && (is_v5() || is_probe()));
   connect.keep_alive_s = settings_.keep_alive_s;
   connect.client_id = settings_.client_id;
-  if (!is_probe())
-    connect.will = state_will(settings_.state_topic, settings_.max_qos, settings_.retain);
+  if (!is_probe()) connect.will = state_will(settings_.state_topic, settings_.retain);
   if (!settings_.user.empty()) connect.user_name = settings_.user;
   connect.password = greeting_.password;
   connect.properties.add(PropertyId::session_expiry_interval,
@@ -86,8 +83,9 @@ void BridgeDialogue::take_connack(const mqtt::Connack& packet) {
   }
   phase_ = Phase::joining;
   take_limits(packet.properties);
+  session_present_ = packet.session_present && !greeting_.after_loss;
   if (is_probe()) return finish(End::Kind::probed, "it connects again");
-  take_session_flag(packet.session_present);
+  take_session_flag();
   // A site that has lost the session may be a newer one.
   if (!is_v5() && !has_lost_session_ && session_.filters.contains(client_of(settings_) + "/qos1"))
     note_lack_of_qos2();
@@ -99,7 +97,9 @@ void BridgeDialogue::take_limits(const mqtt::Properties& properties) {
   const auto number = [&properties](PropertyId id, std::uint32_t absent) {
     return properties.number(id).value_or(absent);
   };
-  const bool lacks_qos2 = greeting_.suspects != nullptr && greeting_.suspects->lacks_qos2();
+  // A clean session would end in the middle of a QoS 2 handshake, and take the message with it.
+  const bool lacks_qos2 = settings_.clean_session ||
+                          (greeting_.suspects != nullptr && greeting_.suspects->lacks_qos2());
   limits_.qos_max =
       std::min(settings_.max_qos,
                static_cast<std::uint8_t>(number(PropertyId::maximum_qos, lacks_qos2 ? 1 : 2)));
@@ -123,9 +123,8 @@ void BridgeDialogue::take_limits(const mqtt::Properties& properties) {
   limits_.lacks_bridge_flag = greeting_.echoes->is_active();
 }
 
-void BridgeDialogue::take_session_flag(bool present) {
-  session_present_ = present;
-  if (present) {
+void BridgeDialogue::take_session_flag() {
+  if (session_present_) {
     has_lost_session_ = session_flag_ == SessionFlag::checking;
     session_flag_ = SessionFlag::reliable;
   } else if (joined_ && !settings_.clean_session) {
@@ -157,7 +156,7 @@ void BridgeDialogue::connect_here() {
   connect.version = mqtt::Version::v5;
   connect.clean_start = false;
   connect.client_id = client_of(settings_);
-  connect.will = state_will(settings_.state_topic, 1, true);
+  connect.will = state_will(settings_.state_topic, true);
   connect.properties.add(PropertyId::session_expiry_interval, UINT32_MAX);
   const std::uint32_t ahead = std::min(window_here_, kAheadMax);
   connect.properties.add(PropertyId::receive_maximum,
@@ -167,21 +166,18 @@ void BridgeDialogue::connect_here() {
   packets_.here.emplace_back(std::move(connect));
 }
 
-// The other site's PUBACK is ignored: the next connection publishes the state again.
+// With QoS 0, so that a site without room for the state does not hold up the messages behind it.
 void BridgeDialogue::announce_state() {
   if (settings_.state_topic.empty()) return;
-  const auto state = [this](std::uint8_t qos_max, bool retain) {
+  const auto state = [this](bool retain) {
     mqtt::Publish packet;
     packet.topic = settings_.state_topic;
     packet.payload = "1";
     packet.retain = retain;
-    packet.qos = qos_max > 0 ? mqtt::QoS::at_least_once : mqtt::QoS::at_most_once;
-    if (qos_max > 0) packet.packet_id = state_packet_id_;
     return packet;
   };
-  state_packet_id_ = free_packet_id();
-  packets_.here.emplace_back(state(1, true));
-  packets_.there.emplace_back(state(limits_.qos_max, limits_.retains));
+  packets_.here.emplace_back(state(true));
+  packets_.there.emplace_back(state(limits_.retains));
 }
 
 }  // namespace tandemq

@@ -62,7 +62,7 @@ void BridgeDialogue::compare() {
   std::vector<mqtt::SubscribeEntry> wanted;
   const std::vector<mqtt::SubscribeEntry> all = subscriptions_there();
   // The other site may have lost retained messages that it was sent.
-  const bool again = has_lost_session_ || greeting_.after_loss;
+  const bool again = has_lost_session_;
   for (const BridgeTopic& row : settings_.topics) {
     if (!goes_out(row) || !limits_.retains || !greeting_.wants_retained) continue;
     const std::string filter = row.there + row.filter;
@@ -180,7 +180,6 @@ std::vector<mqtt::SubscribeEntry> BridgeDialogue::subscriptions_there() {
 // last connection ended before SUBSCRIBE arrived, the session there is a new one without
 // subscriptions.
 void BridgeDialogue::subscribe_there(bool session_present) {
-  const bool again = is_v5();
   std::vector<mqtt::SubscribeEntry> wanted = subscriptions_there();
   std::vector<std::string> old;
   for (const std::string& filter : filters_marked_there(settings_, session_)) {
@@ -191,6 +190,7 @@ void BridgeDialogue::subscribe_there(bool session_present) {
     // Retained messages that were published with QoS 0 have not waited for the bridge.
     if (is_fixed && may_come_twice(settings_.topics, filter))
       stale_.push_back({filter, fixed->qos, true, true, 0});
+    const bool again = is_v5() || std::ranges::count(compare_.subscribed, filter) > 0;
     if (!is_fixed && demand_.wanted.empty()) {
       old.push_back(filter);
     } else if (!is_fixed || !again) {  // follow_demand() decides about those that are not fixed.
@@ -356,7 +356,10 @@ void BridgeDialogue::join_here() {
   if (lacks_qos2_) marks.push_back(client_of(settings_) + "/qos1");
   mqtt::Subscribe fetched;  // Marks that follow the retained messages fetched from the other site.
   for (mqtt::SubscribeEntry& one : wanted.entries) {
-    if (limits_.qos_max < 2) one.qos = std::min(one.qos, QoS::at_least_once);  // It still waits.
+    // Not below QoS 1, so that messages still wait; and not while the lack of QoS 2 is only a
+    // guess.
+    if (limits_.qos_max < 2 && (greeting_.suspects == nullptr || !greeting_.suspects->lacks_qos2()))
+      one.qos = std::min(one.qos, QoS::at_least_once);
     std::string mark = mark_here(settings_, one.filter);
     // Retained messages are sent once. Retain Handling 1 lets an interrupted delivery continue.
     const bool is_compared = std::ranges::count(compare_.question.filters, one.filter) > 0;

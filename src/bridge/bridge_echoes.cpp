@@ -25,9 +25,14 @@ void BridgeEchoes::connect(bool is_certain) {
 
 void BridgeEchoes::note_sent(const mqtt::Publish& packet) {
   if (!is_active()) return;
+  const std::uint64_t digest = digest_of(packet);
+  // The first copy may have been lost. A second echo does less harm than one awaited in vain.
+  if (const auto known = counts_.find(digest);
+      packet.dup && known != counts_.end() && known->second.expected > 0)
+    return;
   if (sent_.size() == kAwaitedEchoesMax) forget_oldest();
-  sent_.push_back({digest_of(packet), second_});
-  Count& count = counts_[sent_.back().digest];
+  sent_.push_back({digest, second_});
+  Count& count = counts_[digest];
   ++count.sent;
   ++count.expected;
 }

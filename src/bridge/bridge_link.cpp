@@ -399,7 +399,7 @@ void BridgeLink::begin(const std::shared_ptr<ClientStream>& there, BridgeSession
 
 void BridgeLink::serves() {
   ++status_.connects;
-  if (wire_->dialogue.has_lost_session() || attempts_[address_].is_after_loss()) {
+  if (wire_->dialogue.has_lost_session()) {
     ++status_.sessions_lost;
     status_.session_lost_at = callbacks_.now();
   }

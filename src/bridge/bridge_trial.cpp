@@ -29,7 +29,7 @@ constexpr std::string_view kConnect = "CONNECT";
 // Only the probe asks for a persistent session, and it does not subscribe. With MQTT 3 the SUBACK
 // for an `out` line shows whether the other site has QoS 2.
 BridgeSettings settings_of_talk(BridgeSettings settings, const BridgeGreeting& greeting) {
-  settings.clean_session = !greeting.only_probes;
+  if (!greeting.only_probes) settings.session_expiry_s = 0;
   for (BridgeTopic& row : settings.topics)
     if (row.qos == 2 && greeting.dialect.version != mqtt::Version::v5)
       row.direction = BridgeDirection::in;

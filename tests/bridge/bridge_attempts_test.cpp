@@ -140,6 +140,18 @@ TEST_CASE("a missing Session Present is a loss only at a site that can set it") 
   CHECK(site.served);
 }
 
+TEST_CASE("the empty session that a probe leaves does not hide a loss") {
+  Site site;
+  site.round();
+  int connections = 0;
+  site.respond = [&connections](const auto&) {
+    return ++connections == 1 ? std::nullopt : std::optional(ReasonCode::success);
+  };
+  site.present = [&connections] { return connections > 2; };
+  CHECK(site.round().size() == 3);
+  CHECK(site.lost);
+}
+
 TEST_CASE("a filter at whose denial the site closes the connection is left out for five minutes") {
   Site site;
   site.denied = "a";

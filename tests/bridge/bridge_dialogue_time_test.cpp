@@ -114,6 +114,25 @@ TEST_CASE("a PUBACK for QoS 2 lowers the limit, and the next connection knows th
   CHECK(next.dialogue.limits().qos_max == 1);
 }
 
+TEST_CASE("a handshake of QoS 2 from before max_qos was lowered is completed at both sides") {
+  BridgeSettings limits;
+  limits.max_qos = 1;
+  Talk talk({{"#", out, 2, "", ""}}, {{}, {7}}, mqtt::Version::v5, {}, limits);
+  talk.begin();
+  talk.dialogue.from_here(Ack{PacketType::pubrel, 7, {}, {}});
+  CHECK(talk.there<Ack>().type == PacketType::pubrel);
+  CHECK(talk.here<Ack>().type == PacketType::pubcomp);
+}
+
+TEST_CASE("with MQTT 3.1.1 a line that was compared is subscribed again") {
+  Talk talk({{"a", both, 1, "", ""}}, {{"$bridge/west/joined", "$bridge/west/there/a"}, {}},
+            mqtt::Version::v311);
+  talk.there<mqtt::Connect>();
+  talk.answer(mqtt::Connack{true, {}, {}});
+  talk.compare();
+  CHECK(talk.there<mqtt::Subscribe>().entries.at(0).qos == QoS::at_least_once);
+}
+
 TEST_CASE("without No Local a line goes both ways, and our own messages are dropped") {
   Talk talk({{"a", both, 1, "", ""}}, {}, mqtt::Version::v311);
   talk.begin();
@@ -141,15 +160,13 @@ TEST_CASE("the state topic gets 1 at both sites, and 0 is the will at both") {
   BridgeSettings with_state;
   with_state.state_topic = "up";
   Talk talk({{"a", out, 1, "", ""}}, {}, mqtt::Version::v5, {}, with_state);
-  CHECK(*talk.there<mqtt::Connect>().will == mqtt::Will{QoS::at_least_once, true, "up", "0", {}});
+  CHECK(*talk.there<mqtt::Connect>().will == mqtt::Will{QoS::at_most_once, true, "up", "0", {}});
   talk.answer(mqtt::Connack{});
   CHECK(talk.here<mqtt::Connect>().will->payload == "0");
   talk.here<mqtt::Subscribe>();
   const auto state = talk.here<mqtt::Publish>();
   CHECK((state.payload == "1" && state.retain));
   CHECK(talk.there<mqtt::Publish>() == state);
-  talk.dialogue.from_here(Ack{PacketType::puback, state.packet_id, {}, {}});
-  talk.answer(Ack{PacketType::puback, state.packet_id, {}, {}});
   talk.dialogue.fail("it is stopped");
   CHECK(talk.silent());
 }

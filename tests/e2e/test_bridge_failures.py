@@ -38,7 +38,7 @@ def test_a_paused_bridge_stays_paused_over_a_failover(pair, edge, tmp_path):
         act(one.primary, "resume")
         there.take("1")
     wait_until(lambda: show(one.primary)["queued"] == 0, "the end of the queue")
-    assert show(one.primary)["text"] == "connected: messages go both ways"
+    assert show(one.primary)["text"] == "connected"
 
 
 def test_bridges_that_do_not_answer_are_an_error_and_not_an_empty_list(daemon, tmp_path):
