@@ -278,7 +278,10 @@ class BridgeTranslator {
     std::string topic = value("notification_topic");
     if (topic.empty()) topic = "$SYS/broker/connection/" + client_id() + "/state";
     const bool is_local = own_.is_true("notifications_local_only");
-    if (!is_local && is_valid_name(topic) && !is_reserved(topic)) return add("state_topic", topic);
+    if (!is_local && is_valid_name(topic) && !is_reserved(topic)) {
+      differs("notifications", "the state of the bridge is published with QoS 0, and not 1.");
+      return add("state_topic", topic);
+    }
     differs(is_local ? "notifications_local_only" : "notification_topic",
             "the topic " + topic + " is not published, because state_topic " +
                 (is_local ? "publishes at both sites" : "takes only topics that clients may use") +
