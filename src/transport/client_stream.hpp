@@ -74,7 +74,7 @@ struct ClientStream : std::enable_shared_from_this<ClientStream> {
   }
   void close();  // What is under way on it ends with an error.
   // Whether the peer has acknowledged data in the last seconds while more is on its way. On a slow
-  // line that is the only sign of life during a large write.
+  // line that is the only sign of progress during a large write.
   [[nodiscard]] bool is_sending();
 
   asio::ip::tcp::socket socket;  // To the proxy, if there is one.
