@@ -12,7 +12,7 @@ constexpr int kStrikesMax = 3;
 constexpr std::int64_t kBan_ms = 60'000;
 constexpr std::size_t kBannedTopicsMax = 100;
 // A message within these measures is ordinary, and never a reason to hold back others.
-constexpr std::array<std::size_t, 4> kOrdinaryShape = {0, 16, 256, 131'072};
+constexpr std::array<std::size_t, 4> kOrdinaryShape = {0, 16, 256, 4'096};
 
 template <class Measures>
 void raise_to(Measures& maxima, const Measures& other) {

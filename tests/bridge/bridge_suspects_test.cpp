@@ -63,6 +63,17 @@ TEST_CASE("a culprit of QoS 2 is tried with QoS 1 at a site that cannot announce
   CHECK_FALSE(suspects.lacks_qos2());
 }
 
+TEST_CASE("a payload of 20 KB that closes the connection holds back others of its size") {
+  BridgeSuspects suspects(1);
+  mqtt::Publish large = message("a", std::string(20'000, 'x'), 1, 7);
+  large.dup = true;
+  for (int i = 0; i < 3; ++i) suspects.note_end(closed(7), false, kNow);
+  CHECK_FALSE(suspects.check(large, kNow).empty());
+  large.packet_id = 8;
+  CHECK_FALSE(suspects.check(large, kNow).empty());
+  CHECK(passes(suspects, "a"));
+}
+
 TEST_CASE("ever smaller culprits need two searches in all") {
   BridgeSuspects suspects(100);
   CHECK(search(suspects, kDeep) > 0);
