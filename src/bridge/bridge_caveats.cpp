@@ -30,7 +30,8 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
   if (std::ranges::any_of(rows, [&site](const BridgeTopic& row) { return row.qos > site.qos_max; }))
     caveats.emplace_back(
         site.qos_max == 0
-            ? "QoS 0 is all that the other site takes, so messages in flight are lost when the "
+            ? "QoS 0 is all that the other site takes or max_qos allows, so messages in flight are "
+              "lost when the "
               "link fails."
             : "QoS 2 is carried as QoS 1, so a message can arrive twice when the link fails.");
   if (site.qos_max == 2 && site.lacks_bridge_flag &&

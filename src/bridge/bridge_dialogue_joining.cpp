@@ -2,6 +2,7 @@
 #include "base/excerpt.hpp"
 #include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_echoes.hpp"
+#include "bridge/bridge_suspects.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "mqtt/via.hpp"
 #include "topic/name.hpp"
@@ -352,7 +353,8 @@ void BridgeDialogue::join_here() {
   connect_here();
   mqtt::Subscribe wanted;
   wanted.entries = subscriptions_here(settings_);
-  std::vector<std::string> marks{client_of(settings_) + "/joined"};
+  std::vector<std::string> marks;
+  if (!settings_.clean_session) marks.push_back(client_of(settings_) + "/joined");
   if (lacks_qos2_) marks.push_back(client_of(settings_) + "/qos1");
   mqtt::Subscribe fetched;  // Marks that follow the retained messages fetched from the other site.
   for (mqtt::SubscribeEntry& one : wanted.entries) {

@@ -1,6 +1,8 @@
 #include "bridge/bridge_input.hpp"
 
+#include "base/utf8.hpp"
 #include "mqtt/decode.hpp"
+#include "topic/name.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -32,12 +34,13 @@ Result<std::optional<mqtt::Packet>> decode_packet(ByteView bytes, mqtt::Version 
   return std::optional(std::move(*packet));
 }
 
-// Returns a PUBLISH that has only the QoS and the packet id of an invalid one, if they can be read.
+// Returns a PUBLISH with the QoS and the packet id of an invalid one, if they can be read.
 std::optional<mqtt::Publish> outline_of(ByteView packet, const mqtt::Frame& frame) {
   mqtt::Publish outline;
   const unsigned qos = (Reader(packet).u8() >> 1U) & 0x03U;
   Reader body(packet.substr(frame.header_size));
-  body.u16_bytes();
+  const ByteView topic = body.u16_bytes();
+  if (is_mqtt_utf8(topic) && !is_valid_name(topic)) outline.topic = topic;
   if (qos > 0) outline.packet_id = body.u16();
   if (!body.ok() || qos > 2 || (qos > 0 && outline.packet_id == 0)) return std::nullopt;
   outline.qos = static_cast<mqtt::QoS>(qos);

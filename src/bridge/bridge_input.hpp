@@ -25,7 +25,7 @@ class BridgeInput {
   // Returns the next packet, or nothing if more bytes are needed. An error is a clause, and ends
   // the connection. A PUBLISH above the limit is not an error, because the broker would repeat it
   // on each connection: it is returned with `too_large` set, and its payload is skipped. An
-  // invalid PUBLISH is returned with an empty topic, for the same reason.
+  // invalid PUBLISH is returned with an invalid or empty topic, for the same reason.
   Result<std::optional<mqtt::Packet>> next();
 
  private:

@@ -37,7 +37,7 @@ BridgeSettings settings_of_talk(BridgeSettings settings, const BridgeGreeting& g
 }
 
 std::string sentence_of(const SiteLimits& limits) {
-  std::string text = "it takes " + std::to_string(limits.window) +
+  std::string text = "the bridge sends " + std::to_string(limits.window) +
                      " unanswered messages, QoS up to " + std::to_string(limits.qos_max);
   if (limits.packet_size_max != UINT32_MAX)
     text += ", packets of up to " + std::to_string(limits.packet_size_max) + " bytes";

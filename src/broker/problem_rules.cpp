@@ -65,8 +65,9 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "messages."},
     {Kind::not_carried, "not_carried", 1, kMinute, 10 * kMinute,
      "This bridge does not carry some messages, such as one to '{other}': {detail}.",
-     "Check the access rules of the other site, and 'tandemqctl bridge settings'. 'bridge show' "
-     "counts the kept messages, 'bridge retry' sends them again, and 'drops' lists the others."},
+     "Check the access rules and the size limit of the other site, and 'tandemqctl bridge "
+     "settings'. If 'bridge show' counts kept messages, 'bridge retry' sends them again; 'drops' "
+     "lists the others."},
     {Kind::sink_stalled, "sink_stalled", 1, kMinute, kMinute,
      "This sink cannot write to its database: {detail}.",
      "Correct the database or the table; the sink then continues by itself. Until then messages "
