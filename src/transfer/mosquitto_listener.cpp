@@ -236,7 +236,7 @@ class ListenerTranslator {
         origins += (origins.empty() ? "" : ",") + origin;
       else
         files_.note(Kind::left_out,
-                    line + quoted(origin) +
+                    line + tandemq::quoted(origin) +
                         " is left out and admits no web page, because browsers send "
                         "SCHEME://HOST or SCHEME://HOST:PORT. Write the site in that form into "
                         "the parameter 'origin' of the listener.");

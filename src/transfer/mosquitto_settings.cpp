@@ -241,7 +241,7 @@ bool MosquittoScope::is_true(std::string_view option) const {
 
 Result<void> MosquittoScope::check_known() const {
   if (unknown.empty()) return {};
-  return failure("the unknown option " + quoted(unknown) +
+  return failure("the unknown option " + tandemq::quoted(unknown) +
                  " may protect it. If the option is not needed, remove it and import again.");
 }
 
