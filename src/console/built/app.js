@@ -1,4 +1,4 @@
-// 89cd33f84faf70dff28ec85f4f8a56a975fe3fe4ac40e563a6fc69cf727b26f3 of src/console: see build.mjs
+// 3f646182096aa30ee031919c914e2417dc2e3c9352460a284c81df6fac4920f7 of src/console: see build.mjs
 /* Copyright (c) 2015-present Jason Miller
 Copyright (c) 2022-present Preact Team
 Copyright (c) 2022 Leon Sorokin
