@@ -241,15 +241,26 @@ class BridgeTranslator {
   }
 
   // The session at the other site.
+  void add_clean_session() {
+    add("clean_session", "true");
+    const auto sends_qos2 = [](const TopicLine& one) {
+      return one.direction != "in" && one.qos == "2";
+    };
+    if (std::ranges::any_of(topics_, sends_qos2))
+      differs("cleansession",
+              "with a clean session QoS 2 goes out as QoS 1, so that a lost connection loses no "
+              "message.");
+  }
+
   void add_session() {
     constexpr std::string_view kExpiry = "bridge_session_expiry_interval";
-    if (own_.is_true("cleansession")) return add("clean_session", "true");
+    if (own_.is_true("cleansession")) return add_clean_session();
     if (is_v5() && (own_.find(kExpiry) == nullptr || value(kExpiry) == "0")) {
       differs(
           "bridge_protocol_version",
           "Mosquitto's MQTT 5 session ended with each connection, so the bridge has "
           "'clean_session = true'. Remove that line if messages should wait at the other site.");
-      return add("clean_session", "true");
+      return add_clean_session();
     }
     add("resume", "true");
     if (is_v5()) add_number(kExpiry, "session_expiry_s", 60, UINT32_MAX);

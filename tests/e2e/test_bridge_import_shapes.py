@@ -34,7 +34,7 @@ SHAPES = {
     "clean_session": Shape((*OUT_AND_IN, V311, "cleansession true"), ["waiting from edge"],
                            ["waiting"]),
     "mqtt5": Shape(("topic a/# both 2", "bridge_protocol_version mqttv50", "notifications true"),
-                   [], ["waiting"]),
+                   ["qos2 from edge"], ["waiting"]),
     "cloud": Shape((*OUT_AND_IN, V311, "bridge_outgoing_retain false",
                     "bridge_max_packet_size 500")),
     "mqtt31": Shape((*OUT_AND_IN, "bridge_protocol_version mqttv31", "try_private false")),
@@ -42,6 +42,7 @@ SHAPES = {
                     "notification_topic link/up"), [], ["changed"]),
 }
 REPORTED = {"property": "the properties of messages cross, too",
+            "qos2 from edge": "QoS 2 goes out as QoS 1",
             "parent": "itself does not cross",
             "waiting from edge": "Mosquitto dropped them"}
 BROKER = ("allow_anonymous true", "set_tcp_nodelay true")
