@@ -82,14 +82,14 @@ struct BridgeDialect {
   bool says_bridge = false;
 };
 
-// What is known about the Session Present flag of the other site. Some brokers always clear it, and
+// Whether the other site's Session Present flag can be trusted. Some brokers always clear it, and
 // others do for a session without subscriptions. So the first CONNACK without it is checked: the
 // bridge subscribes, and connects again.
 enum class SessionFlag : std::uint8_t { unknown, checking, reliable, useless };
 
 inline constexpr std::int64_t kDeniedAgain_ms = 300'000;  // An operator may have granted a filter.
 
-// What the other site has said of itself or shown, and the limits in the settings.
+// The limits of the other site: announced in its CONNACK, observed, or configured.
 struct SiteLimits {
   std::uint8_t qos_max = 2;
   bool retains = true;

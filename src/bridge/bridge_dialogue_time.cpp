@@ -10,7 +10,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kGreetingMax_ms = 10'000;    // Of silence, until the bridge serves.
+constexpr std::int64_t kGreetingMax_ms = 10'000;    // The longest silence while connecting.
 constexpr std::int64_t kComparingMax_ms = 900'000;  // Retained messages may never stop coming.
 constexpr std::int64_t kAnswerMax_ms = 60'000;
 constexpr std::int64_t kSilence_ms = 2'000;  // With messages unanswered: then it is asked.
@@ -60,7 +60,7 @@ void BridgeDialogue::check_deadlines() {
   if (!is_idle() && ms_between(answers_.at, now_) > kAnswerMax_ms &&
       (answers_.answered_ping > answers_.at || silent_ms > kAnswerMax_ms))
     return finish(End::Kind::lost, "it does not acknowledge messages");
-  // What goes out may be what makes room. Only another connection gets the message again.
+  // Outgoing messages may free room here. The site repeats a message only on a new connection.
   const bool goes_out = answers_.missing > 0 || ms_between(answers_.at, now_) < kSilence_ms;
   if (!no_room_here_.empty() && (!goes_out || ms_between(no_room_at_, now_) > kNoRoom_ms))
     finish(End::Kind::lost, no_room_here_);
