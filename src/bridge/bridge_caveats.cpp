@@ -16,6 +16,10 @@ bool has_way_back(const std::vector<BridgeTopic>& rows) {
   });
 }
 
+bool is_both_with_qos0(const BridgeTopic& row) {
+  return row.direction == BridgeDirection::both && row.qos == 0;
+}
+
 }  // namespace
 
 std::string_view protocol_name(mqtt::Version version) {
@@ -31,8 +35,7 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
     caveats.emplace_back(
         site.qos_max == 0
             ? "QoS 0 is all that the other site takes or max_qos allows, so messages in flight are "
-              "lost when the "
-              "link fails."
+              "lost when the link fails."
             : "QoS 2 is carried as QoS 1, so a message can arrive twice when the link fails.");
   if (site.qos_max == 2 && site.lacks_bridge_flag &&
       std::ranges::count(rows, 2, &BridgeTopic::qos) > 0)
@@ -46,6 +49,10 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
     caveats.emplace_back(
         "Retained messages of the other site may arrive as ordinary ones, because MQTT 3.1.1 "
         "clears their flag. The bridge asks for those of 'in' lines again at each connection.");
+  if (std::ranges::any_of(rows, is_both_with_qos0))
+    caveats.emplace_back(
+        "Retained values that change at the other site while the link is down do not arrive by a "
+        "'both' line with QoS 0. Give the line QoS 1.");
   if (settings.clean_session && receives) {
     caveats.emplace_back(
         "Session: with clean_session, messages that the other site gets while the link is down do "

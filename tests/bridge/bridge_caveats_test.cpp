@@ -23,6 +23,9 @@ TEST_CASE("a caveat is named only if a line of the bridge needs what the other s
   CHECK(subjects().empty());
   site.retains = false;
   CHECK(subjects() == "Retained ");
+  site = {};
+  settings.topics = {{"a/#", BridgeDirection::both, 0, "", ""}};
+  CHECK(subjects() == "Retained ");
 }
 
 }  // namespace tandemq
