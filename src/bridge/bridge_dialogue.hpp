@@ -88,6 +88,7 @@ struct BridgeDialect {
 enum class SessionFlag : std::uint8_t { unknown, checking, reliable, useless };
 
 inline constexpr std::int64_t kDeniedAgain_ms = 300'000;  // An operator may have granted a filter.
+inline constexpr std::int64_t kStall_ms = 8'000;          // A shorter silence is not reported.
 
 // The limits of the other site: announced in its CONNACK, observed, or configured.
 struct SiteLimits {
@@ -187,6 +188,9 @@ class BridgeDialogue {
   [[nodiscard]] const std::optional<End>& end() const { return end_; }
   [[nodiscard]] bool serves() const { return phase_ == Phase::serving && !end_; }
   [[nodiscard]] bool is_idle() const { return answers_.missing == 0 && answers_.behind.empty(); }
+  // Returns, as a clause, the response that has been overdue for kStall_ms; empty if there is none.
+  // The connection is kept: on a mobile line it often recovers.
+  [[nodiscard]] std::string_view stall(Instant now) const;
   [[nodiscard]] bool was_greeted() const { return phase_ != Phase::greeting; }
   [[nodiscard]] const BridgeDialect& dialect() const { return greeting_.dialect; }
   [[nodiscard]] const SiteLimits& limits() const { return limits_; }

@@ -66,6 +66,18 @@ void BridgeDialogue::check_deadlines() {
     finish(End::Kind::lost, no_room_here_);
 }
 
+std::string_view BridgeDialogue::stall(Instant now) const {
+  const auto is_old = [now](Instant since) { return ms_between(since, now) >= kStall_ms; };
+  const bool lacks_ack = !is_idle() && is_old(answers_.at);
+  const bool lacks_pong = !answers_.pings.empty() && is_old(answers_.pings.front());
+  if (is_old(heard_at_) && (phase_ != Phase::serving || lacks_ack || lacks_pong))
+    return "the other site has stopped responding";
+  // On a slow line the acknowledgement may be on its way, but not behind a later PINGRESP.
+  if (lacks_ack && answers_.answered_ping > answers_.at)
+    return "the other site responds to pings, but does not acknowledge messages";
+  return {};
+}
+
 void BridgeDialogue::ask_again() {
   if (denied_.empty() || ms_between(denied_at_, now_) < kDeniedAgain_ms) return;
   denied_at_ = now_;

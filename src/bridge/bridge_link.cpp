@@ -27,8 +27,8 @@ constexpr std::int64_t kProven_ms = 60'000;   // A connection that lasted this l
 }  // namespace
 
 std::string_view name(BridgeState state) {
-  constexpr std::array<std::string_view, 5> kNames = {"waiting", "connecting", "connected",
-                                                      "refused", "paused"};
+  constexpr std::array<std::string_view, 6> kNames = {"waiting", "connecting", "connected",
+                                                      "refused", "paused",     "stalled"};
   return kNames[static_cast<std::size_t>(state)];
 }
 
@@ -324,6 +324,12 @@ BridgeStatus BridgeLink::status() const {
   status.counts += wire_->dialogue.counts();
   status.denied = wire_->dialogue.denied_there();
   status.subscriptions = wire_->dialogue.filters_there().size();
+  if (!wire_->there.reading) return status;  // The responses may be waiting in our own socket.
+  std::string_view stall = wire_->dialogue.stall(callbacks_.now());
+  if (stall.empty() && wire_->there.stream->is_silent()) stall = "the line has gone silent";
+  if (stall.empty()) return status;
+  status.why = stall;
+  if (status.state == BridgeState::connected) status.state = BridgeState::stalled;
   return status;
 }
 

@@ -33,7 +33,8 @@ enum class BridgeState : std::uint8_t {
   connecting,
   connected,
   refused,
-  paused,  // By an operator.
+  paused,   // By an operator.
+  stalled,  // The connection is open, but the other site does not respond.
 };
 std::string_view name(BridgeState state);
 

@@ -55,7 +55,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Reconnect this client. If it is gone for good, delete its session with these messages: "
      "tandemqctl sessions delete {subject argument}"},
     {Kind::bridge_down, "bridge_down", 1, kMinute, kMinute,
-     "This bridge to another site is not connected to {other}: {detail}.",
+     "This bridge has no working connection to {other}: {detail}.",
      "Run 'tandemqctl bridge test' with its name, and look at the other site. Until then messages "
      "wait here: 'tandemqctl bridge list'."},
     {Kind::bridge_session_lost, "bridge_session_lost", 1, kMinute, kHour,

@@ -318,6 +318,8 @@ std::string sentence_of(const BridgeStatus& status) {
       return "waiting for its next try, within a minute: " + status.why;
     case BridgeState::refused:
       return "refused, the next try comes within 15 minutes: " + status.why;
+    case BridgeState::stalled:
+      return "stalled: " + status.why;
     case BridgeState::paused:
       return status.why;
   }

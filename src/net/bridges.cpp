@@ -21,7 +21,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::chrono::seconds kAnswerMax{1};
-constexpr std::chrono::seconds kWatchInterval{5};
+constexpr std::chrono::seconds kWatchInterval{1};
 constexpr std::chrono::seconds kScanInterval{60 / BridgeDemand::kScansKept};
 
 using CompareAnswer = std::function<void(std::set<std::string>)>;

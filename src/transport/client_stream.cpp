@@ -40,6 +40,14 @@ std::string unpredictable_bytes(std::size_t size) {
   return bytes;
 }
 
+// Returns zeros for a closed socket.
+tcp_info tcp_info_of(asio::ip::tcp::socket& socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  ::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size);
+  return info;
+}
+
 }  // namespace
 
 std::string new_websocket_key() {
@@ -109,10 +117,15 @@ void ClientWebSocket::send(Done done, std::size_t payload_size) {
 
 bool ClientStream::is_sending() {
   constexpr std::uint32_t kRecent_ms = 2'000;
-  tcp_info info{};
-  socklen_t size = sizeof info;
-  return ::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-         info.tcpi_unacked > 1 && info.tcpi_last_ack_recv < kRecent_ms;
+  const tcp_info info = tcp_info_of(socket);
+  return info.tcpi_unacked > 1 && info.tcpi_last_ack_recv < kRecent_ms;
+}
+
+bool ClientStream::is_silent() {
+  constexpr std::uint32_t kOverdue_ms = (kKeepaliveIdle_s + 3) * 1'000;
+  const tcp_info info = tcp_info_of(socket);
+  return (info.tcpi_probes > 0 || info.tcpi_unacked > 0) &&
+         info.tcpi_last_ack_recv >= kOverdue_ms && info.tcpi_last_data_recv >= kOverdue_ms;
 }
 
 void ClientStream::close() {

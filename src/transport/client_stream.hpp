@@ -22,6 +22,8 @@ namespace tandemq {
 
 struct ClientStream;
 
+inline constexpr int kKeepaliveIdle_s = 5;  // The silence after which TCP sends a keepalive probe.
+
 // Returns a new Sec-WebSocket-Key.
 std::string new_websocket_key();
 
@@ -76,6 +78,8 @@ struct ClientStream : std::enable_shared_from_this<ClientStream> {
   // Whether the peer has acknowledged data in the last seconds while more is on its way. On a slow
   // line that is the only sign of progress during a large write.
   [[nodiscard]] bool is_sending();
+  // Whether the peer's TCP has left our data or keepalive probes unacknowledged for some seconds.
+  [[nodiscard]] bool is_silent();
 
   asio::ip::tcp::socket socket;  // To the proxy, if there is one.
   std::optional<asio::ssl::stream<asio::ip::tcp::socket&>> tls;

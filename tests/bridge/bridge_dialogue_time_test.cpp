@@ -53,6 +53,24 @@ TEST_CASE("an acknowledgement is awaited while bytes move and no later PINGREQ i
     talk.dialogue.tick(talk.now);
   }
   CHECK_FALSE(talk.dialogue.end());
+  CHECK(talk.dialogue.stall(talk.now).empty());
+}
+
+TEST_CASE("a site that owes a response stalls the bridge, and an idle one does not") {
+  Talk talk({{"#", out, 1, "", ""}});
+  CHECK_FALSE(talk.dialogue.stall(talk.now.plus_ms(kStall_ms)).empty());  // No CONNACK.
+  talk.begin();
+  CHECK(talk.dialogue.stall(talk.now.plus_s(20)).empty());
+  talk.dialogue.from_here(message("alarm"));
+  CHECK(talk.dialogue.stall(talk.now.plus_ms(kStall_ms - 1)).empty());
+  talk.now = talk.now.plus_ms(kStall_ms);
+  talk.dialogue.tick(talk.now);
+  CHECK(talk.dialogue.stall(talk.now).ends_with("has stopped responding"));
+  talk.answer(mqtt::Ping{PacketType::pingresp});
+  CHECK(talk.dialogue.stall(talk.now).ends_with("does not acknowledge messages"));
+  talk.answer(Ack{PacketType::puback, 7, {}, {}});
+  CHECK(talk.dialogue.stall(talk.now).empty());
+  CHECK(talk.dialogue.serves());
 }
 
 TEST_CASE("retained messages of `in` lines are fetched again, those of QoS 1 after the backlog") {
