@@ -44,11 +44,13 @@ def fixture_site(daemon, tmp_path):
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         file = write_bridge(tmp_path / "b.conf", listener.getsockname()[1], "t/# in 1")
 
-        def accept():
+        def accept(has_session=False):
             there = listener.accept()[0]
             there.settimeout(TIMEOUT_S)
             assert there.recv(1000)[0] >> 4 == wire.CONNECT
-            there.sendall(wire.frame(wire.CONNACK << 4, bytes(3)))
+            there.sendall(wire.frame(wire.CONNACK << 4, bytes([has_session, 0, 0])))
+            if has_session:
+                return there, None
             return there, wire.frame(wire.SUBACK << 4, there.recv(1000)[2:4] + b"\0\1")
 
         yield daemon(f"--bridge.file={file}"), accept
@@ -77,6 +79,28 @@ def test_a_backlog_in_front_of_suback_is_not_buffered(site):
             assert here.take().topic == f"t/{n}"
         there.sendall(suback)
         await_connected(one)
+
+
+def test_a_message_with_an_invalid_topic_is_acknowledged_dropped_and_reported(site):
+    one, accept = site
+    there, suback = accept()
+    with there, one.connected(V5) as here:
+        here.subscribe(("t/#", 1))
+        there.sendall(suback + wire.publish("t/+", "bad", 1, 1) + wire.publish("t/a", "next", 1, 2))
+        here.take("next")
+        assert there.recv(4, socket.MSG_WAITALL) == wire.ack(wire.PUBACK, 1)
+        wait_until(lambda: "are invalid" in ctl_of(one).text("problems"), "the problem")
+
+
+def test_a_filter_at_which_the_other_site_closes_is_not_asked_for_again(site):
+    one, accept = site
+    there, suback = accept()
+    with there:
+        there.sendall(suback[:-1] + b"\x87")  # Not authorized.
+    with accept(has_session=True)[0]:
+        await_connected(one)
+        assert show(one)["denied"] == "t/#"
+        wait_until(lambda: "denies this subscription" in ctl_of(one).text("problems"), "the problem")
 
 
 def test_a_bridge_follows_a_reload_of_the_packet_limit(daemon, edge, tmp_path):
