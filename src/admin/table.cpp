@@ -68,7 +68,7 @@ std::string show_number(const Json& value, Show show, Instant now) {
 std::string show_list(const Json& values) {
   std::string text;
   for (const Json& value : values) {
-    if (!text.empty()) text += "; ";
+    if (!text.empty()) text += text.ends_with('.') ? " " : "; ";
     text += harmless(value.is_string() ? value.get_ref<const std::string&>() : json_text(value));
   }
   return text.empty() ? std::string(kNothing) : text;
