@@ -178,6 +178,7 @@ void BridgeDialogue::from_there(mqtt::Packet&& packet, Instant now) {
     return take_goodbye(*disconnect);
   last_denied_.clear();
   if (const auto* message = std::get_if<mqtt::Publish>(&packet); message && was_greeted()) {
+    is_flowing_ = ms_between(message_at_, now) < kSilence_ms;
     message_at_ = now;
     if (message->qos != QoS::at_most_once) backlog_at_ = now;
     if (session_flag_ != SessionFlag::checking && is_own(*message))

@@ -81,6 +81,7 @@ struct BridgeDialect {
   // User Property, which some clouds refuse.
   bool says_bridge = false;
 };
+void announce_bridge(mqtt::Connect& connect, const std::string& name);  // See `says_bridge`.
 
 // Whether the other site's Session Present flag can be trusted. Some brokers always clear it, and
 // others do for a session without subscriptions. So the first CONNACK without it is checked: the
@@ -88,7 +89,8 @@ struct BridgeDialect {
 enum class SessionFlag : std::uint8_t { unknown, checking, reliable, useless };
 
 inline constexpr std::int64_t kDeniedAgain_ms = 300'000;  // An operator may have granted a filter.
-inline constexpr std::int64_t kStall_ms = 8'000;          // A shorter silence is not reported.
+inline constexpr std::int64_t kSilence_ms = 2'000;  // An unexpected silence leads to a PINGREQ.
+inline constexpr std::int64_t kStall_ms = 8'000;    // A shorter silence is not reported.
 
 // The limits of the other site: announced in its CONNACK, observed, or configured.
 struct SiteLimits {
@@ -309,6 +311,7 @@ class BridgeDialogue {
   Demanded demand_;
   BridgeCopies copies_;
   bool congested_ = false;
+  bool is_flowing_ = false;  // The last incoming message came within kSilence_ms of another one.
   bool lacks_qos2_ = false;  // See note_lack_of_qos2().
   bool has_lost_session_ = false;
   Packets packets_;

@@ -45,6 +45,11 @@ std::unique_ptr<mqtt::Will> state_will(const std::string& topic, bool retain) {
 
 }  // namespace
 
+void announce_bridge(mqtt::Connect& connect, const std::string& name) {
+  connect.bridge = connect.version != mqtt::Version::v5;
+  if (!connect.bridge) connect.properties.add_user(mqtt::kBridgeProperty, name);
+}
+
 // Clean Session of MQTT 3 also ends the session with this connection. So a new bridge removes an
 // old session, which is not its own, with a connection of its own.
 bool BridgeDialogue::is_probe() const {
@@ -55,9 +60,7 @@ bool BridgeDialogue::is_probe() const {
 void BridgeDialogue::greet() {
   mqtt::Connect connect;
   connect.version = greeting_.dialect.version;
-  connect.bridge = greeting_.dialect.says_bridge && !is_v5();
-  if (greeting_.dialect.says_bridge && is_v5())
-    connect.properties.add_user(mqtt::kBridgeProperty, settings_.name);
+  if (greeting_.dialect.says_bridge) announce_bridge(connect, settings_.name);
   connect.clean_start =
       !is_persistent() || (!joined_ && !settings_.resume && (is_v5() || is_probe()));
   connect.keep_alive_s = settings_.keep_alive_s;

@@ -13,7 +13,7 @@ namespace {
 constexpr std::int64_t kGreetingMax_ms = 10'000;    // The longest silence while connecting.
 constexpr std::int64_t kComparingMax_ms = 900'000;  // Retained messages may never stop coming.
 constexpr std::int64_t kAnswerMax_ms = 60'000;
-constexpr std::int64_t kSilence_ms = 2'000;  // With messages unanswered: then it is asked.
+constexpr std::int64_t kPongOverdue_ms = 5'000;
 constexpr std::int64_t kNoRoom_ms = 60'000;  // As long as messages go out meanwhile.
 constexpr std::int64_t kBacklogOver_ms = 1'000;
 constexpr std::int64_t kFetchAnyway_ms = 45'000;
@@ -69,7 +69,8 @@ void BridgeDialogue::check_deadlines() {
 std::string_view BridgeDialogue::stall(Instant now) const {
   const auto is_old = [now](Instant since) { return ms_between(since, now) >= kStall_ms; };
   const bool lacks_ack = !is_idle() && is_old(answers_.at);
-  const bool lacks_pong = !answers_.pings.empty() && is_old(answers_.pings.front());
+  const bool lacks_pong =
+      !answers_.pings.empty() && ms_between(answers_.pings.front(), now) >= kPongOverdue_ms;
   if (is_old(heard_at_) && (phase_ != Phase::serving || lacks_ack || lacks_pong))
     return "the other site has stopped responding";
   // On a slow line the acknowledgement may be on its way, but not behind a later PINGRESP.
@@ -110,12 +111,15 @@ void BridgeDialogue::watch_echoes() {
 
 void BridgeDialogue::ping() {
   // If another node of that site has its address now, this ends the connection at once.
-  const bool is_silent = answers_.missing > 0 && ms_between(heard_at_, now_) >= kSilence_ms;
+  // A steady flow that stops may mean a broker that hangs, which TCP does not notice.
+  const bool is_silent =
+      (answers_.missing > 0 || is_flowing_) && ms_between(heard_at_, now_) >= kSilence_ms;
   const std::int64_t usual_ms =
       (limits_.keep_alive_s > 0 ? limits_.keep_alive_s : settings_.keep_alive_s) * 500LL;
   if (ms_between(pinged_at_, now_) < (is_silent ? std::min(usual_ms, kSilence_ms) : usual_ms))
     return;
   pinged_at_ = now_;
+  if (is_silent) is_flowing_ = false;
   if (answers_.pings.size() < kPingsNoted) answers_.pings.push_back(now_);
   if (greeting_.suspects != nullptr) greeting_.suspects->note_ping();
   packets_.there.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});

@@ -320,6 +320,8 @@ void BridgeLink::stop(std::function<void()> done) {
 
 BridgeStatus BridgeLink::status() const {
   BridgeStatus status = status_;
+  if (dialer_ && status.why.empty() && ms_between(dialled_at_, callbacks_.now()) >= kStall_ms)
+    status.why = "it does not answer in time";
   if (!wire_) return status;
   status.counts += wire_->dialogue.counts();
   status.denied = wire_->dialogue.denied_there();
@@ -372,6 +374,7 @@ void BridgeLink::dial_with(BridgeSession session) {
   auto files = read_bridge_files(settings_, address);
   // Another address may have files that can be read.
   if (!files) return fail(files.error().text, settings_.addresses.size() == 1);
+  dialled_at_ = callbacks_.now();
   dialer_ = Dialer::dial(io_, files->server,
                          [this, session = std::move(session),
                           secret = std::move(files->password)](auto dialled) mutable {

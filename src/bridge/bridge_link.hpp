@@ -121,6 +121,7 @@ class BridgeLink {
   const std::string prefix_;  // "bridge 'west': "
   asio::steady_timer timer_;  // Of the next try, or of the one under way.
   std::shared_ptr<Dialer> dialer_;
+  Instant dialled_at_;
   std::shared_ptr<Wire> wire_;
   std::uint64_t number_ = 0;              // Of the try; what comes of an older one is not for us.
   std::size_t address_ = 0;               // Of the addresses.

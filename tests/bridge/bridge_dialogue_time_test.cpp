@@ -73,6 +73,18 @@ TEST_CASE("a site that owes a response stalls the bridge, and an idle one does n
   CHECK(talk.dialogue.serves());
 }
 
+TEST_CASE("a steady flow that stops is followed by one PINGREQ, and then by a stall") {
+  Talk talk({{"#", in, 0, "", ""}});
+  talk.begin();
+  for (int i = 0; i < 2; ++i) talk.answer(message("t", QoS::at_most_once, 0));
+  const Instant stopped = talk.now;
+  talk.dialogue.tick(stopped.plus_s(3));
+  talk.there<mqtt::Ping>();
+  talk.dialogue.tick(stopped.plus_ms(kStall_ms));
+  CHECK(talk.there_is_silent());
+  CHECK(talk.dialogue.stall(stopped.plus_ms(kStall_ms)).ends_with("has stopped responding"));
+}
+
 TEST_CASE("retained messages of `in` lines are fetched again, those of QoS 1 after the backlog") {
   const std::string mark = "$bridge/west/there/";
   Talk talk({{"q0", in, 0, "", ""}, {"q1", in, 1, "", ""}, {"q2", in, 2, "", ""}},

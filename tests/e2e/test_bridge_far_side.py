@@ -1,15 +1,32 @@
 """A bridge copes with a far side that hangs, has its own limits, or takes a backlog slowly."""
 
+import contextlib
 import signal
+import socket
 import time
 
 from support import wire
 from support.bridged import Edge
-from support.bridges import await_connected, bridge_of, show, write_bridge
+from support.bridges import act, await_connected, bridge_of, pause, show, write_bridge
 from support.ctl import ctl_of
 from support.peer_proxy import PeerProxy
 from support.wait import wait_until
 from support.wire import V5
+
+
+@contextlib.contextmanager
+def frozen(edge):
+    edge.process.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        edge.process.send_signal(signal.SIGCONT)
+
+
+def await_problem(one, text):
+    began = time.monotonic()
+    wait_until(lambda: text in str(one.ask_rows("problems")), "the problem", one.text)
+    print(f"reported after {time.monotonic() - began:.1f} s")
 
 
 def test_a_site_that_hangs_is_reported_and_keeps_its_connection(daemon, edge, tmp_path):
@@ -17,18 +34,74 @@ def test_a_site_that_hangs_is_reported_and_keeps_its_connection(daemon, edge, tm
     await_connected(one)
     with one.connected(V5) as here, edge.connected(V5) as there:
         there.subscribe(("t", 1))
-        edge.process.send_signal(signal.SIGSTOP)
-        try:
+        with frozen(edge):
             here.publish("t", "waits", 1)
-            began = time.monotonic()
-            wait_until(lambda: "stopped responding" in str(one.ask_rows("problems")), "the problem")
-            print(f"reported after {time.monotonic() - began:.1f} s")
+            await_problem(one, "stopped responding")
             assert bridge_of(one)["state"] == "stalled"
-        finally:
-            edge.process.send_signal(signal.SIGCONT)
         there.take("waits")
     await_connected(one)
     assert "last_error" not in show(one)
+
+
+def test_a_site_that_hangs_in_a_flow_of_incoming_messages_is_reported(daemon, edge, tmp_path):
+    file = write_bridge(tmp_path / "b.conf", edge.port, "t in 1", more=["keep_alive_s = 3600"])
+    one = daemon(f"--bridge.file={file}")
+    await_connected(one)
+    with one.connected(V5) as here, edge.connected(V5) as there:
+        here.subscribe(("t", 1))
+        there.send(b"".join(wire.publish("t", str(n)) for n in range(5)))
+        for n in range(5):
+            here.take(str(n))
+        with frozen(edge):
+            await_problem(one, "stopped responding")
+
+
+def test_a_first_connection_that_gets_no_response_is_reported(daemon, tmp_path):
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        file = write_bridge(tmp_path / "b.conf", silent.getsockname()[1], "t in 1", scheme="mqtts")
+        await_problem(daemon(f"--bridge.file={file}"), "does not answer in time")
+
+
+def test_a_message_at_which_the_site_closes_does_not_hold_up_the_others(daemon, tmp_path):
+    """MQTT 3.1.1 cannot announce the size limit."""
+    edge = Edge(tmp_path, None, "max_packet_size 16384")
+    try:
+        file = write_bridge(tmp_path / "b.conf", edge.port, "t out 1", more=["protocol = 3.1.1"])
+        one = daemon(f"--bridge.file={file}")
+        await_connected(one)
+        with one.connected(V5) as here, edge.connected(V5) as there:
+            there.subscribe(("t", 1))
+            here.publish("t", bytes(20_000), 1)
+            here.publish("t", "next", 1)
+            await_problem(one, "not_carried")
+            there.take("next")
+    finally:
+        edge.stop()
+
+
+def test_a_lost_session_is_reported(daemon, edge, tmp_path):
+    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', edge.port, 't in 1')}")
+    await_connected(one)
+    pause(one)
+    edge.kill()
+    edge.start()
+    act(one, "resume")
+    await_problem(one, "bridge_session_lost")
+
+
+def test_qos_2_stays_in_order_when_the_hub_has_a_full_queue(daemon, tmp_path):
+    """The reader frees room in the middle of a window of refused messages."""
+    count, hub = 300, daemon("--limits.queue_full=reject", "--limits.max_queued_messages=100")
+    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', hub.port, 't out 2')}")
+    await_connected(one)
+    pause(one)
+    with one.connected(V5) as here, hub.connected(V5, props={"receive_max": 1}) as reader:
+        reader.subscribe(("t", 1))
+        for n in range(count):
+            here.publish("t", str(n), 2)
+        act(one, "resume")
+        assert [int(reader.take().payload) for _ in range(count)] == list(range(count))
+    assert "quota exceeded" in one.text().lower(), "the queue was never full"
 
 
 def test_qos_2_from_before_the_first_connection_reaches_a_site_with_qos_1(daemon, tmp_path):
