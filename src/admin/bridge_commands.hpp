@@ -21,7 +21,15 @@ inline constexpr CommandArgument kBridgeTestArguments[] = {
      false,
      0,
      {},
-     "Only say what becomes of a message to this topic, from either side, and by which line."}};
+     "Only say what becomes of a message to this topic, from either side, and by which line."},
+    {"publish",
+     CommandArgument::Kind::option,
+     CommandArgument::Type::text,
+     false,
+     0,
+     {},
+     "Also publish about 70 test messages below this topic of the other site, and check how they "
+     "arrive. The login needs the right to publish and subscribe there."}};
 inline constexpr CommandArgument kBridgeApplyArguments[] = {
     {"file",
      CommandArgument::Kind::word,

@@ -195,8 +195,8 @@ constexpr Command kCommands[] = {
      "Prints the bridges in force, as a file for 'bridge apply'."},
     {"bridge test", Answer::live, Effect::reveals, kBridgeTestArguments, kBridgeTestColumns,
      "Tests the connection to the other site of a bridge, step by step: name, TCP, TLS, login, "
-     "limits, subscriptions, round trip. The bridge keeps running, and no message is sent. The "
-     "standby tests name, TCP and TLS, too. The exit status is 1 if a step fails."},
+     "limits, subscriptions, round trip. The bridge keeps running, and only --publish sends "
+     "messages. The standby tests name, TCP and TLS, too. The exit status is 1 if a step fails."},
     {"bridge pause", Answer::record, Effect::changes, kBridgeArguments, kBridgeDone,
      "Disconnects a bridge until 'bridge resume', also after a restart or a failover. Messages "
      "for the other site wait."},

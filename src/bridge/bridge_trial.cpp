@@ -58,16 +58,24 @@ std::string round_trip_text(std::int64_t us, std::uint16_t window) {
 
 }  // namespace
 
-// What is still under way keeps it.
+// One MQTT connection. Pending operations keep it alive.
 struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
-  Talk(BridgeTrial& owner, std::shared_ptr<ClientStream> to, BridgeGreeting greeting)
+  Talk(BridgeTrial& owner, std::shared_ptr<ClientStream> to, mqtt::Version spoken)
       : trial(&owner),
         stream(std::move(to)),
-        version(greeting.dialect.version),
-        settings(settings_of_talk(owner.settings_, greeting)),
-        dialogue(settings, std::move(greeting), {}, owner.now_()),
+        version(spoken),
         timer(owner.io_),
         input(version, kTrialPacketMax) {}
+  virtual ~Talk() = default;
+  Talk(const Talk&) = delete;
+  Talk& operator=(const Talk&) = delete;
+
+  virtual void on_packet(mqtt::Packet&& packet) = 0;
+  virtual void on_tick() = 0;
+  virtual void on_lost(std::string why, bool closed_there) = 0;
+  virtual std::vector<mqtt::Packet> take_packets() = 0;
+  [[nodiscard]] virtual bool is_over() const = 0;
+  virtual void report(BridgeTrial& owner) = 0;  // Called once, after the connection is closed.
 
   void close() {
     trial = nullptr;
@@ -83,25 +91,18 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
 
   void go_on() {
     if (trial == nullptr) return;
-    for (const mqtt::Packet& packet : dialogue.take_packets().there)
-      mqtt::encode(packet, version, unsent);
-    if (dialogue.serves() && pinged_at == Clock::time_point()) ping();
+    for (const mqtt::Packet& packet : take_packets()) mqtt::encode(packet, version, unsent);
     send();
-    if (unsent.size() > kTrialPacketMax)
-      dialogue.fail("it sends packets and does not read the responses");
-    if (dialogue.end() || pings == kPings) trial->take_end(*this);
+    if (unsent.size() > kTrialPacketMax && !is_over())
+      on_lost("it sends packets and does not read the responses", false);
+    if (is_over() && sending.empty()) finish();  // Otherwise after the write, or at the next tick.
   }
 
-  void ping() {
-    pinged_at = Clock::now();
-    mqtt::encode(mqtt::Ping{mqtt::PacketType::pingreq}, version, unsent);
-  }
-
-  void take_pong() {
-    const auto took = std::chrono::duration_cast<std::chrono::microseconds>(
-        std::chrono::duration<double>(Clock::now() - pinged_at));
-    round_trip_us = std::min<std::int64_t>(round_trip_us, took.count());
-    if (++pings < kPings) ping();
+  void finish() {
+    BridgeTrial& owner = *trial;
+    const std::shared_ptr<Talk> self = std::exchange(owner.talk_, nullptr);
+    close();
+    report(owner);
   }
 
   void send() {
@@ -121,23 +122,23 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
       from.async_read_some(
           asio::buffer(buffer),
           [self = shared_from_this()](const asio::error_code& error, std::size_t size) {
-            if (self->trial == nullptr) return;
+            if (self->trial == nullptr || self->is_over()) return;
             self->input.append({self->buffer.data(), size});
-            self->take();
-            if (error) self->dialogue.closed_there("it closes the connection: " + error.message());
+            self->parse_input();
+            if (error && !self->is_over())
+              self->on_lost("it closes the connection: " + error.message(), true);
             if (!error) self->read();
             self->go_on();
           });
     });
   }
 
-  void take() {
-    while (!dialogue.end() && pings < kPings) {
+  void parse_input() {
+    while (!is_over()) {
       auto packet = input.next();
-      if (!packet) return dialogue.fail(packet.error().text);
+      if (!packet) return on_lost(packet.error().text, false);
       if (!*packet) return;
-      if (dialogue.serves() && std::holds_alternative<mqtt::Ping>(**packet)) take_pong();
-      dialogue.from_there(std::move(**packet), trial->now_());
+      on_packet(std::move(**packet));
     }
   }
 
@@ -145,9 +146,8 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
     timer.expires_after(std::chrono::seconds(1));
     timer.async_wait([self = shared_from_this()](const asio::error_code& error) {
       if (error || self->trial == nullptr) return;
-      self->dialogue.tick(self->trial->now_());
-      if (++self->seconds == kTalkMax_s)
-        self->dialogue.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
+      if (self->is_over()) return self->finish();
+      self->on_tick();
       self->tick();
       self->go_on();
     });
@@ -156,22 +156,84 @@ struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
   BridgeTrial* trial;  // Null: closed.
   std::shared_ptr<ClientStream> stream;
   mqtt::Version version;
-  const BridgeSettings settings;
-  BridgeDialogue dialogue;
   asio::steady_timer timer;
   BridgeInput input;
   std::string sending;
   std::string unsent;
   std::array<char, kTrialReadBytes> buffer;
-  Clock::time_point pinged_at;
-  int seconds = 0;  // Since the connection began.
-  int pings = 0;    // That were answered.
+};
+
+// Connects and subscribes as the bridge does, and measures the round trip.
+struct BridgeTrial::Login final : Talk {
+  Login(BridgeTrial& owner, std::shared_ptr<ClientStream> to, BridgeGreeting greeting)
+      : Talk(owner, std::move(to), greeting.dialect.version),
+        settings(settings_of_talk(owner.settings_, greeting)),
+        dialogue(settings, std::move(greeting), {}, owner.now_()) {}
+
+  void on_packet(mqtt::Packet&& packet) override {
+    if (pinged_at && std::holds_alternative<mqtt::Ping>(packet)) {
+      const auto took = Clock::now() - *std::exchange(pinged_at, std::nullopt);
+      round_trip_us = std::min<std::int64_t>(round_trip_us, took / std::chrono::microseconds(1));
+      ++pings;
+    }
+    dialogue.from_there(std::move(packet), trial->now_());
+  }
+
+  void on_tick() override {
+    dialogue.tick(trial->now_());
+    if (++seconds == kTalkMax_s) dialogue.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
+  }
+
+  void on_lost(std::string why, bool closed_there) override {
+    if (closed_there) return dialogue.closed_there(std::move(why));
+    dialogue.fail(std::move(why));
+  }
+
+  std::vector<mqtt::Packet> take_packets() override {
+    std::vector<mqtt::Packet> packets = dialogue.take_packets().there;
+    if (dialogue.serves() && !pinged_at && !is_over()) {
+      pinged_at = Clock::now();
+      packets.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
+    }
+    return packets;
+  }
+
+  [[nodiscard]] bool is_over() const override { return dialogue.end() || pings == kPings; }
+  void report(BridgeTrial& owner) override { owner.report_login(dialogue, round_trip_us); }
+
+  const BridgeSettings settings;
+  BridgeDialogue dialogue;
+  std::optional<Clock::time_point> pinged_at;  // Of the unanswered PINGREQ.
+  int seconds = 0;                             // Since the connection began.
+  int pings = 0;                               // That were answered.
   std::int64_t round_trip_us = kUsPerSecond;
 };
 
+// One connection of the BridgePublishCheck.
+struct BridgeTrial::Publishing final : Talk {
+  Publishing(BridgeTrial& owner, std::shared_ptr<ClientStream> to)
+      : Talk(owner, std::move(to), owner.check_->version()), check(*owner.check_) {
+    check.on_connected(owner.now_());
+  }
+
+  void on_packet(mqtt::Packet&& packet) override { check.on_packet(packet, trial->now_()); }
+  void on_tick() override { check.tick(trial->now_()); }
+  void on_lost(std::string why, bool /*closed_there*/) override { check.on_lost(why); }
+  std::vector<mqtt::Packet> take_packets() override { return check.take_packets(); }
+  [[nodiscard]] bool is_over() const override { return !check.is_connected(); }
+  void report(BridgeTrial& owner) override { owner.continue_check(); }
+
+  BridgePublishCheck& check;
+};
+
 BridgeTrial::BridgeTrial(asio::io_context& io, BridgeSettings settings, Depth depth,
-                         std::function<Instant()> now)
-    : io_(io), settings_(std::move(settings)), depth_(depth), now_(std::move(now)), deadline_(io) {
+                         std::function<Instant()> now, std::string test_topic)
+    : io_(io),
+      settings_(std::move(settings)),
+      depth_(depth),
+      now_(std::move(now)),
+      test_topic_(std::move(test_topic)),
+      deadline_(io) {
   if (depth_ == Depth::ends_session) {
     settings_.topics.clear();
   } else {
@@ -199,6 +261,7 @@ void BridgeTrial::add(std::string_view step, bool passed, std::string found) {
 
 void BridgeTrial::next_address() {
   attempts_.reset();
+  check_.reset();
   ++address_;
   if (!done()) begin();
 }
@@ -221,11 +284,15 @@ void BridgeTrial::begin() {
 }
 
 void BridgeTrial::dial() {
-  const auto failed = [this](std::string why) {
+  const auto failed = [this](const std::string& why) {
     deadline_.cancel();
-    add(dialer_->current_step(), false, std::move(why));
-    std::exchange(dialer_, nullptr)->cancel();
-    next_address();
+    const std::shared_ptr<Dialer> dialer = std::exchange(dialer_, nullptr);
+    if (!check_) add(dialer->current_step(), false, why);
+    dialer->cancel();
+    if (!check_) return next_address();
+    check_->on_connected(now_());  // The check fails, and may still have to clean up.
+    check_->on_lost(why);
+    continue_check();
   };
   const bool again = attempts_.has_value();  // What was found is known.
   dialer_ = Dialer::dial(
@@ -248,20 +315,21 @@ void BridgeTrial::dial() {
 }
 
 void BridgeTrial::talk(std::shared_ptr<ClientStream> stream) {
+  if (check_) {
+    talk_ = std::make_shared<Publishing>(*this, std::move(stream));
+    return talk_->run();
+  }
   if (!attempts_) attempts_.emplace(settings_, depth_ == Depth::all);
   BridgeGreeting greeting = attempts_->greeting(now_());
   greeting.password = files_.password;
   greeting.packet_size_max = kTrialPacketMax;
   greeting.wants_retained = false;
-  talk_ = std::make_shared<Talk>(*this, std::move(stream), std::move(greeting));
+  talk_ = std::make_shared<Login>(*this, std::move(stream), std::move(greeting));
   talk_->run();
 }
 
-void BridgeTrial::take_end(const Talk& talk) {
-  const std::shared_ptr<Talk> ended = std::exchange(talk_, nullptr);  // It is `talk`.
-  const BridgeDialogue& dialogue = talk.dialogue;
+void BridgeTrial::report_login(const BridgeDialogue& dialogue, std::int64_t round_trip_us) {
   const auto& end = dialogue.end();
-  ended->close();
   if (end && end->kind == BridgeDialogue::End::Kind::probed)
     session_expiry_s_ = dialogue.limits().session_expiry_s;
   if (end && end->denied.empty() && attempts_->note_end(dialogue, now_())) return dial();
@@ -286,9 +354,32 @@ void BridgeTrial::take_end(const Talk& talk) {
   }
   if (end) {
     add("subscribe", false, end->why);
-  } else {
-    add("round trip", true, round_trip_text(talk.round_trip_us, dialogue.limits().window));
+    return next_address();
   }
+  add("round trip", true, round_trip_text(round_trip_us, dialogue.limits().window));
+  if (test_topic_.empty()) return report_untested();
+  check_.emplace(settings_, test_topic_, dialogue.dialect(), limits, files_.password);
+  dial();
+}
+
+void BridgeTrial::continue_check() {
+  if (!check_->done()) return dial();
+  const bool is_complete = check_->error().empty();
+  add("publish", is_complete,
+      is_complete ? "test messages below '" + test_topic_ + "' were sent and compared"
+                  : check_->error());
+  for (const std::string& caveat : check_->caveats()) add(kCaveatStep, true, caveat);
+  report_untested();
+}
+
+void BridgeTrial::report_untested() {
+  if (test_topic_.empty())
+    add(kUntestedStep, true,
+        "whether messages arrive, and retained ones too; to find out, add --publish=TOPIC");
+  if (std::ranges::any_of(settings_.topics, comes_in) && !settings_.clean_session)
+    add(kUntestedStep, true,
+        "a restart of the other site, and its queue limit; either can lose the messages that wait "
+        "there for the bridge");
   next_address();
 }
 

@@ -1,13 +1,14 @@
-// BridgeTrial: goes the way of a bridge to its other site, step by step, and says what it has
-// found: files, name, TCP, proxy, TLS, WebSocket, CONNECT, limits, subscriptions, round trip. It
-// connects under a client id of its own, so the bridge that works goes on; it publishes nothing and
-// keeps no message. One io_context, one thread.
+// BridgeTrial connects to the other site of a bridge step by step, and reports each result: files,
+// name, TCP, proxy, TLS, WebSocket, CONNECT, limits, subscriptions, round trip. It uses a client id
+// of its own, so a running bridge is not disturbed. It publishes only if it is given a test topic.
+// One io_context, one thread.
 #pragma once
 
 #include "base/time.hpp"
 #include "bridge/bridge_attempts.hpp"
 #include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_files.hpp"
+#include "bridge/bridge_publish_check.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "transport/dialer.hpp"
 
@@ -27,6 +28,8 @@ namespace tandemq {
 
 // The name of a step that has passed with a warning; see caveats_of().
 inline constexpr std::string_view kCaveatStep = "caveat";
+// The name of a step that describes a limit of the trial itself.
+inline constexpr std::string_view kUntestedStep = "not tested";
 
 struct BridgeStep {
   std::string address;  // "mqtts://west.example.com:8883"
@@ -43,9 +46,9 @@ class BridgeTrial {
     ends_session,  // Of the bridge itself, which must not be connected.
   };
 
-  // Begins at once, with the first address.
+  // Begins at once, with the first address. For `test_topic`, see BridgePublishCheck.
   BridgeTrial(asio::io_context& io, BridgeSettings settings, Depth depth,
-              std::function<Instant()> now);
+              std::function<Instant()> now, std::string test_topic = "");
   ~BridgeTrial();
   BridgeTrial(const BridgeTrial&) = delete;
   BridgeTrial& operator=(const BridgeTrial&) = delete;
@@ -54,12 +57,16 @@ class BridgeTrial {
   [[nodiscard]] bool done() const { return address_ == settings_.addresses.size(); }
 
  private:
-  struct Talk;  // MQTT with the other site.
+  struct Talk;
+  struct Login;
+  struct Publishing;
 
   void begin();
   void dial();
   void talk(std::shared_ptr<ClientStream> stream);
-  void take_end(const Talk& talk);
+  void report_login(const BridgeDialogue& dialogue, std::int64_t round_trip_us);
+  void continue_check();
+  void report_untested();
   void next_address();
   void add(std::string_view step, bool passed, std::string found);
 
@@ -68,10 +75,12 @@ class BridgeTrial {
   BridgeSettings settings_;
   const Depth depth_;
   const std::function<Instant()> now_;
+  const std::string test_topic_;  // Empty: nothing is published.
   asio::steady_timer deadline_;
   std::size_t address_ = 0;
   std::optional<BridgeAttempts> attempts_;  // Of this address; none before its first connection.
   std::uint32_t session_expiry_s_ = UINT32_MAX;  // As the other site has granted it to the probe.
+  std::optional<BridgePublishCheck> check_;      // Of this address, after the login.
   BridgeFiles files_;
   std::shared_ptr<Dialer> dialer_;  // Null: it has done its work.
   std::shared_ptr<Talk> talk_;      // Null: none.

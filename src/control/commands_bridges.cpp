@@ -1,4 +1,5 @@
 // `bridge ...`: the links to other sites.
+#include "base/excerpt.hpp"
 #include "base/shell_word.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "bridge/bridge_trial.hpp"
@@ -81,11 +82,13 @@ Result<BridgeSettings> find_bridge(const CommandCallbacks& callbacks, const std:
 // The trial of this node, then that of the standby.
 class BridgeTest {
  public:
-  BridgeTest(const CommandCallbacks& callbacks, BridgeSettings settings, std::string node)
+  BridgeTest(const CommandCallbacks& callbacks, BridgeSettings settings, std::string node,
+             std::string test_topic)
       : name_(settings.name),
         node_(std::move(node)),
         standby_(callbacks.try_bridges()),
-        trial_(io_, std::move(settings), BridgeTrial::Depth::all, steady_now) {}
+        trial_(io_, std::move(settings), BridgeTrial::Depth::all, steady_now,
+               std::move(test_topic)) {}
 
   // False: that was all.
   bool take(std::vector<Json>& rows) {
@@ -120,9 +123,10 @@ class BridgeTest {
     rows.push_back(Json{{"node", node},
                         {"address", address},
                         {"step", step},
-                        {"result", step == kCaveatStep ? "warning"
-                                   : passed            ? "ok"
-                                                       : "failed"},
+                        {"result", step == kCaveatStep     ? "warning"
+                                   : step == kUntestedStep ? "note"
+                                   : passed                ? "ok"
+                                                           : "failed"},
                         {"found", found}});
     if (!passed && failed_.empty())
       failed_ = "Bridge '" + name_ + "', node " + node + ": the step '" + step +
@@ -144,9 +148,15 @@ Result<RowSource> test_bridge(const CommandCallbacks& callbacks, const Json& arg
   if (!settings) return tl::unexpected(std::move(settings.error()));
   if (arguments.contains("topic"))
     return sentence_rows(explain_topic(settings->topics, text_of(arguments, "topic")));
+  const std::string test_topic = text_of(arguments, "publish");
+  if (arguments.contains("publish") &&
+      (test_topic.empty() || !is_valid_name(test_topic + "/retained")))
+    return failure("--publish needs a topic name without wildcards, such as --publish=test/" +
+                   settings->name + ", not '" + excerpt(test_topic) + "'.");
   const auto config = callbacks.config();
   if (!config) return tl::unexpected(config.error());
-  const auto test = std::make_shared<BridgeTest>(callbacks, std::move(*settings), config->node_id);
+  const auto test =
+      std::make_shared<BridgeTest>(callbacks, std::move(*settings), config->node_id, test_topic);
   return RowSource([test](std::vector<Json>& rows) { return test->take(rows); });
 }
 

@@ -1,9 +1,12 @@
 """The contract of support/bridge_contract.py against the brokers that are small enough for CI.
 With -s, each test prints its row for the table in docs/BRIDGES.md."""
 
+import contextlib
+
 import pytest
 
-from support.bridge_contract import Line, check_contract
+from support.bridge_contract import Line, caveats_of, check_contract
+from support.bridges import write_bridge
 from support.other_brokers import Aedes, Nats, OpenMosquitto
 
 pytestmark = pytest.mark.scaled
@@ -18,11 +21,19 @@ def test_mosquitto_with_mqtt_311(pair, tmp_path):
 
 
 def test_nats(pair, tmp_path):
-    check_contract(pair(), Nats(tmp_path), Line(), tmp_path)
+    caveats = check_contract(pair(), Nats(tmp_path), Line(), tmp_path)
+    assert "'trial/a.b' does not arrive" in "".join(caveats)
+
+
+def test_bridge_test_finds_that_aedes_needs_max_qos(daemon, tmp_path):
+    with contextlib.closing(Aedes(tmp_path)) as aedes:
+        file = write_bridge(tmp_path / "b.conf", aedes.port, "t/# both 2")
+        caveats = "\n".join(caveats_of(daemon(f"--bridge.file={file}")))
+    assert "Set max_qos = 1." in caveats
 
 
 def test_aedes(pair, tmp_path):
-    """aedes loses messages with QoS 2, and with the bridge flag on a `both` line, although it
-    accepts both. Only publishing shows that, so the operator has to switch them off."""
+    """With the bridge flag, aedes can lose messages on a `both` line. `bridge test` does not find
+    that, so docs/BRIDGES.md names the setting."""
     check_contract(pair(), Aedes(tmp_path), Line(), tmp_path,
                    settings=["max_qos = 1", "try_private = false"])

@@ -1,6 +1,7 @@
 """`bridge test` names the step that fails, against real brokers: Debian's Mosquitto, and ours."""
 
 import json
+import re
 import socket
 import ssl
 import subprocess
@@ -72,7 +73,8 @@ def test_all_steps_of_a_bridge_that_works(daemon, site):
     await_connected(one)
     steps, _ = steps_of(one, 0)
     assert [row["step"] for row in steps] == ["files", "name", "TCP", "TLS", "CONNECT", "limits",
-                                              "subscribe", "round trip"]
+                                              "subscribe", "round trip", "not tested", "not tested"]
+    assert "--publish=TOPIC" in steps[-2]["found"] and "a restart" in steps[-1]["found"]
     assert "its certificate is valid for " in steps[3]["found"]
     assert "a window of 20 gives at most" in steps[7]["found"]
     # Undisturbed: the Mosquitto has seen one connection of the bridge itself.
@@ -128,6 +130,25 @@ def test_a_topic_that_the_login_may_not_read(daemon, tmp_path):
     assert "'allowed/#' is granted" in [row["found"] for row in steps]
 
 
+def test_test_messages_pass_a_strict_site_and_leave_nothing(daemon, tmp_path):
+    rules = tmp_path / "acl"
+    rules.write_text("topic readwrite allowed/#\ntopic read #\n")
+    other = daemon(f"--auth.acl_file={rules}")
+    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', other.port, 't/# both 2')}")
+    await_connected(one)
+    steps, _ = steps_of(one, 0, "--publish=allowed/test")
+    assert [row["step"] for row in steps[-3:]] == ["round trip", "publish", "not tested"]
+    assert other.ask("status")["retained"]["count"] == 0
+    assert [row["client"] for row in other.ask_rows("sessions list")] == ["tandemq.west"]
+    assert "'publish' has failed: it refuses the message" in steps_of(one, 1, "--publish=other")[1]
+    assert "without wildcards" in steps_of(one, 1, "--publish=allowed/#")[1]
+
+
+def test_test_messages_pass_tls_to_mosquitto(daemon, site):
+    steps, _ = steps_of(daemon(f"--bridge.file={site.file()}"), 0, "--publish=test")
+    assert [row["step"] for row in steps[-3:]] == ["round trip", "publish", "not tested"]
+
+
 def test_the_standby_lacks_a_key_file(pair, site, tmp_path, monkeypatch):
     """Each node has files of its own; what the standby lacks is found before it has to lead."""
     key = "/proc/self/cwd/plant7.key"  # One path, and another file for each node.
@@ -163,7 +184,7 @@ def test_what_becomes_of_a_topic(daemon, tmp_path):
 def test_the_columns_are_aligned(daemon, site):
     one = daemon(f"--bridge.file={site.file()}")
     titles, *rows = Ctl(one.folder / "admin.sock").text("bridge", "test", "west").splitlines()
-    assert {row.index(" ok ") + 1 for row in rows} == {titles.index("RESULT")}
+    assert {re.search(" (ok|note) ", row).start(1) for row in rows} == {titles.index("RESULT")}
 
 
 def test_tls_asks_for_the_protocol_of_alpn(daemon, tmp_path):

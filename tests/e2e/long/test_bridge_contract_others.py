@@ -50,7 +50,6 @@ def test_mosquitto_on_a_slow_line(pair, tmp_path):
         with line.far_side():
             broker = OpenMosquitto(tmp_path, f"listener {line.PORT} {far.ADDRESSES[1]}")
         nodes = pair()
-        line.start_cuts()
         assert check_contract(nodes, broker, line, tmp_path, timeout_s=180) == []
         assert line.cuts > 0
         nodes.stop()  # The end of the network would kill them.

@@ -1,7 +1,7 @@
 """The promises of a bridge, checked in the same way against every broker and on every line.
 
 Numbered messages and retained values cross in both directions, in a series of phases with one fault
-each. A deviation fails the test unless `bridge test` has announced it beforehand:
+each. A deviation fails the test unless `bridge test --publish` has announced it:
 
     deviation                                           caveat that announces it
     a message from here is lost                         none
@@ -10,11 +10,10 @@ each. A deviation fails the test unless `bridge test` has announced it beforehan
     a message comes back: QoS 2, or without a fault     Echo
     a retained value differs                            Retained
 
-No test of a connection shows that a broker keeps its sessions only in memory. When such a broker
-restarts, the messages that waited there need no caveat, but `problems` must report the loss. A
-broker that drops them and still claims to have the session leaves no trace for a bridge, so no
-message waits in such a broker during its restart. Nor can a bridge tell a broker without retained
-messages from one that sends none for a wildcard. docs/BRIDGES.md names all three limits.
+No test of a connection shows what a restart of the other site loses, and `bridge test` says so. When
+a broker with sessions in memory restarts, the messages that waited there need no caveat, but
+`problems` must report the loss. A broker that drops them and still claims to have the session leaves
+no trace for a bridge, so no message waits in such a broker during its restart.
 """
 
 import collections
@@ -60,6 +59,14 @@ class Deviation(NamedTuple):
     excuse: str  # Empty if there is none.
 
 
+def caveats_of(daemon):
+    """Returns the caveats that `bridge test --publish` finds for the bridge "west"."""
+    text = ctl_of(daemon).text("--json", "bridge", "test", "west", "--publish=trial",
+                               timeout_s=300)
+    rows = map(json.loads, text.splitlines())
+    return [row["found"] for row in rows if row.get("step") == "caveat"]
+
+
 class Line:
     """A connection on loopback that the test can cut. While it is down, it accepts connections and
     closes them, as a load balancer without a broker does."""
@@ -88,6 +95,9 @@ class Line:
         """Swallows the bytes for HERE or THERE until the line goes down."""
         for destination in destinations:
             self.proxy.to["a" if destination == HERE else "b"].stall()
+
+    def start_cuts(self):
+        """Does nothing: only the contract cuts this line."""
 
     def close(self):
         self.proxy.close()
@@ -120,6 +130,7 @@ class Contract:
 
     def run(self, directory):
         self.begin(directory)
+        self.line.start_cuts()
         for phase in (self.no_fault, self.first_outage, self.responses_lost, self.dead_line,
                       self.cut_in_traffic, self.far_restart, self.failover, self.failover_in_outage,
                       self.last_reconnect):
@@ -142,12 +153,10 @@ class Contract:
             "client_id = plant7", f"user = {user}", f"password_file = {directory / 'far.password'}",
             *self.settings, *(f"topic = {line}" for line in LINES)]) + "\n")
         self.line.up()
-        ctl = ctl_of(self.pair.primary)
-        ctl.text("bridge", "apply", file)
+        ctl_of(self.pair.primary).text("bridge", "apply", file)
         self.await_connected()
         self.protocol = show(self.pair.primary).get("protocol")
-        rows = map(json.loads, ctl.text("--json", "bridge", "test", "west").splitlines())
-        self.caveats = [row["found"] for row in rows if row.get("step") == "caveat"]
+        self.caveats = caveats_of(self.pair.primary)
         self.check_values()
 
     def no_fault(self):
@@ -383,10 +392,8 @@ class Contract:
                      if found.get(topic, b"") != self.values[topic])
             return [pair for pair in pairs if ("retained", *pair) not in self.deviations]
 
-        excuse = self.announced("Retained")
         for origin in (HERE, THERE):
-            if origin == THERE and not self.broker.has_retained_for_wildcards:
-                excuse = excuse or "it sends no retained messages for a wildcard"
+            excuse = self.announced("Retained messages go out" if origin == HERE else "Retained")
             if not self.becomes_true(lambda origin=origin: not wrong(origin), not excuse):
                 for topic, detail in wrong(origin):
                     self.note("retained", self.phase, topic, detail, excuse)

@@ -12,9 +12,9 @@ class Ctl:
     def __init__(self, socket):
         self.socket = str(socket)
 
-    def run(self, *words, input=None):
+    def run(self, *words, input=None, timeout_s=TIMEOUT_S):
         command = [CTL, f"--socket={self.socket}", *words]
-        return subprocess.run(command, capture_output=True, input=input, timeout=TIMEOUT_S)
+        return subprocess.run(command, capture_output=True, input=input, timeout=timeout_s)
 
     def text(self, *words, **options):
         done = self.run(*words, **options)

@@ -55,7 +55,6 @@ class OtherBroker:
     max_qos = 2  # The highest QoS with which a client can publish safely.
     is_durable = True  # Whether sessions and their messages survive a restart.
     skips_after_restart = False  # Whether it may keep a session but not send its messages.
-    has_retained_for_wildcards = True
     stop_signal = signal.SIGTERM
 
     def __init__(self, directory):
@@ -121,7 +120,6 @@ class OpenMosquitto(Mosquitto):
 
     name, login, max_qos, is_durable = "Mosquitto", wire.LOGIN, 2, True
     skips_after_restart = False
-    has_retained_for_wildcards = True
     close = Mosquitto.kill
 
     def __init__(self, directory, *lines):
@@ -167,7 +165,6 @@ def use_erlang(environment, root):
 
 
 class RabbitMq3(OtherBroker):
-    has_retained_for_wildcards = False
     name, login, max_qos = "RabbitMQ", ("guest", "guest"), 1
 
     def install(self):

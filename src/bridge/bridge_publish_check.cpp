@@ -1,0 +1,273 @@
+#include "bridge/bridge_publish_check.hpp"
+
+#include "base/excerpt.hpp"
+#include "bridge/bridge_topics.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+using mqtt::PacketType;
+
+constexpr std::size_t kBurstMessages = 60;
+constexpr std::size_t kBacklogMessages = 5;
+constexpr std::size_t kCheckWindow = 10;
+// RabbitMQ turns a dot into a slash, NATS closes the connection at a dot or a space, and ActiveMQ
+// cuts a topic at a comma or a question mark.
+constexpr std::string_view kUnusualCharacters = ". ,?";
+constexpr std::string_view kTestPayload = "tandemq bridge test ";
+constexpr std::string_view kNoResponse = "it does not respond in time";
+constexpr std::int64_t kQuiet_ms = 3'000;  // After this silence, a missing message counts as lost.
+constexpr std::int64_t kResponseMax_ms = 15'000;
+constexpr std::int64_t kConnectionMax_ms = 180'000;
+
+}  // namespace
+
+BridgePublishCheck::BridgePublishCheck(const BridgeSettings& settings, std::string topic,
+                                       BridgeDialect dialect, SiteLimits limits,
+                                       std::optional<std::string> password)
+    : settings_(settings),
+      topic_(std::move(topic)),
+      dialect_(dialect),
+      limits_(limits),
+      password_(std::move(password)) {
+  // With QoS 1 at least, because a message that has waited goes out with it.
+  qos_ = 1;
+  for (const BridgeTopic& row : settings.topics) qos_ = std::max(qos_, row.qos);
+  qos_ = std::min(qos_, limits.qos_max);
+  plan();
+}
+
+mqtt::Publish BridgePublishCheck::message(const std::string& level, std::uint8_t qos) {
+  mqtt::Publish packet;
+  packet.topic = topic_ + "/" + level;
+  packet.payload = std::string(kTestPayload) + std::to_string(++numbered_);
+  packet.qos = static_cast<mqtt::QoS>(qos);
+  packet.packet_id = qos == 0 ? 0 : static_cast<std::uint16_t>(numbered_);
+  return packet;
+}
+
+void BridgePublishCheck::plan() {
+  const std::uint8_t low_qos = std::min<std::uint8_t>(qos_, 1);
+  std::vector<mqtt::Publish> burst;
+  for (std::size_t i = 0; i < kBurstMessages; ++i)
+    burst.push_back(message("burst", i % 2 == 0 ? low_qos : qos_));
+  plan_.push_back({Purpose::burst, burst, burst});
+  for (const char character : kUnusualCharacters) {
+    const std::vector one = {message(std::string{'a', character, 'b'}, low_qos)};
+    plan_.push_back({Purpose::character, one, one});
+  }
+  if (std::ranges::none_of(settings_.topics, comes_in)) return;
+
+  std::vector<mqtt::Publish> retained;
+  std::vector<mqtt::Publish> backlog;
+  if (limits_.retains) retained.emplace_back(message("retained", low_qos)).retain = true;
+  if (qos_ > 0 && !settings_.clean_session && settings_.session_expiry_s > 0) {
+    for (std::size_t i = 0; i < kBacklogMessages; ++i) backlog.push_back(message("backlog", qos_));
+  }
+  plan_.push_back({Purpose::retain, retained});
+  plan_.push_back({Purpose::subscribe, {}, retained});
+  if (!backlog.empty()) {
+    plan_.push_back({Purpose::backlog, backlog});
+    plan_.push_back({Purpose::resume, {}, backlog});
+    plan_.push_back({Purpose::resume_again, {}, backlog});
+  }
+  for (mqtt::Publish& one : retained) one.payload.clear();
+  plan_.push_back({Purpose::clean_up, retained});
+}
+
+// ---------------------------------------------------------------- one connection
+
+bool BridgePublishCheck::acts_as_bridge() const {
+  const Purpose purpose = current().purpose;
+  return purpose == Purpose::subscribe || purpose == Purpose::resume ||
+         purpose == Purpose::resume_again;
+}
+
+mqtt::Connect BridgePublishCheck::greeting() const {
+  mqtt::Connect connect;
+  connect.version = dialect_.version;
+  // No Local would withhold messages that were published under the client id of the session.
+  const Purpose purpose = current().purpose;
+  const bool is_other_client = purpose == Purpose::retain || purpose == Purpose::backlog;
+  connect.client_id = settings_.client_id + (is_other_client ? "2" : "");
+  connect.keep_alive_s = settings_.keep_alive_s;
+  if (!settings_.user.empty()) connect.user_name = settings_.user;
+  connect.password = password_;
+  if (!acts_as_bridge()) return connect;
+  if (dialect_.says_bridge) announce_bridge(connect, settings_.name);
+  if (settings_.clean_session) return connect;
+  connect.clean_start = false;
+  connect.properties.add(mqtt::PropertyId::session_expiry_interval, std::uint32_t{600});
+  return connect;
+}
+
+void BridgePublishCheck::on_connected(Instant now) {
+  phase_ = Phase::connecting;
+  published_ = acknowledged_ = 0;
+  arrived_.clear();
+  connected_at_ = progress_at_ = now;
+  packets_.clear();
+  packets_.emplace_back(greeting());
+}
+
+std::vector<mqtt::Packet> BridgePublishCheck::take_packets() {
+  return std::exchange(packets_, {});
+}
+
+void BridgePublishCheck::on_packet(const mqtt::Packet& packet, Instant now) {
+  if (!is_connected()) return;
+  const auto* const publish = std::get_if<mqtt::Publish>(&packet);
+  if (publish == nullptr || publish->payload.starts_with(kTestPayload)) progress_at_ = now;
+  if (publish != nullptr) {
+    on_message(*publish);
+  } else if (const auto* connack = std::get_if<mqtt::Connack>(&packet)) {
+    on_connack(*connack);
+  } else if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) {
+    if (std::ranges::any_of(suback->reasons, mqtt::is_error))
+      return close("it denies the subscription to '" + topic_ + "/#'");
+    phase_ = Phase::publishing;
+  } else if (const auto* ack = std::get_if<mqtt::Ack>(&packet)) {
+    on_ack(*ack);
+  } else if (const auto* disconnect = std::get_if<mqtt::Disconnect>(&packet)) {
+    close("it ends the connection: " + std::string(name(disconnect->reason)));
+  } else if (phase_ == Phase::fencing) {
+    close("");
+  }
+  advance(false);
+}
+
+void BridgePublishCheck::on_connack(const mqtt::Connack& packet) {
+  if (packet.reason != mqtt::ReasonCode::success)
+    return close("it refuses the client id '" + greeting().client_id +
+                 "': " + std::string(name(packet.reason)));
+  phase_ = Phase::publishing;
+  if (current().awaited.empty() && !acts_as_bridge()) return;
+  // A session that was resumed has the subscription already, unless the site hides that.
+  if (packet.session_present && current().purpose != Purpose::subscribe) return;
+  phase_ = Phase::subscribing;
+  const bool as_bridge = acts_as_bridge();
+  packets_.emplace_back(mqtt::Subscribe{
+      UINT16_MAX, {}, {{topic_ + "/#", static_cast<mqtt::QoS>(qos_), as_bridge, as_bridge, 0}}});
+}
+
+void BridgePublishCheck::on_ack(const mqtt::Ack& packet) {
+  if (packet.type == PacketType::pubrel) {
+    packets_.emplace_back(mqtt::Ack{PacketType::pubcomp, packet.packet_id, {}, {}});
+  } else if (is_error(packet.reason)) {
+    close("it refuses the message: " + std::string(name(packet.reason)));
+  } else if (packet.type == PacketType::pubrec) {
+    packets_.emplace_back(mqtt::Ack{PacketType::pubrel, packet.packet_id, {}, {}});
+  } else {
+    ++acknowledged_;
+  }
+}
+
+void BridgePublishCheck::on_message(const mqtt::Publish& packet) {
+  if (packet.qos != mqtt::QoS::at_most_once) {
+    const bool is_qos2 = packet.qos == mqtt::QoS::exactly_once;
+    packets_.emplace_back(
+        mqtt::Ack{is_qos2 ? PacketType::pubrec : PacketType::puback, packet.packet_id, {}, {}});
+  }
+  if (packet.payload.starts_with(kTestPayload) && arrived_.size() < numbered_)
+    arrived_.emplace(packet.payload, packet.topic);
+}
+
+// Publishes what the window allows. At the end, a PINGREQ lets the handshakes of QoS 2 complete.
+void BridgePublishCheck::advance(bool is_quiet) {
+  if (phase_ != Phase::publishing) return;
+  const Connection& connection = current();
+  const std::size_t window = std::min<std::size_t>(kCheckWindow, limits_.window);
+  while (published_ < connection.messages.size() && published_ < acknowledged_ + window) {
+    packets_.emplace_back(connection.messages[published_++]);
+    if (qos_ == 0) ++acknowledged_;
+  }
+  if (acknowledged_ < connection.messages.size()) return;
+  if (count_arrived(connection.awaited) < connection.awaited.size() && !is_quiet) return;
+  phase_ = Phase::fencing;
+  packets_.emplace_back(mqtt::Ping{PacketType::pingreq});
+}
+
+void BridgePublishCheck::tick(Instant now) {
+  if (!is_connected()) return;
+  const std::int64_t silent_ms = ms_between(progress_at_, now);
+  if (silent_ms > kResponseMax_ms || ms_between(connected_at_, now) > kConnectionMax_ms)
+    return close(std::string(kNoResponse));
+  advance(silent_ms >= kQuiet_ms);
+}
+
+void BridgePublishCheck::on_lost(const std::string& why) {
+  if (is_connected()) close(why);
+}
+
+// ---------------------------------------------------------------- the verdicts
+
+void BridgePublishCheck::close(const std::string& fault) {
+  const bool was_publishing = phase_ == Phase::publishing || phase_ == Phase::fencing;
+  if (fault.empty()) packets_.emplace_back(mqtt::Disconnect{});
+  phase_ = Phase::closed;
+  if (current().purpose == Purpose::character && was_publishing && fault != kNoResponse) {
+    judge_character(fault);
+  } else if (fault.empty()) {
+    judge();
+  } else if (error_.empty()) {
+    error_ = fault;
+  }
+  if (current().purpose == Purpose::clean_up && !fault.empty())
+    error_ += "; the session '" + settings_.client_id + "' and a retained message below '" +
+              topic_ + "' may remain until the test is repeated";
+  const bool has_traces = current().purpose >= Purpose::retain;
+  if (error_.empty() || current().purpose == Purpose::clean_up) {
+    ++next_;
+  } else {
+    next_ = plan_.size() - (has_traces ? 1 : 0);
+  }
+}
+
+std::size_t BridgePublishCheck::count_arrived(const std::vector<mqtt::Publish>& messages) const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      messages, [this](const mqtt::Publish& one) { return arrived_.contains(one.payload); }));
+}
+
+void BridgePublishCheck::judge_character(const std::string& fault) {
+  const mqtt::Publish& sent = current().messages.front();
+  const auto arrived = arrived_.find(sent.payload);
+  const std::string subject = "Topic: a message to '" + sent.topic + "' ";
+  if (arrived == arrived_.end()) {
+    caveats_.push_back(subject + "does not arrive" + (fault.empty() ? "" : ", because " + fault) +
+                       ".");
+  } else if (arrived->second != sent.topic) {
+    caveats_.push_back(subject + "arrives as '" + excerpt(arrived->second) + "'.");
+  }
+}
+
+void BridgePublishCheck::judge() {
+  const Connection& connection = current();
+  const std::size_t arrived = count_arrived(connection.awaited);
+  const bool lacks_some = arrived < connection.awaited.size();
+  if (connection.purpose == Purpose::burst && arrived == 0) {
+    error_ = "no test message arrives; the login must be allowed to publish and subscribe to '" +
+             topic_ + "/#'";
+  } else if (connection.purpose == Purpose::burst && lacks_some) {
+    caveats_.push_back("QoS: the other site has accepted " + std::to_string(kBurstMessages) +
+                       " test messages, and delivered only " + std::to_string(arrived) + "." +
+                       (qos_ == 2 ? " They had QoS 1 and 2. Set max_qos = 1." : ""));
+  } else if (connection.purpose == Purpose::subscribe && lacks_some) {
+    caveats_.emplace_back(
+        "Retained messages of the other site do not arrive by a line with a wildcard until they "
+        "are published again. Try lines that name each topic.");
+  } else if (connection.purpose == Purpose::resume && lacks_some) {
+    plan_[next_ + 1].awaited.clear();  // A late message is not a repetition.
+    caveats_.push_back("Session: " + std::to_string(kBacklogMessages) +
+                       " test messages were published while the session was offline, and only " +
+                       std::to_string(arrived) + " arrived.");
+  } else if (connection.purpose == Purpose::resume_again && arrived > 0 && qos_ == 2) {
+    caveats_.emplace_back(
+        "QoS 2 is not kept: the other site delivers a completed message again at the next "
+        "connection. Set max_qos = 1.");
+  }
+}
+
+}  // namespace tandemq

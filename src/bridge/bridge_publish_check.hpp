@@ -1,0 +1,97 @@
+// BridgePublishCheck finds the faults of the other site that only messages reveal, for `bridge test
+// --publish`. It publishes test messages below one topic and compares them with those that arrive:
+// a burst, a retained message, a backlog for an offline session, and unusual characters in topics.
+//
+// The check is a series of connections, one at a time. The last one deletes the retained message
+// and the session. Pure: packets and time come in, packets go out. Owned by a BridgeTrial.
+#pragma once
+
+#include "base/time.hpp"
+#include "bridge/bridge_dialogue.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+class BridgePublishCheck {
+ public:
+  // `topic` is a valid topic name at the other site. `dialect` and `limits` are those of an earlier
+  // connection. `settings` must outlive the check.
+  BridgePublishCheck(const BridgeSettings& settings, std::string topic, BridgeDialect dialect,
+                     SiteLimits limits, std::optional<std::string> password);
+
+  void on_connected(Instant now);  // Starts the next connection. The check must not be done.
+  void on_packet(const mqtt::Packet& packet, Instant now);
+  void tick(Instant now);                // Once a second.
+  void on_lost(const std::string& why);  // `why` is a clause.
+  std::vector<mqtt::Packet> take_packets();
+
+  // Returns false when the connection can be closed, after the last packets have been sent.
+  [[nodiscard]] bool is_connected() const { return phase_ != Phase::closed; }
+  [[nodiscard]] bool done() const { return next_ == plan_.size(); }
+  [[nodiscard]] mqtt::Version version() const { return dialect_.version; }
+  // Why the check is incomplete, as a clause; empty if it is complete.
+  [[nodiscard]] const std::string& error() const { return error_; }
+  // The faults found so far, in the form of caveats_of(). "Topic" is a further subject.
+  [[nodiscard]] const std::vector<std::string>& caveats() const { return caveats_; }
+
+ private:
+  enum class Purpose : std::uint8_t {
+    burst,         // A client publishes with each QoS, and must receive all of its messages.
+    character,     // The same with one message, whose topic has an unusual character.
+    retain,        // A client stores a retained message.
+    subscribe,     // The bridge subscribes with a wildcard, and must receive that message.
+    backlog,       // A client publishes while the bridge is offline.
+    resume,        // The bridge returns for the backlog.
+    resume_again,  // The bridge must receive nothing twice.
+    clean_up,
+  };
+  struct Connection {
+    Purpose purpose{};
+    std::vector<mqtt::Publish> messages{};  // To publish.
+    std::vector<mqtt::Publish> awaited{};   // They must arrive, and are recognised by payload.
+  };
+  enum class Phase : std::uint8_t { closed, connecting, subscribing, publishing, fencing };
+
+  void plan();
+  [[nodiscard]] mqtt::Publish message(const std::string& level, std::uint8_t qos);
+  [[nodiscard]] mqtt::Connect greeting() const;
+  [[nodiscard]] bool acts_as_bridge() const;
+  void on_connack(const mqtt::Connack& packet);
+  void on_ack(const mqtt::Ack& packet);
+  void on_message(const mqtt::Publish& packet);
+  void advance(bool is_quiet);
+  void close(const std::string& fault);
+  void judge();
+  void judge_character(const std::string& fault);
+  [[nodiscard]] std::size_t count_arrived(const std::vector<mqtt::Publish>& messages) const;
+  [[nodiscard]] const Connection& current() const { return plan_[next_]; }
+
+  const BridgeSettings& settings_;
+  const std::string topic_;
+  const BridgeDialect dialect_;
+  const SiteLimits limits_;
+  const std::optional<std::string> password_;
+  std::uint8_t qos_ = 0;  // The highest QoS that the bridge uses.
+  std::size_t numbered_ = 0;
+  std::vector<Connection> plan_;
+  std::size_t next_ = 0;  // The index of the open connection, or of the next one.
+
+  Phase phase_ = Phase::closed;
+  std::size_t published_ = 0;
+  std::size_t acknowledged_ = 0;
+  std::map<std::string, std::string> arrived_;  // The topics of test messages, by payload.
+  Instant connected_at_;
+  Instant progress_at_;  // The last packet that was not a message of another client.
+
+  std::vector<mqtt::Packet> packets_;
+  std::string error_;
+  std::vector<std::string> caveats_;
+};
+
+}  // namespace tandemq
