@@ -203,7 +203,7 @@ struct BridgeTrial::Login final : Talk {
 
   const BridgeSettings settings;
   BridgeDialogue dialogue;
-  std::optional<Clock::time_point> pinged_at;  // Of the unanswered PINGREQ.
+  std::optional<Clock::time_point> pinged_at;  // When the unanswered PINGREQ was sent.
   int seconds = 0;                             // Since the connection began.
   int pings = 0;                               // That were answered.
   std::int64_t round_trip_us = kUsPerSecond;

@@ -80,7 +80,7 @@ class BridgeTrial {
   std::size_t address_ = 0;
   std::optional<BridgeAttempts> attempts_;  // Of this address; none before its first connection.
   std::uint32_t session_expiry_s_ = UINT32_MAX;  // As the other site has granted it to the probe.
-  std::optional<BridgePublishCheck> check_;      // Of this address, after the login.
+  std::optional<BridgePublishCheck> check_;      // The running check of the current address.
   BridgeFiles files_;
   std::shared_ptr<Dialer> dialer_;  // Null: it has done its work.
   std::shared_ptr<Talk> talk_;      // Null: none.
