@@ -58,6 +58,8 @@ class Standby {
   [[nodiscard]] Hello connected(Hello about_us, Instant now);
   void disconnected();
   void take(Frame&& frame, Instant now);
+  // Restarts the timeout. Call it for every frame, also for one that is not passed to take().
+  void note_traffic(Instant now) { heard_at_ = now; }
   // Like the frame of that name, but received on another path. Frames still in transit on this link
   // are older and are ignored.
   void outdated();

@@ -79,6 +79,7 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
+    standby_.note_traffic(clock_.now());
     if (const auto* news = std::get_if<ConsoleNews>(&frame))
       data_.notes.samples.learn(news->samples);
     if (callbacks_.about.take(frame, peer_, clock_.now()) || callbacks_.push.take(frame) ||
@@ -422,7 +423,8 @@ void LogReceiver::set_timer() {
     if (error || stopped_) return;
     timer_at_ = Instant::never();
     // If this process stood still, the deadline is over and what the primary has sent is unread. It
-    // may say that this node is outdated. Two rounds of the loop read it before tick() hangs up.
+    // may say that this node is outdated. Two rounds of the loop read the first frame, which
+    // restarts the timeout, before tick() hangs up.
     post([this] { post([this] { standby_.tick(clock_.now()); }); });
   });
 }

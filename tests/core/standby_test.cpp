@@ -380,6 +380,15 @@ TEST_CASE("each frame of the primary puts the time-out off") {
   CHECK(lab.standby->take_demands().empty());
 }
 
+TEST_CASE("a frame for another part of the node restarts the timeout, too") {
+  StandbyLab lab;
+  lab.follow();
+  lab.now = lab.now.plus_ms(60'000);  // The process was stopped, and frames are still unread.
+  lab.standby->note_traffic(lab.now);
+  lab.standby->tick(lab.now);
+  CHECK(lab.standby->phase() == Phase::following);
+}
+
 TEST_CASE("nothing is acknowledged to nobody, and the next primary learns of it") {
   StandbyLab lab;
   lab.follow();
