@@ -178,7 +178,7 @@ void BridgeDialogue::from_there(mqtt::Packet&& packet, Instant now) {
     return take_goodbye(*disconnect);
   last_denied_.clear();
   if (const auto* message = std::get_if<mqtt::Publish>(&packet); message && was_greeted()) {
-    is_flowing_ = ms_between(message_at_, now) < kSilence_ms;
+    checks_silence_ = ms_between(message_at_, now) < kSilence_ms;
     message_at_ = now;
     if (message->qos != QoS::at_most_once) backlog_at_ = now;
     if (session_flag_ != SessionFlag::checking && is_own(*message))
@@ -427,6 +427,7 @@ void BridgeDialogue::send_behind() {
 void BridgeDialogue::transmit(mqtt::Publish&& packet) {
   ++counts_.sent;
   message_at_ = now_;
+  if (packet.qos == QoS::at_most_once) checks_silence_ = true;
   if (greeting_.suspects != nullptr) greeting_.suspects->note_sent(packet);
   if (!is_v5() && greeting_.echoes != nullptr && topic_here(settings_.topics, packet.topic))
     greeting_.echoes->note_sent(packet);

@@ -311,7 +311,8 @@ class BridgeDialogue {
   Demanded demand_;
   BridgeCopies copies_;
   bool congested_ = false;
-  bool is_flowing_ = false;  // The last incoming message came within kSilence_ms of another one.
+  // One PINGREQ follows a silence: QoS 0 has gone out, or messages came in kSilence_ms apart.
+  bool checks_silence_ = false;
   bool lacks_qos2_ = false;  // See note_lack_of_qos2().
   bool has_lost_session_ = false;
   Packets packets_;

@@ -111,15 +111,15 @@ void BridgeDialogue::watch_echoes() {
 
 void BridgeDialogue::ping() {
   // If another node of that site has its address now, this ends the connection at once.
-  // A steady flow that stops may mean a broker that hangs, which TCP does not notice.
+  // Neither TCP nor QoS 0 notices a broker that hangs.
   const bool is_silent =
-      (answers_.missing > 0 || is_flowing_) && ms_between(heard_at_, now_) >= kSilence_ms;
+      (answers_.missing > 0 || checks_silence_) && ms_between(heard_at_, now_) >= kSilence_ms;
   const std::int64_t usual_ms =
       (limits_.keep_alive_s > 0 ? limits_.keep_alive_s : settings_.keep_alive_s) * 500LL;
   if (ms_between(pinged_at_, now_) < (is_silent ? std::min(usual_ms, kSilence_ms) : usual_ms))
     return;
   pinged_at_ = now_;
-  if (is_silent) is_flowing_ = false;
+  if (is_silent) checks_silence_ = false;
   if (answers_.pings.size() < kPingsNoted) answers_.pings.push_back(now_);
   if (greeting_.suspects != nullptr) greeting_.suspects->note_ping();
   packets_.there.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});

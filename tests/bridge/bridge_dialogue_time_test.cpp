@@ -85,6 +85,18 @@ TEST_CASE("a steady flow that stops is followed by one PINGREQ, and then by a st
   CHECK(talk.dialogue.stall(stopped.plus_ms(kStall_ms)).ends_with("has stopped responding"));
 }
 
+TEST_CASE("an outgoing message of QoS 0 is followed by one PINGREQ, and then by a stall") {
+  Talk talk({{"#", out, 0, "", ""}});
+  talk.begin();
+  talk.dialogue.from_here(message("t", QoS::at_most_once, 0));
+  talk.there<mqtt::Publish>();
+  talk.dialogue.tick(talk.now.plus_s(3));
+  talk.there<mqtt::Ping>();
+  talk.dialogue.tick(talk.now.plus_ms(kStall_ms));
+  CHECK(talk.there_is_silent());
+  CHECK(talk.dialogue.stall(talk.now.plus_ms(kStall_ms)).ends_with("has stopped responding"));
+}
+
 TEST_CASE("retained messages of `in` lines are fetched again, those of QoS 1 after the backlog") {
   const std::string mark = "$bridge/west/there/";
   Talk talk({{"q0", in, 0, "", ""}, {"q1", in, 1, "", ""}, {"q2", in, 2, "", ""}},

@@ -56,6 +56,15 @@ def test_a_site_that_hangs_in_a_flow_of_incoming_messages_is_reported(daemon, ed
             await_problem(one, "stopped responding")
 
 
+def test_a_site_that_hangs_while_only_qos_0_goes_out_is_reported(daemon, edge, tmp_path):
+    file = write_bridge(tmp_path / "b.conf", edge.port, "t out 0", more=["keep_alive_s = 3600"])
+    one = daemon(f"--bridge.file={file}")
+    await_connected(one)
+    with one.connected(V5) as here, frozen(edge):
+        here.publish("t", "unacknowledged")
+        await_problem(one, "stopped responding")
+
+
 def test_a_first_connection_that_gets_no_response_is_reported(daemon, tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         file = write_bridge(tmp_path / "b.conf", silent.getsockname()[1], "t in 1", scheme="mqtts")
@@ -90,18 +99,29 @@ def test_a_lost_session_is_reported(daemon, edge, tmp_path):
 
 
 def test_qos_2_stays_in_order_when_the_hub_has_a_full_queue(daemon, tmp_path):
-    """The reader frees room in the middle of a window of refused messages."""
-    count, hub = 300, daemon("--limits.queue_full=reject", "--limits.max_queued_messages=100")
-    one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', hub.port, 't out 2')}")
-    await_connected(one)
-    pause(one)
-    with one.connected(V5) as here, hub.connected(V5, props={"receive_max": 1}) as reader:
-        reader.subscribe(("t", 1))
-        for n in range(count):
-            here.publish("t", str(n), 2)
-        act(one, "resume")
-        assert [int(reader.take().payload) for _ in range(count)] == list(range(count))
-    assert "quota exceeded" in one.text().lower(), "the queue was never full"
+    """The reader frees room after the first refusal, while the rest of the window is on the line."""
+    count, hub = 30, daemon("--limits.queue_full=reject", "--limits.max_queued_messages=5")
+    with contextlib.closing(PeerProxy()) as proxy:
+        port, to_hub = proxy.between([hub.port, hub.port])[0], proxy.to["b"]
+        one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', port, 't out 2')}")
+        await_connected(one)
+        with one.connected(V5) as here, hub.connected(V5, props={"receive_max": 1}) as reader:
+            reader.subscribe(("t", 1))
+            proxy.to["a"].stall()
+            to_hub.bytes_per_s = 50_000  # The proxy then passes 1,000 bytes at a time.
+            to_hub.stall(after_bytes=10_000)
+            for n in range(count):
+                here.publish("t", str(n).ljust(1000), 2)
+            wait_until(lambda: to_hub.is_stalled() and "queue_full" in str(hub.ask_rows("problems")),
+                       "the first refusal", hub.text)
+            numbers = [int(reader.take().payload) for _ in range(5)]
+            reader.publish("fence", "", 1)
+            to_hub.stall(after_bytes=5_000)
+            wait_until(to_hub.is_stalled, "more of the window")
+            for direction in proxy.to.values():
+                direction.resume()
+            numbers += [int(reader.take().payload) for _ in range(count - 5)]
+    assert numbers == list(range(count))
 
 
 def test_qos_2_from_before_the_first_connection_reaches_a_site_with_qos_1(daemon, tmp_path):
