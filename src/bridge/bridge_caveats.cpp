@@ -8,6 +8,12 @@
 namespace tandemq {
 namespace {
 
+bool is_both_with_qos0(const BridgeTopic& row) {
+  return row.direction == BridgeDirection::both && row.qos == 0;
+}
+
+}  // namespace
+
 bool has_way_back(const std::vector<BridgeTopic>& rows) {
   return std::ranges::any_of(rows, [&rows](const BridgeTopic& out) {
     return goes_out(out) && std::ranges::any_of(rows, [&out](const BridgeTopic& in) {
@@ -15,12 +21,6 @@ bool has_way_back(const std::vector<BridgeTopic>& rows) {
            });
   });
 }
-
-bool is_both_with_qos0(const BridgeTopic& row) {
-  return row.direction == BridgeDirection::both && row.qos == 0;
-}
-
-}  // namespace
 
 std::string_view protocol_name(mqtt::Version version) {
   if (version == mqtt::Version::v5) return "MQTT 5";
@@ -65,7 +65,8 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
   if (site.hides_session)
     caveats.emplace_back(
         "Session: the other site never says that it has kept the session, so a lost one is not "
-        "noticed.");
+        "noticed. If a restart there loses retained messages, the bridge does not send them "
+        "again.");
   if (site.lacks_bridge_flag && has_way_back(rows))
     caveats.emplace_back(
         "Echo: the other site may send our own messages back. They are recognised by topic and "

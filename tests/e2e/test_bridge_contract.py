@@ -5,8 +5,9 @@ import contextlib
 
 import pytest
 
-from support.bridge_contract import Line, caveats_of, check_contract
+from support.bridge_contract import Line, check_contract
 from support.bridges import write_bridge
+from support.ctl import ctl_of
 from support.other_brokers import Aedes, Nats, OpenMosquitto
 
 pytestmark = pytest.mark.scaled
@@ -25,15 +26,14 @@ def test_nats(pair, tmp_path):
     assert "'trial/a.b' does not arrive" in "".join(caveats)
 
 
-def test_bridge_test_finds_that_aedes_needs_max_qos(daemon, tmp_path):
+def test_bridge_test_names_the_settings_that_aedes_needs(daemon, tmp_path):
     with contextlib.closing(Aedes(tmp_path)) as aedes:
         file = write_bridge(tmp_path / "b.conf", aedes.port, "t/# both 2")
-        caveats = "\n".join(caveats_of(daemon(f"--bridge.file={file}")))
-    assert "Set max_qos = 1." in caveats
+        report = ctl_of(daemon(f"--bridge.file={file}")).text(
+            "--json", "bridge", "test", "west", "--publish=trial", timeout_s=300)
+    assert "Set max_qos = 1." in report and "try_private = false" in report
 
 
 def test_aedes(pair, tmp_path):
-    """With the bridge flag, aedes can lose messages on a `both` line. `bridge test` does not find
-    that, so docs/BRIDGES.md names the setting."""
     check_contract(pair(), Aedes(tmp_path), Line(), tmp_path,
                    settings=["max_qos = 1", "try_private = false"])

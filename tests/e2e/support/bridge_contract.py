@@ -8,13 +8,12 @@ each. A deviation fails the test unless `bridge test --publish` has announced it
     a message from there is lost                        Session, and `problems` must report the loss
     a message on a line of QoS 2 arrives twice          QoS, or Echo on a `both` line
     a message comes back: QoS 2, or without a fault     Echo
-    a retained value differs                            Retained
+    a retained value differs                            Retained; at a restart, a Session that is hidden
 
 No test of a connection shows what a restart of the other site loses, and `bridge test` says so. When
 a broker with sessions in memory restarts, the messages that waited there need no caveat, but
 `problems` must report the loss. A broker that drops them and still claims to have the session leaves
-no trace for a bridge, so no message waits in such a broker during its restart. A broker that
-never sets Session Present can also lose retained messages unnoticed.
+no trace for a bridge, so no message waits in such a broker during its restart.
 """
 
 import collections
@@ -395,8 +394,8 @@ class Contract:
 
         for origin in (HERE, THERE):
             excuse = self.announced("Retained messages go out" if origin == HERE else "Retained")
-            if self.phase == "far restart" and self.broker.forgets_retained:
-                excuse = excuse or "a restart loses its retained messages"
+            if self.phase == "far restart" and origin == HERE:
+                excuse = excuse or self.announced("Session: the other site never says")
             if not self.becomes_true(lambda origin=origin: not wrong(origin), not excuse):
                 for topic, detail in wrong(origin):
                     self.note("retained", self.phase, topic, detail, excuse)

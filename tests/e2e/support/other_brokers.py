@@ -55,7 +55,6 @@ class OtherBroker:
     max_qos = 2  # The highest QoS with which a client can publish safely.
     is_durable = True  # Whether sessions and their messages survive a restart.
     skips_after_restart = False  # Whether it may keep a session but not send its messages.
-    forgets_retained = False  # Whether a restart loses retained messages without a sign.
     stop_signal = signal.SIGTERM
 
     def __init__(self, directory):
@@ -120,7 +119,7 @@ class OpenMosquitto(Mosquitto):
     """Debian's Mosquitto with the interface of OtherBroker."""
 
     name, login, max_qos, is_durable = "Mosquitto", wire.LOGIN, 2, True
-    skips_after_restart = forgets_retained = False
+    skips_after_restart = False
     close = Mosquitto.kill
 
     def __init__(self, directory, *lines):
@@ -207,7 +206,7 @@ class RabbitMq4(RabbitMq3):
 
 
 class ActiveMq(OtherBroker):
-    name, forgets_retained = "ActiveMQ", True
+    name = "ActiveMQ"
 
     def prepare(self):
         assert shutil.which("java"), "install default-jre-headless: ActiveMQ needs it"
