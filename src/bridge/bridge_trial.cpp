@@ -358,7 +358,8 @@ void BridgeTrial::report_login(const BridgeDialogue& dialogue, std::int64_t roun
   }
   add("round trip", true, round_trip_text(round_trip_us, dialogue.limits().window));
   // The loss depends on a race in aedes 1.2.0, so test messages would miss it most of the time.
-  if (dialogue.dialect().says_bridge && has_way_back(settings_.topics))
+  const BridgeDialect& dialect = dialogue.dialect();
+  if (dialect.version != mqtt::Version::v5 && dialect.says_bridge && has_way_back(settings_.topics))
     add(kUntestedStep, true,
         "whether the other site handles Mosquitto's bridge flag correctly; aedes accepts the flag "
         "and then loses messages of topics that go both ways, so it needs try_private = false");

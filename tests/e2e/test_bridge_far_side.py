@@ -115,7 +115,6 @@ def test_qos_2_stays_in_order_when_the_hub_has_a_full_queue(daemon, tmp_path):
             wait_until(lambda: to_hub.is_stalled() and "queue_full" in str(hub.ask_rows("problems")),
                        "the first refusal", hub.text)
             numbers = [int(reader.take().payload) for _ in range(5)]
-            reader.publish("fence", "", 1)
             to_hub.stall(after_bytes=5_000)
             wait_until(to_hub.is_stalled, "more of the window")
             for direction in proxy.to.values():
