@@ -1,19 +1,23 @@
 // VipCommand: runs vip.command as COMMAND take ADDRESS... when this node gets the virtual IP and
 // COMMAND release ADDRESS... when it gives it up: for clouds, where gratuitous ARP moves no
 // address. One after the other; of requests made meanwhile only the last one counts, so the command
-// must be idempotent. It logs nothing: VirtualIp does, from `ended`.
+// must be idempotent. A `take` that fails is repeated until it succeeds or run() is called again,
+// with pauses that double from 0.25 s to 8 s. It logs nothing: VirtualIp does, from `ended`.
 // Owned by VirtualIp; one io_context, one thread.
 #pragma once
 
 #include "failover/outside_command.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
 
 namespace tandemq {
 
@@ -35,12 +39,16 @@ class VipCommand {
 
  private:
   void start(Deed deed);
+  void repeat_take();
 
   std::vector<std::string> words_;
   std::vector<std::string> addresses_;
   Ended ended_;
   std::uint32_t timeout_ms_;
   std::optional<Deed> next_;
+  asio::io_context& io_;
+  std::chrono::milliseconds pause_{0};
+  std::shared_ptr<asio::steady_timer> retry_;  // Null: no `take` waits to be repeated.
   OutsideCommand command_;
 };
 

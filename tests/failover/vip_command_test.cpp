@@ -81,6 +81,34 @@ TEST_CASE("a vip.command that fails is told, and the next one runs all the same"
   CHECK(ends[1] == "it ended with exit code 1: fail release 192.0.2.10\n");
 }
 
+TEST_CASE("a take that fails is repeated until it succeeds") {
+  const TempFolder folder;
+  const std::vector<std::string> words = script_in(folder);
+  std::ofstream(words[0]) << "#!/bin/sh\necho >> \"$0.runs\"\n[ $(wc -l < \"$0.runs\") = 3 ]\n";
+  asio::io_context io;
+  std::vector<bool> results;
+  VipCommand command(io, words, {"192.0.2.10"},
+                     [&](Deed, const CommandEnd& end) { results.push_back(end.succeeded); });
+  command.run(Deed::take);
+  io.run();
+  CHECK(results == std::vector<bool>{false, false, true});
+}
+
+TEST_CASE("a release ends the repeats of a take, and is not repeated itself") {
+  const TempFolder folder;
+  std::vector<std::string> words = script_in(folder);
+  words.emplace_back("fail");
+  asio::io_context io;
+  std::vector<Deed> done;
+  VipCommand command(io, words, {"192.0.2.10"}, [&](Deed deed, const CommandEnd&) {
+    done.push_back(deed);
+    if (done.size() == 2) command.run(Deed::release);
+  });
+  command.run(Deed::take);
+  io.run();
+  CHECK(done == std::vector<Deed>{Deed::take, Deed::take, Deed::release});
+}
+
 TEST_CASE("who hears of the end of vip.command may let go of it") {
   const TempFolder folder;
   asio::io_context io;
