@@ -23,6 +23,8 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds kLookEvery{100};
 constexpr milliseconds kAwayPatience{30'000};  // The other node may be restarting, too.
+constexpr int kRefusalsMax = 7;                // The pauses double, and add up to 13 s.
+constexpr int kMovesMax = 2;
 
 class RestartRun {
  public:
@@ -40,15 +42,15 @@ class RestartRun {
       checked_ = true;
       if (step == RestartStep::restart) return restart();
       if (step == RestartStep::switchover) {
-        moved_ = client_.ask("switchover", Json::object()).has_value() || moved_;
+        if (auto moved = switch_over(); !moved) return tl::unexpected(moved.error());
       } else if (waited() >= (step == RestartStep::keep ? away_patience() : timeout_)) {
         return failure(
             "Not restarted: this node leads and the other one cannot take over. The old program "
             "goes on. Run 'tandemqctl restart' again when 'tandemqctl status' shows the other node "
             "in sync.");
-      }
-      if (step != RestartStep::switchover && !std::exchange(waits_, true))
+      } else if (!std::exchange(waits_, true)) {
         std::cerr << "Waiting for the other node, which cannot take over yet." << std::endl;
+      }
       std::this_thread::sleep_for(kLookEvery);
     }
   }
@@ -59,6 +61,23 @@ class RestartRun {
   }
 
   [[nodiscard]] milliseconds away_patience() const { return std::min(kAwayPatience, timeout_); }
+
+  // Each attempt makes clients wait, so there are few. A standby that has just started may decline
+  // the first ones.
+  Result<void> switch_over() {
+    if (waited() < next_attempt_ && waited() < timeout_) return {};
+    if (moves_ == kMovesMax)
+      return failure(
+          "Not restarted: the other node gives the lead back after each switchover. The old "
+          "program goes on. Run 'tandemqctl doctor' there.");
+    const auto moved = client_.ask("switchover", Json::object());
+    if (moved) ++moves_;
+    if (!moved && (++refusals_ == kRefusalsMax || waited() >= timeout_))
+      return failure("Not restarted, because the switchover was refused: " + moved.error().text +
+                     "\nThe old program goes on. Run 'tandemqctl doctor' on the other node.");
+    if (!moved) next_attempt_ = waited() + kLookEvery * (1 << refusals_);
+    return {};
+  }
 
   // One that does not answer may have no admin.socket, so its answer is not waited for.
   static Result<std::string> restart_silent() {
@@ -78,7 +97,7 @@ class RestartRun {
       const auto status = client_.ask("status", Json::object());
       const RestartLack lack = restart_lack(status ? &*status : nullptr);
       if (lack == RestartLack::nothing)
-        return std::string(moved_ ? "restarted, after the other node took over" : "restarted");
+        return std::string(moves_ > 0 ? "restarted, after the other node took over" : "restarted");
       const bool is_away = lack == RestartLack::other_node;
       if (waited() >= (is_away ? restarted_after + away_patience() : timeout_))
         return failure(sentence_of(lack));
@@ -91,7 +110,9 @@ class RestartRun {
   const Clock::time_point began_ = Clock::now();
   bool checked_ = false;
   bool waits_ = false;
-  bool moved_ = false;
+  int moves_ = 0;
+  int refusals_ = 0;
+  milliseconds next_attempt_{0};  // Of a switchover, after began_.
 };
 
 }  // namespace

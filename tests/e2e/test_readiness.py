@@ -47,6 +47,19 @@ def test_a_standby_whose_port_is_taken_does_not_take_over(pair):
     one.await_takeover()
 
 
+def test_restart_ends_if_the_standby_refuses_to_lead(pair, tmp_path, monkeypatch):
+    # The check of /etc/tandemq needs the installed package; tests/e2e/packages covers it.
+    (tmp_path / "runuser").symlink_to("/bin/true")
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    one = pair()
+    one.await_sync()
+    with listening(one.standby.port):
+        one.primary.await_text("b could not take over")
+        done = one.primary.ctl("restart", "--timeout=2s")
+    assert done.returncode == 1 and "is in use by another process" in done.stderr, done
+    assert one.primary.says("is to lead; clients wait") <= 7
+
+
 def test_both_nodes_take_new_passwords_and_keep_them(pair, tmp_path):
     users = tmp_path / "users"
     users.write_text(scram_line("old", "old-password"))
