@@ -52,8 +52,10 @@ class ControlService {
     std::function<NodeStatus()> status;
     std::function<CoreFigures()> figures;
     std::function<bool()> stops;
-    std::function<void(std::function<void(const Result<std::vector<std::string>>&)>)> reload;
-    std::function<Result<std::vector<std::string>>()> reload_certificates;
+    using Reload =
+        std::function<void(std::function<void(const Result<std::vector<std::string>>&)>)>;
+    Reload reload;
+    Reload reload_certificates;
     std::function<std::vector<Json>()> certificates;
     std::function<Feed&()> feed;                                  // Only of a node that leads.
     std::function<Result<std::vector<BridgeStatus>>()> bridges;   // Any thread.

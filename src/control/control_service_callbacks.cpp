@@ -162,7 +162,7 @@ void ControlService::add_reload_callbacks(CommandCallbacks& callbacks) {
     return await_core<std::vector<std::string>>(io, callbacks_.reload);
   };
   callbacks.reload_certificates = [this, &io] {
-    return flat(ask_core(io, [this] { return callbacks_.reload_certificates(); }));
+    return await_core<std::vector<std::string>>(io, callbacks_.reload_certificates);
   };
   callbacks.certificates = [this, &io] {
     return ask_core(io, [this] { return callbacks_.certificates(); });

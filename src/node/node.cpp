@@ -106,7 +106,9 @@ Result<void> Node::start() {
   if (auto started = server_->start(); !started) return started;
   // Before clients come, and before systemd is notified: tandemqctl works from then on.
   if (auto started = control_->start(); !started) return started;
-  for (const std::string& sentence : forget_replaced_settings()) log_->warn("{}", sentence);
+  for (const std::string& line :
+       lines_of_replaced(forget_replaced(config_.data_dir, reader_.reread())))
+    log_->warn("{}", line);
   disk_guard_.start();
   memory_guard_.start();
   return begin_role();
@@ -304,20 +306,16 @@ void Node::reload_and_log() {
 }
 
 void Node::reload(Reloaded reloaded) {
-  reader_.read(
-      config_, [this, reloaded = std::move(reloaded)](Result<SettingsReader::Settings>&& read) {
-        auto lines = read ? apply(std::move(*read)) : tl::unexpected(std::move(read.error()));
-        if (!lines) return reloaded(lines);
-        reload_bridges(std::move(*lines), reloaded);
-      });
+  reader_.read(config_, certificates_,
+               [this, reloaded = std::move(reloaded)](Result<SettingsReader::Settings>& read) {
+                 if (!read) return reloaded(tl::unexpected(read.error()));
+                 reload_bridges(apply(*read), reloaded);
+               });
 }
 
-Result<std::vector<std::string>> Node::apply(SettingsReader::Settings&& read) {
-  if (auto loaded = certificates_.load(read.next.config); !loaded)
-    return tl::unexpected(std::move(loaded.error()));
-
-  const std::vector<std::string> replaced = forget_replaced_settings();
-  settings_ = std::move(read.next);
+std::vector<std::string> Node::apply(SettingsReader::Settings& read) {
+  std::swap(certificates_, read.certificates);
+  std::swap(settings_, read.next);
   if (pair_) pair_->reload();
   log_->set_level(spdlog::level::from_str(config_.log_level));
   server_->set_limits();
@@ -329,22 +327,26 @@ Result<std::vector<std::string>> Node::apply(SettingsReader::Settings&& read) {
   }
   std::vector<std::string> lines;
   for (const ReloadChange& change : read.changes) lines.push_back(sentence_of(change));
-  lines.insert(lines.end(), replaced.begin(), replaced.end());
+  for (std::string& line : lines_of_replaced(read.replaced)) lines.push_back(std::move(line));
   lines.emplace_back("users and rights were read again");
   control_->set_certificate();
   for (std::string& line : server_->set_certificates()) lines.push_back(std::move(line));
   return lines;
 }
 
-Result<std::vector<std::string>> Node::reload_certificates() {
-  if (auto read = certificates_.load(config_); !read) {
-    log_->error("the certificates stay as they were: {}", read.error().text);
-    return tl::unexpected(std::move(read.error()));
-  }
-  control_->set_certificate();
-  std::vector<std::string> lines = server_->set_certificates();
-  for (const std::string& line : lines) log_->info("tls reload: {}", line);
-  return lines;
+void Node::reload_certificates(Reloaded reloaded) {
+  reader_.read_certificates(
+      config_, certificates_, [this, reloaded = std::move(reloaded)](Result<Certificates>& read) {
+        if (!read) {
+          log_->error("the certificates stay as they were: {}", read.error().text);
+          return reloaded(tl::unexpected(read.error()));
+        }
+        std::swap(certificates_, *read);
+        control_->set_certificate();
+        const std::vector<std::string> lines = server_->set_certificates();
+        for (const std::string& line : lines) log_->info("tls reload: {}", line);
+        reloaded(lines);
+      });
 }
 
 void Node::stop() {

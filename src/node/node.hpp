@@ -60,7 +60,7 @@ class Node {
   // them it changes nothing.
   void reload(Reloaded reloaded);
   // Of that the certificates alone.
-  Result<std::vector<std::string>> reload_certificates();
+  void reload_certificates(Reloaded reloaded);
 
  private:
   // node_roles.cpp
@@ -85,7 +85,7 @@ class Node {
 
   // node_push.cpp
   SettingsPush::Callbacks settings_callbacks();
-  std::vector<std::string> forget_replaced_settings();
+  std::vector<std::string> lines_of_replaced(const Result<std::vector<std::string>>& replaced);
   [[nodiscard]] std::string push_hint() const;
 
   void watch_clock();
@@ -99,7 +99,7 @@ class Node {
   void wait_for_signal();
   void end_process(int signal);
   void reload_and_log();
-  Result<std::vector<std::string>> apply(SettingsReader::Settings&& read);
+  std::vector<std::string> apply(SettingsReader::Settings& read);  // Leaves the old ones there.
   void wait_until_gone();
   void wait_for_disk();
 

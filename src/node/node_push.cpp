@@ -47,12 +47,9 @@ SettingsPush::Callbacks Node::settings_callbacks() {
           }};
 }
 
-std::vector<std::string> Node::forget_replaced_settings() {
-  const LoadedConfig own = reader_.reread()("");
-  if (any_error(own.findings)) return {};
-  auto sentences = forget_replaced(config_.data_dir, own.config);
-  if (sentences) return std::move(*sentences);
-  log_->error("{}", sentences.error().text);
+std::vector<std::string> Node::lines_of_replaced(const Result<std::vector<std::string>>& replaced) {
+  if (replaced) return *replaced;
+  log_->error("{}", replaced.error().text);
   return {};
 }
 

@@ -52,7 +52,9 @@ void Node::make_control(AdminSocket& admin_socket) {
       reloaded(lines);
     });
   };
-  callbacks.reload_certificates = [this] { return reload_certificates(); };
+  callbacks.reload_certificates = [this](Reloaded reloaded) {
+    reload_certificates(std::move(reloaded));
+  };
   callbacks.certificates = [this] { return certificates_.rows(); };
   callbacks.feed = [this]() -> Feed& { return *feed_; };
   callbacks.bridges = [this] { return server_->bridges().status(); };

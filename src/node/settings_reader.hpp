@@ -1,9 +1,11 @@
-// SettingsReader: reads settings and their files again, on a thread of its own: with 100,000 users
-// that takes longer than a heartbeat may be late. Owned by node; the core thread.
+// SettingsReader: reads settings, their files and certificates again, and frees the old ones, on a
+// thread of its own: with 100,000 users or a certificate from a CA, each takes longer than a
+// heartbeat may be late. Owned by node; the core thread.
 #pragma once
 
 #include "config/load.hpp"
 #include "config/reload.hpp"
+#include "net/certificates.hpp"
 #include "pair/node_settings.hpp"
 
 #include <functional>
@@ -18,22 +20,33 @@ namespace tandemq {
 // Loads the configuration again, as at the start. `pushed`: see load_config(). Any thread.
 using Reread = std::function<LoadedConfig(const std::string& pushed)>;
 
+// Runs forget_replaced() with the configuration files as they are now. Any thread.
+Result<std::vector<std::string>> forget_replaced(const std::string& data_dir, const Reread& reread);
+
 class SettingsReader {
  public:
   struct Settings {
     NodeSettings next;                  // What a running process can take of them is new.
     std::vector<ReloadChange> changes;  // Also those that need a restart.
+    Certificates certificates;
+    Result<std::vector<std::string>> replaced;  // See forget_replaced().
   };
-  // The error says what is wrong with the settings.
-  using Done = std::function<void(Result<Settings>&&)>;
+  // The error says what is wrong with the files. Swap the new values with the old ones: this thread
+  // frees the argument afterwards.
+  template <class Value>
+  using Done = std::function<void(Result<Value>&)>;
 
   SettingsReader(asio::io_context& core, Reread reread);
 
   // `done` is called on the core thread, in the order of the calls.
-  void read(const Config& running, Done done);
+  void read(const Config& running, const Certificates& certificates, Done<Settings> done);
+  void read_certificates(const Config& running, Certificates certificates, Done<Certificates> done);
   [[nodiscard]] const Reread& reread() const { return reread_; }
 
  private:
+  template <class Value, class Read>
+  void run(Read read, Done<Value> done);
+
   asio::io_context& core_;
   const Reread reread_;
   asio::thread_pool thread_{1};  // The last one: it uses what stands above.
