@@ -62,11 +62,7 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
                       std::to_string(site.session_expiry_s) +
                       " s. After a longer outage the messages that waited there are lost.");
   }
-  if (site.hides_session)
-    caveats.emplace_back(
-        "Session: the other site never says that it has kept the session, so a lost one is not "
-        "noticed. If a restart there loses retained messages, the bridge does not send them "
-        "again.");
+  if (site.hides_session) caveats.emplace_back(kHiddenSessionCaveat);
   if (site.lacks_bridge_flag && has_way_back(rows))
     caveats.emplace_back(
         "Echo: the other site may send our own messages back. They are recognised by topic and "

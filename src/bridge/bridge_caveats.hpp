@@ -10,6 +10,10 @@
 
 namespace tandemq {
 
+inline constexpr std::string_view kHiddenSessionCaveat =
+    "Session: the other site never says that it has kept the session, so a lost one is not "
+    "noticed. If a restart there loses retained messages, the bridge does not send them again.";
+
 std::string_view protocol_name(mqtt::Version version);  // "MQTT 3.1.1"
 
 // Returns true if a message that goes out by one of these lines matches one that comes in.

@@ -1,6 +1,7 @@
 #include "bridge/bridge_publish_check.hpp"
 
 #include "base/excerpt.hpp"
+#include "bridge/bridge_caveats.hpp"
 #include "bridge/bridge_topics.hpp"
 
 #include <algorithm>
@@ -144,6 +145,7 @@ void BridgePublishCheck::on_connack(const mqtt::Connack& packet) {
     return close("it refuses the client id '" + greeting().client_id +
                  "': " + std::string(name(packet.reason)));
   phase_ = Phase::publishing;
+  session_present_ = packet.session_present;
   if (current().awaited.empty() && !acts_as_bridge()) return;
   // A session that was resumed has the subscription already, unless the site hides that.
   if (packet.session_present && current().purpose != Purpose::subscribe) return;
@@ -263,6 +265,8 @@ void BridgePublishCheck::judge() {
     caveats_.push_back("Session: " + std::to_string(kBacklogMessages) +
                        " test messages were published while the session was offline, and only " +
                        std::to_string(arrived) + " arrived.");
+  } else if (connection.purpose == Purpose::resume && !session_present_) {
+    caveats_.emplace_back(kHiddenSessionCaveat);
   } else if (connection.purpose == Purpose::resume_again && arrived > 0 && qos_ == 2) {
     caveats_.emplace_back(
         "QoS 2 is not kept: the other site delivers a completed message again at the next "

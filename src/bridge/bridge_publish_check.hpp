@@ -83,6 +83,7 @@ class BridgePublishCheck {
   std::size_t next_ = 0;  // The index of the open connection, or of the next one.
 
   Phase phase_ = Phase::closed;
+  bool session_present_ = false;
   std::size_t published_ = 0;
   std::size_t acknowledged_ = 0;
   std::map<std::string, std::string> arrived_;  // The topics of test messages, by payload.

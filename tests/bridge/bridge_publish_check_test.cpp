@@ -17,6 +17,7 @@ struct Site {
   std::function<bool(const mqtt::Packet&)> closes_at = [](const mqtt::Packet&) { return false; };
   bool sends_retained = true;
   bool repeats_backlog = false;
+  bool hides_session = false;
 
   std::optional<mqtt::Publish> retained;
   std::optional<std::vector<mqtt::Publish>> session;
@@ -28,7 +29,7 @@ struct Site {
     is_bridge = !connect.clean_start;
     is_subscribed = is_bridge && session;
     if (connect.clean_start && connect.client_id == "plant") session.reset();
-    responses.emplace_back(mqtt::Connack{is_subscribed, {}, {}});
+    responses.emplace_back(mqtt::Connack{is_subscribed && !hides_session, {}, {}});
     if (!is_subscribed) return;
     for (const mqtt::Publish& one : *session) responses.emplace_back(one);
     if (!repeats_backlog) session->clear();
@@ -105,6 +106,12 @@ TEST_CASE("a site without faults gets no caveat, and keeps no trace of the test 
       CHECK(outcome.error.empty());
       CHECK(outcome.caveats.empty());
     }
+}
+
+TEST_CASE("a site that keeps the session without setting Session Present gets a caveat") {
+  Site site;
+  site.hides_session = true;
+  CHECK(only_caveat_of(site).starts_with("Session: the other site never says"));
 }
 
 TEST_CASE("each fault of a site gets one caveat") {
