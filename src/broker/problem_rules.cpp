@@ -249,6 +249,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::held_up, "held_up", 1, kMinute, kMinute,
      "Cannot publish to '{detail}', because the queue of '{other}' is full.",
      "See why that client takes no messages: tandemqctl explain {other argument}", false, true},
+    {Kind::no_takeover, "no_takeover", 1, 10, 10, "Could not take over: {detail}.",
+     "Run 'tandemqctl doctor' on that node."},
+    {Kind::unreachable, "unreachable", 1, 10, 10, "Leads, but clients cannot reach it: {detail}.",
+     "Run 'tandemqctl doctor' on both nodes."},
 }};
 
 constexpr bool is_in_order() {

@@ -80,6 +80,8 @@ enum class ProblemKind : std::uint8_t {
   untrusted_bridge,     // A client that claims to be a bridge.
   near_miss,            // The client that should get a topic.
   held_up,              // A publisher that waits for a full queue, or is refused because of it.
+  no_takeover,          // A standby that is connected, and would serve no clients.
+  unreachable,          // A primary without its virtual IP.
   count,
 };
 inline constexpr std::size_t kProblemKinds = static_cast<std::size_t>(ProblemKind::count);

@@ -32,6 +32,12 @@ export function judge(status, answeredAt, now) {
     };
   }
   const [leader, spare] = role === 'primary' ? [node, other] : [other, node];
+  if (failover.unreachable) {
+    return {
+      level: 'bad', title: `Node ${leader} leads, but clients cannot reach it`,
+      text: `The cause: ${failover.unreachable}. On both machines, run:`, command: 'tandemqctl doctor',
+    };
+  }
   if (!peer) return { level: 'alone', title: `Node ${leader} serves the clients, without a standby` };
   const reason = !peer.connected ? 'The nodes have no connection.'
     : (role === 'primary' ? peer : failover).obstacle

@@ -7,6 +7,8 @@ namespace {
 
 std::string about_primary(const NodeStatus& status) {
   if (!status.pair) return "It serves the clients; it has no peer.";
+  if (status.pair->peer.connected && !status.pair->peer.obstacle.empty())
+    return "It serves the clients, its standby could not take over.";
   if (status.pair->peer.in_sync) return "It serves the clients, its standby is in sync.";
   if (status.pair->peer.connected) return "It serves the clients, a standby is joining it.";
   return "It serves the clients, no standby is connected.";
@@ -40,6 +42,8 @@ HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
     health.why = "Its disk is stalled, so it cannot store messages.";
   } else if (stopping) {
     health.why = "It is stopping.";
+  } else if (status->leads && status->pair && !status->pair->failover.unreachable.empty()) {
+    health.why = "It leads, but clients cannot reach it: " + status->pair->failover.unreachable;
   } else if (status->leads) {
     health.ready = health.primary = true;
     health.why = about_primary(*status) + about_memory(*status);

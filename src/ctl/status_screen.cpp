@@ -60,7 +60,8 @@ class Lines {
 
 std::string role_of(const Json& status) {
   std::string text = text_at(status, "/role");
-  text += text == "primary" ? ", serves clients" : ", serves no clients";
+  const bool serves = text == "primary" && text_at(status, "/failover/unreachable").empty();
+  text += serves ? ", serves clients" : ", serves no clients";
   const std::string state = text_at(status, "/failover/role");
   if (state == "solo") text += ", alone";
   if (!state.empty() && state != "solo" && state != "paired" && state != "insync")

@@ -205,7 +205,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
     if (disk_guard_.is_low()) note_disk(problems, config_, now);
     note_storage(problems, now);
     note_certificates(problems, certificates_.figures(clock_.wall()), now);
-    if (pair_) note_nodes(problems, pair_->status(), now);
+    if (pair_) note_nodes(problems, config_.node_id, pair_->status(), now);
     note_bridge_file(problems, config_, bridge_file_differs(), now);
     note_invalid_bridges(broker.context(), now);
     problem_log_.look(broker.context(), runner_.timings(), now);

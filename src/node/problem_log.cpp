@@ -107,7 +107,10 @@ void note_bridge_file(Problems& problems, const Config& config, bool differs, In
   problems.see({ProblemKind::bridge_file, config.node_id, {}, config.bridge_file, {}, 0}, now);
 }
 
-void note_nodes(Problems& problems, const PairStatus& pair, Instant now) {
+void note_nodes(Problems& problems, const std::string& node, const PairStatus& pair, Instant now) {
+  note_condition(problems, ProblemKind::unreachable, node, pair.failover.unreachable, now);
+  note_condition(problems, ProblemKind::no_takeover, pair.peer.node,
+                 pair.peer.connected ? pair.peer.obstacle : "", now);
   if (!pair.other_site.empty())
     problems.see({ProblemKind::two_sites, pair.other_site, {}, pair.peer.address}, now);
   note_followers(problems, pair, now);

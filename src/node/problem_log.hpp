@@ -63,8 +63,8 @@ void note_certificates(Problems& problems, const std::vector<CertificateFigures>
                        Instant now);
 // Whether bridge.file differs from the bridges in force.
 void note_bridge_file(Problems& problems, const Config& config, bool differs, Instant now);
-// Whether the other node and the followers are there.
-void note_nodes(Problems& problems, const PairStatus& pair, Instant now);
+// Whether clients reach `node`, the other node could take over, and the followers are there.
+void note_nodes(Problems& problems, const std::string& node, const PairStatus& pair, Instant now);
 // Ends the problems of admin.http on a node that does not lead, where look() is not called.
 void expire_http_problems(Problems& problems, Instant now);
 // "old-laptop: Its queue is full: ... Connect it again, ..."

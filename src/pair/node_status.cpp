@@ -103,6 +103,7 @@ Json to_json(const FailoverStatus& failover) {
                              {"unserved_ms", failover.last_takeover->unserved_ms}};
   put(json, "waits", failover.waits);
   put(json, "obstacle", failover.obstacle);
+  put(json, "unreachable", failover.unreachable);
   if (failover.has_second_path) {
     Json& path = json["second_path"] = Json{{"heard", failover.second_path_ms.has_value()}};
     put(path, "heard_ms_ago", failover.second_path_ms);

@@ -33,7 +33,7 @@ struct PeerStatus {
   std::optional<std::string> version{};    // It has said so, and with it its clock.
   std::int64_t clock_offset_ms = 0;
   std::optional<bool> has_address{};  // The virtual IP.
-  std::string obstacle;               // Why its listeners cannot be opened.
+  std::string obstacle;               // Its FailoverStatus::obstacle.
   std::vector<std::string> different_settings;
   std::string problem;  // Why there is no connection, or no full sync.
 };
@@ -92,8 +92,11 @@ struct FailoverStatus {
   bool serves_if_peer_dies = false;
   std::uint32_t takeover_ms = 0;  // See failover::takeover_ms().
   TickleStatus wake;
-  std::string waits;     // See failover::waits_for().
-  std::string obstacle;  // Why the listeners of this node cannot be opened.
+  std::string waits;  // See failover::waits_for().
+  // Why this standby would serve no clients after a takeover, although it has the data: its
+  // listeners, its disk, or failover::outside_blocker(). The primary gets it as Readiness.
+  std::string obstacle;
+  std::string unreachable{};  // Why clients cannot reach this primary. Empty: they can.
   bool has_second_path = false;
   std::optional<std::int64_t> second_path_ms{};  // None: nothing has come on it.
   std::optional<bool> gateway_answers{};         // None: there is no failover.gateway.

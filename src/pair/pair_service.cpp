@@ -19,6 +19,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kLookEvery{failover::PairController::kLookEvery_ms};
 constexpr std::int64_t kQuietWait_ms = 5'000;  // Two nodes that start find each other sooner.
+// A restart of keepalived takes 1.2 s, and a node that starts waits for its first responses.
+constexpr std::int64_t kBlockerLasts_ms = 2'000;
 constexpr std::int64_t kTimesApart_ms = 10'000;
 constexpr std::string_view kModes[] = {"async", "received", "written", "flushed"};
 
@@ -38,7 +40,7 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
       controller_(controller_config_of(node_), node_.file, [this] { return see(); }),
       about_({[this] { return virtual_ip_ ? virtual_ip_->is_here() : std::nullopt; },
               [this] {
-                return Readiness{listeners_.obstacle(), node_.settings.digests,
+                return Readiness{obstacle(), node_.settings.digests,
                                  static_cast<std::uint64_t>(node_.clock.now().ms)};
               },
               [this](std::int64_t ahead_ms) { follow_time(ahead_ms); },
@@ -175,6 +177,7 @@ void PairService::look() {
   controller_.look();
   act_later();
   log_wait();
+  watch_blocker();
   probes_.tell();
   switchover_.look();
   if (links_.has_link()) return;
@@ -199,6 +202,19 @@ void PairService::log_wait() {
   wait_.since = std::min(wait_.since, now);
   const bool lasts = ms_between(wait_.since, now) >= kQuietWait_ms;
   if (lasts && !std::exchange(wait_.logged, true)) node_.log->error("failover: {}", waits);
+}
+
+void PairService::watch_blocker() {
+  const Instant now = node_.clock.now();
+  std::string found = failover::outside_blocker(controller_.machine().role(), controller_.facts(),
+                                                controller_.settings(), now);
+  blocked_since_ = found.empty() ? Instant::never() : std::min(blocked_since_, now);
+  if (!found.empty() && ms_between(blocked_since_, now) < kBlockerLasts_ms) found.clear();
+  if (std::exchange(blocker_, found) != found) about_.renew();
+}
+
+std::string PairService::obstacle() const {
+  return listeners_.obstacle().empty() && !links_.leads() ? blocker_ : listeners_.obstacle();
 }
 
 void PairService::note_role(std::string from, std::string_view event, std::string to,
@@ -363,7 +379,12 @@ PairStatus PairService::status() const {
   failover = failover_status(controller_.machine().role(), controller_.facts(),
                              controller_.settings(), node_.history.events(), now);
   probes_.add_to(failover);
-  failover.obstacle = listeners_.obstacle();
+  failover.obstacle = obstacle();
+  if (links_.leads()) failover.unreachable = blocker_;
+  if (!blocker_.empty() && failover.serves_if_peer_dies) {
+    failover.serves_if_peer_dies = false;
+    failover.if_peer_dies = "serves no clients: " + blocker_;
+  }
   failover.wake.why_not = no_wake_;
   if (tickler_) failover.wake.sent = tickler_->sent();
   if (links_.leads()) return status;

@@ -105,6 +105,8 @@ class PairService {
   void look_every();
   [[nodiscard]] std::string waits_for() const;
   void log_wait();
+  void watch_blocker();
+  [[nodiscard]] std::string obstacle() const;  // See FailoverStatus.
   void note_role(std::string from, std::string_view event, std::string to, std::string why);
   void follow_time(std::int64_t ahead_ms);
   void restart(const std::string& why, bool aside = false);
@@ -138,6 +140,8 @@ class PairService {
   std::unique_ptr<failover::Tickler> tickler_;  // Null: idle clients are not woken,
   std::string no_wake_;                         // and why.
   Wait wait_;
+  Instant blocked_since_ = Instant::never();  // See failover::outside_blocker().
+  std::string blocker_;                       // Empty until the fault has lasted.
   asio::steady_timer look_timer_;
   bool acts_ = false;      // act_later() has been called.
   bool released_ = false;  // release_address() has been called.

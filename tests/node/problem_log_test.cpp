@@ -35,14 +35,14 @@ TEST_CASE("a standby that stays away is a problem, one that comes back is none")
   PairStatus pair;
   pair.peer.address = "192.0.2.2:7201";
   const Instant start{1'700'000'000'000};
-  for (int i = 0; i < 9; ++i) note_nodes(problems, pair, start.plus_ms(i * 500));
+  for (int i = 0; i < 9; ++i) note_nodes(problems, "a", pair, start.plus_ms(i * 500));
   CHECK(problems.list().empty());
-  note_nodes(problems, pair, start.plus_ms(5'000));
+  note_nodes(problems, "a", pair, start.plus_ms(5'000));
   REQUIRE(problems.list().size() == 1);
   CHECK(finding_of(problems.list()[0]) ==
         "The other node of the pair is not connected (it does not answer).");
   pair.peer.connected = true;
-  note_nodes(problems, pair, start.plus_ms(20'000));
+  note_nodes(problems, "a", pair, start.plus_ms(20'000));
   static_cast<void>(problems.look(start.plus_ms(20'000)));
   CHECK(problems.list()[0].over);
 }
@@ -101,7 +101,7 @@ TEST_CASE("a follower at another site that is away, behind or leads is a problem
   const Instant start{1'700'000'000'000};
   const auto found = [&](const PairStatus& pair) {
     Problems problems;
-    for (int i = 0; i < 31; ++i) note_nodes(problems, pair, start.plus_s(i));
+    for (int i = 0; i < 31; ++i) note_nodes(problems, "a", pair, start.plus_s(i));
     return problems.list().empty()
                ? ""
                : problems.list()[0].subject + ": " + finding_of(problems.list()[0]);
