@@ -27,6 +27,7 @@ VirtualIp::VirtualIp(asio::io_context& io, VipConfig config,
       callbacks_(std::move(callbacks)),
       command_(io, command, bare(vip_addresses(config_.address)),
                [this](VipCommand::Deed deed, const CommandEnd& end) {
+                 take_fails_ = deed == VipCommand::Deed::take && !end.succeeded;
                  callbacks_.log({end.succeeded ? Severity::info : Severity::error,
                                  std::string("vip.command ") + name_of(deed) + ": " + end.what +
                                      " " + end.output});

@@ -48,6 +48,8 @@ class VirtualIp {
   [[nodiscard]] std::optional<bool> came() const {
     return came_ || never_came_ ? std::optional(came_) : std::nullopt;
   }
+  // Whether the last vip.command was a `take` that failed.
+  [[nodiscard]] bool take_fails() const { return take_fails_; }
   // See Facts.
   [[nodiscard]] Instant carrier_gone_at() const { return carrier_gone_at_; }
   [[nodiscard]] Instant address_gone_at() const { return address_gone_at_; }
@@ -71,6 +73,7 @@ class VirtualIp {
   Instant serves_since_;
   bool came_ = false;  // Since then.
   bool never_came_ = false;
+  bool take_fails_ = false;
   std::uint32_t unexpected_ = 0;  // Consecutive looks that found it on a node that does not serve.
   std::uint32_t missing_ = 0;     // The same that did not find it on one that does.
 };

@@ -43,6 +43,7 @@ HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
   } else if (stopping) {
     health.why = "It is stopping.";
   } else if (status->leads && status->pair && !status->pair->failover.unreachable.empty()) {
+    health.primary = true;  // A keepalived that tracks this must be able to add the address.
     health.why = "It leads, but clients cannot reach it: " + status->pair->failover.unreachable;
   } else if (status->leads) {
     health.ready = health.primary = true;

@@ -74,7 +74,7 @@ class RestartRun {
     if (moved) ++moves_;
     if (!moved && (++refusals_ == kRefusalsMax || waited() >= timeout_))
       return failure("Not restarted, because the switchover was refused: " + moved.error().text +
-                     "\nThe old program goes on. Run 'tandemqctl doctor' on the other node.");
+                     "\nThe old program goes on. Run 'tandemqctl doctor' on both nodes.");
     if (!moved) next_attempt_ = waited() + kLookEvery * (1 << refusals_);
     return {};
   }

@@ -206,8 +206,13 @@ void PairService::log_wait() {
 
 void PairService::watch_blocker() {
   const Instant now = node_.clock.now();
-  std::string found = failover::outside_blocker(controller_.machine().role(), controller_.facts(),
-                                                controller_.settings(), now);
+  failover::Facts facts = controller_.facts();
+  // In a cloud the address needs no keepalived, and may never appear on an interface.
+  if (!node_.config().failover.vip_command.empty()) facts.address_gone_at = Instant::never();
+  std::string found = virtual_ip_->take_fails()
+                          ? "'vip.command take' fails: its log says why"
+                          : failover::outside_blocker(controller_.machine().role(), facts,
+                                                      controller_.settings(), now);
   blocked_since_ = found.empty() ? Instant::never() : std::min(blocked_since_, now);
   if (!found.empty() && ms_between(blocked_since_, now) < kBlockerLasts_ms) found.clear();
   if (std::exchange(blocker_, found) != found) about_.renew();

@@ -62,7 +62,21 @@ def test_a_primary_without_its_address_is_not_serving(net_pair):
         pair.keepalived[name].stop()
     pair.until(lambda: "unreachable" in problems(a), "the verdict")
     assert not a.ask("health")["ready"] and "serves no clients" in ctl_of(a).text("status")
+    assert a.ask("health")["primary"], "a keepalived that tracks this would never add the address"
     assert not pair.serves(VIP)
     pair.keepalived["a"].start()
     pair.until(lambda: a.ask("health")["ready"], "a to serve")
     pair.await_served()
+
+
+def test_a_cloud_needs_no_keepalived_and_a_take_that_fails_is_reported(pair, tmp_path):
+    command, fixed = tmp_path / "move", tmp_path / "fixed"
+    command.write_text(f"#!/bin/sh\ntest -e {fixed}\n")
+    command.chmod(0o755)
+    one = pair(f"--vip.address={VIP}/24", f"--vip.command={command}",
+               own=lambda name: (f"--vip.role_file={tmp_path / name}.role",))
+    one.await_sync()
+    one.until(lambda: "vip.command take" in problems(one.primary).get("unreachable", ""), "it")
+    fixed.touch()
+    one.until(lambda: one.primary.ask("health")["ready"], "the repeated take")
+    assert one.standby.ask("health")["ready"]
