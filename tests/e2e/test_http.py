@@ -155,14 +155,15 @@ def let_go(pipe):
         assert error.errno == errno.ENXIO  # Nobody reads it now.
 
 
-def test_a_process_that_hangs_is_not_alive(daemon, tmp_path):
-    """The core thread reads the certificates of its listeners, and a pipe has no end."""
-    server, pipe = Authority(tmp_path / "authority").issue("server"), tmp_path / "pipe"
-    one = daemon(ANY_PORT, f"--listener=mqtts://127.0.0.1:0?cert={server.cert}&key={server.key}")
+def test_a_process_that_hangs_is_not_alive(pair, tmp_path):
+    """The core thread writes the role file when the role changes, and a pipe waits for a reader."""
+    nodes = pair(ANY_PORT, own=lambda name: (f"--vip.role_file={tmp_path / name}",))
+    nodes.await_sync()
+    one = nodes.primary
     assert codes(one) == [200, 200, 200]
+    pipe = tmp_path / f"{one.name}.new"
     os.mkfifo(pipe)
-    pipe.rename(server.cert)
-    reload = ctl_of(one).stream("tls", "reload")
+    nodes.standby.kill()
     try:
         wait_until(lambda: codes(one, may_hang=True) == [503, 503, 503], "the checks to fail")
         assert health(one, "live", may_hang=True)[1]["role"] == "unknown"
@@ -171,9 +172,25 @@ def test_a_process_that_hangs_is_not_alive(daemon, tmp_path):
         assert status == 200 and value(seen, "tandemq_core_up") == 0
         assert "tandemq_term" not in seen and "tandemq_resident_memory_bytes" in seen
     finally:
-        wait_until(lambda: let_go(server.cert) or codes(one, may_hang=True) == [200, 200, 200],
-                   "the recovery")
+        with open(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK), "rb"):
+            wait_until(lambda: health(one, "live", may_hang=True)[0] == 200, "the recovery")
+
+
+@pytest.mark.parametrize("command", ["tls", "config"])
+def test_a_certificate_that_is_slow_to_read_does_not_hold_up_the_core(daemon, tmp_path, command):
+    """A pipe in its place is read until the test closes it."""
+    server, pipe = Authority(tmp_path / "authority").issue("server"), tmp_path / "pipe"
+    one = daemon(ANY_PORT, f"--listener=mqtts://127.0.0.1:0?cert={server.cert}&key={server.key}")
+    os.mkfifo(pipe)
+    pipe.rename(server.cert)
+    reload = ctl_of(one).stream(command, "reload")
+    try:
+        with open(server.cert, "wb"):  # Returns when the daemon opens the pipe.
+            assert codes(one) == [200, 200, 200]
+    finally:
+        wait_until(lambda: let_go(server.cert) or reload.poll() is not None, "the end of the reload")
         reload.communicate(timeout=TIMEOUT_S)
+    assert reload.returncode == 1
 
 
 def test_a_port_that_is_taken_is_one_line_that_names_the_key(tmp_path):
