@@ -112,6 +112,7 @@ def console_login(signer, node):
 
 def test_a_follower_cannot_sign_console_logins_for_the_pair(sites):
     one = sites("--admin.http=127.0.0.1:0")
+    one.pair.await_sync()  # The primary refuses the codes of a standby that is not connected.
     one.await_equal()
     assert console_login(one.far, one.pair.primary) == 401
     assert console_login(one.pair.standby, one.pair.primary) == 200
