@@ -112,7 +112,7 @@ class RestartRun {
   bool waits_ = false;
   int moves_ = 0;
   int refusals_ = 0;
-  milliseconds next_attempt_{0};  // Of a switchover, after began_.
+  milliseconds next_attempt_{0};  // The time of the next switchover, counted from began_.
 };
 
 }  // namespace
