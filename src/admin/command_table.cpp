@@ -111,12 +111,6 @@ constexpr Command kCommands[] = {
     {"pair plan", Answer::record, Effect::reveals, kPairPlanArguments, kPairColumns,
      "Prints the files that 'pair create' writes, without the secrets, for Ansible.",
      Place::assisted},
-    {"pair push", Answer::record, Effect::changes, kNone, kPairPushColumns,
-     "Copies users, access rules, listeners, certificates, limits and other shared settings of "
-     "this node to the other one, with the files that they name. It reads the configuration of "
-     "this node again first. It shows what has changed on the other node and what needs "
-     "'tandemqctl restart' there. The exit status is 1 if the other node is away or refuses the "
-     "settings; then nothing has changed there."},
     {"restart", Answer::record, Effect::changes, kRestartArguments, kPairColumns,
      "Restarts the broker of this machine without an interruption for clients: a standby at "
      "once, a primary after the other node has taken over. If the other node is away, the broker "

@@ -30,7 +30,5 @@ inline constexpr CommandArgument kRestartArguments[] = {arguments::text(
     "timeout", "How long to wait for the other node: 30s, 5m; 5m if it is not given.")};
 
 inline constexpr CommandColumn kPairColumns[] = {{"done", "done"}};
-inline constexpr CommandColumn kPairPushColumns[] = {{"node", "copied to"},
-                                                     {"changes", "changes there"}};
 
 }  // namespace tandemq

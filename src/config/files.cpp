@@ -71,31 +71,25 @@ SettingList read_settings_file(const std::string& path) {
 
 }  // namespace
 
-Result<PushedFiles> read_pushed(const std::string& folder) {
-  PushedFiles files;
-  std::error_code error;
-  if (!std::filesystem::exists(folder, error) && !error) return files;
-  for (const char* const name : {kPushedSettings, kPushedReplaced}) {
-    auto text = read_text_file(folder + "/" + name);
-    if (!text) return tl::unexpected(std::move(text.error()));
-    files[name] = std::move(*text);
-  }
-  return files;
+LoadedConfig load_config(const std::string& path, const SettingList& command_line) {
+  return make_config(read_settings_file(path), command_line);
 }
 
-LoadedConfig load_config(const std::string& path, const SettingList& command_line,
-                         const std::string& pushed) {
-  const SettingList file = read_settings_file(path);
-  LoadedConfig own = make_config(file, command_line);
-  if (pushed.empty() || any_error(own.findings)) return own;
-  const ActingAs daemon_user(owner_of(own.config.data_dir));
-  const std::string folder = own.config.data_dir + "/" + pushed;
-  auto kept = read_pushed(folder);
-  if (!kept) return make_config(file, command_line, unread(kept.error()));
-  if (kept->empty()) return own;
-  return make_config(
-      file, command_line,
-      settings_of(still_in_force(std::move(*kept), own.config, read_text_file), folder));
+Result<void> check_no_pushed_settings(const std::string& data_dir) {
+  const std::string directory = data_dir + "/shared";
+  const std::string path = directory + "/now/settings";
+  std::error_code error;
+  // The start fails later, with a better error, if data.dir itself cannot be entered.
+  if (!std::filesystem::exists(std::filesystem::symlink_status(path, error))) return {};
+  const auto text = read_text_file(path);
+  if (!text) return tl::unexpected(text.error());
+  if (parse_config_text(*text, path).settings.empty()) return {};
+  return failure("'" + path +
+                 "' holds settings that 'tandemqctl pair push' of an older version copied to this "
+                 "node. This version does not read them, and the older files in /etc/tandemq could "
+                 "reopen access. Copy these settings, and the files beside them that they name, to "
+                 "/etc/tandemq, then delete '" +
+                 directory + "'");
 }
 
 namespace {
@@ -171,6 +165,8 @@ std::vector<Finding> check_files(const Config& config) {
   const auto status = std::filesystem::status(config.data_dir, error);
   if (std::filesystem::exists(status) && !std::filesystem::is_directory(status))
     complain("data.dir", "'" + config.data_dir + "' is not a folder");
+  if (const auto none = check_no_pushed_settings(config.data_dir); !none)
+    complain("data.dir", none.error().text);
   return findings;
 }
 

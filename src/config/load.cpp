@@ -71,12 +71,10 @@ void fit_follower(Config& config) {
 
 }  // namespace
 
-LoadedConfig make_config(const SettingList& file, const SettingList& command_line,
-                         const SettingList& pushed) {
+LoadedConfig make_config(const SettingList& file, const SettingList& command_line) {
   LoadedConfig loaded;
   apply(file, loaded);
   apply(command_line, loaded);
-  apply(pushed, loaded);
   // What is wrong by itself would only be reported twice.
   if (any_error(loaded.findings)) return loaded;
   if (loaded.config.listeners.empty()) {

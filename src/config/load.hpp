@@ -1,5 +1,5 @@
 // load: the configuration of a process, from its file and its command line. What the command line
-// says wins over the file, and the file over the defaults; what was pushed wins over all of them.
+// says wins over the file, and the file over the defaults.
 // Among included files the later one wins; the values of repeatable keys, such as listener, add up.
 // Collects everything that is wrong instead of stopping at the first. Pure; config/files.hpp reads
 // the file.
@@ -18,8 +18,6 @@ struct LoadedConfig {
   std::vector<Finding> findings;  // Those of the lists, of the values and of check_config().
 };
 
-// `pushed`: see pushed_settings.
-LoadedConfig make_config(const SettingList& file, const SettingList& command_line,
-                         const SettingList& pushed = {});
+LoadedConfig make_config(const SettingList& file, const SettingList& command_line);
 
 }  // namespace tandemq

@@ -126,7 +126,7 @@ function Facts() {
       `the first client was back after ${(last.unserved_ms / 1000).toFixed(2)} s`],
     room && ['Disk and memory', `${bytes(room.disk_free_bytes)} free on the disk`, `${bytes(room.memory_bytes)} of memory in use`],
     differ && ['Settings differ between the nodes', differ.join(', '),
-      html`To copy them from ${leader}, run there: <code>tandemqctl pair push</code>`],
+      'Make them the same in the files of both nodes.'],
   ].filter(Boolean);
   return html`<dl class="facts">${facts.map(([title, value, more]) => html`
     <div><dt>${title}</dt><dd>${value}</dd>${more && html`<dd class="soft">${more}</dd>`}</div>`)}</dl>`;

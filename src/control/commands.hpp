@@ -36,7 +36,6 @@ struct CommandCallbacks {
   std::function<Result<Json>(const Json& arguments)> console = nullptr;
   std::function<Result<std::vector<Json>>()> findings = nullptr;
   std::function<Result<Json>(const Json& arguments)> take_findings = nullptr;
-  std::function<Result<Json>()> push_settings = nullptr;    // Takes its time.
   std::function<Result<Json>(bool force)> fence = nullptr;  // Takes its time.
   std::function<Result<std::deque<failover::RoleEvent>>()> role_events = nullptr;
   std::function<Result<Result<void>>()> begin_comparison = nullptr;

@@ -124,7 +124,6 @@ void add_role_handlers(const CommandCallbacks& callbacks, CommandHandlers& handl
   };
   handlers.records["demote"] = [callbacks](const Json&) { return callbacks.demote(); };
   handlers.records["switchover"] = [callbacks](const Json&) { return callbacks.switchover(); };
-  handlers.records["pair push"] = [callbacks](const Json&) { return callbacks.push_settings(); };
   handlers.records["fence"] = [callbacks](const Json& a) {
     return callbacks.fence(a.value("force", false));
   };

@@ -12,7 +12,6 @@ namespace {
 
 constexpr int kFenceGlances = 350;  // It has 30 s.
 constexpr std::int64_t kMsPerMinute = 60'000;
-constexpr int kPushGlances = 250;  // Large password files; tandemqctl has 30 s.
 constexpr const char* kNoPeer = "This node has no peer: replication.peer is not set.";
 
 // The error if the core thread did not answer, otherwise its answer.
@@ -112,8 +111,7 @@ void ControlService::add_pair_callbacks(CommandCallbacks& callbacks) {
     callbacks.witness = [](bool) {
       return failure("There is no witness: witness.etcd is not set.");
     };
-    callbacks.demote = callbacks.switchover =
-        callbacks.push_settings = [] { return failure(kNoPeer); };
+    callbacks.demote = callbacks.switchover = [] { return failure(kNoPeer); };
     callbacks.fence = [](bool) { return failure(kNoPeer); };
     callbacks.try_bridges = [] {
       std::promise<Result<Json>> none;
@@ -137,10 +135,6 @@ void ControlService::add_pair_callbacks(CommandCallbacks& callbacks) {
   };
   callbacks.switchover = [&io, pair] {
     return await_core(io, [pair](Answered answered) { pair->switchover(std::move(answered)); });
-  };
-  callbacks.push_settings = [&io, pair] {
-    return await_core(
-        io, [pair](Answered answered) { pair->push_settings(std::move(answered)); }, kPushGlances);
   };
   callbacks.try_bridges = [&io, pair] {
     const auto promise = std::make_shared<std::promise<Result<Json>>>();

@@ -26,14 +26,14 @@ constexpr std::chrono::seconds kConnectPatience{60};
 constexpr std::chrono::seconds kSayEvery{10};
 constexpr std::chrono::milliseconds kFollowerLook{200};
 
-// FollowerPort: both nodes of the pair take followers. Undone unless kept.
+// FollowerPort: this node takes followers. Undone unless kept.
 class FollowerPort {
  public:
   explicit FollowerPort(const AdminClient& client) : client_(client) {}
   ~FollowerPort() {
     if (!changed_) return;
     files_.undo();
-    static_cast<void>(client_.ask("pair push", Json::object()));
+    static_cast<void>(reload());
   }
   FollowerPort(const FollowerPort&) = delete;
   FollowerPort& operator=(const FollowerPort&) = delete;
@@ -42,15 +42,13 @@ class FollowerPort {
     const std::string before = read_text_file(kPairConf).value_or("");
     const std::string line = "follower.listen = " + with_port("0.0.0.0", kFollowerPort) + "\n";
     if (auto put = files_.put({{kPairConf, before + line}}); !put) return put;
-    const LoadedConfig read = read_settings(kConfigFile, "");
+    const LoadedConfig read = read_settings(kConfigFile);
     if (any_error(read.findings)) return failure(report_of(read.findings));
     if (read.config.follower.listen.empty())
       return failure(std::string(kPairConf) +
                      " is not read: add the line 'include conf.d/*.conf' to " + kConfigFile + ".");
     changed_ = true;
-    const auto pushed = client_.ask("pair push", Json::object());
-    if (!pushed) return failure(pushed.error().text);
-    return {};
+    return reload();
   }
   void keep() {
     files_.keep();
@@ -58,6 +56,13 @@ class FollowerPort {
   }
 
  private:
+  [[nodiscard]] Result<void> reload() const {
+    const auto done =
+        client_.run("config reload", Json::object(), false, [](std::string_view) { return true; });
+    if (!done) return failure(done.error().text);
+    return {};
+  }
+
   const AdminClient& client_;
   ConfigFiles files_;
   bool changed_ = false;
@@ -196,10 +201,8 @@ Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node) {
 }  // namespace
 
 int run_add_follower(const std::string& socket) {
-  LoadedConfig read = read_settings(kConfigFile, "");
+  LoadedConfig read = read_settings(kConfigFile);
   if (any_error(read.findings)) return complain(kRefused, "\n" + report_of(read.findings));
-  // 'pair push' of the other node may have set it here.
-  read.config.follower.listen = read_settings(kConfigFile).config.follower.listen;
   return AddFollower(socket, std::move(read.config)).run();
 }
 

@@ -62,13 +62,13 @@ Result<void> ConfigFiles::make_folder_of(const std::string& path) {
   return {};
 }
 
-Result<void> ConfigFiles::set_aside(const std::string& path, const UnixUser& user) {
+Result<void> ConfigFiles::set_aside(const std::string& path) {
   std::error_code error;
   const bool was_there = fs::exists(path, error);
   const std::string aside = was_there ? path + kAside : std::string();
   if (was_there) fs::rename(path, aside, error);
   if (error) return tl::unexpected(cannot("replaced", path, error.message()));
-  changes_.push_back({path, aside, user});
+  changes_.push_back({path, aside});
   return {};
 }
 
@@ -89,17 +89,15 @@ Result<void> ConfigFiles::put(const std::vector<ConfigFile>& files) {
   return {};
 }
 
-Result<void> ConfigFiles::remove(const std::string& path, const UnixUser& user) {
-  const ActingAs acting(user);
+Result<void> ConfigFiles::remove(const std::string& path) {
   std::error_code error;
-  return fs::exists(path, error) ? set_aside(path, user) : Result<void>();
+  return fs::exists(path, error) ? set_aside(path) : Result<void>();
 }
 
 void ConfigFiles::undo() {
   std::error_code ignored;  // Each is tried, whatever became of the others.
   for (; !changes_.empty(); changes_.pop_back()) {
     const Change& change = changes_.back();
-    const ActingAs acting(change.user);
     fs::remove(change.path, ignored);  // A folder too, when it is empty.
     if (!change.aside.empty()) fs::rename(change.aside, change.path, ignored);
   }
@@ -108,7 +106,6 @@ void ConfigFiles::undo() {
 void ConfigFiles::keep() {
   std::error_code ignored;
   for (const Change& change : std::exchange(changes_, {})) {
-    const ActingAs acting(change.user);
     if (!change.aside.empty()) fs::remove(change.aside, ignored);
   }
 }

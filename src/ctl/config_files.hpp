@@ -3,7 +3,6 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/path_owner.hpp"
 
 #include <cstdint>
 #include <string>
@@ -29,8 +28,7 @@ class ConfigFiles {
 
   // Each is written beside its place first.
   Result<void> put(const std::vector<ConfigFile>& files);
-  // `user` does it, and undoes it.
-  Result<void> remove(const std::string& path, const UnixUser& user = {});
+  Result<void> remove(const std::string& path);
   // Puts back what was there before.
   void undo();
   // Everything stays; what was there before is deleted.
@@ -40,10 +38,9 @@ class ConfigFiles {
   struct Change {
     std::string path;
     std::string aside;  // The file that was there; empty: there was none.
-    UnixUser user = {};
   };
   Result<void> make_folder_of(const std::string& path);
-  Result<void> set_aside(const std::string& path, const UnixUser& user = {});
+  Result<void> set_aside(const std::string& path);
 
   std::vector<Change> changes_;
 };

@@ -366,7 +366,7 @@ std::vector<doctor::Verdict> diagnose(const std::string& socket, const Json& arg
   take_settings(client, text_of(arguments, "config"), facts);
   if (facts.config) take_machine(text_of(arguments, "keepalived_conf"), facts);
   const bool asks = status && text_of(arguments, "config").empty();
-  // The broker has named the files, in its response or in the pushed settings.
+  // The broker may have named the files, so they are opened with its rights.
   const UnixUser user =
       asks || !facts.config ? client.broker_user() : owner_of(facts.config->data_dir);
   if (facts.config) {

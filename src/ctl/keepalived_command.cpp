@@ -15,7 +15,7 @@ namespace {
 // fewer rights is not enough.
 bool are_files_confirmed(const AdminClient& client, const FailoverConfig& named) {
   if (::geteuid() != 0 || client.broker_user().uid == 0) return true;
-  const FailoverConfig own = load_config(kConfigFile, {}, "").config.failover;
+  const FailoverConfig own = load_config(kConfigFile, {}).config.failover;
   return own.vip_role_file == named.vip_role_file && own.vip_claim_file == named.vip_claim_file;
 }
 

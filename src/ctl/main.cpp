@@ -182,7 +182,7 @@ int run(const std::vector<std::string>& words) {
   if (request->command->name == "fence") return run_fence(socket_of(*request), *request, now());
   if (request->command->name == "drill") return run_drill(socket_of(*request), *request);
   if (request->command->name == "restart") return run_restart(socket_of(*request), *request, now());
-  if (request->command->name.starts_with("pair ") && request->command->name != "pair push")
+  if (request->command->name.starts_with("pair "))
     return run_pair(socket_of(*request), *request, now());
   const AdminClient client(socket_of(*request));
   if (request->command->name == "export") return run_export(client, *request);

@@ -19,7 +19,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 
 #include <unistd.h>
 
@@ -68,7 +67,6 @@ class Create {
                               const MachineFacts& second);
   Result<std::string> form(PairWire& wire, PairNode& node, const MachineFacts& first,
                            const MachineFacts& second);
-  void push_settings() const;
 
   const std::string& socket_;
   const std::string vip_;
@@ -135,20 +133,11 @@ Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFa
   if (done) done = wire.finish(text);
   if (!done) return tl::unexpected(done.error());
   node.keep();
-  push_settings();
   return text;
 }
 
-// What the other node of an earlier pair has pushed to this one stands in no file that `config_`
-// names, so the new node gets it in the same way.
-void Create::push_settings() const {
-  if (!std::filesystem::exists(config_.data_dir + "/" + kPushedFolder)) return;
-  const auto pushed = AdminClient(socket_).ask("pair push", Json::object());
-  if (!pushed) complain(kDone, pushed.error().text);
-}
-
 int run_create(const std::string& socket, const Request& request) {
-  LoadedConfig read = read_settings(kConfigFile, "");
+  LoadedConfig read = read_settings(kConfigFile);
   if (any_error(read.findings)) return complain(kRefused, "\n" + report_of(read.findings));
   Config& config = read.config;
   const bool replaces = request.command->name == "pair replace";
@@ -183,7 +172,7 @@ int run_join(const std::string& socket, const Request& request) {
   if (!code) return complain(kWrongUse, code.error().text);
   const std::string host = text_of(request.arguments, "host");
   const HostPort to = parse_host_port(host).value_or(HostPort{host, kPairPort});
-  const Config config = read_settings(kConfigFile, "").config;
+  const Config config = read_settings(kConfigFile).config;
   const std::string peer =
       config.follower.of.empty() ? config.replication.peer : config.follower.of.front();
   if (!peer.empty())
@@ -213,7 +202,6 @@ int run_join(const std::string& socket, const Request& request) {
   const auto files = parse_offer(*answer, facts);
   Result<void> done = files ? check_replaceable(*files, config) : tl::unexpected(files.error());
   if (done) done = node.put(*files);
-  if (done) done = node.remove_pushed(config.data_dir);
   if (done) done = node.restart(true);
   if (done && is_interrupted()) done = failure("Interrupted.");
   if (!done) {

@@ -43,10 +43,6 @@ PairNode::~PairNode() {
   static_cast<void>(systemctl({"restart", kVipUnit}));
 }
 
-Result<void> PairNode::remove_pushed(const std::string& data_dir) {
-  return files_.remove(data_dir + "/" + kPushedFolder, owner_of(data_dir));
-}
-
 Result<void> PairNode::restart(bool empty) {
   const LoadedConfig read = read_settings(kConfigFile);
   if (any_error(read.findings))

@@ -22,8 +22,6 @@ class PairNode {
 
   Result<void> put(const std::vector<ConfigFile>& files) { return files_.put(files); }
   Result<void> remove(const std::string& path) { return files_.remove(path); }
-  // Removes the settings that the other node of an earlier pair has pushed.
-  Result<void> remove_pushed(const std::string& data_dir);
   // With the files as they are now. `empty`: its data are not those of the pair.
   Result<void> restart(bool empty);
   // Until it is in sync, or leads a standby in sync and has the virtual address. An error of

@@ -175,17 +175,18 @@ struct EditedFile {
 };
 
 // Returns the file of the running broker, otherwise that of the configuration. Root edits it with
-// its own rights only if /etc/tandemq names it. The broker may name any file, in its response or in
-// the pushed settings, so others are edited as the broker's user.
+// its own rights only if /etc/tandemq names it. The broker may name any file, so
+// others are edited as the broker's user.
 Result<EditedFile> file_in_force(const AdminClient& client) {
-  const Config own = load_config(kConfigFile, {}, "").config;
+  const LoadedConfig loaded = load_config(kConfigFile, {});
+  const Config& own = loaded.config;
   auto settings = ask_settings(client);
   const UnixUser broker = settings ? client.broker_user() : owner_of(own.data_dir);
   if (!settings) {
     if (settings.error().kind != CommandFailure::Kind::no_broker)
       return failure(settings.error().text);
-    settings = load_config(kConfigFile, {});
-    if (any_error(settings->findings)) return failure("\n" + report_of(settings->findings));
+    if (any_error(loaded.findings)) return failure("\n" + report_of(loaded.findings));
+    settings = loaded;
   }
   const std::vector<std::string> files = password_files(settings->config);
   if (files.size() == 1) {
@@ -208,13 +209,11 @@ Result<std::string> put_in_force(const AdminClient& client) {
   if (!status) return std::string("No broker runs here. The change is in force when it starts.");
   const std::string node = text_of(*status, "node");
   const bool has_peer = status->contains("peer");
-  const auto pushed =
-      has_peer ? client.ask("pair push", Json::object()) : tl::unexpected(CommandFailure{});
-  if (pushed) return "In force on " + node + " and " + text_of(*pushed, "node") + ".";
   const auto reloaded =
       client.run("config reload", Json::object(), false, [](std::string_view) { return true; });
   if (!reloaded) return failure("The file is changed, but not in force: " + reloaded.error().text);
-  return "In force on " + node + (has_peer ? " only: " + pushed.error().text : ".");
+  return "In force on " + node +
+         (has_peer ? " only: make the same change on the other node." : ".");
 }
 
 Result<std::vector<Json>> rows_of(const Request& request, const std::string& path) {

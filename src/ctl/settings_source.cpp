@@ -29,8 +29,8 @@ tl::expected<LoadedConfig, CommandFailure> ask_settings(const AdminClient& clien
   return make_config(list, {});
 }
 
-LoadedConfig read_settings(const std::string& path, const std::string& pushed) {
-  LoadedConfig loaded = load_config(path, {}, pushed);
+LoadedConfig read_settings(const std::string& path) {
+  LoadedConfig loaded = load_config(path, {});
   if (loaded.config.node_id.empty()) loaded.config.node_id = node_id_of_host();
   if (any_error(loaded.findings)) return loaded;
   std::vector<Finding> files = check_files(loaded.config);

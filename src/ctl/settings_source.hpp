@@ -15,7 +15,6 @@ inline constexpr const char* kConfigFile = "/etc/tandemq/tandemq.conf";
 // The settings as the broker has them; of those that may stand there several times only listener.
 tl::expected<LoadedConfig, CommandFailure> ask_settings(const AdminClient& client);
 // With all that is wrong with the file, and with the files that it names.
-// `pushed`: see load_config().
-LoadedConfig read_settings(const std::string& path, const std::string& pushed = kPushedFolder);
+LoadedConfig read_settings(const std::string& path);
 
 }  // namespace tandemq

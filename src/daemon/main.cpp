@@ -94,12 +94,12 @@ bool writes_to_journal() {
 
 int serve(const Arguments& arguments) {
   set_table_secret(Entropy().take_number());
-  const auto load = [&arguments](const std::string& pushed) {
-    LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line, pushed);
+  const auto load = [&arguments] {
+    LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line);
     name_node(loaded.config);
     return loaded;
   };
-  const LoadedConfig loaded = load(kPushedFolder);
+  const LoadedConfig loaded = load();
   std::fputs(harmless_lines(report_of(loaded.findings)).c_str(), stderr);
   if (any_error(loaded.findings)) return 1;
   if (const UnixUser owner = owner_of(loaded.config.data_dir); owner.uid != ::geteuid()) {
@@ -109,6 +109,8 @@ int serve(const Arguments& arguments) {
 
   if (const auto made = make_data_dir(loaded.config.data_dir); !made)
     return fail(made.error().text);
+  if (const auto none = check_no_pushed_settings(loaded.config.data_dir); !none)
+    return fail(none.error().text);
   auto settings = load_settings(loaded.config);
   if (!settings) return fail(settings.error().text);
   const Config& config = settings->config;

@@ -337,7 +337,7 @@ void check_alike(const Facts& facts, Report& report) {
   for (const std::string& key : facts.different_settings) keys += (keys.empty() ? "" : ", ") + key;
   if (keys.empty()) return report.ok("both nodes have the same users, rules and limits");
   report.warning("these settings, or the files that they name, are different on the other node: " +
-                 keys + ": run 'tandemqctl pair push' on the node with the right ones");
+                 keys + ": make them the same in the files of both nodes");
 }
 
 void check_queues(const Facts& facts, Report& report) {

@@ -106,9 +106,6 @@ Result<void> Node::start() {
   if (auto started = server_->start(); !started) return started;
   // Before clients come, and before systemd is notified: tandemqctl works from then on.
   if (auto started = control_->start(); !started) return started;
-  for (const std::string& line :
-       lines_of_replaced(forget_replaced(config_.data_dir, reader_.reread())))
-    log_->warn("{}", line);
   disk_guard_.start();
   memory_guard_.start();
   return begin_role();
@@ -327,7 +324,6 @@ std::vector<std::string> Node::apply(SettingsReader::Settings& read) {
   }
   std::vector<std::string> lines;
   for (const ReloadChange& change : read.changes) lines.push_back(sentence_of(change));
-  for (std::string& line : lines_of_replaced(read.replaced)) lines.push_back(std::move(line));
   lines.emplace_back("users and rights were read again");
   control_->set_certificate();
   for (std::string& line : server_->set_certificates()) lines.push_back(std::move(line));

@@ -83,11 +83,6 @@ class Node {
   void start_bridges();                            // Those in force, and stops others.
   void reload_bridges(std::vector<std::string> lines, Reloaded reloaded);  // Ends a reload.
 
-  // node_push.cpp
-  SettingsPush::Callbacks settings_callbacks();
-  std::vector<std::string> lines_of_replaced(const Result<std::vector<std::string>>& replaced);
-  [[nodiscard]] std::string push_hint() const;
-
   void watch_clock();
   Result<void> write_state(const NodeState& state);
   void take_disk_low(bool low);

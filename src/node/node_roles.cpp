@@ -10,6 +10,20 @@
 namespace tandemq {
 namespace {
 
+// Empty: the nodes have the same settings.
+std::string differences_line(const NodeStatus& status) {
+  std::string keys;
+  if (status.pair)
+    for (const std::string& key : status.pair->peer.different_settings)
+      keys += (keys.empty() ? "" : ", ") + key;
+  if (keys.empty()) return keys;
+  return "the other node has other values of " + keys +
+         ": make them the same in the files of both nodes";
+}
+
+}  // namespace
+namespace {
+
 constexpr std::string_view kStarted = "started";
 
 }  // namespace
@@ -28,7 +42,6 @@ void Node::make_pair() {
   };
   callbacks.archived = archived();
   callbacks.status = [this] { return status(); };
-  callbacks.settings = settings_callbacks();
   callbacks.console = [this] { return control_->console().news(); };
   callbacks.take_console = [this](const ConsoleNews& news) { control_->console().take(news); };
   callbacks.findings = [this] { return control_->console().own_findings(); };
@@ -48,7 +61,8 @@ void Node::make_control(AdminSocket& admin_socket) {
   callbacks.stops = [this] { return !stop_at_.is_never(); };
   callbacks.reload = [this](Reloaded reloaded) {
     reload([this, reloaded = std::move(reloaded)](Result<std::vector<std::string>> lines) {
-      if (const std::string hint = push_hint(); lines && !hint.empty()) lines->push_back(hint);
+      if (const std::string hint = differences_line(status()); lines && !hint.empty())
+        lines->push_back(hint);
       reloaded(lines);
     });
   };

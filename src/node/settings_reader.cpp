@@ -1,7 +1,6 @@
 #include "node/settings_reader.hpp"
 
 #include "config/files.hpp"
-#include "pair/pushed_folder.hpp"
 
 #include <memory>
 #include <utility>
@@ -14,25 +13,17 @@ namespace {
 
 Result<SettingsReader::Settings> read_settings(const Reread& reread, const Config& running,
                                                Certificates certificates) {
-  const LoadedConfig loaded = reread(kPushedFolder);
+  const LoadedConfig loaded = reread();
   if (any_error(loaded.findings)) return failure(report_of(loaded.findings));
   auto settings = load_settings(merged(running, loaded.config));
   if (!settings) return tl::unexpected(std::move(settings.error()));
   if (auto read = certificates.load(settings->config); !read)
     return tl::unexpected(std::move(read.error()));
   return SettingsReader::Settings{std::move(*settings), compare(running, loaded.config),
-                                  std::move(certificates),
-                                  forget_replaced(running.data_dir, reread)};
+                                  std::move(certificates)};
 }
 
 }  // namespace
-
-Result<std::vector<std::string>> forget_replaced(const std::string& data_dir,
-                                                 const Reread& reread) {
-  const LoadedConfig own = reread("");
-  if (any_error(own.findings)) return {};
-  return forget_replaced(data_dir, own.config);
-}
 
 SettingsReader::SettingsReader(asio::io_context& core, Reread reread)
     : core_(core), reread_(std::move(reread)) {}

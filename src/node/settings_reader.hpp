@@ -17,11 +17,8 @@
 
 namespace tandemq {
 
-// Loads the configuration again, as at the start. `pushed`: see load_config(). Any thread.
-using Reread = std::function<LoadedConfig(const std::string& pushed)>;
-
-// Runs forget_replaced() with the configuration files as they are now. Any thread.
-Result<std::vector<std::string>> forget_replaced(const std::string& data_dir, const Reread& reread);
+// Loads the configuration again, as at the start. Any thread.
+using Reread = std::function<LoadedConfig()>;
 
 class SettingsReader {
  public:
@@ -29,7 +26,6 @@ class SettingsReader {
     NodeSettings next;                  // What a running process can take of them is new.
     std::vector<ReloadChange> changes;  // Also those that need a restart.
     Certificates certificates;
-    Result<std::vector<std::string>> replaced;  // See forget_replaced().
   };
   // The error says what is wrong with the files. Swap the new values with the old ones: this thread
   // frees the argument afterwards.
@@ -41,7 +37,6 @@ class SettingsReader {
   // `done` is called on the core thread, in the order of the calls.
   void read(const Config& running, const Certificates& certificates, Done<Settings> done);
   void read_certificates(const Config& running, Certificates certificates, Done<Certificates> done);
-  [[nodiscard]] const Reread& reread() const { return reread_; }
 
  private:
   template <class Value, class Read>

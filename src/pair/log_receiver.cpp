@@ -82,9 +82,7 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
     standby_.note_traffic(clock_.now());
     if (const auto* news = std::get_if<ConsoleNews>(&frame))
       data_.notes.samples.learn(news->samples);
-    if (callbacks_.about.take(frame, peer_, clock_.now()) || callbacks_.push.take(frame) ||
-        callbacks_.reach.take(frame))
-      return;
+    if (callbacks_.about.take(frame, peer_, clock_.now()) || callbacks_.reach.take(frame)) return;
     if (const auto* piece = std::get_if<Ephemeral>(&frame)) return clients_.take(*piece);
     if (std::holds_alternative<Refused>(frame) || std::holds_alternative<Welcome>(frame))
       callbacks_.answered(frame);
@@ -115,7 +113,6 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
   if (is_incomplete()) hello.history = data_.rescue->terms();
   link_->send(standby_.connected(std::move(hello), clock_.now()));
   callbacks_.about.renew();
-  callbacks_.push.reset();
   drain();
 }
 
@@ -197,8 +194,6 @@ void LogReceiver::send_frames() {
   if (link_ && link_->is_open())
     for (const Frame& frame : frames) link_->send(frame);
   if (!link_ || !link_->is_open() || standby_.phase() == Standby::Phase::greeting) return;
-  for (const Frame& frame : callbacks_.push.due(link_->version(), link_->unsent_bytes()))
-    link_->send(frame);
   for (const Frame& frame : callbacks_.about.due(clock_.now(), link_->version()))
     link_->send(frame);
   for (const Frame& frame : callbacks_.reach.due(link_->version(), true)) link_->send(frame);

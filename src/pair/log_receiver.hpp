@@ -16,7 +16,6 @@
 #include "pair/bridge_reach.hpp"
 #include "pair/peer_about.hpp"
 #include "pair/peer_connector.hpp"
-#include "pair/settings_push.hpp"
 #include "pair/snapshot_receiver.hpp"
 #include "replication/client_tuples.hpp"
 #include "replication/node_file.hpp"
@@ -43,7 +42,6 @@ class LogReceiver {
     std::function<void(const std::string& reach)> take_over;
     std::function<void(const std::string& why)> move_refused;
     PeerAbout& about;
-    SettingsPush& push;
     BridgeReach& reach;
     LoginMemory& logins;  // Gets what the primary has verified.
     CommitTimings& timings;

@@ -46,12 +46,10 @@ void LogSender::take(PeerConnector::Link link, Hello&& hello) {
   peer_ = link_->peer();
   peer_end_ = hello.end;
   callbacks_.about.renew();
-  callbacks_.push.reset();
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
-    if (callbacks_.about.take(frame, peer_, runner_.clock().now()) || callbacks_.push.take(frame) ||
-        callbacks_.reach.take(frame))
+    if (callbacks_.about.take(frame, peer_, runner_.clock().now()) || callbacks_.reach.take(frame))
       return;
     const auto shared = std::make_shared<Frame>(std::move(frame));
     runner_.run([this, shared](Primary&, Instant now) { feed_.receive(std::move(*shared), now); });
@@ -85,7 +83,6 @@ void LogSender::replicate(Instant now) {
   if (feed_.take_switchover_request()) callbacks_.move_wished();
   send(feed_.take_frames());
   if (link_ && link_->is_open()) {
-    send(callbacks_.push.due(link_->version(), link_->unsent_bytes()));
     send(callbacks_.about.due(now, link_->version()));
     send(callbacks_.reach.due(link_->version(), false));
   }

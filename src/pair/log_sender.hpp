@@ -12,7 +12,6 @@
 #include "pair/feed_reader.hpp"
 #include "pair/peer_about.hpp"
 #include "pair/peer_connector.hpp"
-#include "pair/settings_push.hpp"
 #include "replication/feed.hpp"
 
 #include <functional>
@@ -34,7 +33,6 @@ class LogSender {
     // Another node leads in a newer term; must not end this object.
     std::function<void(const std::string& why)> superseded;
     PeerAbout& about;
-    SettingsPush& push;
     BridgeReach& reach;
   };
   // What the broker knows, and the standby gets too.

@@ -82,7 +82,6 @@ Result<NodeSettings> load_settings(const Config& config) {
   settings.follower_keys = std::move(*keys);
   // During a change of the secret, the last one is the one that both sides have.
   settings.digests = keyed_digests(config, settings.secrets.back());
-  settings.follower_digests = keyed_digests(config, settings.follower_keys.back());
   return settings;
 }
 

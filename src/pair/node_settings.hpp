@@ -25,7 +25,6 @@ struct NodeSettings {
   std::vector<std::string> secrets;
   Readiness::Digests digests;                // Keyed with `secrets`.
   std::vector<std::string> follower_keys{};  // See load_follower_keys().
-  Readiness::Digests follower_digests{};     // Keyed with `follower_keys`.
 };
 
 // The error names the file and what is wrong with it.

@@ -40,11 +40,9 @@ void OtherSites::open() {
   callbacks.changed = [this](std::vector<FollowerStatus> all) {
     asio::post(node_.io, [this, all = std::move(all)]() mutable { followers_ = std::move(all); });
   };
-  callbacks.collect = collect_;
-  feeding_ = std::make_unique<SiteLogSender>(
-      *node_.data.store, node_.clock, node_.config(),
-      SiteLogSender::Shared{node_.settings.follower_keys, node_.settings.follower_digests}, lead,
-      node_.log, std::move(callbacks));
+  feeding_ = std::make_unique<SiteLogSender>(*node_.data.store, node_.clock, node_.config(),
+                                             node_.settings.follower_keys, lead, node_.log,
+                                             std::move(callbacks));
   feeding_->committed(committed_);
 }
 
@@ -59,7 +57,7 @@ void OtherSites::reload() {
     feeding_.reset();
     open();
   } else if (feeding_) {
-    feeding_->reload({node_.settings.follower_keys, node_.settings.follower_digests});
+    feeding_->reload(node_.settings.follower_keys);
   }
 }
 

@@ -8,10 +8,8 @@
 #include "base/result.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/node_status.hpp"
-#include "pair/settings_push.hpp"
 #include "pair/site_log_sender.hpp"
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -21,9 +19,7 @@ namespace tandemq {
 
 class OtherSites {
  public:
-  // `collect`: the settings for followers, see SettingsPush.
-  OtherSites(const NodeParts& node, std::function<Result<PushedFiles>()> collect)
-      : node_(node), collect_(std::move(collect)) {}
+  explicit OtherSites(const NodeParts& node) : node_(node) {}
 
   // Writes down whether this node is a follower. One that has just become a follower does not lead
   // again because it led before.
@@ -54,7 +50,6 @@ class OtherSites {
   void open();
 
   const NodeParts& node_;
-  const std::function<Result<PushedFiles>()> collect_;
   Term term_;                               // In which this node leads. Zero: it does not.
   Lsn committed_ = 0;                       // The last committed record.
   std::string listen_;                      // Where feeding_ listens. Empty: no followers.

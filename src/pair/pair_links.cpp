@@ -38,8 +38,8 @@ void PairLinks::follow() {
                                node_.disk.prove(node_.clock.now());
                                callbacks_.look();
                              },
-                             callbacks_.switchover_refused, beside_.about, beside_.push,
-                             beside_.reach, node_.logins, node_.runner.timings()});
+                             callbacks_.switchover_refused, beside_.about, beside_.reach,
+                             node_.logins, node_.runner.timings()});
 }
 
 void PairLinks::lead(const Primary& primary, Feed& feed, LogSender::Shared shared) {
@@ -55,7 +55,7 @@ void PairLinks::lead(const Primary& primary, Feed& feed, LogSender::Shared share
                              controller_.superseded(why);
                              callbacks_.act();
                            },
-                           beside_.about, beside_.push, beside_.reach});
+                           beside_.about, beside_.reach});
   primary_ = &primary;
   feed_ = &feed;
 }

@@ -16,7 +16,6 @@
 #include "pair/other_sites.hpp"
 #include "pair/peer_about.hpp"
 #include "pair/peer_connector.hpp"
-#include "pair/settings_push.hpp"
 #include "replication/feed.hpp"
 
 #include <functional>
@@ -31,7 +30,6 @@ class PairLinks {
   // What the nodes say to each other beside the log.
   struct Beside {
     PeerAbout& about;
-    SettingsPush& push;
     BridgeReach& reach;
   };
   struct Callbacks {

@@ -140,38 +140,6 @@ Result<Json> PairRequests::witness(bool establish) {
   return to_json(witness_status(*controller_.witness(), node_.clock.now()));
 }
 
-// ---------------------------------------------------------------- pair push
-
-void PairRequests::push_settings(Answered answered) {
-  if (node_.is_follower() && !links_.leads())
-    return answered(
-        failure("This node gets its settings from the site that it follows: run 'pair "
-                "push' there."));
-  if (pushes_) return answered(failure("Settings are being copied already."));
-  pushes_ = true;
-  const auto end = [this, answered = std::move(answered)](const Result<Json>& answer) {
-    pushes_ = false;
-    parts_.about.renew();
-    answered(answer);
-  };
-  callbacks_.reload([this, end](const SettingsPush::Answer& done) {
-    if (!done) return end(failure("Nothing was changed: " + done.error().text));
-    push_to_peer(end);
-  });
-}
-
-void PairRequests::push_to_peer(const Answered& end) {
-  const std::string& known = controller_.peer().node;
-  const std::string peer = known.empty() ? node_.config().replication.peer : known;
-  if (!links_.has_link())
-    return end(failure(peer + " is away. Run 'tandemqctl pair push' when it is back."));
-  parts_.push.begin([end, peer](const SettingsPush::Answer& changes) {
-    if (!changes)
-      return end(failure("Nothing has changed on " + peer + ": " + changes.error().text));
-    end(Json{{"node", peer}, {"changes", *changes}});
-  });
-}
-
 // ---------------------------------------------------------------- bridge test
 
 void PairRequests::try_bridges(Answered answered) {

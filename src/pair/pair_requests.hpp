@@ -31,8 +31,6 @@ class PairRequests {
   struct Parts {
     OtherSites& sites;
     ListenerTrial& listeners;
-    PeerAbout& about;
-    SettingsPush& push;
     BridgeReach& reach;
     PairSwitchover& switchover;
     FenceCommand& fence;
@@ -42,7 +40,6 @@ class PairRequests {
     std::function<bool()> stops;  // This run of the node is about to end.
     std::function<bool()> serves;
     std::function<NodeStatus()> status;
-    std::function<void(SettingsPush::Answered)> reload;  // The settings of this node.
   };
 
   PairRequests(const NodeParts& node, failover::PairController& controller, PairLinks& links,
@@ -62,8 +59,6 @@ class PairRequests {
   void demote(Answered answered);  // A standby in sync leads first, if it can.
   // failover.fence_command ends the other node. `force`: although it is in sync.
   void fence(bool force, Answered answered) { parts_.fence.ask(force, std::move(answered)); }
-  // The settings of this node are in force on both.
-  void push_settings(Answered answered);
   // Which sites of bridges the standby reaches: rows of steps. An empty list: there is none.
   void try_bridges(Answered answered);
   // What the witness says; `establish` has its record written where there is none.
@@ -71,8 +66,6 @@ class PairRequests {
 
   // This node was to lead, and could not.
   void fail_promotion(const Error& why) { answer_promotion(tl::unexpected(why)); }
-  // The other node gets the settings of this one, so it must not compare them yet.
-  [[nodiscard]] bool pushes_settings() const { return pushes_; }
 
  private:
   struct Promotion {
@@ -89,7 +82,6 @@ class PairRequests {
   // Nothing: it is not known yet.
   std::optional<Result<Json>> promoted();
   void answer_promotion(const Result<Json>& result);
-  void push_to_peer(const Answered& end);
 
   const NodeParts& node_;
   failover::PairController& controller_;
@@ -98,7 +90,6 @@ class PairRequests {
   const Callbacks callbacks_;
   std::optional<Promotion> promotion_;  // None: no operator waits for one.
   asio::steady_timer timer_;            // Of promotion_.
-  bool pushes_ = false;
 };
 
 }  // namespace tandemq

@@ -47,13 +47,12 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
               [log = node_.log](const std::string& text) { log->warn("{}", text); },
               callbacks_.console, callbacks_.take_console, callbacks_.findings,
               callbacks_.take_findings}),
-      push_(node_.io, callbacks_.settings),
       reach_(node_.io,
              {[this] { return node_.clock.now(); },
               [this] { return bridges_in_force(*node_.data.state, node_.config().cluster_id); },
               [log = node_.log](const std::string& text) { log->warn("{}", text); }}),
-      sites_(node_, callbacks_.settings.collect_for_followers),
-      links_(node_, controller_, sites_, {about_, push_, reach_},
+      sites_(node_),
+      links_(node_, controller_, sites_, {about_, reach_},
              {callbacks_.archived, callbacks_.stops, [this] { look(); }, [this] { act_later(); },
               [this](const std::string& why) { restart(why); },
               [this] {
@@ -75,10 +74,8 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
                 const std::string role(name_of(controller_.machine().role()));
                 note_role(role, failover::kFenced, role, why);
               }}),
-      requests_(node_, controller_, links_,
-                {sites_, listeners_, about_, push_, reach_, switchover_, fence_},
-                {[this] { act_later(); }, callbacks_.stops, callbacks_.serves, callbacks_.status,
-                 callbacks_.settings.reload}),
+      requests_(node_, controller_, links_, {sites_, listeners_, reach_, switchover_, fence_},
+                {[this] { act_later(); }, callbacks_.stops, callbacks_.serves, callbacks_.status}),
       look_timer_(node_.io) {}
 
 // ---------------------------------------------------------------- start
@@ -129,7 +126,7 @@ void PairService::prepare_wake() {
 }
 
 void PairService::reload() {
-  if (!requests_.pushes_settings()) about_.renew();
+  about_.renew();
   reach_.renew();
   links_.reload();
   sites_.reload();
@@ -181,7 +178,6 @@ void PairService::look() {
   probes_.tell();
   switchover_.look();
   if (links_.has_link()) return;
-  if (requests_.pushes_settings()) push_.reset();
   reach_.reset();
 }
 

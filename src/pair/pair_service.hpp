@@ -23,7 +23,6 @@
 #include "pair/pair_requests.hpp"
 #include "pair/pair_switchover.hpp"
 #include "pair/peer_about.hpp"
-#include "pair/settings_push.hpp"
 #include "replication/feed.hpp"
 
 #include <cstdint>
@@ -47,7 +46,6 @@ class PairService {
     std::function<std::string()> try_listeners;  // See ListenerTrial.
     std::function<Lsn()> archived;               // See Committer.
     std::function<NodeStatus()> status;
-    SettingsPush::Callbacks settings;
     std::function<ConsoleNews()> console;  // See PeerAbout.
     std::function<void(const ConsoleNews&)> take_console;
     std::function<DoctorFindings()> findings;
@@ -126,7 +124,6 @@ class PairService {
   const Callbacks callbacks_;
   failover::PairController controller_;
   PeerAbout about_;
-  SettingsPush push_;
   BridgeReach reach_;
   OtherSites sites_;
   PairLinks links_;

@@ -78,7 +78,7 @@ void PeerAbout::take_readiness(const Readiness& readiness, const std::string& no
   if (std::exchange(logged_differences_, keys) == keys || keys.empty()) return;
   callbacks_.complain("these settings, or the files that they name, differ from those of " + node +
                       ", and a failover would change them for all clients: " + keys +
-                      "; 'tandemqctl pair push' copies those of the node on which it is run");
+                      "; make them the same in the files of both nodes");
 }
 
 std::vector<std::string> PeerAbout::differences() const {

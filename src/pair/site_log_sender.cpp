@@ -2,8 +2,6 @@
 
 #include "base/thread_name.hpp"
 #include "base/version.hpp"
-#include "config/shared_settings.hpp"
-#include "pair/node_settings.hpp"
 #include "pair/peer_connector.hpp"
 
 #include <algorithm>
@@ -28,18 +26,18 @@ constexpr std::int64_t kSiteReportEvery_ms = 200;
 }  // namespace
 
 SiteLogSender::SiteLogSender(const Store& store, const Clock& clock, const Config& config,
-                             Shared shared, SiteFeed::Lead lead,
+                             std::vector<std::string> secrets, SiteFeed::Lead lead,
                              std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
     : store_(store),
       clock_(clock),
       config_(config),
+      secrets_(std::move(secrets)),
       lead_(std::move(lead)),
       log_(std::move(log)),
       callbacks_(std::move(callbacks)),
       listener_(io_, [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); }),
       timer_(io_),
       callers_(kSiteCallersPerSecond) {
-  share(std::move(shared));
   thread_ = std::thread([this] {
     name_thread("followers");
     tick();
@@ -59,19 +57,8 @@ SiteLogSender::~SiteLogSender() {
   thread_.join();
 }
 
-void SiteLogSender::reload(Shared shared) {
-  asio::post(io_, [this, next = std::move(shared)]() mutable {
-    share(std::move(next));
-    for (const auto& remote : remotes_) {
-      remote->pushed = false;
-      remote->about_at = {};
-    }
-  });
-}
-
-void SiteLogSender::share(Shared shared) {
-  shared_ = std::move(shared);
-  std::erase_if(shared_.digests, [](const auto& one) { return is_of_pair(one.first); });
+void SiteLogSender::reload(std::vector<std::string> secrets) {
+  asio::post(io_, [this, next = std::move(secrets)]() mutable { secrets_ = std::move(next); });
 }
 
 // ---------------------------------------------------------------- new connections
@@ -102,9 +89,9 @@ void SiteLogSender::accept(asio::ip::tcp::socket socket) {
     waiting_.front()->close();
     waiting_.erase(waiting_.begin());
   }
-  const auto link = std::make_shared<PeerLink>(std::move(socket), tls_, Channel::Side::acceptor,
-                                               make_identity(config_, shared_.secrets, 0, entropy_),
-                                               kSiteHandshake_ms);
+  const auto link =
+      std::make_shared<PeerLink>(std::move(socket), tls_, Channel::Side::acceptor,
+                                 make_identity(config_, secrets_, 0, entropy_), kSiteHandshake_ms);
   waiting_.push_back(link);
   await_hello(link);
 }
@@ -143,8 +130,7 @@ void SiteLogSender::take(const Link& link, const Hello& hello) {
       refuse(node + ": there are " + std::to_string(kRemotesMax) + " followers already");
       return link->close();
     }
-    remotes_.push_back(
-        std::make_unique<Remote>(node, SiteFeed(store_, lead_), io_, callbacks_.collect));
+    remotes_.push_back(std::make_unique<Remote>(node, SiteFeed(store_, lead_)));
     found = std::prev(remotes_.end());
   }
   Remote& remote = **found;
@@ -152,7 +138,6 @@ void SiteLogSender::take(const Link& link, const Hello& hello) {
   const bool known = remote.feed.status().newer_term != 0;
   remote.link = link;
   remote.address = link->address();
-  remote.pushed = false;
   remote.about_at = {};
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
@@ -179,11 +164,8 @@ void SiteLogSender::take(const Link& link, const Hello& hello) {
 void SiteLogSender::take(Remote& remote, Frame&& frame) {
   if (const auto* about = std::get_if<About>(&frame)) {
     remote.version = about->version;
-  } else if (const auto* readiness = std::get_if<Readiness>(&frame)) {
-    push_settings(remote, *readiness);
-  } else if (std::holds_alternative<SettingsAnswer>(frame)) {
-    remote.push.take(frame);
-  } else if (!std::holds_alternative<ConsoleNews>(frame) &&
+  } else if (!std::holds_alternative<Readiness>(frame) &&
+             !std::holds_alternative<ConsoleNews>(frame) &&
              !std::holds_alternative<BridgeTrials>(frame) &&
              !std::holds_alternative<DoctorFindings>(frame)) {
     remote.feed.take(frame, clock_.now());
@@ -192,32 +174,16 @@ void SiteLogSender::take(Remote& remote, Frame&& frame) {
   flush(remote);
 }
 
-// Settings are sent once on each link, and when they change here. So a setting that an operator
-// changes on the follower stays until then.
-void SiteLogSender::push_settings(Remote& remote, const Readiness& readiness) {
-  if (remote.pushed || differing(shared_.digests, readiness.settings).empty()) return;
-  remote.pushed = true;
-  remote.push.begin([this, node = remote.node](const SettingsPush::Answer& changes) {
-    if (!changes)
-      return log_->warn("followers: {} has not taken the settings of this node: {}", node,
-                        changes.error().text);
-    log_->info("followers: {} has the users, rules and limits of this node", node);
-  });
-}
-
 void SiteLogSender::lose(Remote& remote, const std::string& why) {
   if (remote.feed.status().newer_term == 0)
     log_->warn("followers: {} is away: {}", remote.node, why);
   if (const Link link = std::exchange(remote.link, nullptr)) link->close();
-  remote.push.reset();
   remote.feed.disconnected(clock_.now());
 }
 
 void SiteLogSender::flush(Remote& remote) {
   if (!remote.link || !remote.link->is_open()) return;
   for (const Frame& frame : remote.feed.take_frames()) remote.link->send(frame);
-  for (const Frame& frame : remote.push.due(remote.link->version(), remote.link->unsent_bytes()))
-    remote.link->send(frame);
   tell_about(remote);
   if (const auto why = remote.feed.take_hang_up()) lose(remote, *why);
 }
@@ -230,7 +196,7 @@ void SiteLogSender::tell_about(Remote& remote) {
   about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
   about.version = kVersion;
   remote.link->send(about);
-  // Without digests, so that the follower reports no differences: it gets the settings anyway.
+  // Without digests: a follower may have other listeners and paths than this site.
   if (remote.link->version() >= Readiness::kSince)
     remote.link->send(Readiness{{}, {}, static_cast<std::uint64_t>(now.ms)});
 }

@@ -10,7 +10,6 @@
 #include "core/log.hpp"
 #include "net/entropy.hpp"
 #include "pair/node_status.hpp"
-#include "pair/settings_push.hpp"
 #include "replication/peer_link.hpp"
 #include "replication/site_feed.hpp"
 
@@ -32,43 +31,33 @@ class SiteLogSender {
     // Keep the log from `from` on: `allowance` bytes more than replication.log_bytes_max.
     std::function<void(Lsn from, std::uint64_t allowance)> keep_log;
     std::function<void(std::vector<FollowerStatus>)> changed;  // Five times a second.
-    std::function<Result<PushedFiles>()> collect;              // See SettingsPush.
-  };
-  // NodeSettings::follower_keys and follower_digests.
-  struct Shared {
-    std::vector<std::string> secrets;
-    Readiness::Digests digests;
   };
 
-  SiteLogSender(const Store& store, const Clock& clock, const Config& config, Shared shared,
-                SiteFeed::Lead lead, std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
+  // `secrets`: NodeSettings::follower_keys.
+  SiteLogSender(const Store& store, const Clock& clock, const Config& config,
+                std::vector<std::string> secrets, SiteFeed::Lead lead,
+                std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
   ~SiteLogSender();
   SiteLogSender(const SiteLogSender&) = delete;
   SiteLogSender& operator=(const SiteLogSender&) = delete;
 
   void committed(Lsn lsn) { committed_.store(lsn, std::memory_order_relaxed); }
-  void reload(Shared shared);
+  void reload(std::vector<std::string> secrets);
 
  private:
   using Link = std::shared_ptr<PeerLink>;
   struct Remote {
-    Remote(std::string name, SiteFeed its_feed, asio::io_context& io,
-           std::function<Result<PushedFiles>()> collect)
-        : node(std::move(name)),
-          feed(std::move(its_feed)),
-          push(io, SettingsPush::Callbacks{std::move(collect), {}, {}, {}}) {}
+    Remote(std::string name, SiteFeed its_feed)
+        : node(std::move(name)), feed(std::move(its_feed)) {}
 
     std::string node;
     SiteFeed feed;
     Link link;  // Null: not connected.
     std::string address;
     std::string version;
-    SettingsPush push;
-    bool pushed = false;  // The current settings were sent on this link.
-    Instant about_at;     // The next About is due.
+    Instant about_at;  // The next About is due.
   };
 
-  void share(Shared shared);
   void open();
   void accept(asio::ip::tcp::socket socket);
   void await_hello(const Link& link);
@@ -77,7 +66,6 @@ class SiteLogSender {
   void lose(Remote& remote, const std::string& why);
   void flush(Remote& remote);
   void tell_about(Remote& remote);
-  void push_settings(Remote& remote, const Readiness& readiness);
   void tick();
   void report();
   [[nodiscard]] FollowerStatus status_of(const Remote& remote) const;
@@ -86,7 +74,7 @@ class SiteLogSender {
   const Store& store_;
   const Clock& clock_;
   const Config config_;
-  Shared shared_;
+  std::vector<std::string> secrets_;
   const SiteFeed::Lead lead_;
   std::shared_ptr<spdlog::logger> log_;
   const Callbacks callbacks_;

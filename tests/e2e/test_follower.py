@@ -94,11 +94,9 @@ def test_no_commit_waits_for_a_follower_that_stands_still(sites):
     assert one.far.status()["lsn"] == one.pair.primary.status()["lsn"]
 
 
-def test_it_has_the_limits_and_users_of_the_pair(sites):
-    one = sites(far=("--limits.sessions_max=77",))
-    one.until(lambda: one.far.says("limits.sessions_max: '77' to '"), "the settings of the pair")
+def test_there_is_no_switchover_between_sites(sites):
+    one = sites()
     one.await_equal()
-    assert "run 'pair push' there" in refusal(one.far, "pair", "push")
     assert "no switchover between sites" in refusal(one.far, "switchover")
 
 

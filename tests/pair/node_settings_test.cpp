@@ -43,7 +43,6 @@ TEST_CASE("a follower has the keys and digests that its pair expects, without th
   CHECK(following.secrets == leading.follower_keys);
   CHECK(following.secrets != leading.secrets);
   CHECK(following.follower_keys == leading.follower_keys);  // The old site can follow it.
-  CHECK(following.digests == leading.follower_digests);
 
   far.follower.key_file = pair.replication.secret_file;
   CHECK(load_settings(far).error().text.find("does not hold a follower key") != std::string::npos);
