@@ -24,7 +24,7 @@
 namespace tandemq {
 
 inline constexpr std::uint16_t kProtocolOldest = 1;
-inline constexpr std::uint16_t kProtocolNewest = 8;
+inline constexpr std::uint16_t kProtocolNewest = 9;
 inline constexpr std::size_t kNonceBytes = 32;
 inline constexpr std::size_t kHandshakeBytesMax = 1'024;  // Of one step, before the proof.
 

@@ -239,7 +239,7 @@ void PeerLink::Wire::take(ByteView bytes) {
   const Result<void> taken = channel.receive(bytes, [this](Frame&& frame) {
     report_open();
     // They may close the link, drop it, or give it other ones.
-    if (const auto to = handlers) to->frame(std::move(frame));
+    if (const auto to = handlers; to && !is_retired(frame)) to->frame(std::move(frame));
   });
   if (channel.is_open()) report_open();
   if (handlers == nullptr) return;

@@ -12,12 +12,12 @@ namespace tandemq {
 namespace {
 
 // The kind of a frame is its index here, from 1 on.
-constexpr std::array<const char*, 24> kNames = {
-    "Hello",       "Welcome",       "Refused",      "Records",       "Durable",
-    "Ping",        "SnapshotBegin", "SnapshotRows", "SnapshotTaken", "SnapshotEnd",
-    "StateDigest", "Differs",       "Outdated",     "About",         "HandOver",
-    "Ephemeral",   "KnownLogins",   "Readiness",    "SettingsPart",  "SettingsAnswer",
-    "Observed",    "ConsoleNews",   "BridgeTrials", "DoctorFindings"};
+constexpr std::array<const char*, 25> kNames = {
+    "Hello",       "Welcome",       "Refused",      "Records",        "Durable",
+    "Ping",        "SnapshotBegin", "SnapshotRows", "SnapshotTaken",  "SnapshotEnd",
+    "StateDigest", "Differs",       "Outdated",     "About",          "HandOver",
+    "Ephemeral",   "KnownLogins",   "Readiness",    "Retired",        "Retired",
+    "Observed",    "ConsoleNews",   "BridgeTrials", "DoctorFindings", "CommandPart"};
 static_assert(kNames.size() == std::variant_size_v<Frame>);
 
 constexpr std::size_t kBootIdBytesMax = 255;
@@ -46,6 +46,7 @@ class Out {
     writer_.u8(static_cast<std::uint8_t>(value));
   }
   void text(const char*, ByteView value) { writer_.varint_bytes(value.substr(0, kTextBytesMax)); }
+  void rest(ByteView value) { writer_.bytes(value); }
   void name(const char*, ByteView value, std::size_t size_max) {
     ENSURE(value.size() <= size_max, "a key or a boot id has a size that the peer accepts");
     writer_.varint_bytes(value);
@@ -99,6 +100,7 @@ class In {
     note(field);
   }
   void text(const char* field, std::string& value) { name(field, value, kTextBytesMax); }
+  void rest(std::string& value) { value = reader_.bytes(reader_.size()); }
   void name(const char* field, std::string& value, std::size_t size_max) {
     const ByteView raw = reader_.varint_bytes();
     if (raw.size() > size_max) reader_.fail();
@@ -302,9 +304,6 @@ void visit_news(F& f, M& m) {
   } else if constexpr (std::is_same_v<T, Readiness>) {
     auto& [obstacle, settings, at] = m;
     f.text("obstacle", obstacle), f.rows("settings", settings), f.fixed("at", at);
-  } else if constexpr (std::is_same_v<T, SettingsPart>) {
-    auto& [push, is_last, files] = m;
-    f.fixed("push", push), f.flag("last", is_last), f.rows("files", files);
   } else if constexpr (std::is_same_v<T, BridgeTrials>) {
     auto& [asks, answers, steps] = m;
     f.fixed("asks", asks), f.fixed("answers", answers), f.steps("steps", steps);
@@ -317,9 +316,12 @@ void visit_news(F& f, M& m) {
     f.name("samples", samples, kObservedBytesMax), f.fixed("ended", ended), f.closed("used", used);
   } else if constexpr (std::is_same_v<T, DoctorFindings>) {
     f.name("findings", m.findings, kObservedBytesMax);
+  } else if constexpr (std::is_same_v<T, CommandPart>) {
+    auto& [number, say, bytes] = m;
+    f.number("number", number), f.one_of("say", say, CommandPart::Say::cancel);
+    f.name("bytes", bytes, CommandPart::kBytesMax);
   } else {
-    auto& [push, taken, lines] = m;  // SettingsAnswer.
-    f.fixed("push", push), f.flag("taken", taken), f.records("lines", lines);
+    f.rest(m.bytes);  // Retired.
   }
 }
 

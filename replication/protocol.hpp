@@ -212,23 +212,12 @@ struct Readiness {
   bool operator==(const Readiness&) const = default;
 };
 
-// A part of what `tandemqctl pair push` copies: the shared settings and the files that they name.
-// Small parts, so that records and heartbeats pass in between.
-struct SettingsPart {
-  static constexpr std::uint16_t kSince = 4;  // Version of the protocol.
-
-  std::uint64_t push = 0;  // Its number. The first part with another number begins a new push.
-  bool is_last = false;
-  std::vector<std::pair<std::string, std::string>> files;  // A name, and bytes to append.
-  bool operator==(const SettingsPart&) const = default;
-};
-
-// The answer to the last part.
-struct SettingsAnswer {
-  std::uint64_t push = 0;
-  bool taken = false;              // False: nothing has changed there.
-  std::vector<std::string> lines;  // What has changed there, or why nothing has.
-  bool operator==(const SettingsAnswer&) const = default;
+// A kind of frame that only older versions send: 19 and 20 carried settings beside the log. A link
+// discards these frames.
+template <int kind>
+struct Retired {
+  std::string bytes;
+  bool operator==(const Retired&) const = default;
 };
 
 // What the primary has seen of its clients, so that it is known after a failover too: rows of
@@ -279,11 +268,34 @@ struct DoctorFindings {
   bool operator==(const DoctorFindings&) const = default;
 };
 
+// A part of a command that a standby forwards to its primary, or of a page of the answer: see
+// pair/command_parts.hpp. Parts are small, so that records and heartbeats pass in between.
+struct CommandPart {
+  static constexpr std::uint16_t kSince = 9;
+  static constexpr std::size_t kBytesMax = 64U << 10U;
+  enum class Say : std::uint8_t {
+    more,    // Further parts of this request or page follow.
+    last,    // The request or the page is complete.
+    taken,   // A part has arrived, so the sender may send another one.
+    next,    // The standby asks for the next page.
+    cancel,  // The standby no longer waits for the answer.
+  };
+
+  std::uint64_t number = 0;  // Of the command; the standby chooses it.
+  Say say = Say::more;
+  std::string bytes;
+  bool operator==(const CommandPart&) const = default;
+};
+
 using Frame =
     std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin, SnapshotRows,
                  SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated, About, HandOver,
-                 Ephemeral, KnownLogins, Readiness, SettingsPart, SettingsAnswer, Observed,
-                 ConsoleNews, BridgeTrials, DoctorFindings>;  // See kSince of those that have it.
+                 Ephemeral, KnownLogins, Readiness, Retired<19>, Retired<20>, Observed, ConsoleNews,
+                 BridgeTrials, DoctorFindings, CommandPart>;  // See each kSince.
+
+inline bool is_retired(const Frame& frame) {
+  return std::holds_alternative<Retired<19>>(frame) || std::holds_alternative<Retired<20>>(frame);
+}
 
 // The kind and the fields: what stands between the length and the tag of a frame.
 void write_frame(Writer& writer, const Frame& frame);

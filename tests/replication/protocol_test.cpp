@@ -18,11 +18,11 @@ using tests::bytes_of;
 using tests::sample_frames;
 
 constexpr const char* kNames[] = {
-    "Hello",       "Welcome",       "Refused",      "Records",       "Durable",
-    "Ping",        "SnapshotBegin", "SnapshotRows", "SnapshotTaken", "SnapshotEnd",
-    "StateDigest", "Differs",       "Outdated",     "About",         "HandOver",
-    "Ephemeral",   "KnownLogins",   "Readiness",    "SettingsPart",  "SettingsAnswer",
-    "Observed",    "ConsoleNews",   "BridgeTrials", "DoctorFindings"};
+    "Hello",       "Welcome",       "Refused",      "Records",        "Durable",
+    "Ping",        "SnapshotBegin", "SnapshotRows", "SnapshotTaken",  "SnapshotEnd",
+    "StateDigest", "Differs",       "Outdated",     "About",          "HandOver",
+    "Ephemeral",   "KnownLogins",   "Readiness",    "Retired",        "Retired",
+    "Observed",    "ConsoleNews",   "BridgeTrials", "DoctorFindings", "CommandPart"};
 
 template <std::size_t index = 0>
 void add_empty_frames(std::vector<Frame>& frames) {
@@ -127,6 +127,7 @@ TEST_CASE("a frame that ends early or late is an error that names its kind") {
     const std::string bytes = bytes_of(frame);
     const std::string kind = std::string(kNames[frame.index()]) + ": ";
     INFO(kind);
+    if (is_retired(frame)) continue;  // It has no fields.
     CHECK(error_of("") == "a frame has a kind at least");
     for (std::size_t size = 1; size < bytes.size(); ++size)
       CHECK(error_of(ByteView(bytes).substr(0, size)).starts_with(kind + "its field '"));
@@ -150,7 +151,7 @@ TEST_CASE("whatever bit is changed, what is read can be written and read again")
 }
 
 TEST_CASE("a kind that does not exist is an error that says its number") {
-  for (const int kind : {0, 25, 255})
+  for (const int kind : {0, 26, 255})
     CHECK(error_of(std::string(5, static_cast<char>(kind))) ==
           "no frame is of kind " + std::to_string(kind));
 }
