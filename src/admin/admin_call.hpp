@@ -24,7 +24,8 @@ struct AdminCall {
   std::string command{};             // The command's name, or the path if it is unknown.
   Json arguments = Json::object();   // Without what may be a secret, see arguments_for_audit().
   std::string error{};               // A sentence; empty: it was done, or its stream has begun.
-  std::uint64_t count = 0;  // Refused logins since the last reported one; 0 for other calls.
+  std::uint64_t count = 0;     // Refused logins since the last reported one; 0 for other calls.
+  std::string forwarded_by{};  // The standby on which the caller is; empty: this node.
 };
 
 // Contents of messages are not for an audit trail: of a text "payload" only its size stays.

@@ -87,6 +87,8 @@ struct Command {
 std::span<const Command> commands();                 // In the order in which help shows them.
 const Command* find_command(std::string_view name);  // Null: there is no such command.
 bool is_for_broker(const Command& command);          // tandemqctl does the others.
+// Whether a standby forwards the command to its primary. The others are about one node.
+bool is_for_primary(const Command& command);
 
 // Whether these arguments, an object, are what the command takes. The error says what is wrong.
 Result<void> check_arguments(const Command& command, const Json& arguments);

@@ -99,10 +99,16 @@ std::string CommandCalls::carry_out(HttpConnection& connection, AdminCall& call,
   const Result<void> checked = check_arguments(*command, *arguments);
   if (!checked) return refuse(response, 400, checked.error().text);
   call.arguments = arguments_for_audit(*arguments);
-  if (command->answer != Command::Answer::record)
-    return start_rows(handlers_.rows.find(command->name)->second, *arguments, rights.lasts,
-                      response);
-  const Result<Json> record = handlers_.records.find(command->name)->second(*arguments);
+  const CommandForwarding& forwarding = handlers_.forwarding;
+  const std::string_view name = command->name;
+  const bool forwards = forwarding.applies && is_for_primary(*command) && forwarding.applies();
+  if (command->answer != Command::Answer::record) {
+    const RowsHandler forward = [&](const Json& all) { return forwarding.rows(name, all, call); };
+    return start_rows(forwards ? forward : handlers_.rows.find(name)->second, *arguments,
+                      rights.lasts, response);
+  }
+  const Result<Json> record = forwards ? forwarding.record(name, *arguments, call)
+                                       : handlers_.records.find(name)->second(*arguments);
   if (!record) return refuse(response, 409, record.error().text);
   answer_json(response, 200, *record);
   return {};

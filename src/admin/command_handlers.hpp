@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
@@ -24,10 +25,22 @@ using RowSource = std::function<bool(std::vector<Json>& rows)>;
 using RowsHandler = std::function<Result<RowSource>(const Json& arguments)>;
 inline constexpr int kRowsWait_ms = 200;
 
+// Takes the place of the handlers for commands that need the primary, while this node is a standby.
+struct CommandForwarding {
+  template <class Answer>
+  using Forward = std::function<Result<Answer>(std::string_view command, const Json& arguments,
+                                               const AdminCall& caller)>;
+
+  std::function<bool()> applies;  // Null: this node has no peer.
+  Forward<Json> record;
+  Forward<RowSource> rows;
+};
+
 // One for each command of the table that a broker answers.
 struct CommandHandlers {
   std::map<std::string, RecordHandler, std::less<>> records;
   std::map<std::string, RowsHandler, std::less<>> rows;
+  CommandForwarding forwarding{};
 };
 
 // Gets every call when it is done, on the thread that has done it.

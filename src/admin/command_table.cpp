@@ -9,6 +9,8 @@
 #include "admin/store_commands.hpp"
 #include "admin/transfer_commands.hpp"
 
+#include <algorithm>
+
 namespace tandemq {
 namespace {
 
@@ -67,7 +69,7 @@ constexpr Command kCommands[] = {
      {},
      kPairVerifyColumns,
      "Compares the data of both nodes while they run: sessions, subscriptions and queues by "
-     "their digests, everything else by its count. Run it on the primary. The exit status is 0 "
+     "their digests, everything else by its count. The exit status is 0 "
      "if they are equal, 1 if they differ (the standby then gets a full sync), 2 if they could "
      "not be compared."},
     {"console", Answer::record, Effect::admits, kConsoleArguments, kConsoleColumns,
@@ -363,7 +365,22 @@ constexpr Command kCommands[] = {
      "Shows or sets the lowest severity that is logged, until the next start or reload."},
 };
 
+// Each node answers these itself: they are about its role, its files or its process, or both nodes
+// have the answer. Every other command of a broker runs on the primary.
+constexpr std::string_view kAboutOneNode[] = {
+    "status",          "problems",        "events",        "history",       "health",
+    "findings",        "findings take",   "watch",         "console",       "promote",
+    "demote",          "switchover",      "fence",         "witness show",  "witness init",
+    "witness repair",  "bridge settings", "diverged list", "diverged show", "diverged replay",
+    "diverged delete", "store info",      "backup create", "config show",   "config reload",
+    "tls list",        "tls reload",      "log level"};
+
 }  // namespace
+
+bool is_for_primary(const Command& command) {
+  return is_for_broker(command) &&
+         std::ranges::find(kAboutOneNode, command.name) == std::end(kAboutOneNode);
+}
 
 std::span<const Command> commands() {
   return kCommands;

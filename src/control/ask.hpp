@@ -21,7 +21,7 @@ inline constexpr const char* kNoAnswer =
     "The broker does not answer in time; a change may still happen.";
 
 inline constexpr const char* kNotPrimary =
-    "This node is a standby and serves no clients. Run the command on the primary: "
+    "This node is not the primary, or no longer. Run the command on the primary: "
     "'tandemqctl status' names it.";
 
 inline constexpr std::chrono::milliseconds kGlance{100};  // Now and then, for the core's end.

@@ -73,6 +73,7 @@ Json audit_fields(const AuditEvent& event, std::string_view node_id) {
 
 Json audit_fields(const AdminCall& call, std::string_view node_id) {
   Json fields = begin_fields("admin_command", call.at, node_id);
+  put_text(fields, "forwarded_by", call.forwarded_by);
   if (call.peer) {
     fields["uid"] = call.peer->uid;
     fields["pid"] = call.peer->pid;

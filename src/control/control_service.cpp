@@ -36,6 +36,10 @@ ControlService::ControlService(Parts parts, Callbacks callbacks)
           },
           [this] { return parts_.pair != nullptr && parts_.pair->status().peer.connected; }) {}
 
+ControlService::~ControlService() {
+  if (parts_.pair != nullptr) parts_.pair->forwarded().stop();  // Its handlers use this object.
+}
+
 Result<void> ControlService::open() {
   if (auto opened = audit_log_.open(); !opened) return opened;
   return open_http();
@@ -43,7 +47,6 @@ Result<void> ControlService::open() {
 
 Result<void> ControlService::start() {
   streams_ = std::make_unique<AdminStreams>(parts_.runner);
-  if (config_.admin_socket.empty()) return {};
   CommandCallbacks callbacks{parts_.runner, *streams_};
   add_callbacks(callbacks);
   CommandHandlers handlers = make_command_handlers(callbacks);
@@ -54,6 +57,11 @@ Result<void> ControlService::start() {
       audit_log_.put(std::move(call));
     };
   }
+  if (parts_.pair != nullptr) {
+    parts_.pair->forwarded().start(handlers, report_call);
+    handlers.forwarding = parts_.pair->forwarding();
+  }
+  if (config_.admin_socket.empty()) return {};
   start_http(handlers, report_call);
   admin_server_ = std::make_unique<AdminServer>(parts_.admin_socket, std::move(handlers),
                                                 std::move(report_call));

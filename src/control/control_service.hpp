@@ -64,6 +64,9 @@ class ControlService {
   };
 
   ControlService(Parts parts, Callbacks callbacks);
+  ~ControlService();
+  ControlService(const ControlService&) = delete;
+  ControlService& operator=(const ControlService&) = delete;
 
   // The audit trail and the port of the HTTP server. The error is for the operator.
   Result<void> open();

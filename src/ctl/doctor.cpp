@@ -221,7 +221,7 @@ void take_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
     most = std::max(most, queued);
     return true;
   };
-  // An older broker does not know the argument, a standby no sessions.
+  // An older broker does not know the argument.
   static_cast<void>(client.run("sessions list", Json{{"idle", doctor::kIdle}}, false, take));
 }
 

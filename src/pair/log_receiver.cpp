@@ -82,7 +82,9 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
     standby_.note_traffic(clock_.now());
     if (const auto* news = std::get_if<ConsoleNews>(&frame))
       data_.notes.samples.learn(news->samples);
-    if (callbacks_.about.take(frame, peer_, clock_.now()) || callbacks_.reach.take(frame)) return;
+    if (callbacks_.about.take(frame, peer_, clock_.now()) || callbacks_.reach.take(frame) ||
+        callbacks_.forwarder.take(frame, link_))
+      return;
     if (const auto* piece = std::get_if<Ephemeral>(&frame)) return clients_.take(*piece);
     if (std::holds_alternative<Refused>(frame) || std::holds_alternative<Welcome>(frame))
       callbacks_.answered(frame);

@@ -14,6 +14,7 @@
 #include "core/standby.hpp"
 #include "failover/pair_controller.hpp"
 #include "pair/bridge_reach.hpp"
+#include "pair/command_forwarder.hpp"
 #include "pair/peer_about.hpp"
 #include "pair/peer_connector.hpp"
 #include "pair/snapshot_receiver.hpp"
@@ -43,6 +44,7 @@ class LogReceiver {
     std::function<void(const std::string& why)> move_refused;
     PeerAbout& about;
     BridgeReach& reach;
+    CommandForwarder& forwarder;
     LoginMemory& logins;  // Gets what the primary has verified.
     CommitTimings& timings;
   };

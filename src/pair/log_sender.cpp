@@ -46,10 +46,12 @@ void LogSender::take(PeerConnector::Link link, Hello&& hello) {
   peer_ = link_->peer();
   peer_end_ = hello.end;
   callbacks_.about.renew();
+  callbacks_.forwarded.connect(link_);
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
-    if (callbacks_.about.take(frame, peer_, runner_.clock().now()) || callbacks_.reach.take(frame))
+    if (callbacks_.about.take(frame, peer_, runner_.clock().now()) ||
+        callbacks_.reach.take(frame) || callbacks_.forwarded.take(frame))
       return;
     const auto shared = std::make_shared<Frame>(std::move(frame));
     runner_.run([this, shared](Primary&, Instant now) { feed_.receive(std::move(*shared), now); });

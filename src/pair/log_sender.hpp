@@ -10,6 +10,7 @@
 #include "net/client_roll.hpp"
 #include "pair/bridge_reach.hpp"
 #include "pair/feed_reader.hpp"
+#include "pair/forwarded_commands.hpp"
 #include "pair/peer_about.hpp"
 #include "pair/peer_connector.hpp"
 #include "replication/feed.hpp"
@@ -34,6 +35,7 @@ class LogSender {
     std::function<void(const std::string& why)> superseded;
     PeerAbout& about;
     BridgeReach& reach;
+    ForwardedCommands& forwarded;
   };
   // What the broker knows, and the standby gets too.
   struct Shared {

@@ -39,7 +39,7 @@ void PairLinks::follow() {
                                callbacks_.look();
                              },
                              callbacks_.switchover_refused, beside_.about, beside_.reach,
-                             node_.logins, node_.runner.timings()});
+                             beside_.forwarder, node_.logins, node_.runner.timings()});
 }
 
 void PairLinks::lead(const Primary& primary, Feed& feed, LogSender::Shared shared) {
@@ -55,7 +55,7 @@ void PairLinks::lead(const Primary& primary, Feed& feed, LogSender::Shared share
                              controller_.superseded(why);
                              callbacks_.act();
                            },
-                           beside_.about, beside_.reach});
+                           beside_.about, beside_.reach, beside_.forwarded});
   primary_ = &primary;
   feed_ = &feed;
 }

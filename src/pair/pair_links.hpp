@@ -31,6 +31,8 @@ class PairLinks {
   struct Beside {
     PeerAbout& about;
     BridgeReach& reach;
+    CommandForwarder& forwarder;
+    ForwardedCommands& forwarded;
   };
   struct Callbacks {
     std::function<Lsn()> archived;  // See Committer.

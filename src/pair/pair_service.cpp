@@ -51,8 +51,10 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
              {[this] { return node_.clock.now(); },
               [this] { return bridges_in_force(*node_.data.state, node_.config().cluster_id); },
               [log = node_.log](const std::string& text) { log->warn("{}", text); }}),
+      forwarder_(node_.io, node_.is_follower()),
+      forwarded_(node_.io),
       sites_(node_),
-      links_(node_, controller_, sites_, {about_, reach_},
+      links_(node_, controller_, sites_, {about_, reach_, forwarder_, forwarded_},
              {callbacks_.archived, callbacks_.stops, [this] { look(); }, [this] { act_later(); },
               [this](const std::string& why) { restart(why); },
               [this] {
@@ -179,6 +181,8 @@ void PairService::look() {
   switchover_.look();
   if (links_.has_link()) return;
   reach_.reset();
+  forwarder_.disconnect();
+  forwarded_.disconnect();
 }
 
 std::string PairService::waits_for() const {
@@ -325,6 +329,7 @@ Result<PairService::Beginning> PairService::begin_term() {
 
 std::function<void(Instant)> PairService::feed(const Primary& primary, Feed& feed,
                                                LogSender::Shared shared) {
+  forwarder_.retire();
   links_.lead(primary, feed, shared);
   sites_.lead(primary.position().term, feed.committed());
   return [this, &feed](Instant at) {

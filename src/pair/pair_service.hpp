@@ -12,7 +12,9 @@
 #include "failover/witness.hpp"
 #include "net/client_roll.hpp"
 #include "pair/bridge_reach.hpp"
+#include "pair/command_forwarder.hpp"
 #include "pair/fence_command.hpp"
+#include "pair/forwarded_commands.hpp"
 #include "pair/listener_trial.hpp"
 #include "pair/log_sender.hpp"
 #include "pair/network_probes.hpp"
@@ -31,6 +33,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <asio/steady_timer.hpp>
 
@@ -82,6 +85,15 @@ class PairService {
   [[nodiscard]] bool has_released() const { return controller_.has_released(); }  // The witness.
   void stop();
 
+  // ---- Commands that a standby forwards to its primary.
+  // For the standby's own use: see CommandForwarder::forward().
+  void forward(std::string command, Json arguments, AdminCall caller, CommandForwarder::Done done) {
+    forwarder_.forward(std::move(command), std::move(arguments), std::move(caller),
+                       std::move(done));
+  }
+  [[nodiscard]] CommandForwarding forwarding() { return forwarder_.forwarding(); }
+  [[nodiscard]] ForwardedCommands& forwarded() { return forwarded_; }
+
   [[nodiscard]] PairRequests& requests() { return requests_; }  // Of operators.
   // Every kLookEvery_ms, and when something may have changed.
   void look();
@@ -125,6 +137,8 @@ class PairService {
   failover::PairController controller_;
   PeerAbout about_;
   BridgeReach reach_;
+  CommandForwarder forwarder_;
+  ForwardedCommands forwarded_;
   OtherSites sites_;
   PairLinks links_;
   NetworkProbes probes_;

@@ -96,3 +96,10 @@ TEST_CASE("the usage of a command shows what may be left out") {
   CHECK(usage_of(*find_command("drops")) == "drops [--client=CLIENT] [--follow] [--limit=NUMBER]");
   CHECK(option_of("payload_base64") == "--payload-base64");
 }
+
+TEST_CASE("a command of a broker runs on the primary, unless it is about one node") {
+  for (const char* name : {"clients list", "publish", "bridge apply", "subscribe", "verify"})
+    CHECK_MESSAGE(is_for_primary(*find_command(name)), name);
+  for (const char* name : {"status", "promote", "store info", "log level", "doctor", "console"})
+    CHECK_FALSE_MESSAGE(is_for_primary(*find_command(name)), name);
+}

@@ -108,7 +108,7 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
         row["what"] for row in everything}
     assert [row["lsn"] for row in everything] == sorted(row["lsn"] for row in everything)
 
-    assert "is a standby" in refused(a, "diverged", "replay", name)
+    assert "is not the primary" in refused(a, "diverged", "replay", name)
     assert "There is no 'diverged-9-9' here" in refused(b, "diverged", "replay", "diverged-9-9")
     switch_to(one, a)
     total = rows(a, "diverged", "replay", name)[-1]

@@ -201,8 +201,6 @@ def test_verify_compares_both_nodes_while_they_work(pair):
 def test_verify_that_could_not_be_done_is_neither_yes_nor_no(pair):
     one = pair()
     one.await_sync()
-    done = one.standby.ctl("verify")
-    assert done.returncode == 2 and "is a standby" in done.stderr
     one.standby.kill()
     one.until(lambda: not one.primary.status()["peer"]["connected"], "the link to end")
     done = one.primary.ctl("verify")

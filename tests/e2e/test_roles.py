@@ -49,7 +49,6 @@ def test_what_makes_no_sense_is_refused_and_changes_nothing(pair):
     assert "'tandemqctl switchover' moves the leadership here" in refusal(one.standby, "promote")
     assert "is the primary already" in refusal(one.primary, "promote")
     assert "is a standby already" in refusal(one.standby, "demote")
-    assert "standby" in refusal(one.standby, "publish", "t", "x")
     assert one.positions() == before and leaders(one) == ["a"]
 
 

@@ -111,6 +111,13 @@ TEST_CASE("a follower that does not answer is given up after a while") {
   CHECK(lab.feed.take_hang_up().has_value());
 }
 
+TEST_CASE("a follower that sends a command is disconnected") {
+  Lab lab;
+  lab.connect(lab.hello(5), 5);
+  lab.feed.take(CommandPart{1, CommandPart::Say::last, "{}"}, lab.now);
+  CHECK(lab.feed.take_hang_up() == "it has sent a frame that a follower does not send");
+}
+
 TEST_CASE("what a follower has and the pair has lost is cut off there") {
   Lab lab;
   Hello ahead = lab.hello(4);

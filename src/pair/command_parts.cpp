@@ -1,0 +1,80 @@
+#include "pair/command_parts.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+
+PartedText split_into_parts(std::string_view text) {
+  PartedText parts;
+  do {
+    parts.emplace_back(text.substr(0, CommandPart::kBytesMax));
+    text.remove_prefix(parts.back().size());
+  } while (!text.empty());
+  return parts;
+}
+
+std::string join_parts(const PartedText& parts) {
+  std::string text;
+  for (const std::string& part : parts) text += part;
+  return text;
+}
+
+void CommandParts::put(std::uint64_t number, PartedText message) {
+  outgoing_.push_back({number, std::move(message)});
+}
+
+void CommandParts::ask_next(std::uint64_t number) {
+  signals_.push_back({number, CommandPart::Say::next, {}});
+}
+
+void CommandParts::cancel(std::uint64_t number) {
+  forget(number);
+  signals_.push_back({number, CommandPart::Say::cancel, {}});
+}
+
+void CommandParts::forget(std::uint64_t number) {
+  std::erase_if(outgoing_, [number](const Outgoing& one) { return one.number == number; });
+  incoming_.erase(number);
+}
+
+bool CommandParts::has_unsent(std::uint64_t number) const {
+  return std::any_of(outgoing_.begin(), outgoing_.end(),
+                     [number](const Outgoing& one) { return one.number == number; });
+}
+
+std::optional<PartedText> CommandParts::take(CommandPart&& part) {
+  using Say = CommandPart::Say;
+  if (part.say == Say::cancel) forget(part.number);
+  if (part.say == Say::taken && !unconfirmed_.empty()) {
+    unconfirmed_bytes_ -= unconfirmed_.front();
+    unconfirmed_.pop_front();
+  }
+  if (part.say != Say::more && part.say != Say::last) return std::nullopt;
+  signals_.push_back({part.number, Say::taken, {}});
+  Incoming& incoming = incoming_[part.number];
+  incoming.bytes += part.bytes.size();
+  incoming.parts.push_back(std::move(part.bytes));
+  if (incoming.bytes > kMessageBytesMax) incoming.parts.clear();
+  if (part.say == Say::more) return std::nullopt;
+  return std::move(incoming_.extract(part.number).mapped().parts);
+}
+
+std::vector<CommandPart> CommandParts::due() {
+  std::vector<CommandPart> frames = std::exchange(signals_, {});
+  while (!outgoing_.empty() && unconfirmed_bytes_ < kWindowBytes) {
+    Outgoing message = std::move(outgoing_.front());
+    outgoing_.pop_front();
+    std::string bytes = std::move(message.parts.front());
+    message.parts.pop_front();
+    unconfirmed_.push_back(bytes.size());
+    unconfirmed_bytes_ += bytes.size();
+    const bool is_last = message.parts.empty();
+    frames.push_back({message.number, is_last ? CommandPart::Say::last : CommandPart::Say::more,
+                      std::move(bytes)});
+    if (!is_last) outgoing_.push_back(std::move(message));
+  }
+  return frames;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,190 @@
+#include "pair/forwarded_commands.hpp"
+
+#include "admin/command.hpp"
+#include "base/excerpt.hpp"
+#include "base/thread_name.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+#include <vector>
+
+#include <asio/post.hpp>
+
+namespace tandemq {
+namespace {
+
+// More than the threads with which the socket and the console of the standby can wait.
+constexpr std::size_t kForwardedMax = 128;
+
+Json error_page(const std::string& why) {
+  return Json{{"error", why}};
+}
+
+void name_caller(const Json& head, AdminCall& call) {
+  call.command = excerpt(text_of(head, "command"));
+  call.user = excerpt(text_of(head, "user"));
+  call.console = excerpt(text_of(head, "console"));
+  if (head.contains("uid"))
+    call.peer = SocketPeer{head.value("uid", std::uint32_t{0}), head.value("pid", 0)};
+}
+
+// The standby has checked the rights of the caller. This does not rely on its version of the table.
+Result<const Command*> find_forwarded(const AdminCall& call) {
+  const Command* const command = find_command(call.command);
+  if (command == nullptr || !is_for_primary(*command))
+    return failure("The primary does not take '" + call.command +
+                   "' from its standby. Do both nodes have the same version?");
+  if (!call.console.empty() && command->effect == Command::Effect::admits)
+    return failure("Run 'tandemqctl " + call.command + "' on the node instead.");
+  return command;
+}
+
+}  // namespace
+
+void ForwardedCommands::start(CommandHandlers handlers, CallReport report) {
+  handlers_ = std::move(handlers);
+  report_ = std::move(report);
+  workers_.emplace(kForwardedMax, [] { name_thread("forwarded"); });
+}
+
+void ForwardedCommands::stop() {
+  workers_.reset();
+  // The queue of the core thread may still hold these jobs, and outlives what a source uses.
+  for (const auto& job : busy_) job->source = nullptr;
+  jobs_.clear();
+}
+
+// ---------------------------------------------------------------- the core thread
+
+void ForwardedCommands::connect(const std::shared_ptr<PeerLink>& link) {
+  disconnect();
+  link_ = link;
+}
+
+void ForwardedCommands::disconnect() {
+  while (!jobs_.empty()) end(jobs_.begin()->first);
+  parts_ = {};
+  link_.reset();
+}
+
+bool ForwardedCommands::take(Frame& frame) {
+  auto* const part = std::get_if<CommandPart>(&frame);
+  if (part == nullptr) return false;
+  const std::uint64_t number = part->number;
+  if (part->say == CommandPart::Say::next) continue_rows(number);
+  if (part->say == CommandPart::Say::cancel) end(number);
+  if (auto request = parts_.take(std::move(*part))) begin(number, std::move(*request));
+  flush();
+  return true;
+}
+
+void ForwardedCommands::begin(std::uint64_t number, PartedText request) {
+  if (request.empty()) return refuse(number, "The command is too large: run it on the primary.");
+  if (jobs_.size() >= kForwardedMax || jobs_.contains(number))
+    return refuse(number, "The command was not run: the primary runs too many forwarded ones.");
+  const auto link = link_.lock();
+  if (!link) return;
+  run(number, jobs_[number] = std::make_shared<Job>(),
+      [this, node = link->peer(), text = std::make_shared<PartedText>(std::move(request))](
+          Job& job) { return first_page(*text, node, job); });
+}
+
+void ForwardedCommands::continue_rows(std::uint64_t number) {
+  const auto found = jobs_.find(number);
+  if (found == jobs_.end() || busy_.contains(found->second) || !found->second->source)
+    return refuse(number, "The primary has no further rows of this command.");
+  run(number, found->second, [](Job& job) {
+    std::vector<Json> rows;
+    const bool more = job.source(rows);
+    if (!more) job.source = nullptr;
+    return Json{{"rows", std::move(rows)}, {"more", more}};
+  });
+}
+
+// A worker destroys the source, because that may block. If the job is busy, run() does it later.
+void ForwardedCommands::end(std::uint64_t number) {
+  const auto ended = jobs_.extract(number);
+  if (!ended || busy_.contains(ended.mapped()) || !ended.mapped()->source) return;
+  run(number, ended.mapped(), [](Job& job) {
+    job.source = nullptr;
+    return Json::object();
+  });
+}
+
+void ForwardedCommands::run(std::uint64_t number, const std::shared_ptr<Job>& job, Work work) {
+  const auto finish = [this, number, job](PartedText page) {
+    busy_.erase(job);
+    const auto found = jobs_.find(number);
+    if (found == jobs_.end() || found->second != job) {
+      if (job->source) static_cast<void>(workers_->run([job] { job->source = nullptr; }));
+      return;
+    }
+    parts_.put(number, std::move(page));
+    flush();
+  };
+  busy_.insert(job);
+  const auto on_worker = [this, job, work = std::move(work), finish] {
+    PartedText page;
+    try {
+      page = split_into_parts(json_text(work(*job)));
+    } catch (const std::exception&) {
+      page = split_into_parts(json_text(
+          error_page("The request failed on the primary: out of memory, or a bug in the broker.")));
+    }
+    asio::post(core_, [finish, page = std::move(page)]() mutable { finish(std::move(page)); });
+  };
+  if (workers_ && workers_->run(on_worker)) return;
+  busy_.erase(job);
+  jobs_.erase(number);
+  refuse(number, "The primary cannot start a thread for the command.");
+}
+
+void ForwardedCommands::refuse(std::uint64_t number, const std::string& why) {
+  parts_.put(number, split_into_parts(json_text(error_page(why))));
+}
+
+void ForwardedCommands::flush() {
+  const auto link = link_.lock();
+  if (!link || !link->is_open()) return disconnect();
+  for (CommandPart& part : parts_.due()) link->send(std::move(part));
+}
+
+// ---------------------------------------------------------------- the workers
+
+Json ForwardedCommands::first_page(const PartedText& request, const std::string& node,
+                                   Job& job) const {
+  AdminCall call;
+  call.forwarded_by = node;
+  Result<Json> page = carry_out(request, call, job);
+  if (!page) call.error = excerpt(page.error().text);
+  if (report_) report_(std::move(call));
+  return page ? std::move(*page) : error_page(page.error().text);
+}
+
+Result<Json> ForwardedCommands::carry_out(const PartedText& request, AdminCall& call,
+                                          Job& job) const {
+  const std::string joined = join_parts(request);
+  const std::string_view text = joined;
+  const std::size_t head_size = std::min(text.find('\n'), text.size());
+  const Result<Json> head = parse_json(text.substr(0, head_size));
+  const Result<Json> arguments = parse_json(text.substr(head_size));
+  if (!head || !head->is_object() || !arguments) return failure("The request is malformed.");
+  name_caller(*head, call);
+  const auto command = find_forwarded(call);
+  if (!command) return tl::unexpected(command.error());
+  if (const auto checked = check_arguments(**command, *arguments); !checked)
+    return tl::unexpected(checked.error());
+  call.arguments = arguments_for_audit(*arguments);
+  if ((*command)->answer == Command::Answer::record) {
+    Result<Json> record = handlers_.records.at(call.command)(*arguments);
+    if (!record) return record;
+    return Json{{"record", std::move(*record)}};
+  }
+  Result<RowSource> source = handlers_.rows.at(call.command)(*arguments);
+  if (!source) return tl::unexpected(source.error());
+  job.source = std::move(*source);
+  return Json::object();
+}
+
+}  // namespace tandemq

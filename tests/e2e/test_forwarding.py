@@ -1,0 +1,201 @@
+"""Every command works on either node: a standby forwards those that need the primary."""
+
+import http.client
+import json
+import os
+import socket
+import subprocess
+
+from support.bridges import write_bridge
+from support.ctl import TIMEOUT_S, ctl_of, end
+from support.followed import Sites
+from support.monitoring import http_port
+from support.paths import CTL
+from support.ports import free_port
+from support.wire import V5
+
+# These answer for the node on which they run.
+ABOUT_ONE_NODE = ("status", "problems", "events", "history", "health", "findings", "watch",
+                  "promote", "demote", "switchover", "fence", "witness", "diverged", "store",
+                  "backup", "config", "tls", "log")
+VALUES = {"client": "device", "topic": "state", "filter": "state", "text": "dev"}
+# These differ between two calls on one node, too.
+CHANGING = ("at", "since", "first_lsn", "last_lsn", "ours", "theirs", "sentence")
+
+
+def post(connection, command, arguments, headers=None):
+    """Returns the HTTP status and the lines of the response."""
+    connection.request("POST", "/v1/" + command.replace(" ", "/"), json.dumps(arguments),
+                       headers or {})
+    response = connection.getresponse()
+    return response.status, [json.loads(line) for line in response.read().splitlines()]
+
+
+def on_socket(node, command, **arguments):
+    connection = http.client.HTTPConnection("localhost")
+    with socket.socket(socket.AF_UNIX) as connection.sock:
+        connection.sock.settimeout(TIMEOUT_S)
+        connection.sock.connect(str(node.folder / "admin.sock"))
+        return post(connection, command, arguments)
+
+
+def browser(node):
+    return http.client.HTTPConnection("127.0.0.1", http_port(node), timeout=TIMEOUT_S)
+
+
+def console_session(node, *words):
+    """Returns a function that runs a command in a new session of the node's console."""
+    code = ctl_of(node).record("console", *words)["url"].split("/#")[1]
+    token = post(browser(node), "login", {"code": code})[1][0]["token"]
+    return lambda command, **arguments: post(browser(node), command, arguments,
+                                             {"Authorization": f"Bearer {token}"})
+
+
+def audited(path, command):
+    text = path.read_text()
+    lines = [json.loads(line) for line in text[:text.rfind("\n") + 1].splitlines()]
+    return [line for line in lines if line.get("command") == command]
+
+
+def required_arguments(command):
+    """A change names things that do not exist, so that the second call finds what the first did."""
+    def value(argument):
+        one = argument.get("allowed", [None])[0]
+        one = one or ("ghost" if command["changes"] else VALUES.get(argument["name"], "ghost"))
+        return [one] if argument["kind"] == "words" else one
+
+    if command["name"] == "explain":  # Needs one of two optional arguments.
+        return {"client": VALUES["client"]}
+    return {one["name"]: value(one) for one in command["arguments"] if one["required"]}
+
+
+def comparable(value):
+    if isinstance(value, dict):
+        return {key: None if key in CHANGING or key.endswith(("_at", "_ms")) else comparable(one)
+                for key, one in value.items()}
+    return [comparable(one) for one in value] if isinstance(value, (list, tuple)) else value
+
+
+def start(node, *words):
+    return subprocess.Popen([CTL, f"--socket={node.folder / 'admin.sock'}", "--json", *words],
+                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+
+
+def test_each_command_of_the_table_gives_the_same_result_on_both_nodes(pair):
+    one = pair("--admin.http=127.0.0.1:0")
+    one.await_sync()
+    connection = browser(one.primary)
+    connection.request("GET", "/v1/commands")
+    table = [command for command in json.loads(connection.getresponse().read())
+             if not command["name"].startswith((*ABOUT_ONE_NODE, "import"))  # One at a time.
+             and command["answer"] != "live"]
+    results = {}
+    with one.connected(V5, "device") as client:
+        client.publish("state", b"on", qos=1, retain=True)
+        client.subscribe(("orders", 1))
+        for command in table:
+            name, arguments = command["name"], required_arguments(command)
+            direct, forwarded = (on_socket(node, name, **arguments) for node in one.nodes)
+            assert comparable(forwarded) == comparable(direct), name
+            results[name] = direct
+    for name in ("clients list", "clients show", "retained get", "publish", "export", "explain",
+                 "acl test", "verify", "bridge list", "topics list"):
+        assert results[name][0] == 200, (name, results[name])
+    assert one.standby.status()["role"] == "standby"
+    assert one.standby.ask("log level", level="debug") != one.primary.ask("log level")
+
+
+def test_changes_and_streams_work_on_a_standby_and_the_primary_audits_the_caller(pair, tmp_path):
+    one = pair(own=lambda name: (f"--audit.to={tmp_path / name}.audit",))
+    one.await_sync()
+    ctl = ctl_of(one.standby)
+    ctl.text("publish", "--retain", "state", "on")
+    assert one.primary.ask("retained get", topic="state")["payload"] == "on"
+    line, = one.until(lambda: audited(tmp_path / "a.audit", "publish"), "the audit line")
+    assert (line["forwarded_by"], line["uid"], line["result"]) == ("b", os.getuid(), "ok")
+    assert "payload" not in line["arguments"]
+
+    def is_subscribed():
+        return any("filter" in row for row in one.primary.ask_rows("subscriptions list"))
+
+    stream = ctl.stream("subscribe", "state")
+    try:
+        assert json.loads(stream.stdout.readline())["payload"] == "on"
+        ctl_of(one.primary).text("publish", "state", "off")
+        assert json.loads(stream.stdout.readline())["payload"] == "off"
+        assert is_subscribed()
+    finally:
+        end(stream)
+    one.until(lambda: not is_subscribed(), "the subscription to end with its reader")
+
+    (tmp_path / "export").write_text(ctl.text("export", "--retained-only"))
+    ctl.text("retained", "delete", "state")
+    assert one.primary.ask("retained get", topic="state") is None
+    ctl.text("import", str(tmp_path / "export"))
+    assert one.primary.ask("retained get", topic="state")["payload"] == "on"
+
+    file = write_bridge(tmp_path / "bridges.conf", free_port(), "a out 1")
+    assert "bridge 'west': added" in ctl.text("bridge", "apply", str(file))
+    assert [row["name"] for row in ctl.rows("bridge", "list")] == ["west"]
+
+
+def test_a_console_on_the_standby_has_no_more_rights_than_on_the_primary(pair, tmp_path):
+    one = pair("--admin.http=127.0.0.1:0",
+               own=lambda name: (f"--audit.to={tmp_path / name}.audit",))
+    one.await_sync()
+    viewer, operator = console_session(one.standby, "--view"), console_session(one.standby)
+    assert viewer("clients list")[0] == 200
+    assert viewer("publish", topic="t", payload="x")[0] == 403
+    assert viewer("retained get", topic="t")[0] == 403
+    assert operator("bridge apply", file="f", text="")[0] == 403
+    assert operator("publish", topic="t", payload="x")[0] == 200
+    line, = one.until(lambda: audited(tmp_path / "a.audit", "publish"), "the audit line")
+    assert (line["forwarded_by"], line["via"]) == ("b", "console") and line["user"]
+
+
+def test_a_failover_during_a_command_leaves_its_outcome_unknown(pair, proxy):
+    one = pair(peer_ports=proxy.between)
+    one.await_sync()
+    standby = one.standby
+    ctl_of(standby).text("publish", "--retain", "state", "on")
+    stream = start(standby, "subscribe", "state")
+    assert "on" in stream.stdout.readline()
+    proxy.to["b"].stall()  # The request arrives, and its answer does not.
+    change = start(standby, "publish", "--retain", "lost", "x")
+    one.until(lambda: one.primary.ask("retained get", topic="lost"), "the request to arrive")
+    one.kill()
+    proxy.cut()
+    for process in (change, stream):
+        assert "its outcome is unknown" in process.communicate(timeout=TIMEOUT_S)[1]
+        assert process.returncode == 1
+    assert "was not run: it needs the primary" in ctl_of(standby).refused("clients", "list")
+    proxy.to["b"].resume()
+    one.promote(standby, "--force")
+    assert ctl_of(standby).record("retained", "get", "state")["payload"] == "on"
+
+
+def test_acknowledgements_pass_a_large_request_on_a_slow_link(pair, proxy, tmp_path):
+    one = pair(peer_ports=proxy.between)
+    one.await_sync()
+    (tmp_path / "large").write_bytes(b"x" * (8 << 20))
+    to_primary = proxy.to["a"]
+    to_primary.bytes_per_s = 200_000
+    before = to_primary.passed
+    large = start(one.standby, "publish", "large", f"--file={tmp_path / 'large'}")
+    one.until(lambda: to_primary.passed > before + 100_000, "the request to be under way")
+    with one.connected() as client:
+        client.publish("state", b"on", qos=1, retain=True)  # Waits for the standby.
+    assert one.standby.ask("retained get", topic="state")["payload"] == "on"
+    assert to_primary.passed - before < 4 << 20 and large.poll() is None
+    to_primary.bytes_per_s = 0
+    errors = large.communicate(timeout=TIMEOUT_S)[1]
+    assert large.returncode == 0, errors
+    assert one.in_sync()
+
+
+def test_a_follower_forwards_nothing(tmp_path):
+    with Sites(tmp_path) as one:
+        one.await_equal()
+        refusal = ctl_of(one.far).refused("publish", "--retain", "state", "on")
+        assert "Run the command on the primary" in refusal
+        assert one.pair.primary.ask("retained get", topic="state") is None
