@@ -305,7 +305,7 @@ TEST_CASE("a greeting over the limit is refused before it has come") {
 
 TEST_CASE("a newer node that still speaks our version is understood") {
   const auto us = identity("a", 'A');
-  const std::string theirs = greeting(1, 9, Side::dialler, us, "what version 9 has added");
+  const std::string theirs = greeting(1, 99, Side::dialler, us, "what version 99 has added");
   End acceptor(Side::acceptor, identity("b", 'B'));
   const std::string greetings = theirs + acceptor.said();
   REQUIRE(acceptor.give(theirs));
