@@ -37,7 +37,8 @@ ControlService::ControlService(Parts parts, Callbacks callbacks)
           [this] { return parts_.pair != nullptr && parts_.pair->status().peer.connected; }) {}
 
 ControlService::~ControlService() {
-  if (parts_.pair != nullptr) parts_.pair->forwarded().stop();  // Its handlers use this object.
+  // The handlers of forwarded commands use this object.
+  if (parts_.pair != nullptr) parts_.pair->requests().forwarded().stop();
 }
 
 Result<void> ControlService::open() {
@@ -58,8 +59,8 @@ Result<void> ControlService::start() {
     };
   }
   if (parts_.pair != nullptr) {
-    parts_.pair->forwarded().start(handlers, report_call);
-    handlers.forwarding = parts_.pair->forwarding();
+    parts_.pair->requests().forwarded().start(handlers, report_call);
+    handlers.forwarding = parts_.pair->requests().forwarding();
   }
   if (config_.admin_socket.empty()) return {};
   start_http(handlers, report_call);
