@@ -27,7 +27,7 @@ STRANGERS = {
                                      "fields do not fit their length"),
     "no node.id": (greeting(b""), "has a node.id that is not valid"),
     "another cluster": (greeting(b"x", b"other"), "belongs to the cluster 'other'"),
-    "a version of the future": (greeting(b"x", versions=(9, 9)), "speaks the versions 9 to 9"),
+    "a version of the future": (greeting(b"x", versions=(99, 99)), "speaks the versions 99 to 99"),
     "an acceptor": (greeting(b"x", side=1), "takes itself for the acceptor"),
 }
 
