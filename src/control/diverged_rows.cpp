@@ -1,5 +1,6 @@
 #include "control/diverged_rows.hpp"
 
+#include "journal/config_entries.hpp"
 #include "topic/subscription.hpp"
 
 #include <cstdint>
@@ -145,6 +146,13 @@ Json describe(const SparkplugNoted& m) {
   Json row = what("note for Sparkplug hosts");
   row["topic"] = m.topic;
   return row;
+}
+// Only the number: the content has password hashes and keys.
+Json describe(const ConfigPut& m) {
+  if (m.value.empty()) return what("old configuration deleted");
+  const std::uint64_t version = config_version_of(m.key);
+  if (version == 0) return what("part of a configuration file");
+  return what("configuration changed", "version " + std::to_string(version));
 }
 Json describe(const SiteNamed&) {
   return what("site named");

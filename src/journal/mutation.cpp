@@ -122,6 +122,8 @@ template <class F, class M> void visit(F f, M& m) {
   } else if constexpr (std::is_same_v<T, SparkplugNoted>) {
     f(m.topic), f(m.kind), f(m.at);
     for (auto& death : m.deaths) f(death);
+  } else if constexpr (std::is_same_v<T, ConfigPut>) {
+    f(m.key), f(m.value);
   } else {  // Sent, Released, Acknowledged, IncomingTaken, IncomingReleased.
     f(m.session), f(m.packet_id);
   }

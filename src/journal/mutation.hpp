@@ -219,12 +219,19 @@ struct SparkplugNoted {
   std::array<std::string, 3> deaths{};
 };
 
+// An entry of the shared configuration: a block of a file, or a version that lists its blocks
+// (settings/config_history.hpp). The broker does not look inside.
+struct ConfigPut {
+  std::string key;
+  std::string value;  // Empty: the entry is deleted.
+};
+
 using Mutation =
     std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded, Subscribed,
                  Unsubscribed, MessageStored, Queued, Sent, Released, Acknowledged, Discarded,
                  IncomingTaken, IncomingReleased, RetainedSet, RetainedCleared, WillSet,
                  WillScheduled, WillCleared, TermStart, SiteMessageTaken, BridgeSet, SiteNamed,
-                 IncomingAccepted, RetainedProgress, SparkplugNoted>;
+                 IncomingAccepted, RetainedProgress, SparkplugNoted, ConfigPut>;
 
 void write_mutation(Writer& writer, const Mutation& mutation);
 // A kind that is not known or fields that do not fit fail the reader.

@@ -473,6 +473,11 @@ void State::apply_to(const SparkplugNoted& m) {
   }
 }
 
+void State::apply_to(const ConfigPut& m) {
+  config_.apply(m);
+  if (marks_.config.insert(m.key).second) marks_.single_bytes += m.value.size();
+}
+
 const BridgeSet* State::bridge_of(const Session& session) const {
   const std::string_view client_id = session.client_id;
   if (!client_id.starts_with(kBridgePrefix)) return nullptr;

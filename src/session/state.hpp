@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "journal/config_entries.hpp"
 #include "journal/mutation.hpp"
 #include "session/message_table.hpp"
 #include "session/queue_depths.hpp"
@@ -94,6 +95,7 @@ class State {
   using SparkplugNotes = std::map<std::string, SparkplugNoted, std::less<>>;  // By topic.
   [[nodiscard]] const SparkplugNotes& sparkplug_notes() const { return sparkplug_notes_; }
   [[nodiscard]] const std::optional<SiteNamed>& site() const { return site_; }
+  [[nodiscard]] const ConfigEntries& config() const { return config_; }
   // By name, including removed ones.
   [[nodiscard]] const std::map<std::string, BridgeSet, std::less<>>& bridges() const {
     return bridges_;
@@ -173,6 +175,7 @@ class State {
   void apply_to(const BridgeSet& m);
   void apply_to(const SiteNamed& m);
   void apply_to(const SparkplugNoted& m);
+  void apply_to(const ConfigPut& m);
 
   Session& existing(SessionId id);
   StoredMessage& refer(MessageId id);
@@ -228,6 +231,7 @@ class State {
   SiteMessages site_messages_;
   std::map<std::string, BridgeSet, std::less<>> bridges_;
   SparkplugNotes sparkplug_notes_;
+  ConfigEntries config_;
   std::optional<SiteNamed> site_;  // Empty until the first bridge connects.
 
   TableMarks marks_;

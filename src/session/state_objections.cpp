@@ -106,10 +106,13 @@ std::string_view objection(const State& state, const SiteMessageTaken& m) {
   return known.contains({m.high, m.low}) ? "it was taken already" : "";
 }
 std::string_view objection(const State&, const BridgeSet& m) {
-  return m.name == kSiteKey ? "its name is not valid" : "";
+  return m.name == kSiteKey || m.name.starts_with(kConfigKey) ? "its name is not valid" : "";
 }
 std::string_view objection(const State&, const SparkplugNoted& m) {
   return is_valid_name(m.topic, {UINT32_MAX, UINT16_MAX}) ? "" : "its topic is not valid";
+}
+std::string_view objection(const State&, const ConfigPut& m) {
+  return is_config_key(m.key) ? "" : "its key is not valid";
 }
 std::string_view objection(const State&, const SiteNamed&) {
   return {};

@@ -30,6 +30,17 @@ std::string sparkplug_fields(const State::SparkplugNotes& notes, std::string_vie
   return fields;
 }
 
+void collect_config(const ConfigEntries& entries, const std::set<std::string>& keys,
+                    TableChanges& changes) {
+  for (const std::string& key : keys) {
+    if (const ConfigPut* const put = entries.find(key)) {
+      changes.puts.push_back(sealed(Table::bridges, kConfigKey + key, put->value));
+    } else {
+      changes.deletes.push_back({Table::bridges, kConfigKey + key});
+    }
+  }
+}
+
 std::string will_fields(const StoredWill& will) {
   std::string fields;
   Writer writer(fields);
@@ -104,6 +115,7 @@ TableChanges State::collect_changes(const Position& at) {
     write_mutation(writer, name == kSiteKey ? Mutation(*site_) : Mutation(bridges_.at(name)));
     changes.puts.push_back(sealed(Table::bridges, name, fields));
   }
+  collect_config(config_, std::exchange(marks_.config, {}), changes);
   changes.puts.push_back(tables_at_row({at, next_message_id_, terms_}));
   return changes;
 }
@@ -222,6 +234,7 @@ void State::mark_all() {
   for (const SiteBlock& block : site_messages_.blocks()) marks_.site_blocks.insert(block.number);
   for (const auto& [name, bridge] : bridges_) marks_.bridges.insert(name);
   if (site_) marks_.bridges.emplace(kSiteKey);
+  for (const auto& put : config_.snapshot()) marks_.config.insert(put->key);
 }
 
 void State::tables_written() {
@@ -416,6 +429,11 @@ Result<void> State::restore_site_block(ByteView key, Reader& fields) {
 }
 
 Result<void> State::restore_bridge(ByteView key, Reader& fields) {
+  if (key.starts_with(kConfigKey)) {
+    if (!is_config_key(key.substr(1))) return misfit();
+    config_.apply({std::string(key.substr(1)), std::string(fields.remaining())});
+    return {};
+  }
   const Mutation mutation = read_mutation(fields);
   if (!fields.done()) return misfit();
   if (const auto* site = std::get_if<SiteNamed>(&mutation); site != nullptr && key == kSiteKey) {

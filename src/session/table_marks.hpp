@@ -38,8 +38,9 @@ struct TableMarks {
   std::unordered_set<std::string> wills;     // Client ids.
   std::set<std::uint64_t> site_blocks;       // Numbers.
   std::set<std::string> bridges;             // Names, and kSiteKey.
-  std::uint64_t single_bytes = 0;            // Rough size of `filters`, `retained`, `wills`.
-  StoredList unwritten;                      // Messages without a row.
+  std::set<std::string> config;              // Keys of ConfigPut.
+  std::uint64_t single_bytes = 0;  // Rough size of `filters`, `retained`, `wills`, `config`.
+  StoredList unwritten;            // Messages without a row.
   std::uint64_t unwritten_bytes = 0;
   std::size_t waiting_deliveries = 0;  // Without a row, and in a queue and not in flight,
   std::uint64_t waiting_bytes = 0;     // and the size of their messages.

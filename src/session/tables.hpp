@@ -14,6 +14,7 @@
 //   site_messages  u64 block                          digests of messages that other sites sent
 //   bridges        name                               its last BridgeSet
 //                  "$site"                            the last SiteNamed
+//                  zero byte | key                    the value of its last ConfigPut
 //
 // Every value is: u8 format | fields | u32 checksum of table, key and all before. Numbers in keys
 // are big-endian, so that the queue of a session is one range, oldest first. Items share rows,
@@ -36,10 +37,11 @@ namespace tandemq {
 
 // Since 2 a row of the queue is a whole block. 3 has added Message::via, site_messages, bridges.
 // 4 has added the row kSiteKey. 5 has added the digests behind the incoming ids of a session.
-// 6 has added the rows of kSparkplugKey.
-inline constexpr std::uint8_t kTableFormat = 6;
+// 6 has added the rows of kSparkplugKey, 7 those of kConfigKey.
+inline constexpr std::uint8_t kTableFormat = 7;
 
-inline constexpr char kSparkplugKey = '\0';            // In Table::wills; no client id contains it.
+inline constexpr char kSparkplugKey = '\0';  // In Table::wills; no client id contains it.
+inline constexpr char kConfigKey = '\0';     // In Table::bridges; no bridge name contains it.
 inline constexpr std::string_view kSiteKey = "$site";  // In Table::bridges; not a bridge name.
 
 // In the order in which they have to be loaded: a row refers to rows of earlier tables only.

@@ -93,7 +93,8 @@ TEST_CASE("every kind of mutation is shown in words") {
                                      SiteNamed{},
                                      IncomingAccepted{kAnn, 9, 1},
                                      RetainedProgress{kAnn, "a/#", "a/b", false},
-                                     SparkplugNoted{}};
+                                     SparkplugNoted{},
+                                     ConfigPut{}};
   REQUIRE(all.size() == std::variant_size_v<Mutation>);
   const auto rows = rows_of(all);
   REQUIRE(rows.size() == all.size());

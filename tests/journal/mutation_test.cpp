@@ -59,7 +59,8 @@ std::vector<Mutation> samples() {
           IncomingAccepted{kSession, 6, UINT32_MAX},
           RetainedProgress{kSession, "a/#", "a/b", true},
           SparkplugNoted{
-              "spBv1.0/g/NDEATH/n", SparkplugNoted::Kind::node_dead, Instant{9}, {"a", "b", "c"}}};
+              "spBv1.0/g/NDEATH/n", SparkplugNoted::Kind::node_dead, Instant{9}, {"a", "b", "c"}},
+          ConfigPut{"key", "value"}};
 }
 
 std::string bytes_of(const Mutation& mutation) {

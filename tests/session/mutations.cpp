@@ -116,6 +116,8 @@ Mutation RandomSteps::of_site(const State& state) {
                           static_cast<SparkplugNoted::Kind>(luck_.below(5)),
                           Instant{now_ms_},
                           {"first", "second"}};
+  if (now_ms_ % 4 == 0)
+    return ConfigPut{config_version_key(1 + luck_.below(5)), std::string(luck_.below(3), 'x')};
   const std::uint64_t next = state.site_messages().size() + 1;
   return SiteMessageTaken{next, luck_.below(100), Instant{now_ms_}, 0};
 }

@@ -1,0 +1,44 @@
+// ConfigEntries: the shared configuration as the State holds it: the last ConfigPut of each key.
+// An entry never changes, so another thread may read a snapshot. Pure; core thread.
+#pragma once
+
+#include "journal/mutation.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace tandemq {
+
+using ConfigSnapshot = std::vector<std::shared_ptr<const ConfigPut>>;  // In the order of the keys.
+
+// Versions sort after blocks, and among themselves by number.
+std::string config_block_key(std::string_view sha256);
+std::string config_version_key(std::uint64_t number);
+// Returns 0 for any other key.
+std::uint64_t config_version_of(std::string_view key);
+bool is_config_key(std::string_view key);
+
+class ConfigEntries {
+ public:
+  ConfigEntries() = default;
+  explicit ConfigEntries(const ConfigSnapshot& snapshot);
+
+  void apply(const ConfigPut& put);
+
+  [[nodiscard]] const ConfigPut* find(std::string_view key) const;  // Null if there is none.
+  [[nodiscard]] ConfigSnapshot snapshot() const;
+  // The number of the newest version; 0 if there is none.
+  [[nodiscard]] std::uint64_t version() const;
+  // A sum of checksums of all entries; 0 if there are none.
+  [[nodiscard]] std::uint64_t digest() const { return digest_; }
+
+ private:
+  std::map<std::string, std::shared_ptr<const ConfigPut>, std::less<>> entries_;
+  std::uint64_t digest_ = 0;
+};
+
+}  // namespace tandemq
