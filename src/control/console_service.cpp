@@ -106,16 +106,8 @@ Result<void> ConsoleService::open(std::uint16_t port) {
 
 // "SECRET ENDED_MS"
 Result<void> ConsoleService::write_file(std::int64_t ended_ms) const {
-  const std::string path = config_.data_dir + kConsoleFile;
-  const std::string next = path + ".new";
-  std::error_code error;
-  std::filesystem::remove(next, error);
-  if (auto written = tandemq::write_file(next, own_secret_ + " " + std::to_string(ended_ms) + "\n");
-      !written)
-    return written;
-  std::filesystem::rename(next, path, error);
-  if (error) return failure("'" + path + "' cannot be replaced: " + error.message());
-  return sync_folder(config_.data_dir);
+  return replace_file(config_.data_dir + kConsoleFile,
+                      own_secret_ + " " + std::to_string(ended_ms) + "\n");
 }
 
 LoginBrake::Rules ConsoleService::brake_rules() const {

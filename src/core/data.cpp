@@ -431,12 +431,7 @@ Result<std::string> keep_damaged_store(const Data& data, const std::string& data
 
 Result<void> keep_bridge_file(Data& data, const std::string& folder, const std::string& text) {
   if (std::exchange(data.bridge_file, text) == text) return {};
-  const std::string path = folder + kSeenBridges;
-  std::error_code error;
-  std::filesystem::remove(path + ".new", error);
-  if (auto written = write_file(path + ".new", text); !written) return written;
-  std::filesystem::rename(path + ".new", path, error);
-  return error ? failure(path + " cannot be replaced: " + error.message()) : sync_folder(folder);
+  return replace_file(folder + kSeenBridges, text);
 }
 
 Result<void> end_restore(Data& data, const std::string& folder) {

@@ -26,7 +26,7 @@ class ConfigFiles {
   ConfigFiles(const ConfigFiles&) = delete;
   ConfigFiles& operator=(const ConfigFiles&) = delete;
 
-  // Each is written beside its place first.
+  // Each is on the disk when it returns. After an error, undo() or the destructor restores all.
   Result<void> put(const std::vector<ConfigFile>& files);
   Result<void> remove(const std::string& path);
   // Puts back what was there before.

@@ -49,6 +49,19 @@ int write_all(int file, std::string_view bytes) {
   return 0;
 }
 
+Result<void> create_file(const std::string& path, std::string_view bytes,
+                         const FileRights* rights) {
+  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kFileMode));
+  if (file.number() < 0) return failed(path, "made", errno);
+  if (rights != nullptr && (::fchown(file.number(), rights->uid, rights->gid) != 0 ||
+                            ::fchmod(file.number(), rights->mode) != 0))
+    return failed(path, "given its owner and mode", errno);
+  if (const int error = write_all(file.number(), bytes); error != 0)
+    return failed(path, "written", error);
+  if (::fsync(file.number()) != 0) return failed(path, "forced to the disk", errno);
+  return {};
+}
+
 Result<void> copy_file(const std::string& from, const std::string& to, const UnixUser& writer,
                        const std::function<void(std::uint64_t)>& copied) {
   constexpr std::size_t kChunk = 1U << 20U;
@@ -90,12 +103,18 @@ Result<std::string> read_file(const std::string& path) {
 }
 
 Result<void> write_file(const std::string& path, std::string_view bytes) {
-  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kFileMode));
-  if (file.number() < 0) return failed(path, "made", errno);
-  if (const int error = write_all(file.number(), bytes); error != 0)
-    return failed(path, "written", error);
-  if (::fsync(file.number()) != 0) return failed(path, "forced to the disk", errno);
-  return {};
+  return create_file(path, bytes, nullptr);
+}
+
+Result<void> replace_file(const std::string& path, std::string_view bytes,
+                          const FileRights& rights) {
+  const std::string next = path + ".new";
+  ::unlink(next.c_str());
+  Result<void> done = create_file(next, bytes, &rights);
+  if (done && ::rename(next.c_str(), path.c_str()) != 0) done = failed(path, "replaced", errno);
+  if (done) return sync_folder(parent_directory(path));
+  ::unlink(next.c_str());
+  return done;
 }
 
 Result<void> sync_folder(const std::string& path) {

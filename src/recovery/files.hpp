@@ -16,6 +16,16 @@ namespace tandemq {
 Result<std::string> read_file(const std::string& path);
 // The file must not exist.
 Result<void> write_file(const std::string& path, std::string_view bytes);
+// The owner and mode of a new file. An id of -1 leaves that of the writer.
+struct FileRights {
+  mode_t mode = 0600;
+  uid_t uid = static_cast<uid_t>(-1);
+  gid_t gid = static_cast<gid_t>(-1);
+};
+// Writes PATH.new and renames it, so that a crash leaves either the old content or the new one.
+// A symbolic link at either name is replaced, not followed.
+Result<void> replace_file(const std::string& path, std::string_view bytes,
+                          const FileRights& rights = {});
 // The entries of the folder, not their content.
 Result<void> sync_folder(const std::string& path);
 // Copies the regular files of a directory into another one, and creates them as `writer`. Does not
