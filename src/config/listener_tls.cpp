@@ -1,7 +1,6 @@
 #include "config/listener_tls.hpp"
 
 #include "config/listener_config.hpp"
-#include "config/text_files.hpp"
 #include "config/tls_chain.hpp"
 #include "config/tls_files.hpp"
 
@@ -39,16 +38,16 @@ std::string option_of_tls(const ListenerConfig& listener) {
   return listener.scheme == "https" ? "admin.http" : "listener";
 }
 
-TlsFile file_of(const ListenerConfig& listener, const char* parameter, const std::string& path) {
+TlsFile file_of(const ListenerConfig& listener, const char* parameter, const std::string& path,
+                const FileContents& contents = {}) {
   return {option_of_tls(listener) + " = '" + listener.url + "': " + parameter + " = '" + path + "'",
-          path};
+          path, contents};
 }
 
-Result<void> use_keys(const ListenerConfig& listener, ListenerContext& made) {
+Result<void> use_keys(const ListenerConfig& listener, const TlsFile& file, ListenerContext& made) {
   const ListenerTls& tls = *listener.tls;
-  const TlsFile file = file_of(listener, "psk", tls.psk);
-  const auto text = read_service_file(tls.psk);
-  if (!text) return failure(file.name + ": " + text.error().text);
+  const auto text = file.read();
+  if (!text) return tl::unexpected(text.error());
   auto keys = parse_psk_keys(*text);
   if (!keys) return failure(file.name + ": " + keys.error().text);
   made.psk = std::move(*keys);
@@ -68,8 +67,7 @@ Result<void> use_keys(const ListenerConfig& listener, ListenerContext& made) {
   return failure(file_of(listener, "psk_hint", tls.psk_hint).name + ": is too long");
 }
 
-Result<void> use_staple(const ListenerConfig& listener, ListenerContext& made) {
-  const TlsFile file = file_of(listener, "ocsp", listener.tls->ocsp);
+Result<void> use_staple(const TlsFile& file, ListenerContext& made) {
   auto staple = read_ocsp_staple(file, SSL_CTX_get0_certificate(made.context.get()));
   if (!staple) return tl::unexpected(std::move(staple.error()));
   if (const std::string why = objection_to_times(*staple, std::time(nullptr)); !why.empty())
@@ -78,28 +76,26 @@ Result<void> use_staple(const ListenerConfig& listener, ListenerContext& made) {
   return {};
 }
 
-Result<void> fill(ListenerContext& made, const ListenerConfig& listener) {
+Result<void> fill(ListenerContext& made, const ListenerConfig& listener,
+                  const FileContents& contents) {
   SSL_CTX* const context = made.context.get();
   const ListenerTls& tls = *listener.tls;
   const auto file = [&](const char* parameter, const std::string& path) {
-    return file_of(listener, parameter, path);
+    return file_of(listener, parameter, path, contents);
   };
   refuse_pass_phrases(context);
   SSL_CTX_set_min_proto_version(context, tls.only_tls13 ? TLS1_3_VERSION : TLS1_2_VERSION);
   if (!tls.ciphers.empty())
     if (auto used = use_ciphers(context, file("ciphers", tls.ciphers)); !used) return used;
   if (!tls.psk.empty())
-    if (auto used = use_keys(listener, made); !used) return used;
+    if (auto used = use_keys(listener, file("psk", tls.psk), made); !used) return used;
   if (tls.cert.empty()) return {};
   if (auto used = use_certificate(context, file("cert", tls.cert), file("key", tls.key)); !used)
     return used;
   if (!tls.ocsp.empty())
-    if (auto used = use_staple(listener, made); !used) return used;
+    if (auto used = use_staple(file("ocsp", tls.ocsp), made); !used) return used;
   if (tls.client_certificate == ClientCertificate::none) return {};
-  const TlsFile ca = file("ca", tls.ca);
-  if (auto used = use_authorities(context, ca); !used) return used;
-  // So that the client knows which certificate to show.
-  SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(ca.path.c_str()));
+  if (auto used = use_authorities(context, file("ca", tls.ca), true); !used) return used;
   const bool required = tls.client_certificate == ClientCertificate::required;
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
                      nullptr);
@@ -108,10 +104,12 @@ Result<void> fill(ListenerContext& made, const ListenerConfig& listener) {
 
 }  // namespace
 
-Result<ListenerContext> make_listener_context(const ListenerConfig& listener) {
+Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
+                                              const FileContents& contents) {
   ListenerContext made;
   made.context = std::shared_ptr<SSL_CTX>(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
-  if (auto filled = fill(made, listener); !filled) return tl::unexpected(std::move(filled.error()));
+  if (auto filled = fill(made, listener, contents); !filled)
+    return tl::unexpected(std::move(filled.error()));
   const X509* certificate = SSL_CTX_get0_certificate(made.context.get());
   if (certificate == nullptr) return made;
   made.certificate = listener.tls->cert;
@@ -123,7 +121,8 @@ Result<ListenerContext> make_listener_context(const ListenerConfig& listener) {
                    listener.tls->cert + " " + why;
   // With the authorities of clients OpenSSL completes the chain itself.
   if (listener.tls->client_certificate != ClientCertificate::none) return made;
-  if (const std::string why = objection_to_chain(listener.tls->cert); !why.empty())
+  const std::string chain = contents.read(listener.tls->cert).value_or("");
+  if (const std::string why = objection_to_chain(chain, listener.tls->cert); !why.empty())
     made.notes.push_back(option_of_tls(listener) + " = '" + listener.url +
                          "': the certificate in " + listener.tls->cert + " " + why);
   return made;

@@ -32,6 +32,7 @@ struct ListenerContext {
 };
 
 // The error names the listener, the parameter and its value. The listener has TLS.
-Result<ListenerContext> make_listener_context(const ListenerConfig& listener);
+Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
+                                              const FileContents& contents = {});
 
 }  // namespace tandemq

@@ -1,7 +1,5 @@
 #include "config/ocsp_staple.hpp"
 
-#include "config/text_files.hpp"
-
 #include <array>
 #include <ctime>
 #include <limits>
@@ -52,8 +50,8 @@ std::int64_t unix_time_of(const ASN1_GENERALIZEDTIME* time, std::int64_t without
 
 Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate) {
   const auto refused = [&](const std::string& why) { return failure(file.name + ": " + why); };
-  auto der = read_service_file(file.path);
-  if (!der) return refused(der.error().text);
+  auto der = file.read();
+  if (!der) return tl::unexpected(der.error());
   const auto* bytes = reinterpret_cast<const unsigned char*>(der->data());
   const unsigned char* const end = bytes + der->size();
   const Response response(d2i_OCSP_RESPONSE(nullptr, &bytes, static_cast<long>(der->size())),

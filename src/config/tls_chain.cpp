@@ -9,6 +9,7 @@
 #include <system_error>
 #include <vector>
 
+#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
@@ -130,10 +131,42 @@ std::string missing_chain(std::string_view certificate, std::string_view authori
   return missing;
 }
 
-std::string objection_to_chain(const std::string& path) {
-  const auto text = read_text_file(path);
-  const std::vector<ChainCertificate> chain =
-      text ? certificates_in(*text) : std::vector<ChainCertificate>();
+std::string only_certificates(std::string_view pem) {
+  std::string text;
+  for (const ChainCertificate& one : certificates_in(pem)) text += pem_of(one.get());
+  return text;
+}
+
+std::vector<std::string> certificate_names(std::string_view pem) {
+  const std::vector<ChainCertificate> chain = certificates_in(pem);
+  if (chain.empty()) return {};
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> all(
+      static_cast<GENERAL_NAMES*>(
+          X509_get_ext_d2i(chain.front().get(), NID_subject_alt_name, nullptr, nullptr)),
+      GENERAL_NAMES_free);
+  std::vector<std::string> names;
+  std::array<char, 256> text{};
+  for (int i = 0; all && i < sk_GENERAL_NAME_num(all.get()); ++i) {
+    const GENERAL_NAME* const one = sk_GENERAL_NAME_value(all.get(), i);
+    if (one->type != GEN_DNS && one->type != GEN_IPADD) continue;
+    const unsigned char* const bytes = ASN1_STRING_get0_data(one->d.ia5);
+    const auto size = static_cast<std::size_t>(ASN1_STRING_length(one->d.ia5));
+    std::string name(bytes, bytes + size);
+    if (one->type == GEN_IPADD) {
+      if (size != sizeof(in_addr) && size != sizeof(in6_addr)) continue;
+      name = ::inet_ntop(size == sizeof(in_addr) ? AF_INET : AF_INET6, bytes, text.data(),
+                         text.size());
+    }
+    if (std::ranges::find(names, name) == names.end()) names.push_back(std::move(name));
+  }
+  if (names.empty() && X509_NAME_get_text_by_NID(X509_get_subject_name(chain.front().get()),
+                                                 NID_commonName, text.data(), text.size()) > 0)
+    names.emplace_back(text.data());
+  return names;
+}
+
+std::string objection_to_chain(std::string_view certificate, const std::string& path) {
+  const std::vector<ChainCertificate> chain = certificates_in(certificate);
   X509* const end = end_of_chain(chain);
   if (end == nullptr || has_signed(end, end) || is_trusted_here(end)) return {};
   if (const std::string file = neighbour_with_authority(path, end); !file.empty())

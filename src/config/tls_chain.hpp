@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <openssl/types.h>
 
@@ -13,9 +14,15 @@ namespace tandemq {
 // root. Both are PEM, the first certificate is that of the server.
 std::string missing_chain(std::string_view certificate, std::string_view authorities);
 
-// Why clients cannot verify the certificate in the file `path`, as a clause after its name; empty:
-// they can, as far as this machine knows. Looks at the certificates beside the file and at the
-// authorities that this machine trusts.
-std::string objection_to_chain(const std::string& path);
+// The certificates of a PEM text, without keys and comments.
+std::string only_certificates(std::string_view pem);
+
+// The DNS names and IP addresses of the first certificate; its common name if it has none.
+std::vector<std::string> certificate_names(std::string_view pem);
+
+// Why clients cannot verify `certificate`, the content of the file `path`, as a clause after its
+// name; empty: they can, as far as this machine knows. Looks at the certificates beside the file
+// and at the authorities that this machine trusts.
+std::string objection_to_chain(std::string_view certificate, const std::string& path);
 
 }  // namespace tandemq

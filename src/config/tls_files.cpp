@@ -1,19 +1,13 @@
 #include "config/tls_files.hpp"
 
-#include "config/text_files.hpp"
-
 #include <array>
-#include <cerrno>
-#include <cstring>
 #include <ctime>
 #include <memory>
 
-#include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -32,14 +26,36 @@ std::string openssl_text() {
   return text.data();
 }
 
-Result<void> check_can_read(const TlsFile& file) {
-  const int descriptor = ::open(file.path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) {
-    const std::string why = std::strerror(errno);
-    return failure(file.name + ": cannot be read: " + why + denied_remedy(file.path));
-  }
-  ::close(descriptor);
-  return {};
+using PemReader = std::unique_ptr<BIO, decltype(&BIO_free)>;
+
+// `text` outlives the reader.
+PemReader pem_reader(const std::string& text) {
+  ERR_clear_error();
+  return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free};
+}
+
+void free_pem_objects(STACK_OF(X509_INFO) * all) {
+  sk_X509_INFO_pop_free(all, X509_INFO_free);
+}
+
+// Calls `use` for each certificate or revocation list of the file, in order. `kind`: which of the
+// two, and `what` its name in the error.
+template <class Object, class Use>
+Result<void> use_each(const TlsFile& file, Object* X509_INFO::*kind, const char* what, Use use) {
+  const auto text = file.read();
+  if (!text) return tl::unexpected(text.error());
+  const std::unique_ptr<STACK_OF(X509_INFO), decltype(&free_pem_objects)> all(
+      PEM_X509_INFO_read_bio(pem_reader(*text).get(), nullptr, no_pass_phrase, nullptr),
+      free_pem_objects);
+  const auto none = [&] {
+    return failure(file.name + ": holds no " + what + " in PEM" +
+                   (ERR_peek_error() == 0 ? "" : ": " + openssl_text()));
+  };
+  int count = 0;
+  for (int i = 0; all && i < sk_X509_INFO_num(all.get()); ++i)
+    if (Object* const one = sk_X509_INFO_value(all.get(), i)->*kind)
+      if (!use(one, count++ == 0)) return none();
+  return count == 0 ? none() : Result<void>();
 }
 
 std::string text_of(const ASN1_TIME* time) {
@@ -56,39 +72,47 @@ void refuse_pass_phrases(SSL_CTX* context) {
   SSL_CTX_set_default_passwd_cb(context, no_pass_phrase);
 }
 
-Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key) {
-  for (const TlsFile* file : {&cert, &key})
-    if (auto checked = check_can_read(*file); !checked) return checked;
-  ERR_clear_error();
-  if (SSL_CTX_use_certificate_chain_file(context, cert.path.c_str()) != 1)
-    return failure(cert.name + ": holds no certificate in PEM: " + openssl_text());
-  if (SSL_CTX_use_PrivateKey_file(context, key.path.c_str(), SSL_FILETYPE_PEM) != 1) {
-    if (ERR_GET_REASON(ERR_peek_error()) == X509_R_KEY_VALUES_MISMATCH)
-      return failure(key.name + ": is not the key of the certificate in " + cert.name);
-    return failure(key.name + ": holds no key in PEM without a pass phrase: " + openssl_text());
-  }
-  // OpenSSL compares the two itself, but not if one has parameters only.
-  if (SSL_CTX_check_private_key(context) != 1)
-    return failure(key.name + ": is not the key of the certificate in " + cert.name);
-  return {};
+Result<std::string> TlsFile::read() const {
+  auto text = contents.read(path);
+  if (text) return text;
+  const std::string named = "'" + path + "' ";
+  const std::string& why = text.error().text;
+  return failure(name + ": " + why.substr(why.starts_with(named) ? named.size() : 0));
 }
 
-Result<void> use_authorities(SSL_CTX* context, const TlsFile& ca) {
-  if (auto checked = check_can_read(ca); !checked) return checked;
+Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key) {
+  auto used = use_each(cert, &X509_INFO::x509, "certificate", [&](X509* one, bool is_first) {
+    return is_first ? SSL_CTX_use_certificate(context, one) == 1
+                    : SSL_CTX_add1_chain_cert(context, one) == 1;
+  });
+  if (!used) return used;
+  const auto text = key.read();
+  if (!text) return tl::unexpected(text.error());
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> secret(
+      PEM_read_bio_PrivateKey(pem_reader(*text).get(), nullptr, no_pass_phrase, nullptr),
+      EVP_PKEY_free);
+  if (!secret)
+    return failure(key.name + ": holds no key in PEM without a pass phrase: " + openssl_text());
+  // The first call compares the two, but not if their algorithms differ.
+  if (SSL_CTX_use_PrivateKey(context, secret.get()) == 1 && SSL_CTX_check_private_key(context) == 1)
+    return {};
   ERR_clear_error();
-  if (SSL_CTX_load_verify_file(context, ca.path.c_str()) == 1) return {};
-  return failure(ca.name + ": holds no certificate in PEM: " + openssl_text());
+  return failure(key.name + ": is not the key of the certificate in " + cert.name);
+}
+
+Result<void> use_authorities(SSL_CTX* context, const TlsFile& ca, bool announced) {
+  X509_STORE* const store = SSL_CTX_get_cert_store(context);
+  return use_each(ca, &X509_INFO::x509, "certificate", [&](X509* one, bool) {
+    return X509_STORE_add_cert(store, one) == 1 &&
+           (!announced || SSL_CTX_add_client_CA(context, one) == 1);
+  });
 }
 
 Result<void> use_revocations(SSL_CTX* context, const TlsFile& crl) {
-  if (auto checked = check_can_read(crl); !checked) return checked;
-  ERR_clear_error();
   X509_STORE* const store = SSL_CTX_get_cert_store(context);
-  X509_LOOKUP* const lookup = X509_STORE_add_lookup(store, X509_LOOKUP_file());
-  if (X509_load_crl_file(lookup, crl.path.c_str(), X509_FILETYPE_PEM) < 1)
-    return failure(crl.name + ": holds no list of revoked certificates in PEM: " + openssl_text());
   X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
-  return {};
+  return use_each(crl, &X509_INFO::crl, "list of revoked certificates",
+                  [&](X509_CRL* one, bool) { return X509_STORE_add_crl(store, one) == 1; });
 }
 
 SSL_SESSION* make_psk_session(SSL* connection, std::string_view key) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "config/file_contents.hpp"
 
 #include <cstdint>
 #include <string>
@@ -19,14 +20,19 @@ namespace tandemq {
 struct TlsFile {
   std::string name;
   std::string path;
+  FileContents contents{};
+
+  // The error begins with `name`.
+  [[nodiscard]] Result<std::string> read() const;
 };
 
 // For a daemon, which has no terminal: a key that wants a pass phrase is an error.
 void refuse_pass_phrases(SSL_CTX* context);
 // The chain of a certificate, and its key.
 Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key);
-// They sign the certificates of the other side.
-Result<void> use_authorities(SSL_CTX* context, const TlsFile& ca);
+// They sign the certificates of the other side. `announced`: a server names them in its handshake,
+// so that the client knows which certificate to show.
+Result<void> use_authorities(SSL_CTX* context, const TlsFile& ca, bool announced = false);
 // Which of those are revoked. The authority of each client has to have its list there.
 Result<void> use_revocations(SSL_CTX* context, const TlsFile& crl);
 

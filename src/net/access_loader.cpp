@@ -34,14 +34,15 @@ Result<std::string> load_decoy_key(const Config& config) {
 // Reads each file once, also if several listeners name it.
 class Loader {
  public:
-  explicit Loader(const Config& config) : config_(config) {}
+  Loader(const Config& config, const FileContents& contents)
+      : config_(config), contents_(contents) {}
 
   // Null for an empty path.
   Result<std::shared_ptr<const PasswordFile>> passwords(const std::string& key,
                                                         const std::string& path) {
     std::shared_ptr<const PasswordFile>& kept = passwords_[path];
     if (path.empty() || kept) return kept;
-    auto read = read_service_file(path).and_then(
+    auto read = contents_.read(path).and_then(
         [](const std::string& text) { return PasswordFile::parse(text); });
     if (!read) return in_file(key, path, std::move(read.error()));
     if (decoy_key_.empty()) {
@@ -57,13 +58,14 @@ class Loader {
     std::shared_ptr<const Acl>& kept = rules_[path];
     if (path.empty() || kept) return kept;
     auto read =
-        read_service_file(path).and_then([](const std::string& text) { return Acl::parse(text); });
+        contents_.read(path).and_then([](const std::string& text) { return Acl::parse(text); });
     if (!read) return in_file(key, path, std::move(read.error()));
     return kept = std::make_shared<const Acl>(std::move(*read));
   }
 
  private:
   const Config& config_;
+  const FileContents& contents_;
   std::string decoy_key_;
   std::map<std::string, std::shared_ptr<const PasswordFile>> passwords_;
   std::map<std::string, std::shared_ptr<const Acl>> rules_;
@@ -92,18 +94,19 @@ Result<ListenerPolicy> load_listener(Loader& loader, const ListenerConfig& liste
 
 }  // namespace
 
-Result<std::shared_ptr<const Access>> load_access(const Config& node_config) {
+Result<std::shared_ptr<const Access>> load_access(const Config& node_config,
+                                                  const FileContents& contents) {
   const AuthConfig& config = node_config.auth;
   Policy policy;
   auto anonymous = parse_anonymous(config.anonymous);
   if (!anonymous) return tl::unexpected(std::move(anonymous.error()));
   policy.anonymous = *anonymous;
-  Loader loader(node_config);
+  Loader loader(node_config, contents);
   auto passwords = loader.passwords("auth.password_file", config.password_file);
   if (!passwords) return tl::unexpected(std::move(passwords.error()));
   policy.passwords = std::move(*passwords);
   if (!config.jwt_keys.empty()) {
-    auto keys = read_service_file(config.jwt_keys).and_then([](const std::string& text) {
+    auto keys = contents.read(config.jwt_keys).and_then([](const std::string& text) {
       return parse_jwt_keys(text);
     });
     if (!keys) return in_file("auth.jwt_keys", config.jwt_keys, std::move(keys.error()));

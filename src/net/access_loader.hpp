@@ -4,6 +4,7 @@
 
 #include "access/access.hpp"
 #include "base/result.hpp"
+#include "config/file_contents.hpp"
 
 #include <memory>
 
@@ -12,6 +13,7 @@ namespace tandemq {
 struct Config;
 
 // The error names the file and what is wrong with it.
-Result<std::shared_ptr<const Access>> load_access(const Config& config);
+Result<std::shared_ptr<const Access>> load_access(const Config& config,
+                                                  const FileContents& contents = {});
 
 }  // namespace tandemq

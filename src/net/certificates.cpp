@@ -24,7 +24,7 @@ bool has_certificate(const std::shared_ptr<const TlsContext>& context) {
 
 }  // namespace
 
-Result<void> Certificates::load(const Config& config) {
+Result<void> Certificates::load(const Config& config, const FileContents& contents) {
   std::vector<ListenerConfig> listeners = config.listeners;
   auto admin = parse_admin_address(config.admin_http);
   const bool has_admin = admin && admin->tls;
@@ -42,7 +42,7 @@ Result<void> Certificates::load(const Config& config) {
     addresses.push_back(listener.url.substr(0, listener.url.find('?')));
     contexts.emplace_back();
     if (!listener.tls) continue;
-    auto context = TlsContext::make(listener, keys_);
+    auto context = TlsContext::make(listener, keys_, contents);
     if (!context) return tl::unexpected(std::move(context.error()));
     contexts.back() = std::move(*context);
   }

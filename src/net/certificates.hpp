@@ -21,7 +21,7 @@ class Certificates {
  public:
   // The error names the listener, and nothing has changed. The keys of the tickets stay what they
   // were at first.
-  Result<void> load(const Config& config);
+  Result<void> load(const Config& config, const FileContents& contents = {});
 
   // One a listener of the configuration, null for plain TCP; then that of admin.http.
   [[nodiscard]] const std::vector<std::shared_ptr<const TlsContext>>& contexts() const {

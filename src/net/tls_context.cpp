@@ -60,8 +60,9 @@ struct TlsContext::Callbacks {
 };
 
 Result<std::shared_ptr<const TlsContext>> TlsContext::make(const ListenerConfig& listener,
-                                                           std::shared_ptr<const TicketKeys> keys) {
-  auto files = make_listener_context(listener);
+                                                           std::shared_ptr<const TicketKeys> keys,
+                                                           const FileContents& contents) {
+  auto files = make_listener_context(listener, contents);
   if (!files) return tl::unexpected(std::move(files.error()));
   std::shared_ptr<TlsContext> context(
       new TlsContext(std::move(*files), *listener.tls, std::move(keys)));

@@ -22,7 +22,8 @@ class TlsContext {
  public:
   // The error names the listener, the parameter and its value.
   static Result<std::shared_ptr<const TlsContext>> make(const ListenerConfig& listener,
-                                                        std::shared_ptr<const TicketKeys> keys);
+                                                        std::shared_ptr<const TicketKeys> keys,
+                                                        const FileContents& contents = {});
   TlsContext(const TlsContext&) = delete;
   TlsContext& operator=(const TlsContext&) = delete;
 

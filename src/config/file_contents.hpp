@@ -1,0 +1,26 @@
+// FileContents: the contents of files that a configuration names, by path. The loaders of users,
+// rules and certificates read through it, so that the shared configuration of the replicated log
+// takes the place of this node's copies. A plain value; any thread.
+#pragma once
+
+#include "base/result.hpp"
+
+#include <map>
+#include <memory>
+#include <string>
+
+namespace tandemq {
+
+class FileContents {
+ public:
+  void put(const std::string& path, std::shared_ptr<const std::string> content) {
+    by_path_.insert_or_assign(path, std::move(content));
+  }
+  // A path that was not put is read from the disk, by read_service_file().
+  [[nodiscard]] Result<std::string> read(const std::string& path) const;
+
+ private:
+  std::map<std::string, std::shared_ptr<const std::string>> by_path_;
+};
+
+}  // namespace tandemq
