@@ -80,8 +80,8 @@ constexpr ConfigOption kPairOptions[] = {
     {"follower.listen", [](Config& c) -> ConfigField { return &c.follower.listen; }, any(), kLive,
      "The address on which followers at other sites connect while this node leads, such as "
      "0.0.0.0:7402. They get everything that is committed, and no acknowledgement waits for "
-     "them. They need the same cluster.id, and follower.key_file. Set it on both nodes of "
-     "a pair. Empty: off."},
+     "them. They need the same cluster.id, and follower.key_file. A wildcard address "
+     "applies to both nodes of a pair. Empty: off."},
     {"follower.of", [](Config& c) -> ConfigField { return &c.follower.of; }, any(), kAfterRestart,
      "Makes this node a follower at another site: the follower.listen of the node that it "
      "follows, HOST:PORT. Repeat the key for the second node of the pair. A follower leads "

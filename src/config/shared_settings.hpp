@@ -1,12 +1,12 @@
 // shared_settings: which settings the two nodes of a pair have alike, because clients would meet
-// others after a failover, and the files that they name. What is left is about one machine. The
-// nodes compare them, and `tandemqctl pair` copies them. Pure.
+// others after a failover, and the files that they name. What is left is about one machine. Those
+// that a reload can change travel in the log (settings/config_items.hpp). The nodes compare the
+// others, and `tandemqctl pair` copies them. Pure.
 #pragma once
 
 #include "config/config.hpp"
 #include "config/options.hpp"
 
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,11 +24,7 @@ bool names_file(const ConfigOption& option);
 // The files of all of them, and those of the listeners.
 std::vector<std::string> shared_files(const Config& config);
 
-// Returns the name that takes the place of `path`. `what` is "cert", "key", ... or a key.
-using Rename = std::function<std::string(std::string_view what, const std::string& path)>;
-// The URL of the listener with other names of its files.
-std::string with_files(const ListenerConfig& listener, const Rename& rename);
-// Whether two certificates in PEM are for the same names, as an old one and its renewal are.
-bool have_same_names(std::string_view one, std::string_view other);
+// The path that a parameter of the URL names, such as "cert". Empty: the listener names none.
+std::string listener_file(const ListenerConfig& listener, std::string_view parameter);
 
 }  // namespace tandemq

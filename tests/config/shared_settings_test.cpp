@@ -23,9 +23,7 @@ TEST_CASE("the files of the shared settings are listed once each") {
                         "f"),
       {});
   CHECK(shared_files(loaded.config) == std::vector<std::string>{"/p", "/a", "/c", "/k", "/q"});
-  const auto renamed = [](std::string_view what, const std::string&) { return std::string(what); };
-  CHECK(with_files(loaded.config.listeners.back(), renamed) ==
-        "mqtt://[::]:3?auth.password_file=auth.password_file&auth.acl_file=");
+  CHECK(listener_file(loaded.config.listeners.back(), "auth.password_file") == "/q");
 }
 
 }  // namespace tandemq

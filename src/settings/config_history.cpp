@@ -1,0 +1,255 @@
+#include "settings/config_history.hpp"
+
+#include "access/digest.hpp"
+#include "base/checksum.hpp"
+#include "base/utf8.hpp"
+#include "base/wire.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kConfigBlockMin = 16U << 10U;  // Bytes.
+constexpr std::uint64_t kLinesPerCut = 128;          // On average, beyond the minimum.
+
+std::string_view take_block(std::string_view& rest) {
+  const std::string_view most = rest.substr(0, kConfigBlockMax);
+  std::size_t size = most.size();
+  for (std::size_t begin = most.find('\n', kConfigBlockMin); begin != std::string_view::npos;) {
+    const std::size_t end = most.find('\n', begin + 1);
+    if (end != std::string_view::npos &&
+        checksum(most.substr(begin, end - begin), 0) % kLinesPerCut == 0) {
+      size = end + 1;
+      break;
+    }
+    begin = end;
+  }
+  rest.remove_prefix(size);
+  return most.substr(0, size);
+}
+
+std::vector<std::string> block_keys(const StoredItem& item) {
+  std::vector<std::string> keys;
+  for (std::size_t at = 0; at < item.blocks.size(); at += kSha256Size)
+    keys.push_back(config_block_key(std::string_view(item.blocks).substr(at, kSha256Size)));
+  return keys;
+}
+
+std::string encode_version(const ConfigVersion& version) {
+  std::string bytes;
+  Writer writer(bytes);
+  writer.u64(static_cast<std::uint64_t>(version.at.ms));
+  writer.varint_bytes(version.author);
+  writer.varint_bytes(version.summary);
+  writer.varint(version.items.size());
+  for (const auto& [name, item] : version.items) {
+    writer.varint_bytes(name);
+    writer.varint_bytes(item.hash);
+    writer.varint_bytes(item.blocks);
+  }
+  return bytes;
+}
+
+std::optional<ConfigVersion> decode_version(const ConfigPut& put) {
+  ConfigVersion version;
+  version.number = config_version_of(put.key);
+  if (version.number == 0) return std::nullopt;
+  Reader reader(put.value);
+  version.at = Instant{static_cast<std::int64_t>(reader.u64())};
+  version.author = reader.varint_bytes();
+  version.summary = reader.varint_bytes();
+  for (std::uint64_t count = reader.varint(); count > 0 && reader.ok(); --count) {
+    StoredItem& item = version.items[std::string(reader.varint_bytes())];
+    item.hash = reader.varint_bytes();
+    item.blocks = reader.varint_bytes();
+  }
+  return reader.done() ? std::optional(std::move(version)) : std::nullopt;
+}
+
+}  // namespace
+
+const StoredItem* ConfigVersion::find(std::string_view name) const {
+  const auto found = items.find(name);
+  return found == items.end() ? nullptr : &found->second;
+}
+
+std::string encode_edits(const std::vector<ItemEdit>& edits) {
+  std::string bytes;
+  Writer writer(bytes);
+  for (const ItemEdit& edit : edits) {
+    writer.varint_bytes(edit.name);
+    writer.u8(edit.content ? 1 : 0);
+    if (edit.content) writer.varint_bytes(*edit.content);
+    writer.u8(edit.based_on ? 1 : 0);
+    if (edit.based_on)
+      writer.varint_bytes(edit.based_on->hash), writer.varint(edit.based_on->version);
+  }
+  return bytes;
+}
+
+Result<std::vector<ItemEdit>> decode_edits(std::string_view bytes) {
+  std::vector<ItemEdit> edits;
+  for (Reader reader(bytes); !reader.done();) {
+    ItemEdit edit{std::string(reader.varint_bytes()), nullptr};
+    if (reader.u8() != 0) edit.content = make_content(std::string(reader.varint_bytes()));
+    if (reader.u8() != 0) edit.based_on = {std::string(reader.varint_bytes()), reader.varint()};
+    if (!reader.ok()) return failure("The changes cannot be decoded.");
+    if (kind_of_item(edit.name) == ItemKind::unknown)
+      return failure("'" + harmless(edit.name) + "' is not part of the shared configuration.");
+    edits.push_back(std::move(edit));
+  }
+  return edits;
+}
+
+std::uint64_t stamp_of(const ConfigEntries& entries) {
+  const ConfigPut* const newest = entries.find(config_version_key(entries.version()));
+  return newest == nullptr ? 0 : checksum(newest->value, entries.version());
+}
+
+ConfigHistory::ConfigHistory(const ConfigSnapshot& snapshot) : entries_(snapshot) {
+  for (const auto& put : snapshot)
+    if (auto version = decode_version(*put)) versions_.push_back(std::move(*version));
+  if (versions_.empty()) return;
+  std::erase_if(versions_.back().items, [this](const auto& item) {
+    return std::ranges::any_of(block_keys(item.second), [this](const std::string& key) {
+      return entries_.find(key) == nullptr;
+    });
+  });
+}
+
+const ConfigVersion* ConfigHistory::newest() const {
+  return versions_.empty() ? nullptr : &versions_.back();
+}
+
+const ConfigVersion* ConfigHistory::find(std::uint64_t number) const {
+  const auto found = std::ranges::find(versions_, number, &ConfigVersion::number);
+  return found == versions_.end() ? nullptr : &*found;
+}
+
+const StoredItem* ConfigHistory::item(std::string_view name) const {
+  return versions_.empty() ? nullptr : versions_.back().find(name);
+}
+
+const ConfigVersion* ConfigHistory::last_with(std::string_view name, std::string_view hash,
+                                              std::uint64_t since) const {
+  for (auto one = versions_.rbegin(); one != versions_.rend() && one->number > since; ++one)
+    if (const StoredItem* const item = one->find(name); item != nullptr && item->hash == hash)
+      return &*one;
+  return nullptr;
+}
+
+bool ConfigHistory::is_unchanged(std::string_view name, const ItemBase& base) const {
+  return std::ranges::all_of(versions_, [&](const ConfigVersion& one) {
+    const StoredItem* const then = one.find(name);
+    return then == nullptr || then->hash == base.hash ||
+           (one.number <= base.version && &one != newest());
+  });
+}
+
+Result<ItemContent> ConfigHistory::content(const StoredItem& item) const {
+  if (item.hash.empty()) return nullptr;
+  std::string bytes;
+  for (const std::string& key : block_keys(item)) {
+    const ConfigPut* const block = entries_.find(key);
+    if (block == nullptr) return failure("A part of this version was lost with damaged data.");
+    bytes += block->value;
+  }
+  return make_content(std::move(bytes));
+}
+
+ItemContent ConfigHistory::content(std::string_view name) const {
+  const StoredItem* const stored = item(name);
+  return stored == nullptr ? nullptr : content(*stored).value_or(nullptr);
+}
+
+std::optional<ItemContent> ConfigHistory::content_with(std::string_view name,
+                                                       std::string_view hash) const {
+  if (const ConfigVersion* const version = last_with(name, hash))
+    if (auto found = content(*version->find(name))) return std::move(*found);
+  return std::nullopt;
+}
+
+Result<ItemContents> ConfigHistory::contents(const ConfigVersion& version) const {
+  ItemContents all;
+  for (const auto& [name, item] : version.items) {
+    auto one = content(item);
+    if (!one) return tl::unexpected(std::move(one.error()));
+    all.emplace(name, std::move(*one));
+  }
+  return all;
+}
+
+Result<std::vector<ItemEdit>> ConfigHistory::effective(std::vector<ItemEdit> edits) const {
+  std::vector<ItemEdit> changing;
+  for (ItemEdit& edit : edits) {
+    const StoredItem* const now = item(edit.name);
+    if (now != nullptr && now->hash == hash_of(edit.content)) continue;
+    if (edit.based_on && !is_unchanged(edit.name, *edit.based_on))
+      return failure(edit.name + " has just been changed by another command. Run 'tandemqctl " +
+                     "config diff' to see both changes.");
+    changing.push_back(std::move(edit));
+  }
+  return changing;
+}
+
+ConfigChange ConfigHistory::append(const std::vector<ItemEdit>& edits, Instant at,
+                                   std::string author, std::string summary) const {
+  ConfigVersion next{number() + 1, at, std::move(author), std::move(summary), {}};
+  if (newest() != nullptr) next.items = newest()->items;
+  ConfigChange change;
+  std::set<std::string> added;
+  for (const ItemEdit& edit : edits) {
+    StoredItem& item = next.items[edit.name] = {hash_of(edit.content), {}};
+    if (!edit.content) continue;
+    for (std::string_view rest = *edit.content; !rest.empty();) {
+      const std::string_view block = take_block(rest);
+      const std::string hash = sha256(block);
+      item.blocks += hash;
+      std::string key = config_block_key(hash);
+      if (entries_.find(key) == nullptr && added.insert(key).second)
+        change.blocks.push_back({std::move(key), std::string(block)});
+    }
+  }
+  change.commit.push_back({config_version_key(next.number), encode_version(next)});
+  delete_oldest(next, change);
+  return change;
+}
+
+// Also deletes the blocks of a change that was interrupted before its commit.
+void ConfigHistory::delete_oldest(const ConfigVersion& next, ConfigChange& change) const {
+  std::set<std::string> kept;
+  std::set<std::string_view> counted;  // Hashes of contents.
+  std::size_t bytes = change.commit.front().value.size();
+  for (const ConfigPut& block : change.blocks) bytes += block.value.size();
+  // Returns false, and keeps nothing, if the version does not fit.
+  const auto keep = [&](const ConfigVersion& version) {
+    std::set<std::string> keys = {config_version_key(version.number)};
+    for (const auto& [name, item] : version.items)
+      if (counted.insert(item.hash).second)
+        for (std::string& key : block_keys(item))
+          if (!kept.contains(key)) keys.insert(std::move(key));
+    for (const std::string& key : keys)
+      if (const ConfigPut* const entry = entries_.find(key)) bytes += entry->value.size();
+    if (bytes > kConfigHistoryBytesMax && &version != &next) return false;
+    kept.merge(keys);
+    return true;
+  };
+  keep(next);
+  std::size_t count = 1;
+  for (auto one = versions_.rbegin(); one != versions_.rend(); ++one)
+    if (++count > kConfigVersionsMax || !keep(*one)) break;
+  for (const auto& entry : entries_.snapshot())
+    if (!kept.contains(entry->key)) change.commit.push_back({entry->key, {}});
+}
+
+ConfigHistory ConfigHistory::with(const ConfigChange& change) const {
+  ConfigEntries entries = entries_;
+  for (const auto* const part : {&change.blocks, &change.commit})
+    for (const ConfigPut& put : *part) entries.apply(put);
+  return ConfigHistory(entries.snapshot());
+}
+
+}  // namespace tandemq

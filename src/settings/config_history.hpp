@@ -1,0 +1,116 @@
+// ConfigHistory: the versions of the shared configuration, read from the entries of the State.
+//
+// A version lists every item with the hashes of its blocks. Blocks end at lines that are chosen by
+// their checksum (content-defined chunking, as in rsync and restic), so versions share blocks:
+// changing one of 100,000 users adds a block or two to the log.
+//
+//   version  u64 at | text author | text summary | varint count
+//            | count times: text name | text SHA-256 of the content | text SHA-256 of each block
+//
+// An immutable value; pure; any thread.
+#pragma once
+
+#include "base/result.hpp"
+#include "base/time.hpp"
+#include "journal/config_entries.hpp"
+#include "settings/config_items.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace tandemq {
+
+inline constexpr std::size_t kConfigBlockMax = 64U << 10U;  // Bytes.
+// The oldest versions are deleted beyond either limit. The newest one always stays.
+inline constexpr std::size_t kConfigVersionsMax = 1'000;
+inline constexpr std::size_t kConfigHistoryBytesMax = 64U << 20U;
+
+struct StoredItem {
+  std::string hash;    // See hash_of().
+  std::string blocks;  // Their hashes, one after the other.
+};
+
+struct ConfigVersion {
+  std::uint64_t number = 0;  // From 1.
+  Instant at;
+  std::string author;
+  std::string summary;
+  std::map<std::string, StoredItem, std::less<>> items;
+
+  [[nodiscard]] const StoredItem* find(std::string_view name) const;  // Null if there is none.
+};
+
+// The content that was edited, and the last version that was seen to have it.
+struct ItemBase {
+  std::string hash;
+  std::uint64_t version = 0;
+};
+
+struct ItemEdit {
+  std::string name;
+  ItemContent content;
+  // The edit is refused if the item has changed since, as git refuses a stale push. Without a
+  // value the edit replaces any content.
+  std::optional<ItemBase> based_on{};
+};
+// For the way from tandemqctl or a standby to the primary.
+std::string encode_edits(const std::vector<ItemEdit>& edits);
+Result<std::vector<ItemEdit>> decode_edits(std::string_view bytes);
+
+// The mutations of a new version.
+struct ConfigChange {
+  std::vector<ConfigPut> blocks;  // They change nothing yet, and may go into several records.
+  std::vector<ConfigPut> commit;  // The version, and the deletions. They go into one record.
+};
+
+// Identifies the newest version, also among diverged logs that use the same number. 0: none.
+std::uint64_t stamp_of(const ConfigEntries& entries);
+
+class ConfigHistory {
+ public:
+  // Leaves out versions that cannot be decoded, and items of the newest one that lack a block. Both
+  // happen only after the repair of a damaged store.
+  explicit ConfigHistory(const ConfigSnapshot& snapshot);
+
+  [[nodiscard]] const std::vector<ConfigVersion>& versions() const { return versions_; }
+  [[nodiscard]] const ConfigVersion* newest() const;                    // Null if there is none.
+  [[nodiscard]] const ConfigVersion* find(std::uint64_t number) const;  // The same.
+  [[nodiscard]] const StoredItem* item(std::string_view name) const;    // Of the newest version.
+  [[nodiscard]] std::uint64_t number() const { return entries_.version(); }
+  [[nodiscard]] std::uint64_t stamp() const { return stamp_of(entries_); }
+  // The newest version after `since` in which the item had this hash; null if there is none.
+  [[nodiscard]] const ConfigVersion* last_with(std::string_view name, std::string_view hash,
+                                               std::uint64_t since = 0) const;
+
+  // Whether the item has had that content ever since. A change that was undone counts as a change:
+  // it may have reached a copy just before a crash, and an edit of that copy would contain it.
+  [[nodiscard]] bool is_unchanged(std::string_view name, const ItemBase& base) const;
+
+  // Both fail if a block is missing.
+  [[nodiscard]] Result<ItemContent> content(const StoredItem& item) const;
+  [[nodiscard]] Result<ItemContents> contents(const ConfigVersion& version) const;
+  // In the newest version; null if the item is unset or unknown.
+  [[nodiscard]] ItemContent content(std::string_view name) const;
+  // In any version; no value if none has it.
+  [[nodiscard]] std::optional<ItemContent> content_with(std::string_view name,
+                                                        std::string_view hash) const;
+
+  // Returns the edits that change something. Fails if one is based on outdated content.
+  [[nodiscard]] Result<std::vector<ItemEdit>> effective(std::vector<ItemEdit> edits) const;
+  [[nodiscard]] ConfigChange append(const std::vector<ItemEdit>& edits, Instant at,
+                                    std::string author, std::string summary) const;
+  [[nodiscard]] ConfigHistory with(const ConfigChange& change) const;
+
+ private:
+  void delete_oldest(const ConfigVersion& next, ConfigChange& change) const;
+
+  ConfigEntries entries_;
+  std::vector<ConfigVersion> versions_;  // The oldest first.
+};
+
+}  // namespace tandemq

@@ -1,0 +1,68 @@
+// config_items: the parts of a configuration that travel in the replicated log. An item is either a
+// setting that a reload can change, named by its key, or a file:
+//
+//   passwd, acl, jwt-keys   auth.password_file, auth.acl_file and auth.jwt_keys
+//   PORT.cert, .key, .ca, .crl, .psk, .ocsp, .passwd, .acl
+//                           the files of a listener on a wildcard address or the virtual IP
+//
+// Names do not depend on paths, so each node may keep its copy where it likes. Pure.
+#pragma once
+
+#include "base/result.hpp"
+#include "config/config.hpp"
+#include "config/file_contents.hpp"
+#include "config/options.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace tandemq {
+
+// Null: the item is unset, as `acl` is without auth.acl_file. An empty file is not null.
+using ItemContent = std::shared_ptr<const std::string>;
+using ItemContents = std::map<std::string, ItemContent, std::less<>>;  // By name.
+
+ItemContent make_content(std::string bytes);
+std::string hash_of(const ItemContent& content);  // SHA-256; empty for null.
+
+enum class ItemKind : std::uint8_t {
+  unknown,      // From a later version of tandemq, or not a name at all.
+  value,        // A setting with one value.
+  list,         // A repeatable setting, one value a line.
+  users,        // A password file.
+  rules,        // An ACL file.
+  certificate,  // That of a listener, with its chain.
+  private_key,
+  ocsp,
+  authorities,  // `ca` or `crl` of a listener.
+  shared_keys,  // Pre-shared keys, or the keys of tokens.
+};
+ItemKind kind_of_item(std::string_view name);
+bool is_setting(ItemKind kind);
+// Whether output must not show the content: it has password hashes or keys.
+bool is_secret(std::string_view name, const ItemContent& content);
+
+// Whether the value of the option, or the content of the file that it names, is an item.
+bool is_replicated(const ConfigOption& option);
+
+struct ItemFile {
+  std::string name;
+  std::string path;  // Empty: the item is unset.
+};
+// A path that several listeners name is one item, named after the lowest port.
+std::vector<ItemFile> item_files(const Config& config);
+// The values of the settings that are items.
+ItemContents item_settings(const Config& config);
+
+// Begins the path of a file that only the log has, because this node's settings name no copy.
+inline constexpr std::string_view kLogPath = "log:";
+
+// Puts the items in place of a node's own settings and files. Unknown items are ignored. The error
+// names a setting with a value that this version does not take.
+Result<void> apply_items(const ItemContents& items, Config& config, FileContents& files);
+
+}  // namespace tandemq

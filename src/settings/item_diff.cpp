@@ -1,0 +1,150 @@
+#include "settings/item_diff.hpp"
+
+#include "access/lines.hpp"
+#include "config/tls_chain.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kDiffLinesMax = 200;
+constexpr std::size_t kNamesInSummary = 3;
+constexpr std::size_t kCellsMax = 4'000'000;  // Of the table of common lines.
+
+using TextLines = std::vector<std::string_view>;
+
+TextLines lines_of_item(const ItemContent& content) {
+  TextLines lines;
+  for (std::string_view rest = content ? *content : std::string_view(); !rest.empty();) {
+    lines.push_back(rest.substr(0, rest.find('\n')));
+    rest.remove_prefix(std::min(lines.back().size() + 1, rest.size()));
+  }
+  return lines;
+}
+
+// "added anna, bob, carl and 7 more"
+void add_names(std::string& summary, const char* verb, const TextLines& names) {
+  if (names.empty()) return;
+  const auto shown = std::span(names).first(std::min(names.size(), kNamesInSummary));
+  summary += fmt::format("{}{} {}", summary.empty() ? "" : "; ", verb, fmt::join(shown, ", "));
+  if (shown.size() < names.size())
+    summary += fmt::format(" and {} more", names.size() - shown.size());
+}
+
+ItemDiff diff_of_users(const ItemContent& before, const ItemContent& after) {
+  const auto users_of = [](const ItemContent& content) {
+    std::map<std::string_view, std::string_view> users;
+    for (const std::string_view each : lines_of_item(content))
+      if (const std::string_view line = trimmed(each); !line.empty() && line.front() != '#')
+        // A line without a colon may be a password that was typed in the wrong place.
+        if (const std::size_t colon = line.find(':'); colon != std::string_view::npos)
+          users.emplace(line.substr(0, colon), line);
+    return users;
+  };
+  auto gone = users_of(before);
+  TextLines added;
+  TextLines changed;
+  TextLines removed;
+  for (const auto& [user, line] : users_of(after)) {
+    const auto old = gone.extract(user);
+    if (!old || old.mapped() != line) (old ? changed : added).push_back(user);
+  }
+  for (const auto& one : gone) removed.push_back(one.first);
+  ItemDiff diff;
+  diff.removed_users = {removed.begin(), removed.end()};
+  for (const auto& [verb, names] :
+       {std::pair{"removed", &removed}, {"added", &added}, {"new password for", &changed}}) {
+    add_names(diff.summary, verb, *names);
+    if (names->size() <= kNamesInSummary) continue;
+    for (const std::string_view user : *names)
+      diff.lines.push_back(fmt::format("{} {}", verb, user));
+  }
+  if (diff.summary.empty()) diff.summary = "no user has changed";
+  return diff;
+}
+
+// By the longest common subsequence. Beyond kCellsMax, all lines between the first and the last
+// change count as changed.
+ItemDiff diff_of_lines(const ItemContent& before, const ItemContent& after) {
+  TextLines old = lines_of_item(before);
+  TextLines next = lines_of_item(after);
+  while (!old.empty() && !next.empty() && old.back() == next.back())
+    old.pop_back(), next.pop_back();
+  const auto same = static_cast<std::size_t>(std::ranges::mismatch(old, next).in1 - old.begin());
+  const std::size_t width = next.size() - same + 1;
+  const std::size_t cells = (old.size() - same + 1) * width;
+  std::vector<std::uint16_t> table(cells <= kCellsMax ? cells : 0);
+  const auto common = [&](std::size_t i, std::size_t j) -> std::uint16_t& {
+    return table[(i - same) * width + j - same];
+  };
+  for (std::size_t i = old.size(); !table.empty() && i-- > same;)
+    for (std::size_t j = next.size(); j-- > same;)
+      common(i, j) = old[i] == next[j] ? static_cast<std::uint16_t>(common(i + 1, j + 1) + 1)
+                                       : std::max(common(i + 1, j), common(i, j + 1));
+  ItemDiff diff;
+  std::size_t removed = 0;
+  for (std::size_t i = same, j = same; i < old.size() || j < next.size();) {
+    const bool compares = i < old.size() && j < next.size() && !table.empty();
+    if (compares && old[i] == next[j]) {
+      ++i, ++j;
+    } else if (compares ? common(i + 1, j) >= common(i, j + 1) : i < old.size()) {
+      diff.lines.push_back(fmt::format("- {}: {}", i + 1, old[i]));
+      ++i, ++removed;
+    } else {
+      diff.lines.push_back(fmt::format("+ {}: {}", j + 1, next[j]));
+      ++j;
+    }
+  }
+  const std::size_t added = diff.lines.size() - removed;
+  diff.summary =
+      fmt::format("{} {} added, {} removed", added, added == 1 ? "line" : "lines", removed);
+  return diff;
+}
+
+ItemDiff diff_of_whole(ItemKind kind, const ItemContent& before, const ItemContent& after) {
+  ItemDiff diff;
+  diff.summary = before ? "replaced, SHA-256 " : "set, SHA-256 ";
+  for (const char byte : hash_of(after).substr(0, 4))
+    diff.summary += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+  if (kind != ItemKind::certificate || !before) return diff;
+  const std::vector<std::string> names = certificate_names(*after);
+  std::vector<std::string> lost = certificate_names(*before);
+  std::erase_if(lost, [&](const std::string& one) { return std::ranges::count(names, one) > 0; });
+  if (!lost.empty())
+    diff.summary += fmt::format("; warning: no longer valid for {}", fmt::join(lost, ", "));
+  return diff;
+}
+
+}  // namespace
+
+ItemDiff diff_of(std::string_view name, const ItemContent& before, const ItemContent& after) {
+  const ItemKind kind = kind_of_item(name);
+  const bool is_text = (kind == ItemKind::rules || kind == ItemKind::list) &&
+                       !is_secret(name, before) && !is_secret(name, after);
+  ItemDiff diff;
+  if (kind == ItemKind::users) {
+    diff = diff_of_users(before, after);
+  } else if (is_text) {
+    diff = diff_of_lines(before, after);
+  } else if (kind == ItemKind::value) {
+    diff.summary = fmt::format("'{}' to '{}'", before ? *before : "", after ? *after : "");
+  } else if (after) {
+    diff = diff_of_whole(kind, before, after);
+  }
+  if (!after) diff.summary = kind == ItemKind::rules ? "unset, so all topics are open" : "unset";
+  diff.summary = fmt::format("{}: {}", name, diff.summary);
+  if (const std::size_t count = diff.lines.size(); count > kDiffLinesMax) {
+    diff.lines.resize(kDiffLinesMax);
+    diff.lines.back() = fmt::format("and {} more", count - kDiffLinesMax + 1);
+  }
+  return diff;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,22 @@
+// item_diff: how an item has changed, in words for an operator. Secrets never appear: a password
+// file shows user names, and a key shows only a fingerprint. Pure.
+#pragma once
+
+#include "settings/config_items.hpp"
+
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace tandemq {
+
+struct ItemDiff {
+  std::string summary;             // One short line: "passwd: removed carl".
+  std::vector<std::string> lines;  // The details, such as "+ 12: topic read hall/#"; at most 200.
+  std::set<std::string, std::less<>> removed_users;
+};
+
+ItemDiff diff_of(std::string_view name, const ItemContent& before, const ItemContent& after);
+
+}  // namespace tandemq

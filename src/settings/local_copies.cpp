@@ -1,0 +1,188 @@
+#include "settings/local_copies.hpp"
+
+#include "base/base64.hpp"
+#include "settings/item_diff.hpp"
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+using CopyState = LocalCopy::State;
+
+bool is_replaced_whole(ItemKind kind) {
+  return kind == ItemKind::value || kind == ItemKind::certificate ||
+         kind == ItemKind::private_key || kind == ItemKind::ocsp;
+}
+
+// Whether the log has a content that can be written to this node's file.
+bool can_pull(const LocalCopy& copy, const ConfigHistory& history) {
+  const StoredItem* const item = history.item(copy.name);
+  return !copy.path.empty() && item != nullptr && !item->hash.empty();
+}
+
+std::string conflict_text(const LocalCopy& copy, const ConfigHistory& history) {
+  std::string text = copy.path.empty() ? copy.name : copy.path;
+  if (const ConfigVersion* const passed = history.last_with(copy.name, copy.hash)) {
+    text += " was set to its content of version " + std::to_string(passed->number) +
+            ", which has been replaced since";
+  } else {
+    text += " was edited, but the version in force has changed too";
+    if (const auto before = history.content_with(copy.name, copy.base))
+      text += " (" + diff_of(copy.name, *before, history.content(copy.name)).summary + ")";
+  }
+  return text + ". 'tandemqctl config diff' shows both changes. " +
+         (can_pull(copy, history)
+              ? "Run 'tandemqctl config pull' and repeat the edit"
+              : "Set what 'tandemqctl config show' shows, reload, and repeat the edit") +
+         ", or overwrite the version in force with 'tandemqctl config reload --force'.";
+}
+
+// A renewal may keep the key of this node's last certificate, which is not the key in the log.
+bool belongs_to_new_certificate(const LocalCopy& copy, const std::vector<LocalCopy>& all) {
+  if (kind_of_item(copy.name) != ItemKind::private_key) return false;
+  const std::string certificate = copy.name.substr(0, copy.name.find('.')) + ".cert";
+  const auto found = std::ranges::find(all, certificate, &LocalCopy::name);
+  return found != all.end() && found->state == CopyState::edited;
+}
+
+// A word even if the hash is empty.
+std::string word_of_hash(const std::string& hash) {
+  return ":" + encode_base64(hash);
+}
+
+}  // namespace
+
+std::string_view name_of(CopyState state) {
+  constexpr std::array kNames = {"current", "outdated", "edited", "conflict", "unreadable"};
+  return kNames.at(static_cast<std::size_t>(state));
+}
+
+Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
+                                       const ConfigHistory& history, bool force) {
+  std::vector<ItemEdit> edits;
+  for (const LocalCopy& copy : reviewed) {
+    if (copy.state == CopyState::unreadable) return failure(copy.name + ": " + copy.error);
+    if (copy.state == CopyState::conflict && !force) return failure(conflict_text(copy, history));
+    if (copy.state != CopyState::edited && copy.state != CopyState::conflict &&
+        !belongs_to_new_certificate(copy, reviewed))
+      continue;
+    ItemEdit edit{copy.name, copy.content};
+    const StoredItem* const item = history.item(copy.name);
+    // The log of a standby may be behind, so the primary checks again.
+    if (item == nullptr || !(force || is_replaced_whole(kind_of_item(copy.name))))
+      edit.based_on = {item == nullptr ? "" : item->hash, history.number()};
+    edits.push_back(std::move(edit));
+  }
+  return edits;
+}
+
+bool needs_pull(const LocalCopy& reviewed, const ConfigHistory& history) {
+  return (reviewed.state == CopyState::outdated || reviewed.state == CopyState::unreadable) &&
+         can_pull(reviewed, history);
+}
+
+LocalCopies::LocalCopies(std::string_view text) {
+  std::istringstream lines{std::string(text)};
+  for (std::string line; std::getline(lines, line);) {
+    std::string name;
+    std::string hash;
+    std::string offered;
+    std::uint64_t first = 0;
+    std::uint64_t last = 0;
+    if (!(std::istringstream(line) >> name >> first >> last >> hash >> offered)) continue;
+    const auto decoded = decode_base64(hash.substr(1));
+    if (decoded)
+      bases_[name] = {*decoded, first, last, decode_base64(offered.substr(1)).value_or("")};
+  }
+}
+
+std::string LocalCopies::to_text() const {
+  std::string text;
+  for (const auto& [name, base] : bases_)
+    text += name + " " + std::to_string(base.first) + " " + std::to_string(base.last) + " " +
+            word_of_hash(base.hash) + " " + word_of_hash(base.offered) + "\n";
+  return text;
+}
+
+void LocalCopies::review(std::vector<LocalCopy>& copies, const ConfigHistory& history) {
+  for (LocalCopy& copy : copies) {
+    copy.state = review(copy, history);
+    if (const auto base = bases_.find(copy.name); base != bases_.end())
+      copy.base = base->second.hash;
+  }
+}
+
+CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& history) {
+  if (!copy.error.empty()) return CopyState::unreadable;
+  const auto [entry, is_new] = bases_.try_emplace(copy.name);
+  Base& base = entry->second;
+  const auto move_base = [&](const ConfigVersion* version, CopyState state) {
+    base.hash = copy.hash;
+    base.first = base.last = version == nullptr ? 0 : version->number;
+    return state;
+  };
+  const auto has_base = [&](const ConfigVersion& version) {
+    const StoredItem* const then = version.find(copy.name);
+    return then != nullptr && then->hash == base.hash;
+  };
+  const StoredItem* const item = history.item(copy.name);
+  if (item == nullptr) return move_base(nullptr, CopyState::edited);
+  // After a restore or a diverged log, the number may belong to another version.
+  const ConfigVersion* const first = history.find(base.first);
+  const std::uint64_t since = first != nullptr && has_base(*first) ? base.first : 0;
+  const bool is_whole = is_replaced_whole(kind_of_item(copy.name));
+  if (item->hash == copy.hash) {
+    if (base.offered == copy.hash || is_setting(kind_of_item(copy.name)))
+      return move_base(history.newest(), CopyState::current);
+    // The content may have come and gone before, and a tool may still bring what lay in between.
+    if (base.hash != copy.hash || since == 0) {
+      base.hash = copy.hash;
+      const auto oldest = std::ranges::find_if(history.versions(), [&](const ConfigVersion& one) {
+        return one.number > since && has_base(one);
+      });
+      base.first = oldest == history.versions().end() ? history.number() : oldest->number;
+    }
+    base.last = history.number();
+    return CopyState::current;
+  }
+  if (is_new || (!base.offered.empty() && base.offered == copy.hash))
+    return move_base(nullptr, CopyState::outdated);
+  if (base.hash == copy.hash) return CopyState::outdated;
+  // A tool that comes late, or a person that wants this content back: only the person knows.
+  if (history.last_with(copy.name, copy.hash, since) != nullptr) return CopyState::conflict;
+  // A pull that was killed may have written the offered content, and the edit may contain it.
+  const bool is_unchanged = history.is_unchanged(copy.name, {base.hash, base.last}) &&
+                            (base.offered.empty() || base.offered == item->hash);
+  return is_unchanged || is_whole ? CopyState::edited : CopyState::conflict;
+}
+
+void LocalCopies::note_committed(const std::vector<ItemEdit>& edits, std::uint64_t version) {
+  for (const ItemEdit& edit : edits) {
+    Base& base = bases_[edit.name];  // Its offer stays, because a pull may still be running.
+    base.hash = hash_of(edit.content);
+    base.first = base.last = version;
+  }
+}
+
+std::vector<LocalCopy> LocalCopies::offer(const std::vector<LocalCopy>& reviewed,
+                                          const ConfigHistory& history, bool discard) {
+  std::vector<LocalCopy> offered;
+  for (const LocalCopy& copy : reviewed) {
+    const bool discards = discard && copy.state != CopyState::current && can_pull(copy, history);
+    const bool offers = discards || needs_pull(copy, history);
+    if (offers) offered.push_back(copy);
+    // Without a base, an unreadable copy is harmless already.
+    const auto base = bases_.find(copy.name);
+    if (base == bases_.end() || !(offers || copy.state == CopyState::current)) continue;
+    base->second.offered = offers ? history.item(copy.name)->hash : "";
+    // The conflict lasts until the file is written, whatever the earlier offer was.
+    if (copy.state == CopyState::conflict) base->second.hash.clear();
+  }
+  return offered;
+}
+
+}  // namespace tandemq

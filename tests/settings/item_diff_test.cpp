@@ -1,0 +1,50 @@
+#include "settings/item_diff.hpp"
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+ItemDiff diff(const char* name, const std::string& before, const std::string& after) {
+  return diff_of(name, make_content(before), make_content(after));
+}
+
+}  // namespace
+
+TEST_CASE("a password file shows names, and no hash or stray line") {
+  const ItemDiff users =
+      diff("passwd", "anna:$1\nbob:$2\ncarl:$3\n", "anna:$9\nbob:$2\nsecret\ndora:$4");
+  CHECK(users.summary == "passwd: removed carl; added dora; new password for anna");
+  CHECK(users.lines.empty());
+  CHECK(users.removed_users == std::set<std::string, std::less<>>{"carl"});
+  const ItemDiff many = diff("8883.passwd", "", "a:1\nb:1\nc:1\nd:1\ne:1\n");
+  CHECK(many.summary == "8883.passwd: added a, b, c and 2 more");
+  CHECK(many.lines.size() == 5);
+}
+
+TEST_CASE("a rule that moves to another user shows, with its line numbers") {
+  const ItemDiff rules =
+      diff("acl", "user a\ntopic #\nuser b\ntopic b\n", "user a\nuser b\ntopic b\ntopic #\n");
+  CHECK(rules.summary == "acl: 1 line added, 1 removed");
+  CHECK(rules.lines == std::vector<std::string>{"- 2: topic #", "+ 4: topic #"});
+  CHECK(diff_of("acl", make_content(""), nullptr).summary == "acl: unset, so all topics are open");
+}
+
+TEST_CASE("a large change is cut short") {
+  std::string before;
+  std::string after;
+  for (int i = 0; i < 3'000; ++i) before += "a" + std::to_string(i) + "\n", after += "b\n";
+  const ItemDiff rules = diff("acl", before, after);
+  CHECK(rules.summary == "acl: 3000 lines added, 3000 removed");
+  CHECK(rules.lines.back() == "and 5801 more");
+}
+
+TEST_CASE("keys show only a fingerprint, also in the wrong file") {
+  for (const char* const name : {"8883.key", "8883.psk", "jwt-keys", "acl"}) {
+    const ItemDiff key = diff(name, "old", "PRIVATE KEY");
+    CHECK(key.summary.starts_with(std::string(name) + ": replaced, SHA-256 "));
+    CHECK(key.lines.empty());
+  }
+}
+
+}  // namespace tandemq

@@ -1,0 +1,93 @@
+#include "settings/local_copies.hpp"
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+using Copy = LocalCopy::State;
+
+// One node, and the log.
+struct Copies {
+  ConfigHistory history{ConfigSnapshot()};
+  LocalCopies copies;
+
+  void commit(const std::string& name, const std::string& text) {
+    history = history.with(history.append({{name, make_content(text)}}, Instant{1}, "", ""));
+  }
+  // Through text, as after a restart.
+  std::vector<LocalCopy> review(const std::map<std::string, std::string>& files) {
+    std::vector<LocalCopy> all;
+    for (const auto& [name, text] : files)
+      all.push_back({name, "/" + name, make_content(text), hash_of(make_content(text))});
+    copies = LocalCopies(copies.to_text());
+    copies.review(all, history);
+    return all;
+  }
+  Copy state(const std::string& name, const std::string& text) {
+    return review({{name, text}}).at(0).state;
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Copies, "the rule for a node's copy of a file") {
+  commit("acl", "open");
+  CHECK(state("acl", "open") == Copy::current);
+  CHECK(state("acl", "open+") == Copy::edited);
+  commit("acl", "strict");
+  SUBCASE("an unedited copy changes nothing") {
+    const auto reviewed = review({{"acl", "open"}});
+    CHECK(edits_of(reviewed, history, true)->empty());
+    CHECK(needs_pull(reviewed.at(0), history));
+  }
+  SUBCASE("an edit of an outdated copy needs force, and is not pulled over") {
+    const auto reviewed = review({{"acl", "open+"}});
+    CHECK(edits_of(reviewed, history, false).error().text.starts_with("/acl was edited, but"));
+    CHECK(edits_of(reviewed, history, true)->size() == 1);
+    CHECK(copies.offer(reviewed, history, false).empty());
+    CHECK(copies.offer(reviewed, history, true).size() == 1);
+  }
+  SUBCASE("a tool that comes late changes nothing") {
+    commit("acl", "stricter");
+    CHECK(state("acl", "strict") == Copy::conflict);
+  }
+  SUBCASE("a copy without a base is never applied") {
+    copies = LocalCopies("damaged\n");
+    CHECK(state("acl", "anything") == Copy::outdated);
+    CHECK(state("acl", "anything+") == Copy::conflict);
+  }
+  SUBCASE("going back by hand is an edit") {
+    CHECK(state("acl", "strict") == Copy::current);
+    CHECK(state("acl", "open") == Copy::edited);
+  }
+  SUBCASE("a slow pull is not an edit") {
+    copies.offer(review({{"acl", "open"}}), history, false);
+    commit("acl", "open");
+    CHECK(state("acl", "open") == Copy::current);
+    CHECK(state("acl", "strict") == Copy::outdated);
+  }
+}
+
+TEST_CASE_FIXTURE(Copies, "a value or a certificate is replaced, whatever the log has") {
+  for (const auto& [name, text] :
+       {std::pair{"limits.max_packet_size", "1"}, {"1.cert", "c1"}, {"1.key", "k1"}}) {
+    commit(name, text);
+    CHECK(state(name, text) == Copy::current);
+    commit(name, "other");
+  }
+  CHECK(state("limits.max_packet_size", "3") == Copy::edited);
+  // The renewal has kept this node's key, so the key goes with it.
+  const auto edits = edits_of(review({{"1.cert", "c3"}, {"1.key", "k1"}}), history, false);
+  REQUIRE(edits->size() == 2);
+  CHECK(history.effective(*edits)->size() == 2);
+}
+
+TEST_CASE_FIXTURE(Copies, "an unreadable file fails the reload, and does not unset the item") {
+  commit("acl", "strict");
+  std::vector<LocalCopy> all = {{"acl", "/acl", nullptr, "", "'/acl' cannot be read"}};
+  copies.review(all, history);
+  CHECK(edits_of(all, history, true).error().text == "acl: '/acl' cannot be read");
+}
+
+}  // namespace tandemq
