@@ -8,12 +8,14 @@
 
 #include <httplib.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace tandemq {
 namespace {
 
-constexpr int kAnyPort = 1;  // A unix socket has none.
+constexpr int kAnyPort = 1;           // A unix socket has none.
+constexpr uid_t kOverflowId = 65534;  // The user and group that own nothing.
 constexpr std::chrono::hours kLive{10 * 365 * 24};
 
 std::string path_of(std::string_view command) {
@@ -122,10 +124,14 @@ tl::expected<Json, CommandFailure> AdminClient::ask(std::string_view command,
   return answer;
 }
 
-// The owner of the directory can replace the socket at any time.
+// The owner of the directory can replace the socket at any time. In a directory such as /tmp, a
+// broker that has answered can delete its socket, and must not count as root then.
 UnixUser AdminClient::broker_user() const {
-  UnixUser user = owner_of(socket_path_);
-  return user.uid != 0 ? user : owner_of(parent_directory(socket_path_));
+  for (const std::string& path : {socket_path_, parent_directory(socket_path_)})
+    if (UnixUser user = owner_of(path); user.uid != 0) return user;
+  struct stat status = {};
+  const bool is_roots = ::lstat(socket_path_.c_str(), &status) == 0 && status.st_uid == 0;
+  return is_roots ? UnixUser() : UnixUser{kOverflowId, kOverflowId};
 }
 
 }  // namespace tandemq
