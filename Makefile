@@ -148,7 +148,7 @@ SHARED_SOURCES := $(sort $(wildcard $(shell sed -n 's|^.include "\(tests/.*\)\.h
 # Tests are quick to compile once their headers are read, so the folders of tests that need the same
 # headers form one unit, with their support code, whose local names are therefore unique in the group.
 # A folder that is not listed has a unit of its own.
-TEST_GROUPS := broker+journal+mqtt+session+topic access+base+bridge+config+console+sink+tests+tidy \
+TEST_GROUPS := broker+journal+mqtt+session+topic access+base+bridge+config+console+settings+sink+tests+tidy \
                admin+net+transport control+ctl+daemon+node+pair+recovery+transfer \
                core+replication+store
 define UNIT_OF
@@ -512,12 +512,14 @@ long:
 	$(STEP) $(MAKE) test-programs
 	$(STEP) $(MAKE) e2e ARGS='--full -m scaled'
 	$(STEP) $(MAKE) sim
+	$(STEP) env TANDEMQ_CONFIG_SEEDS=10000 $(B)/unit_tests -sf='*config_model_test*'
 	$(STEP) $(MAKE) fuzz T=120
 	$(STEP) $(MAKE) soak ARGS=
 	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
 	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/stalled_disk.py
 	$(STEP) /usr/bin/python3 tests/bench/upgrades.py
 	$(STEP) /usr/bin/python3 tests/bench/stop.py
+	$(STEP) /usr/bin/python3 tests/bench/config_change.py
 	$(STEP) /usr/bin/python3 tests/bench/scrub.py
 	$(STEP) /usr/bin/python3 tests/bench/bookkeeping.py
 	$(STEP) /usr/bin/python3 tests/bench/console_strangers.py

@@ -51,6 +51,8 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 /usr/lib/systemd/system/tandemq.service
 /usr/lib/systemd/system/tandemq-doctor.service
 /usr/lib/systemd/system/tandemq-doctor.timer
+/usr/lib/systemd/system/tandemq-pull.path
+/usr/lib/systemd/system/tandemq-pull.service
 /usr/lib/systemd/system/tandemq-vip.service
 /usr/lib/systemd/system-preset/50-tandemq.preset
 /usr/lib/sysusers.d/tandemq.conf

@@ -64,19 +64,14 @@ Result<std::vector<PasswordUser>> password_users(std::string_view file) {
   return users;
 }
 
-Result<PasswordEdit> with_user(std::string_view file, std::string_view user,
-                               std::string_view line) {
+Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
+                                 std::string_view line) {
   if (auto good = check_file(file); !good) return tl::unexpected(good.error());
   Replaced replaced = replace(file, user, line);
-  if (!replaced.found) replaced.file.append(line).append("\n");
-  return PasswordEdit{std::move(replaced.file), replaced.found};
-}
-
-Result<std::optional<std::string>> without_user(std::string_view file, std::string_view user) {
-  if (auto good = check_file(file); !good) return tl::unexpected(good.error());
-  Replaced replaced = replace(file, user, {});
-  if (!replaced.found) return std::optional<std::string>();
-  return std::optional(std::move(replaced.file));
+  if (replaced.found)
+    return PasswordEdit{std::move(replaced.file), line.empty() ? "deleted" : "replaced"};
+  if (line.empty()) return failure("'" + std::string(user) + "' is not in the password file.");
+  return PasswordEdit{std::move(replaced.file.append(line).append("\n")), "added"};
 }
 
 }  // namespace tandemq

@@ -4,7 +4,6 @@
 
 #include "base/result.hpp"
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,13 +20,12 @@ Result<std::vector<PasswordUser>> password_users(std::string_view file);
 
 struct PasswordEdit {
   std::string file;
-  bool replaced = false;  // The user was there already.
+  std::string_view done;  // "added", "replaced" or "deleted".
 };
 
-// `line` is of make_argon2id_entry() or make_entry() for this user. The errors say what is wrong
-// with the file as it is.
-Result<PasswordEdit> with_user(std::string_view file, std::string_view user, std::string_view line);
-// Nothing: the user is not there.
-Result<std::optional<std::string>> without_user(std::string_view file, std::string_view user);
+// `line` is of make_argon2id_entry() or make_entry() for this user; empty: the user is deleted. The
+// error says what is wrong with the file as it is, or that there is no such user to delete.
+Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
+                                 std::string_view line);
 
 }  // namespace tandemq

@@ -2,6 +2,7 @@
 #include "admin/bridge_commands.hpp"
 #include "admin/client_commands.hpp"
 #include "admin/command.hpp"
+#include "admin/config_commands.hpp"
 #include "admin/diverged_commands.hpp"
 #include "admin/operator_commands.hpp"
 #include "admin/pair_commands.hpp"
@@ -18,6 +19,7 @@ using Answer = Command::Answer;
 using Effect = Command::Effect;
 using Place = Command::Place;
 using namespace client_commands;
+using namespace config_commands;
 
 constexpr Command kCommands[] = {
     {"status", Answer::record, Effect::shows, kStatusArguments, kStatusColumns,
@@ -336,31 +338,64 @@ constexpr Command kCommands[] = {
      "first line of the standard input, and says on which nodes it is in force.",
      Place::assisted},
     {"passwd delete", Answer::record, Effect::changes, kPasswdDeleteArguments, kPasswdColumns,
-     "Deletes a user, and says on which nodes it is deleted.", Place::assisted},
+     "Deletes a user on both nodes, and disconnects its clients.", Place::assisted},
+    {"passwd change", Answer::rows, Effect::admits, kPasswdChangeArguments, kReloadColumns,
+     "Used by 'passwd set' and 'passwd delete' to send their change."},
     {"passwd list", Answer::rows, Effect::reveals, kPasswdListArguments, kPasswdListColumns,
      "Lists the users and the kinds of their password hashes.", Place::assisted},
     {"config show", Answer::rows, Effect::reveals, kConfigArguments, kConfigColumns,
      "Lists the settings in force."},
-    {"config reload",
+    {"config reload", Answer::rows, Effect::changes, kReloadArguments, kReloadColumns,
+     "Applies the edits in this node's files to both nodes, and lists what has changed and what "
+     "needs a restart. A file that was not edited changes nothing. If a file is wrong, or is an "
+     "edit of an outdated copy, nothing is changed and the exit status is 1."},
+    {"config diff",
      Answer::rows,
-     Effect::changes,
+     Effect::reveals,
      {},
-     kReloadColumns,
-     "Reads the configuration again, as SIGHUP does, and lists what has changed and what needs a "
-     "restart."},
+     kDiffColumns,
+     "Shows how this node's files differ from the version in force, and what a reload would "
+     "change. It shows no password hashes and no keys."},
+    {"config history", Answer::rows, Effect::reveals, kVersionsArguments, kVersionColumns,
+     "Lists the versions of users, access rules, certificates and shared settings, the newest "
+     "last. The last 1,000 versions are kept, within 64 MB."},
+    {"config rollback", Answer::rows, Effect::admits, kRollbackArguments, kReloadColumns,
+     "Commits the content of an earlier version as a new one. Users that were deleted since then "
+     "return. At a terminal it shows the changes first, and asks."},
+    {"config export", Answer::rows, Effect::reveals, kConfigExportArguments, kReloadColumns,
+     "Writes the shared files and settings to a directory, for git and for 'config apply'.",
+     Place::assisted},
+    {"config apply", Answer::rows, Effect::admits, kConfigApplyArguments, kReloadColumns,
+     "Commits the files of a directory as a new version, or reports that nothing has changed. A "
+     "file that the directory lacks stays as it is.",
+     Place::assisted},
+    {"config pull", Answer::rows, Effect::changes, kPullArguments, kReloadColumns,
+     "Replaces this node's files with the version in force. An edited file is saved as NAME.old "
+     "first. Run it as root. The package does this by itself for files that were not edited.",
+     Place::assisted},
+    {"config items", Answer::rows, Effect::admits, kItemsArguments, kItemColumns,
+     "Used by 'config export' and 'passwd list' to read a version."},
+    {"config outdated", Answer::rows, Effect::admits, kOutdatedArguments, kItemColumns,
+     "Used by 'config pull' to get the files that it has to write."},
+    {"config commit", Answer::rows, Effect::admits, kCommitArguments, kReloadColumns,
+     "Used by 'config apply', 'tls set' and the reload of a standby to send their changes."},
     {"tls list",
      Answer::rows,
      Effect::shows,
      {},
      kCertificateColumns,
      "Lists the certificates of the TLS listeners with their expiry dates."},
+    {"tls set", Answer::rows, Effect::admits, kTlsSetArguments, kReloadColumns,
+     "Replaces the certificate of the listeners on both nodes, and that of the console if it uses "
+     "the same file. It checks the key, the dates and the chain, and warns of names that the new "
+     "certificate lacks. Open connections stay.",
+     Place::assisted},
     {"tls reload",
      Answer::rows,
      Effect::changes,
      {},
      kReloadColumns,
-     "Reads the certificates, keys and revocation lists of the listeners again, for new "
-     "connections. If one of them is wrong, all stay as they were."},
+     "The same as 'config reload'."},
     {"log level", Answer::record, Effect::changes, kLevelArguments, kLevel,
      "Shows or sets the lowest severity that is logged, until the next start or reload."},
 };
@@ -368,12 +403,13 @@ constexpr Command kCommands[] = {
 // Each node answers these itself: they are about its role, its files or its process, or both nodes
 // have the answer. Every other command of a broker runs on the primary.
 constexpr std::string_view kAboutOneNode[] = {
-    "status",          "problems",        "events",        "history",       "health",
-    "findings",        "findings take",   "watch",         "console",       "promote",
-    "demote",          "switchover",      "fence",         "witness show",  "witness init",
-    "witness repair",  "bridge settings", "diverged list", "diverged show", "diverged replay",
-    "diverged delete", "store info",      "backup create", "config show",   "config reload",
-    "tls list",        "tls reload",      "log level"};
+    "status",          "problems",        "events",        "history",         "health",
+    "findings",        "findings take",   "watch",         "console",         "promote",
+    "demote",          "switchover",      "fence",         "witness show",    "witness init",
+    "witness repair",  "bridge settings", "diverged list", "diverged show",   "diverged replay",
+    "diverged delete", "store info",      "backup create", "config show",     "config reload",
+    "config diff",     "config history",  "config items",  "config outdated", "tls list",
+    "tls reload",      "log level"};
 
 }  // namespace
 

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,9 @@ inline constexpr std::size_t kOperatePage = 1'000;  // Things touched in one go:
 // Ends the client's connection with DISCONNECT 0x98; the session stays if it may outlive it, and
 // the will is published. False if the client is not connected.
 bool kick(Step& step, std::string_view client_id);
+
+// The same for every client that has logged in as one of these users. Returns their number.
+std::size_t kick_users(Step& step, const std::set<std::string, std::less<>>& users);
 
 // Ends the session for good, and its connection first. False if there is none.
 bool delete_session(Step& step, std::string_view client_id);

@@ -30,7 +30,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "The node continues by itself when the disk responds."},
     {Kind::certificate_expired, "certificate_expired", 1, kMinute, kMinute,
      "The certificate of this listener has expired, so clients refuse to connect.",
-     "Renew it, then run 'tandemqctl tls reload'; in a pair, on both nodes."},
+     "Renew its files, then run 'tandemqctl tls reload'."},
     {Kind::no_standby, "no_standby", 10, 10, 10,
      "The other node of the pair is not connected ({detail}).",
      "Start tandemqd there and look at the network between both: 'tandemqctl doctor'."},
@@ -253,6 +253,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Run 'tandemqctl doctor' on that node."},
     {Kind::unreachable, "unreachable", 1, 10, 10, "Leads, but clients cannot reach it: {detail}.",
      "Run 'tandemqctl doctor' on both nodes."},
+    {Kind::config_refused, "config_refused", 1, 10, 10, "Its configuration was refused ({detail}).",
+     "Run 'tandemqctl config reload' on that node to see the whole reason."},
 }};
 
 constexpr bool is_in_order() {

@@ -82,6 +82,7 @@ enum class ProblemKind : std::uint8_t {
   held_up,              // A publisher that waits for a full queue, or is refused because of it.
   no_takeover,          // A standby that is connected, and would serve no clients.
   unreachable,          // A primary without its virtual IP.
+  config_refused,       // A node with a file that is unreadable, or edited and not in force.
   count,
 };
 inline constexpr std::size_t kProblemKinds = static_cast<std::size_t>(ProblemKind::count);

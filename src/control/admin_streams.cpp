@@ -31,11 +31,12 @@ AdminStreams::AdminStreams(Runner& runner)
       slots_(runner.add_sink(
           {[this](Outputs&& outputs) { carry_out(outputs); }, [](std::size_t) {}})) {}
 
-void AdminStreams::when_committed(Primary& primary, std::function<void()> done) {
+void AdminStreams::when_committed(Primary& primary, std::function<void()> done,
+                                  std::optional<CommitLevel> level) {
   const ConnectionId id = slots_.obtain();
   receipts_.emplace(id, std::move(done));
   primary.effects()
-      .at(primary.broker().context().policy.level)
+      .at(level.value_or(primary.broker().context().policy.level))
       .list.emplace_back(id, NotifyWhenSent{});
 }
 

@@ -26,7 +26,9 @@ class AdminStreams {
 
   // To be called within a closure of Runner::post(). `done` is called when all that has been
   // recorded so far is committed: the receipt is an output like any other and waits at the gate.
-  void when_committed(Primary& primary, std::function<void()> done);
+  // Without a `level`, that of the node applies.
+  void when_committed(Primary& primary, std::function<void()> done,
+                      std::optional<CommitLevel> level = std::nullopt);
 
   // A client of its own, whose messages go into the buffer; the filters are valid.
   ConnectionId subscribe(Primary& primary, Instant now, const std::vector<std::string>& filters,

@@ -25,8 +25,10 @@ namespace tandemq {
 struct CommandCallbacks {
   Runner& runner;
   AdminStreams& streams;
-  // Core thread; a line a change.
-  std::function<Result<std::vector<std::string>>()> reload = nullptr;
+  // Any thread; they ask ConfigService. `reload` returns a line for each change.
+  std::function<Result<std::vector<std::string>>(bool force)> reload = nullptr;
+  std::function<Result<std::vector<Json>>(const std::string& command, const Json& arguments)>
+      configure = nullptr;
   // Any thread; they ask the core thread, whatever the role.
   std::function<Result<Json>()> replication = nullptr;
   std::function<Result<Json>(bool force)> promote = nullptr;
@@ -51,7 +53,6 @@ struct CommandCallbacks {
   std::function<HealthReport()> health = nullptr;
   std::function<Result<Config>()> config = nullptr;
   std::function<Result<std::vector<Json>>()> certificates = nullptr;
-  std::function<Result<std::vector<std::string>>()> reload_certificates = nullptr;
   std::function<std::string()> log_level = nullptr;                 // Any thread.
   std::function<void(const std::string&)> set_log_level = nullptr;  // Any thread.
   // Of the store; any thread.

@@ -1,3 +1,4 @@
+#include "admin/config_commands.hpp"
 #include "admin/time_format.hpp"
 #include "broker/inspect.hpp"
 #include "broker/sparkplug_report.hpp"
@@ -405,9 +406,9 @@ Result<RowSource> show_config(const CommandCallbacks& callbacks, const Json& arg
   return at_once(std::move(rows));
 }
 
-Result<RowSource> reload_config(const CommandCallbacks& callbacks) {
-  const auto lines = callbacks.reload();
-  if (!lines) return failure("Nothing was changed. " + lines.error().text);
+Result<RowSource> reload_config(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto lines = callbacks.reload(arguments.value("force", false));
+  if (!lines) return tl::unexpected(lines.error());
   std::vector<Json> rows;
   for (const std::string& line : *lines) rows.push_back(Json{{"change", line}});
   return at_once(std::move(rows));
@@ -417,14 +418,6 @@ Result<RowSource> list_certificates(const CommandCallbacks& callbacks) {
   auto rows = callbacks.certificates();
   if (!rows) return tl::unexpected(rows.error());
   return at_once(std::move(*rows));
-}
-
-Result<RowSource> reload_certificates(const CommandCallbacks& callbacks) {
-  const auto lines = callbacks.reload_certificates();
-  if (!lines) return failure("The certificates stay as they were. " + lines.error().text);
-  std::vector<Json> rows;
-  for (const std::string& line : *lines) rows.push_back(Json{{"change", line}});
-  return at_once(std::move(rows));
 }
 
 }  // namespace
@@ -463,9 +456,14 @@ void add_list_handlers(const CommandCallbacks& callbacks, CommandHandlers& handl
   handlers.rows["queue peek"] = [callbacks](const Json& a) { return peek(callbacks, a); };
   handlers.rows["drops"] = [callbacks](const Json& a) { return list_drops(callbacks, a); };
   handlers.rows["config show"] = [callbacks](const Json& a) { return show_config(callbacks, a); };
-  handlers.rows["config reload"] = [callbacks](const Json&) { return reload_config(callbacks); };
+  handlers.rows["config reload"] = handlers.rows["tls reload"] = [callbacks](const Json& a) {
+    return reload_config(callbacks, a);
+  };
+  for (const std::string_view command : config_commands::kOfConfigService)
+    handlers.rows[std::string(command)] = [callbacks, command](const Json& a) {
+      return callbacks.configure(std::string(command), a).map(at_once);
+    };
   handlers.rows["tls list"] = [callbacks](const Json&) { return list_certificates(callbacks); };
-  handlers.rows["tls reload"] = [callbacks](const Json&) { return reload_certificates(callbacks); };
 }
 
 }  // namespace tandemq

@@ -52,10 +52,10 @@ class ControlService {
     std::function<NodeStatus()> status;
     std::function<CoreFigures()> figures;
     std::function<bool()> stops;
-    using Reload =
-        std::function<void(std::function<void(const Result<std::vector<std::string>>&)>)>;
-    Reload reload;
-    Reload reload_certificates;
+    template <class Value>
+    using Done = std::function<void(Result<Value>)>;
+    std::function<void(bool force, Done<std::vector<std::string>>)> reload;
+    std::function<void(std::string command, Json arguments, Done<std::vector<Json>>)> configure;
     std::function<std::vector<Json>()> certificates;
     std::function<Feed&()> feed;                                  // Only of a node that leads.
     std::function<Result<std::vector<BridgeStatus>>()> bridges;   // Any thread.

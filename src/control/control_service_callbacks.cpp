@@ -10,7 +10,8 @@
 namespace tandemq {
 namespace {
 
-constexpr int kFenceGlances = 350;  // It has 30 s.
+constexpr int kFenceGlances = 350;   // It has 30 s.
+constexpr int kConfigGlances = 250;  // Large password files; tandemqctl has 30 s.
 constexpr std::int64_t kMsPerMinute = 60'000;
 constexpr const char* kNoPeer = "This node has no peer: replication.peer is not set.";
 
@@ -152,11 +153,19 @@ void ControlService::add_pair_callbacks(CommandCallbacks& callbacks) {
 
 void ControlService::add_reload_callbacks(CommandCallbacks& callbacks) {
   asio::io_context& io = parts_.io;
-  callbacks.reload = [this, &io] {
-    return await_core<std::vector<std::string>>(io, callbacks_.reload);
+  callbacks.reload = [this, &io](bool force) {
+    return await_core<std::vector<std::string>>(
+        io, [this, force](auto done) { callbacks_.reload(force, done); }, kConfigGlances);
   };
-  callbacks.reload_certificates = [this, &io] {
-    return await_core<std::vector<std::string>>(io, callbacks_.reload_certificates);
+  callbacks.configure = [this, &io](const std::string& command, const Json& arguments) {
+    // Shared, so that the core thread does not copy a large file.
+    const auto request = std::make_shared<Json>(arguments);
+    return await_core<std::vector<Json>>(
+        io,
+        [this, command, request](auto done) {
+          callbacks_.configure(command, std::move(*request), done);
+        },
+        kConfigGlances);
   };
   callbacks.certificates = [this, &io] {
     return ask_core(io, [this] { return callbacks_.certificates(); });

@@ -42,6 +42,7 @@ class AdminClient {
                                                        const Json& arguments) const;
   // Returns the user that controls the socket. Root opens the paths in a response as this user.
   [[nodiscard]] UnixUser broker_user() const;
+  [[nodiscard]] const std::string& socket_path() const { return socket_path_; }
 
  private:
   std::string socket_path_;

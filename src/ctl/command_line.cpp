@@ -184,7 +184,7 @@ Result<void> take_plain(Request& request, const std::vector<std::string>& plain)
   for (const CommandArgument& argument : request.command->arguments) {
     if (used >= plain.size()) break;
     if (argument.kind == Kind::word) {
-      request.arguments[std::string(argument.name)] = plain[used++];
+      request.arguments[std::string(argument.name)] = value_of(argument, plain[used++]);
     } else if (argument.kind == Kind::words) {
       Json list = Json::array();
       while (used < plain.size()) list.push_back(plain[used++]);

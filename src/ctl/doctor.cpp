@@ -1,4 +1,5 @@
 #include "ctl/doctor.hpp"
+#include "ctl/config_command.hpp"
 
 #include "base/version.hpp"
 #include "bridge/bridge_files.hpp"
@@ -174,6 +175,7 @@ void take_settings(const AdminClient& client, const std::string& file, doctor::F
     auto asked = ask_settings(client);
     if (asked) facts.config = std::move(asked->config);
     facts.config_findings = former_options_in(kConfigFile);
+    add_unapplied_edits(client, facts.config_findings);
     return;
   }
   std::error_code error;

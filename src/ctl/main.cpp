@@ -8,6 +8,7 @@
 #include "ctl/client.hpp"
 #include "ctl/command_line.hpp"
 #include "ctl/completion.hpp"
+#include "ctl/config_command.hpp"
 #include "ctl/doctor.hpp"
 #include "ctl/drill_command.hpp"
 #include "ctl/keepalived_command.hpp"
@@ -149,6 +150,11 @@ void make_paths_absolute(Request& request) {
   }
 }
 
+void add_author(Request& request) {
+  for (const CommandArgument& argument : request.command->arguments)
+    if (argument.name == "author") request.arguments.emplace("author", own_name());
+}
+
 int help(const Request& request) {
   const std::string text = help_text(request.topic);
   if (text.empty())
@@ -196,8 +202,10 @@ int run(const std::vector<std::string>& words) {
   if (request->command->name == "doctor") return run_doctor(socket_of(*request), *request, now());
   if (request->command->name == "keepalived-config")
     return run_keepalived_config(socket_of(*request), *request);
-  if (request->command->name.starts_with("passwd "))
-    return run_passwd(socket_of(*request), *request, now());
+  add_author(*request);
+  if (is_config_command(request->command->name)) return run_config(client, *request, now());
+  if (request->command->name.starts_with("passwd ") && !is_for_broker(*request->command))
+    return run_passwd(client, *request, own_name(), now());
   if (request->command->name == "status" && !request->json && !request->arguments.contains("all"))
     return run_status(*request);
   const Command::Place place = request->command->place;

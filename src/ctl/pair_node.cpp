@@ -23,7 +23,7 @@ using Clock = std::chrono::steady_clock;
 constexpr std::chrono::milliseconds kSyncEvery{100};
 // The files that belong to one node and cluster. A node without replication.secret_file, such as
 // a follower, keeps its own keys in the last two.
-constexpr std::array kData = {"store", "node.state", "console", "decoy.key"};
+constexpr std::array kData = {"store", "node.state", "config.bases", "console", "decoy.key"};
 constexpr const char* kDataAside = "/before-pair/";
 
 // In sync, and clients reach the node that leads.

@@ -5,24 +5,23 @@
 #include "config/listener_auth.hpp"
 #include "config/path_owner.hpp"
 #include "ctl/client.hpp"
+#include "ctl/config_command.hpp"
+#include "ctl/config_pull.hpp"
 #include "ctl/printer.hpp"
-#include "ctl/service.hpp"
 #include "ctl/settings_source.hpp"
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
+#include "settings/config_items.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <iostream>
+#include <span>
 #include <string>
 
-#include <fcntl.h>
 #include <openssl/rand.h>
-#include <pwd.h>
-#include <sys/stat.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -31,11 +30,6 @@ namespace {
 
 constexpr std::size_t kNewSaltSize = 16;
 constexpr std::uint32_t kNewScramIterations = 15'000;  // RFC 7677 wants 4,096 at least.
-constexpr mode_t kNewFileMode = 0600;
-
-Error failed_to(const char* what, const std::string& path) {
-  return {"'" + path + "' cannot be " + what + ": " + std::strerror(errno) + "."};
-}
 
 // The terminal shows nothing of what is typed meanwhile.
 class Unseen {
@@ -79,99 +73,67 @@ Result<std::string> read_password() {
 }
 
 // A file that is not there is an empty one if one may be made.
-Result<std::string> read_file(const std::string& path, bool may_be_missing) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-  if (file < 0 && errno == ENOENT && may_be_missing) return std::string();
-  if (file < 0 && errno == ELOOP)
+Result<std::string> read_password_file(const std::string& path, bool may_be_missing) {
+  if (std::error_code error; std::filesystem::is_symlink(path, error))
     return failure("'" + path + "' is a symbolic link. Name its target with --password-file.");
-  if (file < 0) return tl::unexpected(failed_to("read", path));
-  Result<std::string> text = std::string();
-  std::array<char, 4'096> part{};
-  ssize_t size = 0;
-  while ((size = ::read(file, part.data(), part.size())) > 0)
-    text->append(part.data(), static_cast<std::size_t>(size));
-  if (size < 0) text = tl::unexpected(failed_to("read", path));
-  ::close(file);
-  return text;
+  auto text = read_plain_file(path);
+  if (!text) return tl::unexpected(std::move(text.error()));
+  if (*text || may_be_missing) return text->value_or("");
+  return failure("'" + path + "' cannot be read: " + std::strerror(ENOENT) + ".");
 }
 
-Result<void> write_all(int file, const std::string& text, const std::string& path) {
-  for (std::size_t done = 0; done < text.size();) {
-    const ssize_t size = ::write(file, text.data() + done, text.size() - done);
-    if (size < 0 && errno != EINTR) return tl::unexpected(failed_to("written", path));
-    if (size > 0) done += static_cast<std::size_t>(size);
+// What a command does to a password file.
+struct UserChange {
+  std::string user;
+  std::string kind;  // Of the hash. This and `line` are empty if the user is deleted.
+  std::string line;
+
+  [[nodiscard]] Json row(const std::string& done) const {
+    return line.empty() ? Json{{"user", user}, {"done", done}}
+                        : Json{{"user", user}, {"kind", kind}, {"done", done}};
   }
-  if (::fsync(file) != 0) return tl::unexpected(failed_to("written", path));
-  return {};
-}
+};
 
-// A new file belongs to the broker, which has to read it, if the user of its package exists.
-bool take_owner(int file, const struct stat* before) {
-  // One that root made for itself alone cannot be read by the broker: it gets the new owner, too.
-  const bool is_hidden = before != nullptr && before->st_uid == 0 && ::geteuid() == 0 &&
-                         (before->st_mode & (S_IRGRP | S_IROTH)) == 0;
-  if (before != nullptr && !is_hidden)
-    return ::fchown(file, before->st_uid, before->st_gid) == 0 &&
-           ::fchmod(file, before->st_mode & 07777U) == 0;
-  const passwd* const user = ::geteuid() == 0 ? ::getpwnam(kBrokerUser) : nullptr;
-  return user == nullptr || ::fchown(file, user->pw_uid, user->pw_gid) == 0;
-}
-
-// Beside it first, with its owner and mode, then in its place.
-Result<void> replace_file(const std::string& path, const std::string& text) {
-  const std::string beside = path + ".new";
-  ::unlink(beside.c_str());
-  const int file = ::open(beside.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kNewFileMode);
-  if (file < 0) return tl::unexpected(failed_to("written", beside));
-  struct stat before = {};
-  const bool existed = ::lstat(path.c_str(), &before) == 0 && S_ISREG(before.st_mode);
-  Result<void> done = take_owner(file, existed ? &before : nullptr)
-                          ? write_all(file, text, beside)
-                          : tl::unexpected(failed_to("given its owner", beside));
-  ::close(file);
-  if (done && ::rename(beside.c_str(), path.c_str()) != 0)
-    done = tl::unexpected(failed_to("replaced", path));
-  if (!done) ::unlink(beside.c_str());
-  return done;
-}
-
-Result<std::string> new_line(const std::string& user, const std::string& password, bool scram) {
+Result<UserChange> change_of(const Request& request) {
+  const std::string user = text_of(request.arguments, "user");
+  if (request.command->name != "passwd set") return UserChange{user, {}, {}};
+  const auto password = read_password();
+  if (!password) return tl::unexpected(password.error());
   std::string salt(kNewSaltSize, '\0');
   if (RAND_bytes(reinterpret_cast<unsigned char*>(salt.data()), kNewSaltSize) != 1)
     return failure("OpenSSL has no random bytes.");
-  return scram ? make_entry(user, password, salt, kNewScramIterations)
-               : make_argon2id_entry(user, password, salt);
+  const bool scram = text_of(request.arguments, "kind") == "scram";
+  auto line = scram ? make_entry(user, *password, salt, kNewScramIterations)
+                    : make_argon2id_entry(user, *password, salt);
+  if (!line) return tl::unexpected(std::move(line.error()));
+  return UserChange{user, scram ? "scram-sha-256" : "argon2id", std::move(*line)};
 }
 
-Result<Json> set_user(const std::string& path, const std::string& user, bool scram) {
-  const auto text = read_file(path, true);
+Result<std::vector<Json>> user_rows(const std::string& file) {
+  return password_users(file).map([](const std::vector<PasswordUser>& users) {
+    std::vector<Json> rows;
+    for (const PasswordUser& one : users) rows.push_back({{"user", one.name}, {"kind", one.kind}});
+    return rows;
+  });
+}
+
+Result<std::vector<Json>> rows_of(const Request& request, const std::string& path) {
+  const auto text = read_password_file(path, request.command->name == "passwd set");
   if (!text) return tl::unexpected(text.error());
-  const auto password = read_password();
-  if (!password) return tl::unexpected(password.error());
-  const auto line = new_line(user, *password, scram);
-  if (!line) return tl::unexpected(line.error());
-  const auto edit = with_user(*text, user, *line);
+  if (request.command->name == "passwd list") return user_rows(*text);
+  const auto change = change_of(request);
+  if (!change) return tl::unexpected(change.error());
+  const auto edit = change_user(*text, change->user, change->line);
   if (!edit) return tl::unexpected(edit.error());
-  if (auto written = replace_file(path, edit->file); !written)
-    return tl::unexpected(written.error());
-  return Json{{"user", user},
-              {"kind", scram ? "scram-sha-256" : "argon2id"},
-              {"done", edit->replaced ? "replaced" : "added"}};
-}
-
-Result<Json> delete_user(const std::string& path, const std::string& user) {
-  const auto text = read_file(path, false);
-  if (!text) return tl::unexpected(text.error());
-  const auto edited = without_user(*text, user);
-  if (!edited) return tl::unexpected(edited.error());
-  if (!*edited) return failure("'" + user + "' is not in '" + path + "'.");
-  if (auto written = replace_file(path, **edited); !written) return tl::unexpected(written.error());
-  return Json{{"user", user}, {"done", "deleted"}};
+  return replace_broker_file(path, edit->file, path).map([&] {
+    return std::vector<Json>{change->row(std::string(edit->done))};
+  });
 }
 
 struct EditedFile {
   std::string path;
   UnixUser editor;
+  std::string item{};  // Its name in the log of a running broker. Empty: the file itself is edited.
 };
 
 // Returns the file of the running broker, otherwise that of the configuration. Root edits it with
@@ -181,6 +143,7 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
   const LoadedConfig loaded = load_config(kConfigFile, {});
   const Config& own = loaded.config;
   auto settings = ask_settings(client);
+  const bool runs = settings.has_value();
   const UnixUser broker = settings ? client.broker_user() : owner_of(own.data_dir);
   if (!settings) {
     if (settings.error().kind != CommandFailure::Kind::no_broker)
@@ -190,6 +153,8 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
   }
   const std::vector<std::string> files = password_files(settings->config);
   if (files.size() == 1) {
+    for (const ItemFile& file : item_files(settings->config))
+      if (runs && file.path == files.front()) return EditedFile{file.path, broker, file.name};
     const std::vector<std::string> configured = password_files(own);
     const bool is_configured = std::ranges::find(configured, files.front()) != configured.end();
     return EditedFile{files.front(), is_configured ? UnixUser() : broker};
@@ -203,35 +168,36 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
                  ". Name one with --password-file, and run 'tandemqctl config reload' afterwards.");
 }
 
-// Where the change is in force, as a sentence.
+// For a file that is not in the log. Returns where the change is in force, as a sentence.
 Result<std::string> put_in_force(const AdminClient& client) {
-  const auto status = client.ask("status", Json::object());
-  if (!status) return std::string("No broker runs here. The change is in force when it starts.");
-  const std::string node = text_of(*status, "node");
-  const bool has_peer = status->contains("peer");
-  const auto reloaded =
-      client.run("config reload", Json::object(), false, [](std::string_view) { return true; });
-  if (!reloaded) return failure("The file is changed, but not in force: " + reloaded.error().text);
-  return "In force on " + node +
-         (has_peer ? " only: make the same change on the other node." : ".");
+  const auto reloaded = ask_rows(client, "config reload", Json::object());
+  if (reloaded) return std::string("In force on this node.");
+  if (reloaded.error().kind == CommandFailure::Kind::no_broker)
+    return std::string(
+        "No broker runs here, so only the file has changed. It applies when this broker starts. In "
+        "a pair, run the command on the other node too.");
+  return failure("The file is changed, but not in force: " + reloaded.error().text);
 }
 
-Result<std::vector<Json>> rows_of(const Request& request, const std::string& path) {
-  const std::string user = text_of(request.arguments, "user");
+Result<std::vector<Json>> edit_item(const AdminClient& client, const Request& request,
+                                    const std::string& item, const std::string& author) {
   if (request.command->name == "passwd list") {
-    const auto text = read_file(path, false);
-    if (!text) return tl::unexpected(text.error());
-    const auto users = password_users(*text);
-    if (!users) return tl::unexpected(users.error());
-    std::vector<Json> rows;
-    for (const PasswordUser& one : *users) rows.push_back({{"user", one.name}, {"kind", one.kind}});
-    return rows;
+    const auto rows = ask_rows(client, "config items", Json{{"name", item}});
+    if (!rows || rows->empty())
+      return failure(rows ? "No password file is in force." : rows.error().text);
+    return take_payload(rows->front(), "payload").and_then(user_rows);
   }
-  const bool sets = request.command->name == "passwd set";
-  const bool scram = text_of(request.arguments, "kind") == "scram";
-  auto row = sets ? set_user(path, user, scram) : delete_user(path, user);
-  if (!row) return tl::unexpected(row.error());
-  return std::vector<Json>{*std::move(row)};
+  const auto change = change_of(request);
+  if (!change) return tl::unexpected(change.error());
+  const auto rows = ask_rows(
+      client, "passwd change",
+      Json{{"name", item}, {"user", change->user}, {"payload", change->line}, {"author", author}});
+  if (!rows || rows->empty())
+    return failure(rows ? "The broker's answer is empty." : rows.error().text);
+  pull_after_change(client);
+  if (!request.json)
+    for (const Json& row : std::span(*rows).subspan(1)) inform(text_of(row, "change"));
+  return std::vector<Json>{change->row(text_of(rows->back(), "done"))};
 }
 
 Result<std::vector<Json>> edit_file(const Request& request, const EditedFile& file) {
@@ -251,17 +217,18 @@ Result<std::vector<Json>> edit_file(const Request& request, const EditedFile& fi
 
 }  // namespace
 
-int run_passwd(const std::string& socket, const Request& request, Instant now) {
-  const AdminClient client(socket);
+int run_passwd(const AdminClient& client, const Request& request, const std::string& author,
+               Instant now) {
   const std::string named = text_of(request.arguments, "password_file");
   const auto file = named.empty() ? file_in_force(client) : EditedFile{named, {}};
   if (!file) return complain(kRefused, file.error().text);
-  const auto rows = edit_file(request, *file);
+  const auto rows = file->item.empty() ? edit_file(request, *file)
+                                       : edit_item(client, request, file->item, author);
   if (!rows) return complain(kRefused, rows.error().text);
   Printer printer(*request.command, request.json, false, screen_of_output());
   for (const Json& row : *rows) std::cout << printer.take(json_text(row), now);
   std::cout << printer.finish(true, now) << std::flush;
-  if (request.command->name == "passwd list") return kDone;
+  if (request.command->name == "passwd list" || !file->item.empty()) return kDone;
   if (!named.empty()) {
     if (!request.json)
       std::cerr << "To apply this to a running broker, run 'tandemqctl config reload'.\n";

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "ctl/client.hpp"
 #include "ctl/command_line.hpp"
 
 #include <string>
@@ -12,6 +13,7 @@ namespace tandemq {
 
 // Returns the exit status. A password is read from the terminal, twice and unseen, or else it is
 // the first line of the standard input; it never is an argument, which others could read.
-int run_passwd(const std::string& socket, const Request& request, Instant now);
+int run_passwd(const AdminClient& client, const Request& request, const std::string& author,
+               Instant now);
 
 }  // namespace tandemq

@@ -8,7 +8,6 @@
 #include "core/process_limits.hpp"
 #include "daemon/arguments.hpp"
 #include "failover/vip.hpp"
-#include "net/certificates.hpp"
 #include "net/entropy.hpp"
 #include "node/log_format.hpp"
 #include "node/node.hpp"
@@ -111,13 +110,8 @@ int serve(const Arguments& arguments) {
     return fail(made.error().text);
   if (const auto none = check_no_pushed_settings(loaded.config.data_dir); !none)
     return fail(none.error().text);
-  auto settings = load_settings(loaded.config);
-  if (!settings) return fail(settings.error().text);
-  const Config& config = settings->config;
-  Certificates certificates;
-  if (const auto read = certificates.load(config); !read) return fail(read.error().text);
-  for (const std::string& warning : certificates.warnings())
-    std::fprintf(stderr, "warning: %s\n", harmless(warning).c_str());
+  Configuration configuration(load);
+  const Config& config = configuration.in_force.settings.config = loaded.config;
   const auto log = std::make_shared<spdlog::logger>(
       "tandemqd", std::make_shared<spdlog::sinks::stderr_color_sink_mt>());
   log->set_formatter(make_log_format(writes_to_journal()));
@@ -135,8 +129,15 @@ int serve(const Arguments& arguments) {
     auto data = open_data(config, std::exchange(repair, false), *log,
                           [](const std::string& text) { Supervisor::tell_progress(text); });
     if (!data) return fail(data.error().text);
-    if (!signals) signals.emplace();  // Before that, a signal may simply end the process.
-    Node node(*settings, certificates, admin_socket, std::move(*data), load, counts, log);
+    if (!signals) {
+      if (const auto opened = configuration.open(loaded.config, data->state->config(), *log);
+          !opened)
+        return fail(opened.error().text);
+      for (const std::string& warning : configuration.in_force.certificates.warnings())
+        std::fprintf(stderr, "warning: %s\n", harmless(warning).c_str());
+      signals.emplace();  // Before that, a signal may simply end the process.
+    }
+    Node node(configuration, admin_socket, std::move(*data), counts, log);
     if (const auto started = node.start(); !started) return fail(started.error().text);
     again = node.run() && !signals->end_asked();
   }

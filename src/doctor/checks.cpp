@@ -335,7 +335,8 @@ void check_alike(const Facts& facts, Report& report) {
   if (!facts.peer_connected) return;
   std::string keys;
   for (const std::string& key : facts.different_settings) keys += (keys.empty() ? "" : ", ") + key;
-  if (keys.empty()) return report.ok("both nodes have the same users, rules and limits");
+  if (keys.empty())
+    return report.ok("both nodes have the same users, listeners and failover settings");
   report.warning("these settings, or the files that they name, are different on the other node: " +
                  keys + ": make them the same in the files of both nodes");
 }

@@ -222,9 +222,7 @@ std::vector<std::string> MqttServer::set_certificates() {
     for (std::size_t i = 0; i < listeners_.size(); ++i)
       listeners_[i]->set_tls(certificates.contexts()[i]);
   });
-  std::vector<std::string> lines = certificates.warnings();
-  lines.emplace_back("certificates were read again");
-  return lines;
+  return certificates.warnings();
 }
 
 NetFigures MqttServer::figures() const {

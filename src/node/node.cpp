@@ -1,7 +1,6 @@
 #include "node/node.hpp"
 
 #include "config/files.hpp"
-#include "config/reload.hpp"
 #include "failover/vip.hpp"
 #include "net/bridge_session.hpp"
 #include "net/entropy.hpp"
@@ -47,10 +46,10 @@ LoginMemory make_login_memory(const std::string& secret_file) {
 
 }  // namespace
 
-Node::Node(NodeSettings& settings, Certificates& certificates, AdminSocket& admin_socket, Data data,
-           Reread reread, failover::RoleCounts& counts, std::shared_ptr<spdlog::logger> log)
-    : settings_(settings),
-      config_(settings.config),
+Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
+           failover::RoleCounts& counts, std::shared_ptr<spdlog::logger> log)
+    : settings_(configuration.in_force.settings),
+      config_(settings_.config),
       log_(std::move(log)),
       clock_(data.node.log_ahead_ms),
       data_(std::move(data)),
@@ -59,7 +58,7 @@ Node::Node(NodeSettings& settings, Certificates& certificates, AdminSocket& admi
           config_.data_dir, [this](const std::string& text) { log_->warn("{}", text); },
           [this](DiskGuard::Job job) { disk_guard_.run(std::move(job)); }),
       role_counts_(counts),
-      certificates_(certificates),
+      certificates_(configuration.in_force.certificates),
       incarnation_(Entropy().take_number()),
       connection_log_(log_),
       archiver_(make_archiver(config_.store.archive_dir, data_, log_)),
@@ -80,7 +79,8 @@ Node::Node(NodeSettings& settings, Certificates& certificates, AdminSocket& admi
       supervisor_(io_),
       signals_(io_),
       stop_timer_(io_),
-      reader_(io_, std::move(reread)) {
+      config_service_({io_, runner_, data_.state->config(), configuration, log_},
+                      config_callbacks()) {
   log_->set_level(spdlog::level::from_str(config_.log_level));
   set_log_ahead(clock_.ahead_ms());
   if (is_linked(config_)) make_pair();
@@ -108,6 +108,7 @@ Result<void> Node::start() {
   if (auto started = control_->start(); !started) return started;
   disk_guard_.start();
   memory_guard_.start();
+  config_service_.start();
   return begin_role();
 }
 
@@ -184,6 +185,7 @@ void Node::note_storage(Problems& problems, Instant now) const {
   note_damage(problems, config_, data_.store->damage().sentence(), now);
   note(ProblemKind::disk_stalled, disk_guard_.is_stalled() ? config_.data_dir : "");
   note(ProblemKind::refilling, pair_ ? pair_->status().replication.refill : "");
+  note(ProblemKind::config_refused, config_service_.problem());
   note(ProblemKind::archive_stalled, archiver_ ? archiver_->error() : "");
 }
 
@@ -291,58 +293,38 @@ void Node::end_process(int signal) {
 
 void Node::reload_and_log() {
   supervisor_.reloading();
-  control_->audit().reopen();
-  reload([this](const Result<std::vector<std::string>>& lines) {
-    if (lines) {
-      for (const std::string& line : *lines) log_->info("reload: {}", line);
-    } else {
-      log_->error("reload: nothing was changed: {}", lines.error().text);
-    }
+  reload(false, [this](const Result<std::vector<std::string>>&) {
     supervisor_.ready(runner_.leads() ? "serving" : "following");
   });
 }
 
-void Node::reload(Reloaded reloaded) {
-  reader_.read(config_, certificates_,
-               [this, reloaded = std::move(reloaded)](Result<SettingsReader::Settings>& read) {
-                 if (!read) return reloaded(tl::unexpected(read.error()));
-                 reload_bridges(apply(*read), reloaded);
-               });
+void Node::reload(bool force, Reloaded reloaded) {
+  control_->audit().reopen();
+  using Lines = Result<std::vector<std::string>>;
+  const auto report = [this, reloaded = std::move(reloaded)](Lines lines) {
+    if (lines) {
+      for (const std::string& line : *lines) log_->info("reload: {}", line);
+    } else {
+      log_->error("reload failed: {}", lines.error().text);
+    }
+    reloaded(std::move(lines));
+  };
+  config_service_.reload(force, [this, report](Lines lines) {
+    if (!lines) return report(std::move(lines));
+    log_->set_level(spdlog::level::from_str(config_.log_level));
+    reload_bridges(std::move(*lines), report);
+  });
 }
 
-std::vector<std::string> Node::apply(SettingsReader::Settings& read) {
-  std::swap(certificates_, read.certificates);
-  std::swap(settings_, read.next);
+std::vector<std::string> Node::use_new_config(Primary* primary) {
   if (pair_) pair_->reload();
-  log_->set_level(spdlog::level::from_str(config_.log_level));
   server_->set_limits();
   memory_guard_.set_max(config_.memory.max_bytes);
-  if (runner_.leads()) {
-    runner_.run([this](Primary& primary, Instant now) {
-      primary.broker().reload(with_clients_max(config_), settings_.access, now, primary.effects());
-    });
-  }
-  std::vector<std::string> lines;
-  for (const ReloadChange& change : read.changes) lines.push_back(sentence_of(change));
-  lines.emplace_back("users and rights were read again");
+  if (primary != nullptr)
+    primary->broker().reload(with_clients_max(config_), settings_.access, clock_.now(),
+                             primary->effects());
   control_->set_certificate();
-  for (std::string& line : server_->set_certificates()) lines.push_back(std::move(line));
-  return lines;
-}
-
-void Node::reload_certificates(Reloaded reloaded) {
-  reader_.read_certificates(
-      config_, certificates_, [this, reloaded = std::move(reloaded)](Result<Certificates>& read) {
-        if (!read) {
-          log_->error("the certificates stay as they were: {}", read.error().text);
-          return reloaded(tl::unexpected(read.error()));
-        }
-        std::swap(certificates_, *read);
-        control_->set_certificate();
-        const std::vector<std::string> lines = server_->set_certificates();
-        for (const std::string& line : lines) log_->info("tls reload: {}", line);
-        reloaded(lines);
-      });
+  return server_->set_certificates();
 }
 
 void Node::stop() {

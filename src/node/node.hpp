@@ -7,7 +7,6 @@
 
 #include "base/result.hpp"
 #include "config/config.hpp"
-#include "config/load.hpp"
 #include "control/control_service.hpp"
 #include "core/archiver.hpp"
 #include "core/clock.hpp"
@@ -22,8 +21,8 @@
 #include "failover/role_history.hpp"
 #include "net/certificates.hpp"
 #include "net/mqtt_server.hpp"
+#include "node/config_service.hpp"
 #include "node/problem_log.hpp"
-#include "node/settings_reader.hpp"
 #include "node/supervisor.hpp"
 #include "pair/node_settings.hpp"
 #include "pair/node_status.hpp"
@@ -44,8 +43,8 @@ namespace tandemq {
 
 class Node {
  public:
-  Node(NodeSettings& settings, Certificates& certificates, AdminSocket& admin_socket, Data data,
-       Reread reread, failover::RoleCounts& counts, std::shared_ptr<spdlog::logger> log);
+  Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
+       failover::RoleCounts& counts, std::shared_ptr<spdlog::logger> log);
   ~Node();
 
   // Leads if it is alone, otherwise follows. The error is for the operator.
@@ -54,18 +53,15 @@ class Node {
   bool run();
   // Says goodbye to the clients and ends run() when they are gone, or after a few seconds.
   void stop();
-  // What has changed, a line each. The error says why nothing has.
-  using Reloaded = std::function<void(const Result<std::vector<std::string>>&)>;
-  // Takes the changed settings and files that a running process can take. If anything is wrong with
-  // them it changes nothing.
-  void reload(Reloaded reloaded);
-  // Of that the certificates alone.
-  void reload_certificates(Reloaded reloaded);
 
  private:
+  // Gets a line for each change. The error says why nothing has changed.
+  using Reloaded = ConfigService::Done<std::vector<std::string>>;
+
   // node_roles.cpp
   void make_pair();
   void make_control(AdminSocket& admin_socket);
+  ConfigService::Callbacks config_callbacks();
   Result<void> begin_role();
   void note_begin();
   Result<void> lead();
@@ -94,7 +90,8 @@ class Node {
   void wait_for_signal();
   void end_process(int signal);
   void reload_and_log();
-  std::vector<std::string> apply(SettingsReader::Settings& read);  // Leaves the old ones there.
+  void reload(bool force, Reloaded reloaded);
+  std::vector<std::string> use_new_config(Primary* primary);
   void wait_until_gone();
   void wait_for_disk();
 
@@ -129,7 +126,7 @@ class Node {
   // What follows run(). A signal ends the process, even if a restart is requested too.
   enum class AfterRun : std::uint8_t { exit, restart, exit_by_signal };
   AfterRun after_run_ = AfterRun::exit;
-  SettingsReader reader_;  // The last one: its thread uses what stands above.
+  ConfigService config_service_;  // The last one: its thread uses what stands above.
 };
 
 }  // namespace tandemq

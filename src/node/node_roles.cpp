@@ -10,6 +10,8 @@
 namespace tandemq {
 namespace {
 
+constexpr std::string_view kStarted = "started";
+
 // Empty: the nodes have the same settings.
 std::string differences_line(const NodeStatus& status) {
   std::string keys;
@@ -20,11 +22,6 @@ std::string differences_line(const NodeStatus& status) {
   return "the other node has other values of " + keys +
          ": make them the same in the files of both nodes";
 }
-
-}  // namespace
-namespace {
-
-constexpr std::string_view kStarted = "started";
 
 }  // namespace
 
@@ -38,7 +35,8 @@ void Node::make_pair() {
   callbacks.serves = [this] { return server_->serves(); };
   callbacks.stops = [this] { return !stop_at_.is_never(); };
   callbacks.try_listeners = [this] {
-    return disk_guard_.is_stalled() ? std::string("its disk is stalled") : server_->try_to_open();
+    if (disk_guard_.is_stalled()) return std::string("its disk is stalled");
+    return config_service_.obstacle().empty() ? server_->try_to_open() : config_service_.obstacle();
   };
   callbacks.archived = archived();
   callbacks.status = [this] { return status(); };
@@ -59,15 +57,15 @@ void Node::make_control(AdminSocket& admin_socket) {
   callbacks.status = [this] { return status(); };
   callbacks.figures = [this] { return figures(); };
   callbacks.stops = [this] { return !stop_at_.is_never(); };
-  callbacks.reload = [this](Reloaded reloaded) {
-    reload([this, reloaded = std::move(reloaded)](Result<std::vector<std::string>> lines) {
+  callbacks.reload = [this](bool force, Reloaded reloaded) {
+    reload(force, [this, reloaded = std::move(reloaded)](Result<std::vector<std::string>> lines) {
       if (const std::string hint = differences_line(status()); lines && !hint.empty())
         lines->push_back(hint);
-      reloaded(lines);
+      reloaded(std::move(lines));
     });
   };
-  callbacks.reload_certificates = [this](Reloaded reloaded) {
-    reload_certificates(std::move(reloaded));
+  callbacks.configure = [this](std::string command, Json arguments, auto done) {
+    config_service_.run(std::move(command), std::move(arguments), std::move(done));
   };
   callbacks.certificates = [this] { return certificates_.rows(); };
   callbacks.feed = [this]() -> Feed& { return *feed_; };
@@ -79,6 +77,27 @@ void Node::make_control(AdminSocket& admin_socket) {
   control_.emplace(ControlService::Parts{io_, clock_, config_, certificates_, admin_socket, data_,
                                          archiver_.get(), history_, runner_, pair_.get(), log_},
                    std::move(callbacks));
+}
+
+ConfigService::Callbacks Node::config_callbacks() {
+  ConfigService::Callbacks callbacks;
+  callbacks.changed = [this](Primary* primary) { return use_new_config(primary); };
+  callbacks.streams = [this]() -> AdminStreams& { return control_->streams(); };
+  callbacks.switches_over = [this] { return feed_->switchover().is_under_way(); };
+  callbacks.has_caught_up = [this] {
+    return pair_ && (!config_.follower.of.empty() || pair_->status().peer.in_sync);
+  };
+  callbacks.holders = [this] {
+    if (config_.replication.peer.empty()) return std::string();
+    const PeerStatus peer = pair_->status().peer;
+    return " on " + config_.node_id +
+           (peer.in_sync ? " and " + peer.node : "; the other node gets it when it is back");
+  };
+  callbacks.forward = [this](const std::string& command, Json arguments, auto done) {
+    if (!pair_) return done(failure("This node does not lead."));
+    pair_->forward(command, std::move(arguments), AdminCall(), std::move(done));
+  };
+  return callbacks;
 }
 
 Result<void> Node::begin_role() {
@@ -112,6 +131,8 @@ std::function<Lsn()> Node::archived() const {
 
 // A node that cannot open its listeners begins no term, so that the other one can lead.
 Result<void> Node::lead() {
+  const auto config_puts = config_service_.prepare_lead();
+  if (!config_puts) return tl::unexpected(config_puts.error());
   if (auto opened = server_->open(); !opened) return opened;
   pass_bridge_file_over();
   const auto begun = pair_ ? pair_->begin_term() : begin_lone_term();
@@ -126,6 +147,7 @@ Result<void> Node::lead() {
   BrokerContext& context = primary_->broker().context();
   set_up_broker(context);
   primary_->start(now);
+  for (const ConfigPut& put : *config_puts) Step(context, now, primary_->effects()).apply(put);
   for (const std::string& line : apply_bridge_file(now)) log_->info("bridge.file: {}", line);
   if (Step step(context, now, primary_->effects()); data_.restored)
     rename_site(step, Entropy().take());
@@ -146,6 +168,7 @@ Result<void> Node::lead() {
   data_.store->sync();
   if (auto decided = end_restore(data_, config_.data_dir); !decided) return decided;
   note_bridge_file_seen();
+  config_service_.note_lead();
   feed_->append(*record, now);
   feed_->local(record->position.lsn, record->position.lsn);
   std::function<void(Instant)> replicate = [](Instant) {};

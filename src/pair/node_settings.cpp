@@ -7,6 +7,7 @@
 #include "config/shared_settings.hpp"
 #include "net/access_loader.hpp"
 #include "replication/follower_key.hpp"
+#include "settings/config_items.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -18,12 +19,18 @@ namespace {
 constexpr std::size_t kDigestSize = 8;
 const std::string kSecretKey = "replication.secret_file";
 
-std::string content_of(const std::string& path) {
-  return path.empty() ? path : read_text_file(path).value_or("");
+// The nodes need not compare a file that travels in the log, only that both name it.
+std::string content_of(const std::string& path, const Config& config, const FileContents& files) {
+  if (path.empty()) return path;
+  for (const ItemFile& file : item_files(config))
+    if (file.path == path) return file.name;
+  return files.read(path).value_or("");
 }
 
 // Of what clients meet on the other node too. Certificates and addresses are each node's own.
-std::string text_of(const ListenerConfig& listener) {
+std::string text_of(const ListenerConfig& listener, const Config& config,
+                    const FileContents& files) {
+  const auto content = [&](const std::string& path) { return content_of(path, config, files); };
   std::string text = listener.scheme + " " + std::to_string(listener.port);
   if (listener.websocket) text += listener.websocket->path;
   const MqttVersions& versions = listener.versions;
@@ -33,16 +40,17 @@ std::string text_of(const ListenerConfig& listener) {
     if (!own.empty()) text += "\n" + own;
   const ListenerAuth& auth = listener.auth;
   if (auth.anonymous) text += "\nauth.anonymous " + *auth.anonymous;
-  if (auth.password_file) text += "\nauth.password_file " + content_of(*auth.password_file);
-  if (auth.acl_file) text += "\nauth.acl_file " + content_of(*auth.acl_file);
+  if (auth.password_file) text += "\nauth.password_file " + content(*auth.password_file);
+  if (auth.acl_file) text += "\nauth.acl_file " + content(*auth.acl_file);
   if (!listener.tls) return text;
   const ListenerTls& tls = *listener.tls;
   text += std::to_string(static_cast<int>(tls.client_certificate));
-  for (const std::string& file : {tls.ca, tls.crl, tls.psk}) text += "\n" + content_of(file);
+  for (const std::string& file : {tls.ca, tls.crl, tls.psk}) text += "\n" + content(file);
   return text;
 }
 
-Readiness::Digests keyed_digests(const Config& config, const std::string& secret) {
+Readiness::Digests keyed_digests(const Config& config, const FileContents& files,
+                                 const std::string& secret) {
   Readiness::Digests digests;
   const auto add = [&](const std::string& key, const std::string& value) {
     digests.emplace_back(key, hmac_sha256(secret, key + "\n" + value).substr(0, kDigestSize));
@@ -50,24 +58,24 @@ Readiness::Digests keyed_digests(const Config& config, const std::string& secret
   add(kSecretKey, "");
   for (const ConfigOption& option : config_options()) {
     const std::string value = value_of(config, option);
-    if (is_shared(option))
-      add(std::string(option.key), names_file(option) ? content_of(value) : value);
+    if (is_shared(option) && (!is_replicated(option) || is_of_pair(option.key)))
+      add(std::string(option.key), names_file(option) ? content_of(value, config, files) : value);
   }
   std::string listeners;
   for (const ListenerConfig& listener : config.listeners)
-    if (!is_local(listener)) listeners += text_of(listener) + "\n";
+    if (!is_local(listener)) listeners += text_of(listener, config, files) + "\n";
   add("listener", listeners);
   return digests;
 }
 
 }  // namespace
 
-Result<NodeSettings> load_settings(const Config& config) {
-  auto access = load_access(config);
+Result<NodeSettings> load_settings(const Config& config, const FileContents& files) {
+  auto access = load_access(config, files);
   if (!access) return tl::unexpected(std::move(access.error()));
   NodeSettings settings{config, std::move(*access), {}, {}, {}};
   if (!config.bridge_file.empty()) {
-    const auto text = read_service_file(config.bridge_file);
+    const auto text = files.read(config.bridge_file);
     if (!text) return failure("bridge.file: " + text.error().text);
     auto bridges = parse_bridges(*text, config.bridge_file, config.cluster_id);
     if (!bridges) return failure("bridge.file: " + bridges.error().text);
@@ -80,9 +88,14 @@ Result<NodeSettings> load_settings(const Config& config) {
   if (!secrets) return failure("replication.secret_file: " + secrets.error().text);
   settings.secrets = std::move(*secrets);
   settings.follower_keys = std::move(*keys);
-  // During a change of the secret, the last one is the one that both sides have.
-  settings.digests = keyed_digests(config, settings.secrets.back());
+  renew_digests(settings, files);
   return settings;
+}
+
+// During a change of the secret, the last one is the one that both sides have.
+void renew_digests(NodeSettings& settings, const FileContents& files) {
+  if (!settings.secrets.empty())
+    settings.digests = keyed_digests(settings.config, files, settings.secrets.back());
 }
 
 std::vector<std::string> differing(const Readiness::Digests& ours,

@@ -1,13 +1,14 @@
 // NodeSettings: the configuration in force, with the users and rules of the files that it names.
 // Read at the start and on reload, by a primary and by a standby; a change of the role keeps them.
-// What the two nodes should have alike is compared by digests, which the nodes exchange as
-// Readiness. Owned by main; core thread.
+// Settings that both nodes need, and that are not in the log, are compared by digests, which the
+// nodes exchange as Readiness. Owned by main; core thread.
 #pragma once
 
 #include "access/access.hpp"
 #include "base/result.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "config/config.hpp"
+#include "config/file_contents.hpp"
 #include "replication/protocol.hpp"
 
 #include <memory>
@@ -28,7 +29,8 @@ struct NodeSettings {
 };
 
 // The error names the file and what is wrong with it.
-Result<NodeSettings> load_settings(const Config& config);
+Result<NodeSettings> load_settings(const Config& config, const FileContents& files = {});
+void renew_digests(NodeSettings& settings, const FileContents& files);  // After a change.
 
 // The keys whose values differ. A key that only one of the nodes knows is not compared, and nothing
 // but the secret if that differs: the digests depend on it.

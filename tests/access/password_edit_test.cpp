@@ -20,13 +20,13 @@ std::string line_for(std::string_view user, std::string_view password) {
 
 TEST_CASE("a user is added behind, replaced in place, and everything else stays") {
   const std::string first = "# ours\n" + line_for("anna", "a") + "\n\n" + line_for("bob", "b");
-  const auto added = with_user(first, "carol", line_for("carol", "c"));
+  const auto added = change_user(first, "carol", line_for("carol", "c"));
   REQUIRE(added.has_value());
-  CHECK_FALSE(added->replaced);
+  CHECK(added->done == "added");
   CHECK(added->file == first + "\n" + line_for("carol", "c") + "\n");
-  const auto changed = with_user(added->file, "anna", line_for("anna", "new"));
+  const auto changed = change_user(added->file, "anna", line_for("anna", "new"));
   REQUIRE(changed.has_value());
-  CHECK(changed->replaced);
+  CHECK(changed->done == "replaced");
   CHECK(changed->file.starts_with("# ours\n" + line_for("anna", "new") + "\n\n"));
   const auto file = PasswordFile::parse(changed->file);
   REQUIRE(file.has_value());
@@ -37,12 +37,10 @@ TEST_CASE("a user is added behind, replaced in place, and everything else stays"
 
 TEST_CASE("a user is taken out, and one that is not there is said not to be") {
   const std::string text = "#anna:x\n" + line_for("anna", "a") + "\n" + line_for("an", "b") + "\n";
-  const auto less = without_user(text, "anna");
+  const auto less = change_user(text, "anna", "");
   REQUIRE(less.has_value());
-  CHECK(less->value() == "#anna:x\n" + line_for("an", "b") + "\n");
-  const auto none = without_user(text, "ann");
-  REQUIRE(none.has_value());
-  CHECK_FALSE(none->has_value());
+  CHECK(less->file == "#anna:x\n" + line_for("an", "b") + "\n");
+  CHECK(change_user(text, "ann", "").error().text == "'ann' is not in the password file.");
 }
 
 TEST_CASE("users are listed in the order of the file, with the kind of their hash") {
@@ -59,7 +57,7 @@ TEST_CASE("users are listed in the order of the file, with the kind of their has
 
 TEST_CASE("a file that is no good is not touched") {
   const std::string bad = "anna:secret\n";
-  for (const auto& error : {with_user(bad, "bob", line_for("bob", "b")).error(),
-                            without_user(bad, "anna").error(), password_users(bad).error()})
+  for (const auto& error : {change_user(bad, "bob", line_for("bob", "b")).error(),
+                            change_user(bad, "anna", "").error(), password_users(bad).error()})
     CHECK(error.text.starts_with("password file, line 1: user 'anna'"));
 }

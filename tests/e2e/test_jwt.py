@@ -167,7 +167,7 @@ def test_rotation(daemon, tmp_path, version):
         refused(one, version, old.token(), "kid is that of no key")
         path.write_text('{"keys":[')
         one.process.send_signal(signal.SIGHUP)
-        one.await_text("reload: nothing was changed: auth.jwt_keys")
+        one.await_text("Nothing was changed. auth.jwt_keys")
         one.connected(version, password=new.token()).disconnect()
         before.ping()
 

@@ -50,8 +50,8 @@ def test_a_bad_file_leaves_the_running_settings(daemon, tmp_path, text, complain
     path.write_text("limits.max_packet_size = 5000\n")
     one = daemon(f"--config={path}", profile.OPEN)  # The profile would override the password file.
     path.unlink() if text is None else path.write_text("log.level = debug\n" + text)
-    hang_up(one, "nothing was changed")
-    line = one.text().split("nothing was changed", 1)[1]
+    hang_up(one, "Nothing was changed")
+    line = one.text().split("Nothing was changed", 1)[1]
     assert complaint in line or complaint == "line 1" and ":2" in line, line
     assert ctl_of(one).record("log", "level") == {"level": "info"}
     with one.client() as client:

@@ -5,8 +5,7 @@ import contextlib
 import json
 import socket
 
-from support.doctor import ERROR, OK, WARNING, await_finding, has
-from support.logins import scram_line
+from support.doctor import ERROR, OK, await_finding, has
 from support.monitoring import run_health
 from support.pair import SHORT_TIMEOUTS, write_secret
 
@@ -58,29 +57,6 @@ def test_restart_ends_if_the_standby_refuses_to_lead(pair, tmp_path, monkeypatch
         done = one.primary.ctl("restart", "--timeout=2s")
     assert done.returncode == 1 and "is in use by another process" in done.stderr, done
     assert one.primary.says("is to lead; clients wait") <= 7
-
-
-def test_both_nodes_take_new_passwords_and_keep_them(pair, tmp_path):
-    users = tmp_path / "users"
-    users.write_text(scram_line("old", "old-password"))
-    one = pair(f"--auth.password_file={users}", "--auth.anonymous=false")
-    one.await_sync()
-    a, b = one.nodes
-    await_finding(a, "alike", OK, "the same users")
-    users.write_text(scram_line("new", "new-password"))
-    assert a.ctl("config", "reload").returncode == 0
-    for node in (a, b):
-        await_finding(node, "alike", WARNING, "auth.password_file:")
-    reloaded = b.ctl("config", "reload")
-    assert reloaded.returncode == 0, reloaded.stderr
-    for node in (a, b):
-        await_finding(node, "alike", OK, "the same users")
-    for _ in range(2):  # The second one leads to a node that led with the old file.
-        one.switch_over(one.primary)
-        one.connected(user="new", password="new-password").disconnect()
-        with one.primary.client() as client:
-            client.connect(user="old", password="old-password", reason=0x86)
-        one.await_sync()
 
 
 def test_the_secret_is_changed_without_an_outage(pair):

@@ -124,17 +124,40 @@ def test_a_restore_follows_no_link_with_the_rights_of_root(site):
     assert not (site.data / "store/extra").exists()
 
 
-def test_root_edits_only_the_password_file_that_etc_names(site):
+def test_root_writes_only_the_password_file_that_etc_names(site):
     users = site.etc / "passwd"
     users.touch(0o600)
     give(users)
     broker = site.start(f"--auth.password_file={users}")
     site.configure()
-    assert "--password-file" in site.ctl("passwd", "set", "anna", text="secret", status=1)
-    assert users.read_text() == ""
+    assert "was not updated" in site.ctl("passwd", "set", "anna", "--kind=scram", text="secret")
+    assert lets_in(broker, "anna", "secret") and users.read_text() == ""
+    site.configure(f"auth.acl_file = {users}")
+    assert "Permission denied" in site.ctl("config", "pull", status=1)
     site.configure(f"auth.password_file = {users}")
-    site.ctl("passwd", "set", "anna", "--kind=scram", text="secret")
-    assert lets_in(broker, "anna", "secret") and users.stat().st_uid == USER
+    site.ctl("config", "pull")
+    assert users.read_text().startswith("anna:") and users.stat().st_uid == USER
+
+
+def test_a_pull_follows_no_link_with_the_rights_of_root(site):
+    rules = site.own_directory("rules") / "acl"
+    rules.write_text("topic read #\n")
+    site.start(f"--auth.acl_file={rules}")
+    site.configure(f"auth.acl_file = {rules}")
+    (site.private / "acl").write_text("for root")
+    rules.unlink()
+    plant_link(rules, site.private / "acl")
+    assert "symbolic link" in site.ctl("config", "pull")
+    rules.unlink()
+    rules.write_text("edited")
+    for name in ("acl.new", "acl.old", "acl.old.new"):
+        plant_link(rules.with_name(name), site.private / "acl")
+    site.ctl("config", "pull")
+    assert rules.read_text() == "topic read #\n"
+    shutil.rmtree(rules.parent)
+    plant_link(rules.parent, site.private)
+    site.ctl("config", "pull", status=1)
+    assert [path.read_text() for path in site.private.iterdir()] == ["for root"]
 
 
 def test_settings_that_an_older_version_pushed_are_read_with_the_rights_of_the_broker(site):

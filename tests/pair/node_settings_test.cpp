@@ -48,7 +48,7 @@ TEST_CASE("a follower has the keys and digests that its pair expects, without th
   CHECK(load_settings(far).error().text.find("does not hold a follower key") != std::string::npos);
 }
 
-TEST_CASE("what differs between the nodes of a pair is named, files by their content") {
+TEST_CASE("what differs between the nodes of a pair is named, unless the log has it") {
   const TempFolder folder;
   Config a;
   a.data_dir = folder.path();
@@ -67,14 +67,14 @@ TEST_CASE("what differs between the nodes of a pair is named, files by their con
   write(b.auth.acl_file, "topic a\n");
   Keys keys;
   SUBCASE("names, addresses and paths are each node's own") {}
-  SUBCASE("rules") {
+  SUBCASE("rules and limits travel in the log") {
     write(b.auth.acl_file, "topic b\n");
-    keys = {"auth.acl_file"};
-  }
-  SUBCASE("a limit, and a port for clients") {
     b.limits.sessions_max = 7;
+  }
+  SUBCASE("a timeout, and a port for clients") {
+    b.replication.timeout_ms = 7'000;
     b.listeners[0].port = 1885;
-    keys = {"limits.sessions_max", "listener"};
+    keys = {"replication.timeout_ms", "listener"};
   }
   SUBCASE("rules of a listener") {
     a.listeners[0] = *parse_listener_url("mqtt://192.0.2.1:1883?auth.acl_file=" + a.auth.acl_file);

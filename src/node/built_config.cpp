@@ -1,0 +1,122 @@
+#include "node/built_config.hpp"
+
+#include "config/admin_address.hpp"
+#include "config/check.hpp"
+#include "config/shared_settings.hpp"
+#include "config/text_files.hpp"
+#include "net/access_loader.hpp"
+#include "settings/item_diff.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kSummaryLinesMax = 5;
+
+std::map<std::string, std::string> hashes_in_force(const LocalConfig& local,
+                                                   const ConfigHistory& history) {
+  std::map<std::string, std::string> hashes;
+  for (const LocalCopy& copy : local.copies) {
+    const StoredItem* const item = history.item(copy.name);
+    hashes.emplace(copy.name, item == nullptr ? copy.hash : item->hash);
+  }
+  return hashes;
+}
+
+// Fills in the lines and the removed users, and returns the summary for the history.
+std::string describe_edits(const ConfigHistory& history, ConfigProposal& proposal) {
+  if (history.newest() == nullptr) return "the first version";
+  std::string summary;
+  std::size_t count = 0;
+  for (const ItemEdit& edit : proposal.edits) {
+    ItemDiff diff = diff_of(edit.name, history.content(edit.name), edit.content);
+    if (++count <= kSummaryLinesMax) summary += (summary.empty() ? "" : "; ") + diff.summary;
+    auto& lines =
+        is_setting(kind_of_item(edit.name)) ? proposal.setting_lines : proposal.file_lines;
+    lines.push_back(std::move(diff.summary));
+    for (const std::string& line : diff.lines) lines.push_back("  " + line);
+    proposal.removed_users.merge(diff.removed_users);
+  }
+  if (count > kSummaryLinesMax)
+    summary += "; and " + std::to_string(count - kSummaryLinesMax) + " more";
+  return summary;
+}
+
+}  // namespace
+
+LocalConfigRef read_local_config(Config config) {
+  LocalConfig local{std::move(config), {}, {}};
+  for (auto& [name, content] : item_settings(local.config))
+    local.copies.push_back({name, {}, content, hash_of(content)});
+  Config all = local.config;
+  all.listeners = tls_listeners(local.config);  // With that of admin.http.
+  all.listeners.insert(all.listeners.end(), local.config.listeners.begin(),
+                       local.config.listeners.end());
+  std::map<std::string, Result<ItemContent>> read = {{"", nullptr}};
+  for (const std::string& path : shared_files(all)) {
+    const auto& content =
+        read.emplace(path, read_service_file(path).map(make_content)).first->second;
+    if (content) local.files.put(path, *content);
+  }
+  for (ItemFile& file : item_files(local.config)) {
+    const Result<ItemContent>& content = read.at(file.path);
+    LocalCopy copy{std::move(file.name), std::move(file.path), content.value_or(nullptr), {}};
+    copy.hash = hash_of(copy.content);
+    if (!content) copy.error = content.error().text;
+    local.copies.push_back(std::move(copy));
+  }
+  return std::make_shared<const LocalConfig>(std::move(local));
+}
+
+Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistory& history,
+                                 const BuiltConfig& last) {
+  BuiltConfig built{last.settings, last.certificates, local, hashes_in_force(*local, history),
+                    history.stamp()};
+  if (local == last.local && built.hashes == last.hashes) return built;
+  Config config = local->config;
+  FileContents files = local->files;
+  if (const ConfigVersion* const version = history.newest()) {
+    auto applied = history.contents(*version).and_then(
+        [&](const ItemContents& items) { return apply_items(items, config, files); });
+    if (!applied) return tl::unexpected(std::move(applied.error()));
+  }
+  if (local == last.local) {
+    auto access = load_access(config, files);
+    if (!access) return tl::unexpected(std::move(access.error()));
+    built.settings.config = config;
+    built.settings.access = std::move(*access);
+    renew_digests(built.settings, files);
+  } else {
+    auto settings = load_settings(config, files);
+    if (!settings) return tl::unexpected(std::move(settings.error()));
+    built.settings = std::move(*settings);
+  }
+  return built.certificates.load(config, files).map([&] { return std::move(built); });
+}
+
+Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRef& local,
+                                      const ConfigHistory& history, const BuiltConfig& last) {
+  auto edits = history.effective(std::move(request.edits));
+  if (!edits) return tl::unexpected(std::move(edits.error()));
+  ConfigProposal proposal;
+  proposal.edits = std::move(*edits);
+  proposal.based_on = history.stamp();
+  proposal.version = history.number();
+  if (!proposal.edits.empty()) {
+    ++proposal.version;
+    proposal.change = history.append(proposal.edits, request.at, std::move(request.author),
+                                     describe_edits(history, proposal));
+  }
+  auto built = build_config(local, history.with(proposal.change), last);
+  if (!built) return tl::unexpected(std::move(built.error()));
+  // Settings that are valid one by one, here and in the log, may contradict each other.
+  std::vector<Finding> findings = check_config(built->settings.config);
+  std::erase_if(findings, [](const Finding& one) { return one.weight != Finding::Weight::error; });
+  if (!findings.empty()) return failure(report_of(findings));
+  proposal.built = std::move(*built);
+  return proposal;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,66 @@
+// built_config: makes the settings, users, rules and TLS contexts of a node from its own files and
+// a version of the shared configuration. With 100,000 users, or a certificate from a CA, this takes
+// longer than a heartbeat may be late. Plain values and functions; any thread.
+#pragma once
+
+#include "base/result.hpp"
+#include "config/file_contents.hpp"
+#include "net/certificates.hpp"
+#include "pair/node_settings.hpp"
+#include "settings/config_history.hpp"
+#include "settings/local_copies.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+// This node's own configuration, as it was read at the start or at a reload.
+struct LocalConfig {
+  Config config;
+  std::vector<LocalCopy> copies;  // One for each item; not reviewed.
+  // Every readable file that `config` names, so that a new version does not apply other edits.
+  FileContents files;
+};
+using LocalConfigRef = std::shared_ptr<const LocalConfig>;
+LocalConfigRef read_local_config(Config config);
+
+struct BuiltConfig {
+  NodeSettings settings;
+  Certificates certificates;
+  LocalConfigRef local;                       // Null before the first build.
+  std::map<std::string, std::string> hashes;  // Of the items in force, by name.
+  std::uint64_t stamp = 0;                    // See stamp_of().
+};
+
+// Builds the newest version. An item that the history lacks comes from `local`. `last` gives the
+// keys of TLS tickets, and everything that has not changed. The error names the file or setting.
+Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistory& history,
+                                 const BuiltConfig& last);
+
+// A version that has been checked by building it, and is not in the log yet.
+struct ConfigProposal {
+  std::vector<ItemEdit> edits;  // Those that change something. Empty: there is no new version.
+  ConfigChange change;
+  BuiltConfig built;
+  std::uint64_t based_on = 0;  // The stamp of the version before.
+  std::uint64_t version = 0;
+  std::vector<std::string> setting_lines;  // The changes, for the operator.
+  std::vector<std::string> file_lines;
+  std::set<std::string, std::less<>> removed_users;
+};
+
+struct ConfigRequest {
+  std::vector<ItemEdit> edits;
+  std::string author;
+  Instant at;
+};
+// Any error refuses the whole request.
+Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRef& local,
+                                      const ConfigHistory& history, const BuiltConfig& last);
+
+}  // namespace tandemq

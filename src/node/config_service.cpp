@@ -1,0 +1,345 @@
+#include "node/config_service.hpp"
+
+#include "broker/operate.hpp"
+#include "config/path_owner.hpp"
+#include "config/reload.hpp"
+#include "control/ask.hpp"
+#include "recovery/files.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <tuple>
+#include <utility>
+
+#include <asio/executor_work_guard.hpp>
+#include <asio/post.hpp>
+
+namespace tandemq {
+namespace {
+
+constexpr std::chrono::milliseconds kVersionPoll{100};
+constexpr std::int64_t kRebuildAfter_ms = 5'000;
+constexpr int kForwardGlances = 300;  // The forwarder gives up before that.
+constexpr int kFlushGlances = 200;    // Longer than the usual replication.timeout_ms.
+constexpr const char* kRoleChanged = "The role of this node is changing. Try again in a moment.";
+// Beside admin.socket. While it exists, tandemq-pull.path runs `tandemqctl config pull`.
+constexpr const char* kPullRequest = "/config-outdated";
+
+void append_lines(ConfigService::Lines& lines, const ConfigService::Lines& more) {
+  lines.insert(lines.end(), more.begin(), more.end());
+}
+
+Result<void> request_pull(const std::string& admin_socket) {
+  const std::string path = parent_directory(admin_socket) + kPullRequest;
+  std::error_code error;
+  if (admin_socket.empty() || std::filesystem::exists(path, error)) return {};
+  return write_file(path, "");
+}
+
+}  // namespace
+
+ConfigService::ConfigService(Parts parts, Callbacks callbacks)
+    : parts_(std::move(parts)),
+      callbacks_(std::move(callbacks)),
+      configuration_(parts_.configuration),
+      timer_(parts_.io) {}
+
+// The queued jobs fail at once, because the core has stopped; each still saves the bases.
+ConfigService::~ConfigService() {
+  worker_.join();
+}
+
+const std::string& ConfigService::problem() const {
+  return obstacle_.empty() ? configuration_.refusal.reason : obstacle_;
+}
+
+template <class Value>
+void ConfigService::post(std::function<Result<Value>(const View&)> job, Done<Value> done) {
+  const auto look = [this] {
+    return std::tuple(configuration_.in_force, parts_.entries.snapshot(), parts_.runner.leads(),
+                      parts_.runner.clock().now());
+  };
+  asio::post(worker_, [this, look, job = std::move(job), done = std::move(done),
+                       busy = asio::make_work_guard(parts_.io)] {
+    auto result = ask_core(parts_.io, look).and_then([&](auto seen) {
+      auto& [in_force, snapshot, leads, now] = seen;
+      return job(View{std::move(in_force), ConfigHistory(snapshot), leads, now});
+    });
+    if (const auto saved = configuration_.save(); !saved)
+      parts_.log->error("{}", saved.error().text);
+    asio::post(parts_.io,
+               [done, result = std::move(result)]() mutable { done(std::move(result)); });
+  });
+}
+
+// ---------------------------------------------------------------- following and leading
+
+void ConfigService::start() {
+  review_later();
+  watch();
+}
+
+// Only this service changes the version on a primary, so there the timer ends.
+void ConfigService::watch() {
+  timer_.expires_after(kVersionPoll);
+  timer_.async_wait([this](const asio::error_code& error) {
+    if (error) return;
+    const bool is_current = stamp_of(parts_.entries) == configuration_.in_force.stamp;
+    if (is_current) obstacle_.clear();
+    if (is_current && parts_.runner.leads()) return;
+    if (configuration_.has_start_edits && callbacks_.has_caught_up()) {
+      configuration_.has_start_edits = false;
+      reload(false, [log = parts_.log](const Result<Lines>& lines) {
+        if (!lines) return log->error("the edits were not applied: {}", lines.error().text);
+        for (const std::string& line : *lines) log->info("start: {}", line);
+      });
+    } else if (!is_current && !is_following_ && parts_.runner.clock().now() >= retry_at_) {
+      follow();
+    }
+    watch();
+  });
+}
+
+void ConfigService::follow() {
+  is_following_ = true;
+  const auto job = [this](const View& view) -> Result<Lines> {
+    if (view.history.stamp() == view.in_force.stamp) return {};
+    auto lines =
+        build_config(view.in_force.local, view.history, view.in_force)
+            .and_then([&](BuiltConfig built) { return install(std::move(built), nullptr); });
+    if (const ConfigVersion* const version = view.history.newest(); lines && version != nullptr)
+      parts_.log->info("configuration version {} is in force: {}", version->number,
+                       version->summary);
+    return lines;
+  };
+  post<Lines>(job, [this](const Result<Lines>& lines) {
+    is_following_ = false;
+    if (lines) return review_later();
+    retry_at_ = parts_.runner.clock().now().plus_ms(kRebuildAfter_ms);
+    const std::string obstacle =
+        "the newest configuration does not work here: " + lines.error().text;
+    if (std::exchange(obstacle_, obstacle) != obstacle) parts_.log->error("{}", obstacle);
+  });
+}
+
+Result<std::vector<ConfigPut>> ConfigService::prepare_lead() {
+  BuiltConfig& in_force = configuration_.in_force;
+  const bool proposes = configuration_.has_start_edits || parts_.entries.version() == 0;
+  lead_edits_.clear();
+  if (!proposes && stamp_of(parts_.entries) == in_force.stamp) return {};
+  const ConfigHistory history(parts_.entries.snapshot());
+  const auto take = [&](BuiltConfig& built) {
+    std::swap(in_force, built);
+    callbacks_.changed(nullptr);
+    asio::post(worker_, [old = std::move(built)] {});
+  };
+  if (proposes) {
+    const auto edits = edits_of(configuration_.review(*in_force.local, history), history, false);
+    auto proposal = edits.and_then([&](const std::vector<ItemEdit>& all) {
+      const std::string author = "start of " + in_force.settings.config.node_id;
+      return propose_config({all, author, parts_.runner.clock().now()}, in_force.local, history,
+                            in_force);
+    });
+    set_refusal({proposal ? "" : proposal.error().text, !edits});
+    if (proposal) {
+      take(proposal->built);
+      for (const Lines* const lines : {&proposal->setting_lines, &proposal->file_lines})
+        for (const std::string& line : *lines) parts_.log->info("start: {}", line);
+      lead_edits_ = std::move(proposal->edits);
+      std::vector<ConfigPut> puts = std::move(proposal->change.blocks);
+      puts.insert(puts.end(), proposal->change.commit.begin(), proposal->change.commit.end());
+      return puts;
+    }
+    parts_.log->error("the edits were not applied, and version {} stays in force: {}",
+                      history.number(), proposal.error().text);
+  }
+  auto built = build_config(in_force.local, history, in_force);
+  if (!built) return tl::unexpected(std::move(built.error()));
+  take(*built);
+  return {};
+}
+
+void ConfigService::note_lead() {
+  configuration_.has_start_edits = false;
+  obstacle_.clear();
+  configuration_.note_committed(std::exchange(lead_edits_, {}), parts_.entries.version());
+  review_later();
+}
+
+// ---------------------------------------------------------------- this node's copies
+
+void ConfigService::set_refusal(Configuration::Refusal refusal) {
+  configuration_.refusal = std::move(refusal);
+}
+
+Result<std::vector<LocalCopy>> ConfigService::review_files(const View& view) {
+  const LoadedConfig loaded = configuration_.reread();
+  if (any_error(loaded.findings)) return failure(report_of(loaded.findings));
+  const auto local = read_local_config(merged(view.in_force.local->config, loaded.config));
+  std::vector<LocalCopy> reviewed = configuration_.review(*local, view.history);
+  if (const auto edits = edits_of(reviewed, view.history, false); edits && edits->empty())
+    asio::post(parts_.io, [this] {
+      if (configuration_.refusal.is_of_copies) set_refusal({});
+    });
+  return reviewed;
+}
+
+void ConfigService::review_later() {
+  const auto job = [this](const View& view) {
+    return review_files(view).and_then([&](const std::vector<LocalCopy>& reviewed) {
+      const auto is_due = [&](const LocalCopy& copy) { return needs_pull(copy, view.history); };
+      if (std::ranges::none_of(reviewed, is_due)) return Result<void>();
+      return request_pull(view.in_force.settings.config.admin_socket);
+    });
+  };
+  post<void>(job, [this](const Result<void>& done) {
+    if (!done) parts_.log->warn("outdated files are not updated: {}", done.error().text);
+  });
+}
+
+// ---------------------------------------------------------------- changes
+
+void ConfigService::reload(bool force, Done<Lines> done) {
+  post<Lines>([this, force](const View& view) { return reload_now(view, force); },
+              [this, done = std::move(done)](Result<Lines> lines) {
+                review_later();
+                done(std::move(lines));
+              });
+}
+
+void ConfigService::run(std::string command, Json arguments, Done<Rows> done) {
+  post<Rows>([this, command = std::move(command), arguments = std::move(arguments)](
+                 const View& view) { return carry_out(view, command, arguments); },
+             std::move(done));
+}
+
+Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool force) {
+  const auto note = [this](const Error& error, bool is_of_copies) {
+    asio::post(parts_.io, [this, error, is_of_copies] { set_refusal({error.text, is_of_copies}); });
+    return tl::unexpected(error);
+  };
+  const auto refuse = [&](const Error& error, bool is_of_copies = false) {
+    return failure(std::string(kUnchanged) + note(error, is_of_copies).value().text);
+  };
+  const LoadedConfig loaded = configuration_.reread();
+  if (any_error(loaded.findings)) return refuse({report_of(loaded.findings)});
+  const Config& running = view.in_force.settings.config;
+  const auto local = read_local_config(merged(view.in_force.local->config, loaded.config));
+  const std::vector<LocalCopy> reviewed = configuration_.review(*local, view.history);
+  auto edits = edits_of(reviewed, view.history, force);
+  if (!edits) return refuse(edits.error(), true);
+  // Until its first version arrives, a standby has only its own files.
+  if (!view.leads && view.history.newest() == nullptr) edits->clear();
+  auto proposal = propose_config({*edits, "reload on " + running.node_id, view.now}, local,
+                                 view.history, view.in_force);
+  if (!proposal) return refuse(proposal.error());
+  Lines lines;
+  for (const ReloadChange& one : compare(running, proposal->built.settings.config))
+    lines.push_back(sentence_of(one));
+  for (const ReloadChange& one : compare(local->config, loaded.config))
+    lines.push_back(sentence_of(one));
+  append_lines(lines, proposal->file_lines);
+  lines.emplace_back("users and rights were read again");
+  if (proposal->built.certificates.any()) lines.emplace_back("certificates were read again");
+  const auto outcome = commit(view, std::move(*proposal));
+  // The outcome may be unknown. If the edits were committed, the next review ends the problem.
+  if (!outcome) return note(outcome.error(), true);
+  configuration_.note_committed(*edits, outcome->version);
+  for (const LocalCopy& copy : reviewed)
+    if (std::string line = outdated_note(copy, view.history); !line.empty())
+      lines.push_back(std::move(line));
+  append_lines(lines, outcome->lines);
+  asio::post(parts_.io, [this] { set_refusal({}), configuration_.has_start_edits = false; });
+  return lines;
+}
+
+Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigProposal proposal) {
+  const bool records = view.leads && !proposal.edits.empty();
+  Outcome outcome{{}, proposal.version};
+  if (records) {
+    // One block a record, so that messages go on in between.
+    for (const ConfigPut& block : proposal.change.blocks) {
+      const auto put =
+          tandemq::change(parts_.runner, callbacks_.streams(), [this, block](Step& step) {
+            if (!callbacks_.switches_over()) step.apply(block);
+            return !callbacks_.switches_over();
+          });
+      if (!put || !*put) return failure(put ? kRoleChanged : put.error().text);
+    }
+  } else if (!proposal.edits.empty()) {
+    auto sent = send_to_primary(view, proposal.edits);
+    if (!sent) return sent;
+    outcome = std::move(*sent);
+  }
+  BuiltConfig built = std::move(proposal.built);
+  return install(std::move(built), records ? &proposal : nullptr).map([&](Lines lines) {
+    append_lines(lines, outcome.lines);
+    return Outcome{std::move(lines), outcome.version};
+  });
+}
+
+Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
+                                                              const std::vector<ItemEdit>& edits) {
+  Json arguments{{"author", "reload on " + view.in_force.settings.config.node_id}};
+  put_payload(arguments, "payload", encode_edits(edits));
+  const auto promise = std::make_shared<std::promise<Result<Json>>>();
+  asio::post(parts_.io, [this, promise, arguments = std::move(arguments)]() mutable {
+    callbacks_.forward("config commit", std::move(arguments),
+                       [promise](Result<Json> rows) { promise->set_value(std::move(rows)); });
+  });
+  const auto rows = await(parts_.io, promise->get_future(), kForwardGlances);
+  if (!rows)
+    return failure("Only the primary changes " + edits.front().name + ". " + rows.error().text);
+  if (!rows->is_array() || rows->empty()) return failure("The primary's answer is empty.");
+  return Outcome{{text_of(rows->back(), "change")},
+                 rows->back().value("version", std::uint64_t{0})};
+}
+
+// `recorded`: its version enters the log in the same step. The answer then waits for the disks of
+// both nodes in every replication mode, because a revocation must survive a failover.
+Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
+                                                    const ConfigProposal* recorded) {
+  // The old configuration returns through the promise, so that this thread frees it.
+  using Swapped = std::pair<BuiltConfig, Lines>;
+  const auto promise = std::make_shared<std::promise<Result<Swapped>>>();
+  const auto swapped = std::make_shared<Swapped>(std::move(built), Lines());
+  const auto swap = [this, swapped](Primary* primary) {
+    std::swap(configuration_.in_force, swapped->first);
+    swapped->second = callbacks_.changed(primary);
+  };
+  const auto answer = [promise, swapped] { promise->set_value(std::move(*swapped)); };
+  const auto refuse = [promise] { promise->set_value(failure(kRoleChanged)); };
+  if (recorded == nullptr) {
+    parts_.runner.post(
+        [=, this](Primary& primary, Instant) {
+          if (stamp_of(parts_.entries) != swapped->first.stamp) return refuse();
+          swap(&primary), answer();
+        },
+        [=] { swap(nullptr), answer(); });
+  } else {
+    parts_.runner.post(
+        [=, this, based_on = recorded->based_on, puts = recorded->change.commit,
+         users = recorded->removed_users](Primary& primary, Instant now) {
+          if (stamp_of(parts_.entries) != based_on || callbacks_.switches_over()) return refuse();
+          Step step(primary.broker().context(), now, primary.effects());
+          for (const ConfigPut& put : puts) step.apply(put);
+          swap(&primary);
+          if (const std::size_t count = users.empty() ? 0 : kick_users(step, users); count > 0)
+            swapped->second.push_back("clients of removed users disconnected: " +
+                                      std::to_string(count));
+          const auto report = [=, this, version = parts_.entries.version()] {
+            swapped->second.push_back("version " + std::to_string(version) + " is in force" +
+                                      callbacks_.holders());
+            answer();
+          };
+          callbacks_.streams().when_committed(primary, report, CommitLevel::flushed);
+        },
+        refuse);
+  }
+  return await(parts_.io, promise->get_future(), kFlushGlances).map([](Swapped old) {
+    return std::move(old.second);
+  });
+}
+
+}  // namespace tandemq

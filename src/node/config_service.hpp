@@ -1,0 +1,118 @@
+// ConfigService: keeps the configuration in force equal to the newest version in the log, and turns
+// reloads and commands into new versions (docs/CONFIGURATION.md).
+//
+// A worker thread does one job at a time: it reads files, builds the new objects, and frees the old
+// ones. It asks the core thread for each step that touches the log, and waits. The core thread
+// records a version and swaps the objects in one step, so each message is checked against exactly
+// one version. A standby sends its edits to the primary, and builds the versions that it receives.
+// Owned by node; the public methods are for the core thread.
+#pragma once
+
+#include "admin/json.hpp"
+#include "control/admin_streams.hpp"
+#include "core/runner.hpp"
+#include "node/configuration.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
+#include <asio/thread_pool.hpp>
+
+namespace tandemq {
+
+class ConfigService {
+ public:
+  using Lines = std::vector<std::string>;
+  using Rows = std::vector<Json>;
+  template <class Value>
+  using Done = std::function<void(Result<Value>)>;  // Called by the core thread.
+
+  // Begins an error unless its outcome is unknown.
+  static constexpr std::string_view kUnchanged = "Nothing was changed. ";
+
+  struct Parts {
+    asio::io_context& io;  // The core's.
+    Runner& runner;
+    const ConfigEntries& entries;  // Of the State.
+    Configuration& configuration;
+    std::shared_ptr<spdlog::logger> log;
+  };
+  struct Callbacks {  // Called by the core thread.
+    // Configuration::in_force has changed. Null: this node does not lead. Returns lines to show.
+    std::function<Lines(Primary*)> changed;
+    std::function<AdminStreams&()> streams;
+    std::function<bool()> switches_over;   // Only on a primary. Meanwhile the log must not grow.
+    std::function<bool()> has_caught_up;   // Whether a standby can judge edits by its own log.
+    std::function<std::string()> holders;  // Which nodes have a committed version: " on a and b".
+    std::function<void(const std::string& command, Json arguments, Done<Json>)> forward;
+  };
+
+  ConfigService(Parts parts, Callbacks callbacks);
+  ~ConfigService();  // Stop the io_context first.
+
+  void start();
+  // Brings the configuration up to date before this node leads, and blocks if that needs a build.
+  // Returns the mutations for the first record: edits from the start, or the first version.
+  Result<std::vector<ConfigPut>> prepare_lead();
+  void note_lead();  // That record is on the disk.
+
+  // Applies this node's edits. If anything is wrong, nothing changes. `force`: despite a conflict.
+  void reload(bool force, Done<Lines> done);
+  // Runs a command of admin/config_commands.hpp.
+  void run(std::string command, Json arguments, Done<Rows> done);
+
+  // Why the newest version cannot be built here, so that this node cannot lead; empty if it can.
+  [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
+  // The obstacle, or else why the last reload was refused; empty if all is well.
+  [[nodiscard]] const std::string& problem() const;
+
+ private:
+  // What a job works on.
+  struct View {
+    BuiltConfig in_force;
+    ConfigHistory history;
+    bool leads = false;
+    Instant now;
+  };
+  struct Outcome {
+    Lines lines;
+    std::uint64_t version = 0;
+  };
+
+  template <class Value>
+  void post(std::function<Result<Value>(const View&)> job, Done<Value> done);
+  void watch();
+  void follow();
+  void set_refusal(Configuration::Refusal refusal);
+
+  // ---- The worker.
+  Result<Lines> reload_now(const View& view, bool force);
+  Result<Outcome> commit(const View& view, ConfigProposal proposal);
+  Result<Outcome> send_to_primary(const View& view, const std::vector<ItemEdit>& edits);
+  Result<Lines> install(BuiltConfig built, const ConfigProposal* recorded);
+  Result<std::vector<LocalCopy>> review_files(const View& view);
+  void review_later();
+
+  // ---- The worker; config_service_commands.cpp.
+  Result<Rows> carry_out(const View& view, const std::string& command, const Json& arguments);
+  Result<Rows> change(const View& view, std::vector<ItemEdit> edits, const Json& arguments);
+  Result<Rows> change_password(const View& view, const Json& arguments);
+  Result<Rows> list_outdated(const View& view, const Json& arguments);
+
+  const Parts parts_;
+  const Callbacks callbacks_;
+  Configuration& configuration_;
+  std::string obstacle_;
+  bool is_following_ = false;         // A job for the newest version is queued or runs.
+  Instant retry_at_;                  // After an obstacle.
+  std::vector<ItemEdit> lead_edits_;  // Between prepare_lead() and note_lead().
+  asio::steady_timer timer_;
+  asio::thread_pool worker_{1};  // The last one: it uses the members above.
+};
+
+}  // namespace tandemq

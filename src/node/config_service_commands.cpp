@@ -1,0 +1,195 @@
+// ConfigService: the commands of admin/config_commands.hpp. The worker runs them.
+#include "access/password_edit.hpp"
+#include "control/ask.hpp"
+#include "node/config_service.hpp"
+#include "settings/item_diff.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+using ConfigRows = ConfigService::Rows;
+
+constexpr const char* kNoVersion = "This node has not received a configuration from a primary yet.";
+constexpr std::size_t kHistoryRows = 50;  // Unless --limit says otherwise.
+
+Result<const ConfigVersion*> version_named(const ConfigHistory& history, const Json& arguments) {
+  if (history.newest() == nullptr) return failure(kNoVersion);
+  const std::uint64_t number =
+      arguments.value("version", arguments.value("at_version", history.number()));
+  if (const ConfigVersion* const version = history.find(number)) return version;
+  return failure("There is no version " + std::to_string(number) + ". The history has " +
+                 std::to_string(history.versions().front().number) + " to " +
+                 std::to_string(history.number()) + ".");
+}
+
+ConfigRows list_versions(const ConfigHistory& history, const Json& arguments) {
+  const std::vector<ConfigVersion>& all = history.versions();
+  ConfigRows rows;
+  for (std::size_t i = all.size() - std::min(all.size(), arguments.value("limit", kHistoryRows));
+       i < all.size(); ++i)
+    rows.push_back({{"version", all[i].number},
+                    {"at", all[i].at.ms},
+                    {"author", all[i].author},
+                    {"change", all[i].summary}});
+  return rows;
+}
+
+Result<ItemContents> contents_named(const ConfigHistory& history, const Json& arguments) {
+  return version_named(history, arguments).and_then([&](const ConfigVersion* version) {
+    return history.contents(*version);
+  });
+}
+
+Result<ConfigRows> list_items(const ConfigHistory& history, const Json& arguments) {
+  return contents_named(history, arguments).map([&](const ItemContents& items) {
+    ConfigRows rows;
+    for (const auto& [name, content] : items) {
+      if (arguments.contains("name") && name != text_of(arguments, "name")) continue;
+      Json& row = rows.emplace_back(Json{{"name", name}, {"set", content != nullptr}});
+      row["version"] = arguments.value("at_version", history.number());
+      if (content) put_payload(row, "payload", *content);
+    }
+    return rows;
+  });
+}
+
+ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const ConfigHistory& history) {
+  if (history.newest() == nullptr) return {Json{{"sentence", kNoVersion}}};
+  ConfigRows rows;
+  for (const LocalCopy& copy : reviewed) {
+    const auto add = [&](const std::string& text) {
+      rows.push_back({{"item", copy.name}, {"state", name_of(copy.state)}, {"change", text}});
+    };
+    const auto add_diff = [&](const char* title, const ItemContent& from, const ItemContent& to) {
+      const ItemDiff diff = diff_of(copy.name, from, to);
+      add(title + diff.summary.substr(copy.name.size() + 2));
+      for (const std::string& line : diff.lines) add("  " + line);
+    };
+    if (copy.state == LocalCopy::State::unreadable) add(copy.error);
+    if (copy.state == LocalCopy::State::outdated) add(outdated_note(copy, history));
+    if (copy.state != LocalCopy::State::edited && copy.state != LocalCopy::State::conflict)
+      continue;
+    const ItemContent in_force = history.content(copy.name);
+    const auto base = history.content_with(copy.name, copy.base);
+    if (copy.state == LocalCopy::State::conflict && base) {
+      add_diff("this node: ", *base, copy.content);
+      add_diff("in force: ", *base, in_force);
+    } else {
+      add_diff("", in_force, copy.content);
+    }
+  }
+  if (rows.empty())
+    rows.push_back({{"sentence", "The files of this node equal version " +
+                                     std::to_string(history.number()) + "."}});
+  return rows;
+}
+
+// A file that no listener of this node names cannot be checked, unless a standby has done that.
+Result<void> check_named(const std::vector<ItemEdit>& edits, const LocalConfig& local,
+                         const ConfigHistory& history) {
+  for (const ItemEdit& edit : edits) {
+    const ItemKind kind = kind_of_item(edit.name);
+    if (!edit.content && (is_setting(kind) || edit.name.find('.') != std::string::npos))
+      return failure(edit.name + " cannot be unset.");
+    if (!edit.based_on && history.item(edit.name) == nullptr &&
+        std::ranges::find(local.copies, edit.name, &LocalCopy::name) == local.copies.end())
+      return failure(edit.name +
+                     ": no listener on a wildcard address or the virtual IP has this file.");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<ConfigRows> ConfigService::carry_out(const View& view, const std::string& command,
+                                            const Json& arguments) {
+  if (command == "config history") return list_versions(view.history, arguments);
+  if (command == "config items") return list_items(view.history, arguments);
+  if (command == "config outdated") return list_outdated(view, arguments);
+  if (command == "config diff")
+    return review_files(view).map(
+        [&](const auto& reviewed) { return list_differences(reviewed, view.history); });
+  if (!view.leads) return failure(kNotPrimary);
+  if (command == "passwd change") return change_password(view, arguments);
+  if (command == "config rollback")
+    return contents_named(view.history, arguments).and_then([&](const ItemContents& items) {
+      std::vector<ItemEdit> edits;
+      for (const auto& [name, content] : items) edits.push_back({name, content});
+      return change(view, std::move(edits), arguments);
+    });
+  return take_payload(arguments, "payload")
+      .and_then(decode_edits)
+      .and_then(
+          [&](std::vector<ItemEdit> edits) { return change(view, std::move(edits), arguments); });
+}
+
+// The last row has the number of the version in force.
+Result<ConfigRows> ConfigService::change(const View& view, std::vector<ItemEdit> edits,
+                                         const Json& arguments) {
+  const std::string in_force = "version " + std::to_string(view.history.number());
+  if (arguments.value("if_version", view.history.number()) != view.history.number())
+    return failure("Nothing was changed: " + in_force + " is in force, not the expected one.");
+  const auto refused = [](const Error& error) {
+    return failure(std::string(kUnchanged) + error.text);
+  };
+  if (const auto named = check_named(edits, *view.in_force.local, view.history); !named)
+    return refused(named.error());
+  const std::string author = arguments.value("author", "tandemqctl");
+  auto proposal = propose_config({std::move(edits), author, view.now}, view.in_force.local,
+                                 view.history, view.in_force);
+  if (!proposal) return refused(proposal.error());
+  const bool differs = !proposal->edits.empty();
+  Lines lines = proposal->setting_lines;
+  lines.insert(lines.end(), proposal->file_lines.begin(), proposal->file_lines.end());
+  Outcome outcome{{(differs ? "dry run: " : "unchanged: ") + in_force + " stays in force"},
+                  view.history.number()};
+  if (differs && !arguments.value("dry_run", false)) {
+    auto committed = commit(view, std::move(*proposal));
+    review_later();
+    if (!committed) return tl::unexpected(std::move(committed.error()));
+    outcome = std::move(*committed);
+    for (const std::string& line : lines) parts_.log->info("{}: {}", author, line);
+  }
+  ConfigRows rows;
+  for (const Lines* const part : {&lines, &outcome.lines})
+    for (const std::string& line : *part) rows.push_back({{"change", line}});
+  rows.back().update({{"version", outcome.version}, {"changed", differs}});
+  return rows;
+}
+
+Result<ConfigRows> ConfigService::change_password(const View& view, const Json& arguments) {
+  const std::string name = text_of(arguments, "name");
+  const ItemContent file = view.history.content(name);
+  if (kind_of_item(name) != ItemKind::users || !file)
+    return failure("No password file '" + name + "' is in force.");
+  auto edit = change_user(*file, text_of(arguments, "user"), text_of(arguments, "payload"));
+  if (!edit) return tl::unexpected(std::move(edit.error()));
+  auto rows = change(view, {{name, make_content(std::move(edit->file))}}, arguments);
+  if (rows) rows->back()["done"] = edit->done;
+  return rows;
+}
+
+Result<ConfigRows> ConfigService::list_outdated(const View& view, const Json& arguments) {
+  const auto reviewed = review_files(view);
+  if (!reviewed) return tl::unexpected(reviewed.error());
+  const auto offered =
+      configuration_.offer(*reviewed, view.history, arguments.value("discard", false));
+  // The offer is on the disk before the file can be.
+  if (auto saved = configuration_.save(); !saved) return tl::unexpected(std::move(saved.error()));
+  ConfigRows rows;
+  for (const LocalCopy& copy : offered) {
+    const bool in_history = copy.content && view.history.last_with(copy.name, copy.hash) != nullptr;
+    Json& row = rows.emplace_back(Json{{"name", copy.name},
+                                       {"path", copy.path},
+                                       {"in_history", in_history},
+                                       {"version", view.history.number()}});
+    put_payload(row, "hash", copy.hash);
+    put_payload(row, "payload", *view.history.content(copy.name));
+  }
+  return rows;
+}
+
+}  // namespace tandemq

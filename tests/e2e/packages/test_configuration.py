@@ -1,0 +1,59 @@
+"""On booted machines, /etc/tandemq of both nodes follows the log, and a refused reload fails."""
+
+from support.netns import VIP
+from support.pairing import ONE_PAIR_AT_A_TIME, PASSWORD, SETTINGS, pair_up, serves
+from support.wait import wait_until
+
+pytestmark = ONE_PAIR_AT_A_TIME
+
+ACL, USERS = f"{SETTINGS}/acl", f"{SETTINGS}/passwd"
+STRICT_RULES = "user line4\ntopic readwrite hall/#\n"
+
+
+def await_same(path, one, other):
+    wait_until(lambda: one.run("cat", path) == other.call("cat", path).stdout,
+               f"{path} to be the same", other.text)
+
+
+def test_files_follow_the_log_on_both_machines(machines):
+    a, b = machines("a", "b")
+    for one in (a, b):
+        one.install()
+        one.run("systemctl", "start", "tandemq")
+    pair_up(a, b)
+    for user in ("line4", "carl"):
+        b.run("tandemqctl", "passwd", "set", user, input=PASSWORD)
+    await_same(USERS, b, a)
+    assert a.run("stat", "-c", "%U %a", USERS).strip() == "tandemq 600"
+
+    # An edit on each machine in turn: the second one builds on the first.
+    a.write(ACL, STRICT_RULES)
+    a.run("systemctl", "reload", "tandemq")
+    await_same(ACL, a, b)
+    b.write(ACL, STRICT_RULES + "user carl\ntopic read hall/#\n")
+    b.run("systemctl", "reload", "tandemq")
+    await_same(ACL, b, a)
+
+    # A user is deleted while the standby is off, and a company certificate is copied in place.
+    b.power_off()
+    a.run("tandemqctl", "passwd", "delete", "carl")
+    a.run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=company",
+          "-keyout", "/root/key", "-out", "/root/cert")
+    a.run("cp", "/root/cert", f"{SETTINGS}/pair/tls.crt")
+    a.run("cp", "/root/key", f"{SETTINGS}/pair/tls.key")
+    a.run("systemctl", "reload", "tandemq")
+    b.boot()
+    for path in (USERS, f"{SETTINGS}/pair/tls.crt", f"{SETTINGS}/pair/tls.key"):
+        await_same(path, a, b)
+    assert "carl" not in b.run("cat", USERS)
+
+    # A password file that the broker cannot read fails the reload, and no longer stops a start.
+    b.run("chown", "root", USERS)
+    assert b.call("systemctl", "reload", "tandemq").returncode != 0
+    b.run("systemctl", "restart", "tandemq")
+    b.run("tandemqctl", "wait", "--in-sync")
+    assert "config_refused" in b.run("tandemqctl", "--json", "problems")
+    a.power_off()
+    with b.network.inside("client"):
+        wait_until(lambda: serves(VIP), "b to take over", b.text)
+    assert "carl" not in b.run("tandemqctl", "passwd", "list")
