@@ -131,19 +131,6 @@ std::string waits_for(Role role, const Facts& facts, const Settings& settings, I
   }
 }
 
-std::string outside_blocker(Role role, const Facts& facts, const Settings& settings, Instant now) {
-  if (!facts.carrier_gone_at.is_never())
-    return "its interface in the network of vip.address has no carrier: check cable and switch";
-  if (!facts.address_gone_at.is_never())
-    return std::string(traits_of(role).leads ? "vip.address is not on its machine"
-                                             : "keepalived does not run on its machine") +
-           ": run 'systemctl status tandemq-vip' there";
-  if (traits_of(role).leads) return {};
-  if (lacks_gateway(facts, settings, now))
-    return "no failover.gateway responds to its pings: name one that does, on both nodes";
-  return settings.witness && !facts.witness.answers ? kNoWitness : "";
-}
-
 std::uint32_t takeover_ms(const Facts& facts, const Settings& settings) {
   constexpr auto kUnmoved = static_cast<std::uint32_t>(kUnmoved_ms);
   if (!settings.witness) return settings.silent_ms;

@@ -21,11 +21,6 @@ std::string waits_for(Role role, const Facts& facts, const Settings& settings, I
 // How long a standby in sync waits before it takes over from a machine that has died, ms.
 std::uint32_t takeover_ms(const Facts& facts, const Settings& settings);
 
-// Returns the fault outside tandemqd that keeps this node from serving clients, as a clause with
-// its remedy; empty if there is none. For a standby: after its primary has died. For a primary:
-// now.
-std::string outside_blocker(Role role, const Facts& facts, const Settings& settings, Instant now);
-
 Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, Instant now);
 
 }  // namespace tandemq::failover

@@ -88,7 +88,7 @@ std::string PairController::objection_to_offer(const std::string& reach) const {
     return "it had no virtual IP either when it led last";
   const bool gets_address = seen.address_gone_at.is_never();
   if ((reach.empty() || for_disk) && !gets_address && view.peer_has_address == true)
-    return "keepalived does not run there, so vip.address would not come";
+    return "keepalived does not work there, so vip.address would not come";
   return witness_.promotes ? "its operator has it promoted already" : "";
 }
 

@@ -114,22 +114,23 @@ bool same_network(std::string_view one, std::string_view other, std::string_view
   return true;
 }
 
-// Its process cannot be seen from a sandbox; the kernel's list of raw sockets can. It has one from
-// its start, also while it must not hold the address.
-bool runs_keepalived() {
+}  // namespace
+
+std::string vrrp_sockets() {
+  constexpr std::size_t kLocalColumn = 1;
+  constexpr std::size_t kInodeColumn = 9;
+  std::string inodes;
   for (const char* path : {"/proc/self/net/raw", "/proc/self/net/raw6"}) {
     std::ifstream sockets(path);
     for (std::string line; std::getline(sockets, line);) {
       std::istringstream words(line);
-      std::string slot;
-      std::string local;
-      if (words >> slot >> local && local.ends_with(kVrrpSocket)) return true;
+      std::array<std::string, kInodeColumn + 1> columns;
+      for (std::string& column : columns) words >> column;
+      if (columns[kLocalColumn].ends_with(kVrrpSocket)) inodes += columns[kInodeColumn] + " ";
     }
   }
-  return false;
+  return inodes;
 }
-
-}  // namespace
 
 VipConfig vip_config_of(const Config& config) {
   const FailoverConfig& failover = config.failover;
@@ -188,7 +189,7 @@ std::optional<Vip::Sight> Vip::look() const {
     }
   }
   return Sight{found > 0, found >= addresses_.size(), beside == 0 || running > 0,
-               role_file_.empty() || runs_keepalived()};
+               role_file_.empty() || !vrrp_sockets().empty()};
 }
 
 void leave_address(const VipConfig& config) {

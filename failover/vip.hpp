@@ -25,6 +25,10 @@ struct VipConfig {
 
 VipConfig vip_config_of(const Config& config);
 
+// Returns the inodes of the machine's VRRP sockets; empty if keepalived does not run. A sandbox
+// hides its process, but not its sockets, which it has also while it must not hold the address.
+std::string vrrp_sockets();
+
 class Vip {
  public:
   // Checks the settings and writes both files. If the role file says 1, from an earlier run, that

@@ -37,6 +37,8 @@ class VirtualIp {
   Result<void> open();
   // The role has changed. Writes both files again, so that a deleted file comes back.
   void take(Role role);
+  // Writes the role file again, unchanged. Call it only after open() has succeeded.
+  Result<void> write_role() { return files_->set_role(bid_.may_hold()); }
   // Looks for the address, ten times a second; call it more often.
   void watch();
   // The run of this node is over, and its clients are gone. `heir`: see VipBid::stop().

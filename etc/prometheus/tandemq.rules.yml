@@ -42,20 +42,20 @@ groups:
             tandemqd does not run, hangs, or cannot be reached from Prometheus. On its machine, run:
             tandemqctl doctor
 
-      # With failover.policy = manual, a standby never takes over by itself.
+      # The verdict about the standby, or a primary that would stop without its standby.
       - alert: TandemqNoFailover
         expr: >-
           group by (pair) (
-            tandemq_would_serve == 0 unless on (instance) tandemq_node_info{policy="manual"}
-            or tandemq_peer_in_sync == 0 and on (instance) tandemq_role{role="primary"} == 1
+            tandemq_standby_ready == 0
+            or tandemq_would_serve == 0 and on (instance) tandemq_role{role="primary"} == 1
           )
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.pair }}: if a node fails now, clients lose their broker"
           description: >-
-            The standby is away or not in sync, or a node could not continue without the other one.
-            Ask both nodes for the cause: tandemqctl doctor
+            The standby is away, not in sync or unable to serve, or the primary could not continue
+            without it. Ask both nodes for the cause: tandemqctl doctor
 
       - alert: TandemqWitnessDown
         expr: tandemq_witness_answers == 0 or tandemq_witness_takes_writes == 0

@@ -39,16 +39,14 @@ export function judge(status, answeredAt, now) {
     };
   }
   if (!peer) return { level: 'alone', title: `Node ${leader} serves the clients, without a standby` };
-  const reason = !peer.connected ? 'The nodes have no connection.'
-    : (role === 'primary' ? peer : failover).obstacle
-      ?? (peer.in_sync ? null : 'It does not have all messages yet.');
-  if (reason) {
+  const { state, reason, remedy } = failover.verdict;
+  if (state !== 'ready' && state !== 'manual') {
     return {
       level: 'bad', title: `Node ${leader} serves the clients, but ${spare} could not take over`,
-      text: `${reason} On the machine of ${spare}, run:`, command: 'tandemqctl doctor',
+      text: `The cause: ${reason}. ${remedy}. For details, run on the machine of ${spare}:`, command: 'tandemqctl doctor',
     };
   }
-  if (failover.policy === 'manual') {
+  if (state === 'manual') {
     return { level: 'good', title: `Node ${leader} serves the clients, ${spare} is ready`,
       text: `${spare} does not take over by itself. If ${leader} fails, run on the machine of ${spare}:`, command: 'tandemqctl promote' };
   }

@@ -7,11 +7,9 @@ namespace {
 
 std::string about_primary(const NodeStatus& status) {
   if (!status.pair) return "It serves the clients; it has no peer.";
-  if (status.pair->peer.connected && !status.pair->peer.obstacle.empty())
-    return "It serves the clients, its standby could not take over.";
-  if (status.pair->peer.in_sync) return "It serves the clients, its standby is in sync.";
-  if (status.pair->peer.connected) return "It serves the clients, a standby is joining it.";
-  return "It serves the clients, no standby is connected.";
+  const failover::Verdict& verdict = status.pair->failover.verdict;
+  if (verdict.is_standby_fit()) return "It serves the clients, its standby is in sync.";
+  return "It serves the clients, its standby could not take over: " + verdict.text() + ".";
 }
 
 std::string about_memory(const NodeStatus& status) {
@@ -22,15 +20,11 @@ std::string about_memory(const NodeStatus& status) {
 }
 
 std::string about_standby(const PairStatus& pair) {
-  if (!pair.failover.obstacle.empty()) return "It could not take over: " + pair.failover.obstacle;
-  if (pair.replication.outdated)
-    return "The primary went on without it: it may lack acknowledged messages.";
-  const std::string_view phase = pair.replication.phase;
-  if (phase == "image") return "It receives a full sync.";
-  if (phase == "nobody leads") return "Neither node leads: see 'tandemqctl status' on both.";
-  if (phase != "following") return "It has no connection to a primary.";
-  if (!pair.peer.in_sync) return "It catches up with the primary.";
-  return "It follows the primary and is in sync.";
+  const failover::Verdict& verdict = pair.failover.verdict;
+  if (verdict.is_standby_fit()) return "It follows the primary and is in sync.";
+  if (pair.replication.phase == "nobody leads")
+    return "Neither node leads: see 'tandemqctl status' on both.";
+  return "It could not take over: " + verdict.text() + ".";
 }
 
 }  // namespace
@@ -42,17 +36,16 @@ HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
     health.why = "Its disk is stalled, so it cannot store messages.";
   } else if (stopping) {
     health.why = "It is stopping.";
-  } else if (status->leads && status->pair && !status->pair->failover.unreachable.empty()) {
+  } else if (status->leads && status->pair && !status->pair->failover.verdict.unreachable.empty()) {
     health.primary = true;  // A keepalived that tracks this must be able to add the address.
-    health.why = "It leads, but clients cannot reach it: " + status->pair->failover.unreachable;
+    health.why =
+        "It leads, but clients cannot reach it: " + status->pair->failover.verdict.unreachable;
   } else if (status->leads) {
     health.ready = health.primary = true;
     health.why = about_primary(*status) + about_memory(*status);
   } else if (status->pair) {
-    const PairStatus& pair = *status->pair;
-    health.ready = pair.replication.phase == "following" && pair.peer.in_sync &&
-                   !pair.replication.outdated && pair.failover.obstacle.empty();
-    health.why = about_standby(pair);
+    health.ready = status->pair->failover.verdict.is_standby_fit();
+    health.why = about_standby(*status->pair);
   }
   return health;
 }

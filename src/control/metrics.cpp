@@ -122,6 +122,10 @@ void add_peer(MetricsPage& page, const PeerFigures& peer) {
              peer.in_sync ? 1 : 0);
   page.gauge("would_serve", "1 if this node would serve the clients if the other one died now.",
              peer.would_serve ? 1 : 0);
+  page.gauge("standby_ready",
+             "1 if clients would be served if the primary died now; with failover.policy = manual, "
+             "after a promotion.",
+             peer.standby_ready ? 1 : 0);
   page.gauge("different_settings",
              "Settings, and files that they name, that should be alike on both nodes and are not.",
              static_cast<double>(peer.different_settings));
@@ -335,6 +339,7 @@ CoreFigures core_figures(const NodeStatus& status) {
   known.heard_ms_before = pair.peer.heard_ms;
   known.different_settings = pair.peer.different_settings.size();
   known.would_serve = pair.failover.serves_if_peer_dies;
+  known.standby_ready = pair.failover.verdict.is_standby_fit();
   known.has_second_path = pair.failover.has_second_path;
   known.second_path_ms_before = pair.failover.second_path_ms;
   known.gateway_answers = pair.failover.gateway_answers;

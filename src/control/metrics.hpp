@@ -30,6 +30,7 @@ struct PeerFigures {
   bool would_serve = false;                             // If the other node died now.
   std::uint64_t different_settings = 0;
   bool has_second_path = false;
+  bool standby_ready = false;  // See failover::Verdict::is_standby_fit().
 };
 
 // Of all followers at other sites the one that lacks most.

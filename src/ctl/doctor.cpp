@@ -37,8 +37,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::int64_t kMsPerSecond = 1'000;
-constexpr const char* kOwnKeepalivedFile = "/etc/tandemq/keepalived.conf";  // tandemq-vip.service
-constexpr const char* kKeepalivedFile = "/etc/keepalived/keepalived.conf";
 
 template <class Value>
 std::optional<Value> maybe(const Json& object, const char* name) {
@@ -118,9 +116,10 @@ void take_status(const Json& status, doctor::Facts& facts) {
   facts.failover_role = text_of(part_of(status, "failover"), "role");
   facts.waits = text_of(part_of(status, "failover"), "waits");
   facts.phase = text_of(part_of(status, "replication"), "phase");
-  facts.outdated = part_of(status, "replication").value("outdated", false);
   facts.in_sync = peer.value("in_sync", false);
-  facts.obstacle = text_of(part_of(status, "failover"), "obstacle");
+  const Json takeover = part_of(part_of(status, "failover"), "verdict");
+  facts.takeover = {text_of(takeover, "state"), text_of(takeover, "reason"),
+                    text_of(takeover, "remedy")};
   facts.peer_connected = peer.value("connected", false);
   facts.peer_problem = text_of(peer, "problem");
   facts.vip_here = maybe<bool>(part_of(status, "vip"), "here");
@@ -156,7 +155,6 @@ void take_status(const Json& status, doctor::Facts& facts) {
   facts.peer_version = text_of(peer, "version");
   facts.clock_offset_ms = maybe<std::int64_t>(peer, "clock_offset_ms");
   facts.peer_vip_here = maybe<bool>(peer, "vip_here");
-  facts.peer_obstacle = text_of(peer, "obstacle");
   facts.different_settings = peer.value("different_settings", std::vector<std::string>());
 }
 
@@ -336,8 +334,9 @@ void take_machine(const std::string& keepalived_file, doctor::Facts& facts) {
   facts.keepalived_runs = !running_one({"keepalived"}).empty();
   facts.keepalived_path = keepalived_file;
   if (keepalived_file.empty())
-    facts.keepalived_path =
-        fs::exists(kOwnKeepalivedFile, error) ? kOwnKeepalivedFile : kKeepalivedFile;
+    facts.keepalived_path = fs::exists(doctor::kOwnKeepalivedFile, error)
+                                ? doctor::kOwnKeepalivedFile
+                                : doctor::kSystemKeepalivedFile;
   const auto text = read_text_file(facts.keepalived_path);
   if (text) {
     facts.keepalived = doctor::read_keepalived_file(*text);

@@ -90,6 +90,10 @@ Result<void> may_drill(const Json& status) {
     return failure("The standby " + name +
                    " is not in sync, so it could not take over: 'tandemqctl wait --in-sync' says "
                    "when it is.");
+  const Json verdict = part_of(part_of(status, "failover"), "verdict");
+  if (text_of(verdict, "state") == "blocked")
+    return failure("The standby " + name + " could not take over: " + text_of(verdict, "reason") +
+                   ". " + text_of(verdict, "remedy") + ".");
   return {};
 }
 

@@ -5,8 +5,21 @@ namespace tandemq {
 RestartStep restart_step(const Json& status) {
   const Json peer = part_of(status, "peer");
   if (peer.empty() || text_of(status, "role") != "primary") return RestartStep::restart;
-  if (peer.value("in_sync", false)) return RestartStep::switchover;
-  return peer.value("connected", false) ? RestartStep::wait : RestartStep::keep;
+  // During an upgrade the broker may be too old to have a verdict.
+  const Json verdict = part_of(part_of(status, "failover"), "verdict");
+  if (verdict.value("may_switch", peer.value("in_sync", false))) return RestartStep::switchover;
+  const bool needs_repair = text_of(verdict, "state") == "blocked";
+  return peer.value("connected", false) && !needs_repair ? RestartStep::wait : RestartStep::keep;
+}
+
+std::string restart_refusal(const Json& status) {
+  const Json verdict = part_of(part_of(status, "failover"), "verdict");
+  const std::string why = verdict.contains("reason") ? ": " + text_of(verdict, "reason") + ". " +
+                                                           text_of(verdict, "remedy")
+                                                     : "";
+  return "Not restarted: this node leads and the other one cannot take over" + why +
+         ". The old program goes on. Run 'tandemqctl restart' again when 'tandemqctl status' shows "
+         "that the other node takes over.";
 }
 
 RestartLack restart_lack(const Json* status) {

@@ -13,10 +13,12 @@ enum class RestartStep : std::uint8_t {
   restart,     // Clients of this node notice nothing, or it is alone.
   switchover,  // The other node is in sync and leads first.
   wait,        // This node leads, and the other one is on its way.
-  keep,        // This node leads, and the other one is away: a restart would stop the service.
+  keep,        // This node leads, and the other one is away or blocked.
 };
 
 RestartStep restart_step(const Json& status);
+// Returns the error for the operator when `wait` or `keep` has lasted too long.
+std::string restart_refusal(const Json& status);
 
 // After the restart: what is still missing.
 enum class RestartLack : std::uint8_t {

@@ -44,10 +44,7 @@ class RestartRun {
       if (step == RestartStep::switchover) {
         if (auto moved = switch_over(); !moved) return tl::unexpected(moved.error());
       } else if (waited() >= (step == RestartStep::keep ? away_patience() : timeout_)) {
-        return failure(
-            "Not restarted: this node leads and the other one cannot take over. The old program "
-            "goes on. Run 'tandemqctl restart' again when 'tandemqctl status' shows the other node "
-            "in sync.");
+        return failure(restart_refusal(*status));
       } else if (!std::exchange(waits_, true)) {
         std::cerr << "Waiting for the other node, which cannot take over yet." << std::endl;
       }

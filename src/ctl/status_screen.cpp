@@ -104,8 +104,10 @@ std::string failover_text(const Json& status) {
   const std::string then = "f " + other + " fails, this node " + forecast;
   if (text_at(status, "/role") != "primary") return "I" + then;
   if (!peer.value("connected", false)) return other + " cannot take over now";
-  const bool ready = peer.value("in_sync", false) && !peer.contains("obstacle");
-  const bool manual = text_at(status, "/failover/policy") == "manual";
+  const std::string verdict = text_at(status, "/failover/verdict/state");
+  if (verdict.empty()) return "I" + then;  // The broker is older than this program.
+  const bool manual = verdict == "manual";
+  const bool ready = manual || verdict == "ready";
   return other +
          (!ready   ? " cannot take over now"
           : manual ? " takes over after 'tandemqctl promote'"
@@ -139,18 +141,22 @@ bool was_promoted(const Json& status) {
 // What is wrong with the node itself; the rows of `problems` tell the rest.
 std::string trouble_of(const Json& status) {
   std::string text;
+  const std::string verdict = text_at(status, "/failover/verdict/state");
   if (status.contains(Json::json_pointer("/other_site/leads_too"))) {
     add(text, "the other site leads, too");
   } else if (was_promoted(status)) {
     // The site that it has followed is gone.
   } else if (status.contains("peer") && !status["peer"].value("connected", false)) {
     add(text, "the other node is not connected");
-  } else if (status.contains("peer") && !status["peer"].value("in_sync", false)) {
-    add(text, "the standby is not in sync");
+  } else if (verdict == "behind" || verdict == "blocked") {
+    add(text, "the standby could not take over: " + text_at(status, "/failover/verdict/reason"));
+  } else if (verdict.empty() && status.contains("peer")) {
+    add(text, "tandemqd is older than tandemqctl: run 'tandemqctl restart'");
   }
   add(text, text_at(status, "/failover/waits"));
-  const std::string obstacle = text_at(status, "/failover/obstacle");
-  add(text, status.contains("disk_stalled_ms") ? "its disk is stalled" : obstacle);
+  if (!text_at(status, "/failover/unreachable").empty())
+    add(text, "clients cannot reach the primary");
+  if (status.contains("disk_stalled_ms")) add(text, "its disk is stalled");
   add(text, text_at(status, "/witness/trouble"));
   if (status.contains("store_damage")) add(text, "stored data are damaged");
   const std::string pressure = text_at(status, "/memory/pressure");
@@ -208,6 +214,8 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
   lines.add("other node", peer_of(status));
   lines.add("followers", followers_of(status));
   lines.add("failover", failover_text(status));
+  if (text_at(status, "/failover/verdict/state") == "blocked")
+    lines.add("what to do", text_at(status, "/failover/verdict/remedy"));
   lines.add("took over", takeover_of(status));
   lines.add("address", text_at(status, "/vip/address"));
   lines.add("node", text_at(status, "/node") + ", version " + text_at(status, "/version") +

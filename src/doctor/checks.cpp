@@ -241,30 +241,19 @@ void check_pair(const Facts& facts, Report& report) {
     return report.error(
         "neither node leads: compare 'tandemqctl status' on both, and run 'tandemqctl promote' on "
         "the one with the higher log position");
-  for (const auto& [node, obstacle] :
-       {std::pair("this node", &facts.obstacle), std::pair("the other node", &facts.peer_obstacle)})
-    if (!obstacle->empty())
-      return report.error(std::string(node) + " could not take over: " + *obstacle);
+  const TakeoverFacts& takeover = facts.takeover;
+  const std::string why_not =
+      "the standby could not take over: " + takeover.reason + ". " + takeover.remedy;
+  if (takeover.state == "blocked") return report.error(why_not);
   if (facts.failover_role == "stalled")
     return report.error(
         "the standby is lost, and clients wait for their acknowledgements: start it, or see "
         "'tandemqctl status' for what the primary waits for");
-  if (facts.outdated)
+  if (takeover.state.empty())
     return report.warning(
-        "the primary went on without this node, so this node cannot take over until it is in sync "
-        "again; keep both running");
-  if (!facts.in_sync && !facts.peer_connected && facts.leads)
-    return report.warning(
-        "the standby is not connected, so no node could take over: start it with 'systemctl start "
-        "tandemq' on its machine");
-  if (!facts.in_sync && !facts.peer_connected)
-    return report.warning(
-        "the other node is not connected, so this one is not in sync: check that tandemqd runs "
-        "there");
-  if (!facts.in_sync)
-    return report.warning(
-        "the standby is not in sync, so it could not take over now: 'tandemqctl status' shows its "
-        "progress");
+        "this version of tandemqd does not say whether the standby could take over: run "
+        "'tandemqctl restart'");
+  if (takeover.state != "ready" && takeover.state != "manual") return report.warning(why_not);
   report.ok("both nodes have the same data, and the standby could take over");
 }
 

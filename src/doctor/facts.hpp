@@ -49,6 +49,13 @@ struct KernelFacts {
       tracks_others;  // nf_conntrack_tcp_loose: also those begun elsewhere.
 };
 
+// failover::Verdict, as the status has it.
+struct TakeoverFacts {
+  std::string state;  // Empty: the broker is too old to have a verdict.
+  std::string reason;
+  std::string remedy;
+};
+
 struct Facts {
   // The settings of the broker, or of a file if none answers.
   std::optional<Config> config;
@@ -63,8 +70,7 @@ struct Facts {
   std::string phase;          // A standby's replication.phase in the status.
   std::string waits;          // What it lacks, and which command decides; empty: it does not wait.
   bool in_sync = false;
-  bool outdated = false;
-  std::string obstacle;         // Why it could not serve clients; empty: it could, or does.
+  TakeoverFacts takeover;
   std::uint64_t files_max = 0;  // Limit on open files; 0: not known.
   std::uint64_t connections = 0;
   std::uint64_t connections_max = 0;      // 0: not known.
@@ -96,7 +102,6 @@ struct Facts {
   std::string peer_version;
   std::optional<std::int64_t> clock_offset_ms;  // So much is its clock ahead.
   std::optional<bool> peer_vip_here;
-  std::string peer_obstacle;                    // As `obstacle`.
   std::vector<std::string> different_settings;  // Their keys.
 
   // Followers at other sites, of a node that leads.

@@ -108,6 +108,9 @@ KeepalivedFile::Instance instance_of(const Statement& statement) {
   for (const Statement& line : statement.block) {
     const std::string& key = line.words.front();
     if (key == "nopreempt") one.nopreempt = true;
+    if (key == "interface" && line.words.size() > 1) one.interface = line.words[1];
+    if (key == "unicast_src_ip" && line.words.size() > 1) one.source = line.words[1];
+    if (key == "virtual_router_id" && line.words.size() > 1) one.router_id = line.words[1];
     if (key == "track_file")
       for (const Statement& tracked : line.block)
         one.tracked.push_back({tracked.words.front(), weight_in(tracked.words)});
@@ -115,6 +118,14 @@ KeepalivedFile::Instance instance_of(const Statement& statement) {
       for (const Statement& address : line.block) one.addresses.push_back(address.words.front());
   }
   return one;
+}
+
+bool has_variable(const Statement& statement) {
+  const auto is_special = [](const std::string& word) {
+    return word.find_first_of("$@~") != std::string::npos || word == "include";
+  };
+  return std::any_of(statement.words.begin(), statement.words.end(), is_special) ||
+         std::any_of(statement.block.begin(), statement.block.end(), has_variable);
 }
 
 std::string startup_script_in(const Statement& statement) {
@@ -133,6 +144,7 @@ KeepalivedFile read_keepalived_file(std::string_view text) {
       file.track_files.push_back(track_file_of(statement));
     if (key == "vrrp_instance") file.instances.push_back(instance_of(statement));
     if (key == "global_defs") file.startup_script = startup_script_in(statement);
+    if (key != "global_defs" && has_variable(statement)) file.has_variables = true;
     if (key == "include") file.includes = true;
   }
   return file;

@@ -10,6 +10,9 @@
 
 namespace tandemq::doctor {
 
+inline constexpr const char* kOwnKeepalivedFile = "/etc/tandemq/keepalived.conf";  // tandemq-vip
+inline constexpr const char* kSystemKeepalivedFile = "/etc/keepalived/keepalived.conf";
+
 // How a number in a file changes a priority. `reverse` with a weight of 0: 1 is good, 0 is a fault.
 struct TrackWeight {
   int weight = 1;  // As keepalived has it where nothing is said.
@@ -33,12 +36,16 @@ struct KeepalivedFile {
     std::vector<Tracked> tracked;
     std::vector<std::string> addresses;  // With their prefixes, as they stand there.
     bool nopreempt = false;
+    std::string interface;
+    std::string source;  // unicast_src_ip
+    std::string router_id;
   };
 
   std::vector<TrackFile> track_files;
   std::vector<Instance> instances;
   std::string startup_script;
-  bool includes = false;  // Other files may say more.
+  bool includes = false;       // Other files may say more.
+  bool has_variables = false;  // Or conditions, or sequences: words may stand for others.
 };
 
 KeepalivedFile read_keepalived_file(std::string_view text);

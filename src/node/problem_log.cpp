@@ -108,9 +108,14 @@ void note_bridge_file(Problems& problems, const Config& config, bool differs, In
 }
 
 void note_nodes(Problems& problems, const std::string& node, const PairStatus& pair, Instant now) {
-  note_condition(problems, ProblemKind::unreachable, node, pair.failover.unreachable, now);
-  note_condition(problems, ProblemKind::no_takeover, pair.peer.node,
-                 pair.peer.connected ? pair.peer.obstacle : "", now);
+  const failover::Verdict& verdict = pair.failover.verdict;
+  note_condition(problems, ProblemKind::unreachable, node, verdict.unreachable, now);
+  if (verdict.state == failover::Verdict::State::blocked) {
+    problems.see({ProblemKind::no_takeover, pair.peer.node, {}, verdict.reason, verdict.remedy, 0},
+                 now);
+  } else {
+    problems.end(ProblemKind::no_takeover, pair.peer.node);
+  }
   if (!pair.other_site.empty())
     problems.see({ProblemKind::two_sites, pair.other_site, {}, pair.peer.address}, now);
   note_followers(problems, pair, now);

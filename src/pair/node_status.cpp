@@ -38,7 +38,6 @@ Json to_json(const PeerStatus& peer) {
   put(json, "version", peer.version);
   if (peer.version) json["clock_offset_ms"] = peer.clock_offset_ms;
   put(json, "vip_here", peer.has_address);
-  put(json, "obstacle", peer.obstacle);
   if (!peer.different_settings.empty()) json["different_settings"] = peer.different_settings;
   put(json, "problem", peer.problem);
   return json;
@@ -88,6 +87,15 @@ Json to_json(const TickleStatus& wake) {
   return json;
 }
 
+Json to_json(const failover::Verdict& verdict) {
+  Json json{{"serves", verdict.serves()},
+            {"state", name_of(verdict.state)},
+            {"may_switch", verdict.may_switch}};
+  put(json, "reason", verdict.reason);
+  put(json, "remedy", verdict.remedy);
+  return json;
+}
+
 Json to_json(const FailoverStatus& failover) {
   Json json{{"role", failover.role},
             {"policy", failover.policy},
@@ -102,8 +110,8 @@ Json to_json(const FailoverStatus& failover) {
     json["last_takeover"] = {{"at", failover.last_takeover->at_ms},
                              {"unserved_ms", failover.last_takeover->unserved_ms}};
   put(json, "waits", failover.waits);
-  put(json, "obstacle", failover.obstacle);
-  put(json, "unreachable", failover.unreachable);
+  json["verdict"] = to_json(failover.verdict);
+  put(json, "unreachable", failover.verdict.unreachable);
   if (failover.has_second_path) {
     Json& path = json["second_path"] = Json{{"heard", failover.second_path_ms.has_value()}};
     put(path, "heard_ms_ago", failover.second_path_ms);

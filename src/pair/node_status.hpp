@@ -4,6 +4,7 @@
 
 #include "admin/json.hpp"
 #include "base/ids.hpp"
+#include "failover/verdict.hpp"
 #include "failover/witness_record.hpp"
 #include "replication/protocol.hpp"
 
@@ -33,7 +34,6 @@ struct PeerStatus {
   std::optional<std::string> version{};    // It has said so, and with it its clock.
   std::int64_t clock_offset_ms = 0;
   std::optional<bool> has_address{};  // The virtual IP.
-  std::string obstacle;               // Its FailoverStatus::obstacle.
   std::vector<std::string> different_settings;
   std::string problem;  // Why there is no connection, or no full sync.
 };
@@ -93,10 +93,7 @@ struct FailoverStatus {
   std::uint32_t takeover_ms = 0;  // See failover::takeover_ms().
   TickleStatus wake;
   std::string waits;  // See failover::waits_for().
-  // Why this standby would serve no clients after a takeover, although it has the data: its
-  // listeners, its disk, or failover::outside_blocker(). The primary gets it as Readiness.
-  std::string obstacle;
-  std::string unreachable{};  // Why clients cannot reach this primary. Empty: they can.
+  failover::Verdict verdict{};
   bool has_second_path = false;
   std::optional<std::int64_t> second_path_ms{};  // None: nothing has come on it.
   std::optional<bool> gateway_answers{};         // None: there is no failover.gateway.

@@ -160,7 +160,6 @@ void PairLinks::add_to(PairStatus& status) const {
     peer.clock_offset_ms = beside_.about.clock_offset_ms();
     peer.has_address = beside_.about.address_there();
   }
-  peer.obstacle = beside_.about.obstacle();
   peer.different_settings = beside_.about.differences();
   if (!peer.connected) peer.problem = connector_->problem();
   if (!leads() && !receiver_->trouble().empty()) peer.problem = receiver_->trouble();

@@ -19,8 +19,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kLookEvery{failover::PairController::kLookEvery_ms};
 constexpr std::int64_t kQuietWait_ms = 5'000;  // Two nodes that start find each other sooner.
-// A restart of keepalived takes 1.2 s, and a node that starts waits for its first responses.
-constexpr std::int64_t kBlockerLasts_ms = 2'000;
 constexpr std::int64_t kTimesApart_ms = 10'000;
 constexpr std::string_view kModes[] = {"async", "received", "written", "flushed"};
 
@@ -39,10 +37,7 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
       callbacks_(std::move(callbacks)),
       controller_(controller_config_of(node_), node_.file, [this] { return see(); }),
       about_({[this] { return virtual_ip_ ? virtual_ip_->is_here() : std::nullopt; },
-              [this] {
-                return Readiness{obstacle(), node_.settings.digests,
-                                 static_cast<std::uint64_t>(node_.clock.now().ms)};
-              },
+              [this] { return readiness(); },
               [this](std::int64_t ahead_ms) { follow_time(ahead_ms); },
               [log = node_.log](const std::string& text) { log->warn("{}", text); },
               callbacks_.console, callbacks_.take_console, callbacks_.findings,
@@ -64,12 +59,11 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
       probes_(node_, {[this] { return controller_.beat(); },
                       [this] { return controller_.must_note() && links_.receiver().outdate(); },
                       [this] { look(); }}),
-      listeners_({callbacks_.try_listeners,
-                  [this](const failover::LogLine& line) {
-                    about_.renew();
-                    carry_out(line);
-                  }}),
-      switchover_(node_, controller_, links_, [this] { act_later(); }),
+      listeners_(
+          {callbacks_.try_listeners, [this](const failover::LogLine& line) { carry_out(line); }}),
+      switchover_(
+          node_, controller_, links_, [this] { act_later(); },
+          [this] { return status().failover.verdict; }),
       fence_(node_, controller_, links_,
              {[this] { act_later(); }, [this](const failover::LogLine& line) { carry_out(line); },
               [this](const std::string& why) {
@@ -111,6 +105,11 @@ Result<void> PairService::prepare() {
       node_.io, vip_config_of(config), *vip,
       failover::VirtualIp::Callbacks{[this] { return node_.clock.now(); },
                                      [this](const failover::LogLine& line) { carry_out(line); }});
+  const VipConfig address = vip_config_of(config);
+  if (address.role_file.empty() || address.address.empty() || !vip->empty()) return {};
+  keepalived_.emplace(address, [this] { return virtual_ip_->write_role(); });
+  if (auto started = keepalived_->start(); !started)
+    node_.log->warn("failover: {}", started.error().text);
   return {};
 }
 
@@ -150,6 +149,8 @@ failover::PairView PairService::see() const {
   probes_.add_to(view);
   view.carrier_gone_at = virtual_ip_->carrier_gone_at();
   view.address_gone_at = virtual_ip_->address_gone_at();
+  if (keepalived_)
+    view.address_gone_at = std::min(view.address_gone_at, keepalived_->fault_since());
   view.peer_has_address = about_.address_there();
   if (node_.data.store->damage().found()) view.disk = failover::Disk::damaged;
   if (node_.disk.is_stalled()) view.disk = failover::Disk::stalled;
@@ -173,6 +174,7 @@ void PairService::look() {
   if (node_.data.store->damage().found()) static_cast<void>(failover::note_damage(node_.file));
   links_.set_disk_late(node_.disk.is_late());
   virtual_ip_->watch();
+  if (keepalived_ && keepalived_->poll(links_.leads(), node_.clock.now())) about_.renew();
   if (const auto came = virtual_ip_->came()) node_.counts.lacked_address = !*came;
   controller_.look();
   act_later();
@@ -210,17 +212,31 @@ void PairService::watch_blocker() {
   failover::Facts facts = controller_.facts();
   // In a cloud the address needs no keepalived, and may never appear on an interface.
   if (!node_.config().failover.vip_command.empty()) facts.address_gone_at = Instant::never();
-  std::string found = virtual_ip_->take_fails()
-                          ? "'vip.command take' fails: its log says why"
-                          : failover::outside_blocker(controller_.machine().role(), facts,
-                                                      controller_.settings(), now);
-  blocked_since_ = found.empty() ? Instant::never() : std::min(blocked_since_, now);
-  if (!found.empty() && ms_between(blocked_since_, now) < kBlockerLasts_ms) found.clear();
-  if (std::exchange(blocker_, found) != found) about_.renew();
+  const bool leads = links_.leads();
+  const failover::LocalFaults faults{leads ? "" : listeners_.obstacle(),
+                                     keepalived_ ? keepalived_->fault() : "",
+                                     virtual_ip_->take_fails()};
+  std::string found = failover::blocker_of(controller_.machine().role(), facts, faults,
+                                           controller_.settings(), now);
+  if (blocker_.update(std::move(found), !faults.listeners.empty(), leads, now)) about_.renew();
+  const bool may_be_blocked = !(leads ? about_.obstacle() : blocker_.text()).empty();
+  const failover::Verdict verdict =
+      may_be_blocked ? status().failover.verdict : failover::Verdict{};
+  const std::string text = verdict.state == failover::Verdict::State::blocked ? verdict.text() : "";
+  // ListenerTrial logs its own fault.
+  if (std::exchange(logged_blocker_, text) != text && !text.empty() && faults.listeners.empty())
+    node_.log->warn("{} could not take over: {}", leads ? controller_.peer().node : "this node",
+                    text);
 }
 
-std::string PairService::obstacle() const {
-  return listeners_.obstacle().empty() && !links_.leads() ? blocker_ : listeners_.obstacle();
+// With different router ids, a node that takes over cannot outbid a primary that hangs.
+Readiness PairService::readiness() const {
+  Readiness readiness{blocker_.text(), node_.settings.digests,
+                      static_cast<std::uint64_t>(node_.clock.now().ms)};
+  if (keepalived_ && !keepalived_->router_id().empty() && !node_.is_follower())
+    readiness.settings.emplace_back("virtual_router_id in keepalived.conf",
+                                    keepalived_->router_id());
+  return readiness;
 }
 
 void PairService::note_role(std::string from, std::string_view event, std::string to,
@@ -386,11 +402,18 @@ PairStatus PairService::status() const {
   failover = failover_status(controller_.machine().role(), controller_.facts(),
                              controller_.settings(), node_.history.events(), now);
   probes_.add_to(failover);
-  failover.obstacle = obstacle();
-  if (links_.leads()) failover.unreachable = blocker_;
-  if (!blocker_.empty() && failover.serves_if_peer_dies) {
+  const bool follows = status.peer.connected && (links_.leads() || status.peer.role == "primary");
+  failover.verdict = failover::verdict_of({links_.leads(), follows,
+                                           status.peer.in_sync && !status.replication.outdated,
+                                           controller_.settings().policy, blocker_.text(),
+                                           node_.is_follower() ? "" : about_.obstacle()});
+  const bool is_blocked = failover.verdict.state == failover::Verdict::State::blocked;
+  const std::string blocker = links_.leads() ? failover.verdict.unreachable
+                              : is_blocked   ? failover.verdict.text()
+                                             : "";
+  if (!blocker.empty() && failover.serves_if_peer_dies) {
     failover.serves_if_peer_dies = false;
-    failover.if_peer_dies = "serves no clients: " + blocker_;
+    failover.if_peer_dies = "serves no clients: " + blocker;
   }
   failover.wake.why_not = no_wake_;
   if (tickler_) failover.wake.sent = tickler_->sent();

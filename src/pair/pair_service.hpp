@@ -8,6 +8,7 @@
 #include "core/primary.hpp"
 #include "failover/pair_controller.hpp"
 #include "failover/tickler.hpp"
+#include "failover/verdict.hpp"
 #include "failover/virtual_ip.hpp"
 #include "failover/witness.hpp"
 #include "net/client_roll.hpp"
@@ -15,6 +16,7 @@
 #include "pair/command_forwarder.hpp"
 #include "pair/fence_command.hpp"
 #include "pair/forwarded_commands.hpp"
+#include "pair/keepalived_watch.hpp"
 #include "pair/listener_trial.hpp"
 #include "pair/log_sender.hpp"
 #include "pair/network_probes.hpp"
@@ -113,7 +115,7 @@ class PairService {
   [[nodiscard]] std::string waits_for() const;
   void log_wait();
   void watch_blocker();
-  [[nodiscard]] std::string obstacle() const;  // See FailoverStatus.
+  [[nodiscard]] Readiness readiness() const;
   void note_role(std::string from, std::string_view event, std::string to, std::string why);
   void follow_time(std::int64_t ahead_ms);
   void restart(const std::string& why, bool aside = false);
@@ -148,8 +150,9 @@ class PairService {
   std::unique_ptr<failover::Tickler> tickler_;  // Null: idle clients are not woken,
   std::string no_wake_;                         // and why.
   Wait wait_;
-  Instant blocked_since_ = Instant::never();  // See failover::outside_blocker().
-  std::string blocker_;                       // Empty until the fault has lasted.
+  std::optional<KeepalivedWatch> keepalived_;  // Empty: keepalived does not move the address.
+  failover::LastingBlocker blocker_;
+  std::string logged_blocker_;  // The last reason of a blocked verdict in the log.
   asio::steady_timer look_timer_;
   bool acts_ = false;      // act_later() has been called.
   bool released_ = false;  // release_address() has been called.

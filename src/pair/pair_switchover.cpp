@@ -9,15 +9,23 @@ void PairSwitchover::ask(Answered answered) {
     return answered(
         failure("There is no switchover between sites: see 'When the old site comes "
                 "back' in docs/REPLICATION.md."));
-  const auto begun = links_.leads() ? begin() : links_.receiver().ask_to_lead();
+  const auto begun = links_.leads() ? begin_if_fit() : links_.receiver().ask_to_lead();
   if (!begun) return answered(tl::unexpected(begun.error()));
   await(std::move(answered));
 }
 
 void PairSwitchover::take_wish() {
-  if (const auto begun = begin(); !begun)
+  if (const auto begun = begin_if_fit(); !begun)
     node_.runner.run(
         [&](Primary&, Instant) { links_.feed().refuse_switchover(begun.error().text); });
+}
+
+// The feed refuses a standby that is absent or behind.
+Result<void> PairSwitchover::begin_if_fit() {
+  const failover::Verdict verdict = verdict_();
+  if (verdict.state == failover::Verdict::State::blocked && !verdict.may_switch)
+    return failure("The standby could not serve clients: " + verdict.text() + ".");
+  return begin();
 }
 
 Result<void> PairSwitchover::begin(const std::string& reach) {

@@ -7,6 +7,7 @@
 #include "admin/json.hpp"
 #include "base/result.hpp"
 #include "failover/pair_controller.hpp"
+#include "failover/verdict.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/pair_links.hpp"
 
@@ -22,8 +23,12 @@ class PairSwitchover {
 
   // `act`: the controller may have actions.
   PairSwitchover(const NodeParts& node, failover::PairController& controller, PairLinks& links,
-                 std::function<void()> act)
-      : node_(node), controller_(controller), links_(links), act_(std::move(act)) {}
+                 std::function<void()> act, std::function<failover::Verdict()> verdict)
+      : node_(node),
+        controller_(controller),
+        links_(links),
+        act_(std::move(act)),
+        verdict_(std::move(verdict)) {}
 
   // ---- The operator wants the standby to lead; asked of either node.
   void ask(Answered answered);
@@ -50,6 +55,8 @@ class PairSwitchover {
   void end_run();  // This run of the node ends. The standby may lead by now.
 
  private:
+  // Like begin(), but refuses without making clients wait if the verdict is against it.
+  Result<void> begin_if_fit();
   void answer(const Result<Json>& result);
   // The switchover that has succeeded. `first`: the first record of the new primary.
   [[nodiscard]] Json moved(const std::string& from, const std::string& to,
@@ -59,6 +66,7 @@ class PairSwitchover {
   failover::PairController& controller_;
   PairLinks& links_;
   const std::function<void()> act_;
+  const std::function<failover::Verdict()> verdict_;
   Answered answered_;  // Null: no operator waits.
   Instant asked_at_;
 };

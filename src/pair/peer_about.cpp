@@ -69,8 +69,6 @@ std::optional<bool> PeerAbout::address_there() const {
 }
 
 void PeerAbout::take_readiness(const Readiness& readiness, const std::string& node, Instant now) {
-  if (readiness.obstacle != readiness_.obstacle && !readiness.obstacle.empty())
-    callbacks_.complain(node + " could not take over: " + readiness.obstacle);
   readiness_ = readiness;
   callbacks_.follow_time(static_cast<std::int64_t>(readiness.log_ms) - now.ms);
   std::string keys;

@@ -1,6 +1,6 @@
 // PeerAbout: what the other node says of itself, for the operator, and when this node says the same
 // of itself. It logs clocks that are apart, a virtual address that both have for longer than a
-// switchover takes, settings that differ and a node that could not serve: each once, until it is in
+// switchover takes, and settings that differ: each once, until it is in
 // order again. It decides nothing.
 // Owned by PairService; core thread.
 #pragma once
@@ -50,7 +50,7 @@ class PeerAbout {
   [[nodiscard]] std::optional<bool> address_there() const;
   // So much is its clock ahead of ours.
   [[nodiscard]] std::int64_t clock_offset_ms() const { return clock_offset_ms_; }
-  // Why it could not serve clients; empty: it could.
+  // Returns the last blocker that the peer has sent; see failover::blocker_of().
   [[nodiscard]] const std::string& obstacle() const { return readiness_.obstacle; }
   // The keys of settings that are not alike on both nodes.
   [[nodiscard]] std::vector<std::string> differences() const;

@@ -4,26 +4,27 @@ import { test } from 'node:test';
 import { judge } from '../../src/console/judge.js';
 
 const NOW = Date.parse('2026-12-03T04:12:00Z');
-const primary = { node: 'a', role: 'primary', failover: { policy: 'heartbeat' } };
+const judged = (state) => ({ verdict: { state, reason: 'why', remedy: 'What to do' } });
+const primary = { node: 'a', role: 'primary', failover: judged('ready') };
 const standby = { node: 'b', role: 'standby', connected: true, in_sync: true };
 
 for (const [what, status, level, title] of [
   ['a pair in order', { ...primary, peer: standby }, 'good', 'Node a serves the clients, b takes over if it fails'],
-  ['the same, as the standby says it', { ...standby, node: 'b', failover: {}, peer: { ...standby, node: 'a', role: 'primary' } },
+  ['the same, as the standby says it', { ...standby, node: 'b', failover: judged('ready'), peer: { ...standby, node: 'a', role: 'primary' } },
     'good', 'Node a serves the clients, b takes over if it fails'],
-  ['a pair that waits for the operator', { ...primary, failover: { policy: 'manual' }, peer: standby },
+  ['a pair that waits for the operator', { ...primary, failover: judged('manual'), peer: standby },
     'good', 'Node a serves the clients, b is ready'],
   ['a broker without a standby', primary, 'alone', 'Node a serves the clients, without a standby'],
   ['a primary without its address', { ...primary, failover: { unreachable: 'no address' }, peer: standby },
     'bad', 'Node a leads, but clients cannot reach it'],
   ['both serve', { ...primary, peer: { ...standby, role: 'primary' } }, 'bad', 'Both a and b serve clients'],
   ['none serves', { ...primary, role: 'standby', peer: standby }, 'bad', 'No node serves the clients'],
-  ['the standby is away', { ...primary, peer: { address: '192.0.2.2:7411', connected: false } },
+  ['the standby is away', { ...primary, failover: judged('absent'), peer: { address: '192.0.2.2:7411', connected: false } },
     'bad', 'Node a serves the clients, but 192.0.2.2:7411 could not take over'],
-  ['the standby lacks messages', { ...primary, peer: { ...standby, in_sync: false } },
+  ['the standby lacks messages', { ...primary, failover: judged('behind'), peer: standby },
     'bad', 'Node a serves the clients, but b could not take over'],
   ['the standby could not open a port',
-    { ...primary, peer: { ...standby, obstacle: 'Port 1883 is in use.' } },
+    { ...primary, failover: judged('blocked'), peer: standby },
     'bad', 'Node a serves the clients, but b could not take over'],
 ]) {
   test(what, () => {

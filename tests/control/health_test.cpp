@@ -7,13 +7,12 @@
 namespace tandemq {
 namespace {
 
-NodeStatus standby(std::string_view phase, bool in_sync, bool outdated = false) {
+NodeStatus standby(std::string_view phase, bool in_sync, const std::string& blocker = "") {
   NodeStatus status;
   PairStatus& pair = status.pair.emplace();
-  pair.peer.connected = phase == "following";
-  pair.peer.in_sync = in_sync;
   pair.replication.phase = phase;
-  pair.replication.outdated = outdated;
+  pair.failover.verdict = failover::verdict_of(
+      {false, phase == "following", in_sync, FailoverPolicy::manual, blocker, ""});
   return status;
 }
 
@@ -26,8 +25,8 @@ NodeStatus alone() {
 NodeStatus primary(bool connected, bool in_sync) {
   NodeStatus status = alone();
   PairStatus& pair = status.pair.emplace();
-  pair.peer.connected = connected;
-  pair.peer.in_sync = in_sync;
+  pair.failover.verdict =
+      failover::verdict_of({true, connected, in_sync, FailoverPolicy::heartbeat, "", ""});
   return status;
 }
 
@@ -54,10 +53,12 @@ TEST_CASE("a node that leads is ready, with its standby or without") {
   CHECK(health_of(alone(), false).why == "It serves the clients; it has no peer.");
   CHECK(health_of(primary(true, true), false).why ==
         "It serves the clients, its standby is in sync.");
-  CHECK(health_of(primary(true, false), false).why ==
-        "It serves the clients, a standby is joining it.");
-  CHECK(health_of(primary(false, false), false).why ==
-        "It serves the clients, no standby is connected.");
+  CHECK(health_of(primary(true, false), false)
+            .why.starts_with(
+                "It serves the clients, its standby could not take over: it is not in sync yet."));
+  CHECK(health_of(primary(false, false), false)
+            .why.starts_with(
+                "It serves the clients, its standby could not take over: it is not connected."));
 }
 
 TEST_CASE("a primary that is short of memory is ready, and says so") {
@@ -79,30 +80,22 @@ TEST_CASE("a standby is ready when it follows and is in sync, and never primary"
     bool ready;
     const char* why;
   };
-  const Row rows[] = {{standby("following", true), true, "It follows the primary and is in sync."},
-                      {standby("following", false), false, "It catches up with the primary."},
-                      {standby("no connection", true), false, "It has no connection to a primary."},
-                      {standby("nobody leads", true), false,
-                       "Neither node leads: see 'tandemqctl status' on both."},
-                      {standby("image", false), false, "It receives a full sync."},
-                      {standby("following", true, true), false,
-                       "The primary went on without it: it may lack acknowledged messages."}};
+  const Row rows[] = {
+      {standby("following", true), true, "It follows the primary and is in sync."},
+      {standby("following", false), false, "It could not take over: it is not in sync yet."},
+      {standby("no connection", true), false, "It could not take over: it has no connection"},
+      {standby("nobody leads", true), false,
+       "Neither node leads: see 'tandemqctl status' on both."},
+      {standby("following", true, "port 1883 is in use. Free it"), false,
+       "It could not take over: port 1883 is in use. Free it."}};
   for (const Row& row : rows) {
     const HealthReport health = health_of(row.status, false);
     CHECK(health.live);
     CHECK(health.ready == row.ready);
     CHECK_FALSE(health.primary);
     CHECK(health.role == "standby");
-    CHECK(health.why == row.why);
+    CHECK(health.why.starts_with(row.why));
   }
-}
-
-TEST_CASE("a standby that could not serve is not ready, and says why") {
-  NodeStatus status = standby("following", true);
-  status.pair->failover.obstacle = "port 1883 is in use";
-  const HealthReport health = health_of(status, false);
-  CHECK_FALSE(health.ready);
-  CHECK(health.why == "It could not take over: port 1883 is in use");
 }
 
 TEST_CASE("a node that stops is alive and nothing else") {

@@ -26,6 +26,19 @@ TEST_CASE("a primary whose standby is away is not restarted") {
   CHECK(step("primary", false, false) == RestartStep::keep);
 }
 
+TEST_CASE("the verdict decides about a standby that is in sync") {
+  Json status = {{"role", "primary"}, {"peer", {{"connected", true}, {"in_sync", true}}}};
+  Json& verdict = status["failover"]["verdict"];
+  verdict = {{"state", "blocked"},
+             {"may_switch", false},
+             {"reason", "no cable"},
+             {"remedy", "Plug it in"}};
+  CHECK(restart_step(status) == RestartStep::keep);
+  CHECK(restart_refusal(status).find("take over: no cable. Plug it in. ") != std::string::npos);
+  verdict["may_switch"] = true;
+  CHECK(restart_step(status) == RestartStep::switchover);
+}
+
 TEST_CASE("a restart is complete when the node answers and is in sync again") {
   const auto lack = [](bool connected, bool in_sync) {
     const Json status = {{"peer", {{"connected", connected}, {"in_sync", in_sync}}}};

@@ -11,22 +11,24 @@ using namespace tandemq;
 namespace {
 
 Json pair_status() {
-  return {{"version", "1.0"},
-          {"node", "a"},
-          {"role", "primary"},
-          {"uptime_ms", 90'000},
-          {"connections", 2},
-          {"sessions", 3},
-          {"listeners", "mqtt on port 1883"},
-          {"memory", {{"pressure", "none"}}},
-          {"vip", {{"address", "192.0.2.9/24"}}},
-          {"failover", {{"role", "paired"}, {"if_peer_dies", "goes on alone"}}},
-          {"peer",
-           {{"node", "b"},
-            {"address", "192.0.2.2:7201"},
-            {"connected", true},
-            {"role", "standby"},
-            {"in_sync", true}}}};
+  return {
+      {"version", "1.0"},
+      {"node", "a"},
+      {"role", "primary"},
+      {"uptime_ms", 90'000},
+      {"connections", 2},
+      {"sessions", 3},
+      {"listeners", "mqtt on port 1883"},
+      {"memory", {{"pressure", "none"}}},
+      {"vip", {{"address", "192.0.2.9/24"}}},
+      {"failover",
+       {{"role", "paired"}, {"if_peer_dies", "goes on alone"}, {"verdict", {{"state", "ready"}}}}},
+      {"peer",
+       {{"node", "b"},
+        {"address", "192.0.2.2:7201"},
+        {"connected", true},
+        {"role", "standby"},
+        {"in_sync", true}}}};
 }
 
 }  // namespace
@@ -48,6 +50,16 @@ TEST_CASE("status says that clients need both addresses where there is no virtua
   status.erase("vip");
   CHECK(status_screen(status, {}, {}).find("clients need the addresses of both nodes") !=
         std::string::npos);
+}
+
+TEST_CASE("status has the reason and the remedy of a blocked standby") {
+  Json status = pair_status();
+  status["failover"]["verdict"] = {
+      {"state", "blocked"}, {"reason", "no cable"}, {"remedy", "Plug it in"}};
+  const std::string text = status_screen(status, {}, {});
+  CHECK(text.find("health:      the standby could not take over: no cable\n") != std::string::npos);
+  CHECK(text.find("b cannot take over now") != std::string::npos);
+  CHECK(text.find("what to do:  Plug it in\n") != std::string::npos);
 }
 
 TEST_CASE("a standby that is away is in the health") {

@@ -89,11 +89,9 @@ TEST_CASE("a proxy before a listener that asks local clients for no password is 
 
 TEST_CASE("a node that could not take over is an error on both, settings that differ are named") {
   Facts facts = sound_facts();
-  facts.peer_obstacle = "port 1883 is in use";
+  facts.takeover = {"blocked", "port 1883 is in use", "Free it"};
   CHECK(found(facts, "pair", Verdict::Level::error,
-              "the other node could not take over: port 1883 is in use"));
-  facts.obstacle = "port 1884 is in use";
-  CHECK(found(facts, "pair", Verdict::Level::error, "this node could not take over: port 1884"));
+              "the standby could not take over: port 1883 is in use. Free it"));
   CHECK(found(facts, "alike", Verdict::Level::ok, "the same users"));
   facts.different_settings = {"auth.acl_file", "limits.sessions_max"};
   CHECK(found(facts, "alike", Verdict::Level::warning, "auth.acl_file, limits.sessions_max:"));
@@ -223,10 +221,10 @@ TEST_CASE("a node alone has nothing that is about a pair") {
 
 TEST_CASE("a pair without a leader, without a standby in sync or with held acknowledgements") {
   Facts facts = sound_facts();
-  facts.in_sync = false;
+  facts.takeover = {};
+  CHECK(found(facts, "pair", Verdict::Level::warning, "does not say whether"));
+  facts.takeover = {"behind", "it is not in sync yet", "Wait"};
   CHECK(found(facts, "pair", Verdict::Level::warning, "not in sync"));
-  facts.outdated = true;
-  CHECK(found(facts, "pair", Verdict::Level::warning, "went on without this node"));
   facts.failover_role = "stalled";
   CHECK(found(facts, "pair", Verdict::Level::error, "clients wait for their acknowledgements"));
   facts.phase = "nobody leads";
@@ -289,12 +287,4 @@ TEST_CASE("a witness that does not answer, or has no record, is an error") {
   CHECK(found(facts, "witness", Verdict::Level::error, "has not answered yet"));
   facts.witness_trouble = "connection refused";
   CHECK(found(facts, "witness", Verdict::Level::error, "connection refused"));
-}
-
-TEST_CASE("a standby that is away has no progress to look at, it is to be started") {
-  Facts facts = sound_facts();
-  facts.leads = true;
-  facts.in_sync = facts.peer_connected = false;
-  CHECK(found(facts, "pair", Verdict::Level::warning, "start it"));
-  CHECK_FALSE(found(facts, "pair", Verdict::Level::warning, "progress"));
 }

@@ -23,6 +23,7 @@ Facts sound_facts() {
   facts.failover_role = "paired";
   facts.phase = "streaming";
   facts.in_sync = true;
+  facts.takeover.state = "ready";
   facts.files_max = 1'048'576;
   facts.memory_pressure = "none";
   facts.memory_max_bytes = 1'073'741'824;

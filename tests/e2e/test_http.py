@@ -253,7 +253,7 @@ def test_a_standby_without_its_primary_is_alive_and_not_ready(pair):
     assert "no connection" in health(one.standby, "ready")[1]["why"]
     one.promote(one.standby)
     assert codes(one.primary) == [200, 200, 200]
-    assert "no standby" in health(one.primary, "ready")[1]["why"]
+    assert "it is not connected" in health(one.primary, "ready")[1]["why"]
 
 
 def test_both_nodes_of_a_pair_tell_of_the_replication(pair):

@@ -1,46 +1,31 @@
 """The pair says whether clients would be served if the primary died now. Each test breaks
 something, reads the verdict, and then cuts the primary's power to see whether it was right."""
 
-import time
-
 import pytest
 
 from support.ctl import ctl_of
+from support.daemon import stop_and_remove
+from support.net_failover import serving_pair
 from support.netns import VIP
 from support.pair import role_of
+from support.verdicts import (allow_pings, drop_pings, problems, reconfigured,
+                              seeing_keepalived_conf, trial, verdict)
 
 
-def problems(node):
-    return {row["kind"]: row["text"] for row in node.ask_rows("problems")
-            if "kind" in row and not row.get("over")}
+# long/test_verdict_table.py runs all cases.
+@pytest.mark.parametrize("name", ["keepalived is frozen", "keepalived has another VIP",
+                                  "the interface is renamed", "keepalived is reloaded"])
+def test_the_verdict_is_right(network, name):
+    trial(network, name)
 
 
-FAULTS = {
-    "keepalived is stopped": (lambda pair: pair.keepalived["b"].stop(), "keepalived does not run"),
-    "keepalived is killed": (lambda pair: pair.keepalived["b"].kill(), "keepalived does not run"),
-    "the cable is pulled": (lambda pair: pair.network.unplug("b", "clients"), "no carrier"),
-    "the interface is down": (lambda pair: pair.network.ip("b", "link set clients down"),
-                              "no carrier"),
-    "the gateway is silent": (lambda pair: pair.network.cut("b", "client", network="clients"),
-                              "no failover.gateway responds"),
-}
-
-
-@pytest.mark.parametrize("fault", FAULTS)
-def test_a_standby_that_would_serve_no_clients_is_reported(net_pair, fault):
-    cause, reason = FAULTS[fault]
-    pair = net_pair(policy="gateway" if "gateway" in fault else "heartbeat")
-    a, b = pair.nodes
-    cause(pair)
-    began = time.monotonic()
-    pair.until(lambda: reason in problems(a).get("no_takeover", ""), "the verdict")
-    print(f"{fault}: reported after {time.monotonic() - began:.1f} s")
-    assert "b cannot take over now" in " ".join(ctl_of(a).text("status").split())
-    assert not b.ask("health")["ready"] and a.ask("health")["ready"]
-    assert not b.status()["failover"]["serves_if_peer_dies"]
-    pair.lose_host(a)
-    pair.until(lambda: role_of(b) in ("solo", "reconciling"), "b to decide")
-    assert not pair.serves(VIP)
+def test_different_router_ids_are_reported(network):
+    pair = serving_pair(network, wrapper=seeing_keepalived_conf(network))
+    try:
+        reconfigured("router_id 83", "router_id 84")(pair)
+        pair.until(lambda: "virtual_router_id" in pair.primary.ctl("doctor").stdout, "the warning")
+    finally:
+        stop_and_remove([pair])
 
 
 def test_the_verdict_recovers_with_keepalived(net_pair):
@@ -63,6 +48,7 @@ def test_a_primary_without_its_address_is_not_serving(net_pair):
     pair.until(lambda: "unreachable" in problems(a), "the verdict")
     assert not a.ask("health")["ready"] and "serves no clients" in ctl_of(a).text("status")
     assert a.ask("health")["primary"], "a keepalived that tracks this would never add the address"
+    pair.until(lambda: "unreachable" in pair.standby.status()["failover"], "b to know it")
     assert not pair.serves(VIP)
     pair.keepalived["a"].start()
     pair.until(lambda: a.ask("health")["ready"], "a to serve")

@@ -29,24 +29,6 @@ bool says(const Forecast& forecast, const std::string& words) {
 
 }  // namespace
 
-TEST_CASE("faults outside tandemqd are named, and only those that count in the role") {
-  const auto blocker = [](Role role, const Facts& facts, const Settings& settings = kHeartbeat) {
-    return outside_blocker(role, facts, settings, kNow);
-  };
-  Facts facts = following();
-  CHECK(blocker(Role::insync, facts).empty());
-  for (const Settings& settings : {Settings{FailoverPolicy::gateway, false, 500, 2'000},
-                                   Settings{FailoverPolicy::heartbeat, true, 500, 2'000}}) {
-    CHECK_FALSE(blocker(Role::insync, facts, settings).empty());
-    CHECK(blocker(Role::paired, facts, settings).empty());
-  }
-  facts.address_gone_at = kNow;
-  CHECK(blocker(Role::insync, facts).starts_with("keepalived does not run"));
-  CHECK(blocker(Role::solo, facts).starts_with("vip.address is not on its machine"));
-  facts.carrier_gone_at = kNow;
-  CHECK(blocker(Role::insync, facts).find("no carrier") != std::string::npos);
-}
-
 TEST_CASE("a standby in sync takes over at once, or after the silence that the policy asks for") {
   const Forecast forecast = forecast_of(Role::insync, following(), kHeartbeat, kNow);
   CHECK(forecast.serves);

@@ -17,9 +17,9 @@ tests:
         values: 1x20 0x19 1x38 stale 0x39
       - series: tandemq_role{pair="p", instance="b", role="primary"}
         values: 0x19 1x19 0x19 stale 0x19 1x39
-      - series: tandemq_peer_in_sync{pair="p", instance="a"}
+      - series: tandemq_standby_ready{pair="p", instance="a"}
         values: 1x19 0x1 1x17 0x1 1x17 0x1 1x17 stale 0 1x38
-      - series: tandemq_peer_in_sync{pair="p", instance="b"}
+      - series: tandemq_standby_ready{pair="p", instance="b"}
         values: 1x19 0x1 1x17 0x1 1x17 stale 0 1x17 0x1 1x38
       - series: tandemq_would_serve{pair="p", instance="a"}
         values: 1x19 0x1 1x57 stale 0 1x38
@@ -49,7 +49,7 @@ tests:
         values: 1x19 stale _x39 0x20
       - series: tandemq_role{pair="p", instance="b", role="primary"}
         values: 0x19 1x19 stale _x19 1x20
-      - series: tandemq_peer_in_sync{pair="p", instance="b"}
+      - series: tandemq_standby_ready{pair="p", instance="b"}
         values: 1x19 0x19 stale _x19 1x20
     promql_expr_test:
       - expr: &firing count by (alertname) (ALERTS{alertstate="firing"})
@@ -92,7 +92,7 @@ tests:
     interval: 15s
     input_series:
       - {series: 'tandemq_core_up{instance="a"}', values: 1x19 0x59 1x40}
-      - {series: 'tandemq_would_serve{instance="a"}', values: 1x19 0x59 1x40}
+      - {series: 'tandemq_standby_ready{instance="a"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_witness_answers{instance="a"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_witness_takes_writes{instance="b"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_peer_connected{instance="a"}', values: 1x120}
@@ -173,7 +173,7 @@ tests:
       - {series: 'tandemq_role{pair="alone", instance="c", role="primary"}', values: 1x40}
       - {series: 'tandemq_node_info{pair="p", instance="b", policy="manual"}', values: 1x40}
       - {series: 'tandemq_role{pair="p", instance="b", role="primary"}', values: 0x40}
-      - {series: 'tandemq_peer_in_sync{pair="p", instance="b"}', values: 1x40}
+      - {series: 'tandemq_standby_ready{pair="p", instance="b"}', values: 1x40}
       - {series: 'tandemq_would_serve{pair="p", instance="b"}', values: 0x40}
     promql_expr_test:
       - expr: *firing

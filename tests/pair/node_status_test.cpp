@@ -42,7 +42,7 @@ TEST_CASE("what is not known of a pair has no key") {
   CHECK(keys_of(json["replication"]) == "mode outdated phase lag_records");
   CHECK(keys_of(json["failover"]) ==
         "role policy since event why if_peer_dies serves_if_peer_dies takeover_ms wake "
-        "clients_side");
+        "verdict clients_side");
 }
 
 TEST_CASE("all that is known of a pair has its key") {
@@ -51,13 +51,12 @@ TEST_CASE("all that is known of a pair has its key") {
   pair.peer.heard_ms = 20;
   pair.peer.version = "1.0";
   pair.peer.has_address = true;
-  pair.peer.obstacle = "port 1883 is in use";
   pair.peer.different_settings = {"limits.max_connections"};
   pair.peer.problem = "it cannot be reached";
   pair.replication.leading = {7, "alone", 250, 1'250};
   pair.replication.snapshot = {{}, 10, 1'000};
   pair.failover.waits = "start the other node";
-  pair.failover.obstacle = "port 1883 is in use";
+  pair.failover.verdict = {failover::Verdict::State::blocked, "why", "what", false, "no address"};
   pair.failover.has_second_path = true;
   pair.failover.second_path_ms = 40;
   pair.failover.gateway_answers = true;
@@ -71,14 +70,15 @@ TEST_CASE("all that is known of a pair has its key") {
         "role node cluster term lsn durable_sessions failover vip witness peer replication");
   CHECK(keys_of(json["peer"]) ==
         "address node connected role lsn in_sync heard_ms_ago version clock_offset_ms vip_here "
-        "obstacle different_settings problem");
+        "different_settings problem");
   CHECK(keys_of(json["replication"]) ==
         "mode committed acknowledges phase lag_records lag_bytes lag_ms image");
   CHECK(json["replication"]["image"]["rows_per_s"] == 10);
-  CHECK(
-      keys_of(json["failover"]).ends_with("wake waits obstacle second_path gateway clients_side"));
+  CHECK(keys_of(json["failover"])
+            .ends_with("wake waits verdict unreachable second_path gateway clients_side"));
   CHECK(json["failover"]["second_path"]["heard_ms_ago"] == 40);
   CHECK(json["failover"]["gateway"]["answered_ms_ago"] == 60);
+  CHECK(keys_of(json["failover"]["verdict"]) == "serves state may_switch reason remedy");
   CHECK(json["vip"]["here"] == false);
   CHECK(keys_of(json["witness"]) == "answers takes_writes age_ms term primary insync released");
   CHECK(json["witness"]["insync"] == Json{"a", "b"});

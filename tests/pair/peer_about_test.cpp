@@ -121,8 +121,7 @@ TEST_CASE("a node says at once that the address has come or gone") {
   CHECK(std::get<About>(frames[0]).address == About::Address::here);
 }
 
-TEST_CASE(
-    "settings that differ from those of the other node are told once, and an obstacle there") {
+TEST_CASE("settings that differ from those of the other node are told once; its blocker is kept") {
   Lab lab;
   lab.ours.settings = {{"auth.acl_file", "1"}, {"limits.sessions_max", "1"}, {"mqtt.new", "1"}};
   Readiness theirs{"", {{"auth.acl_file", "2"}, {"limits.sessions_max", "1"}, {"mqtt.old", "1"}}};
@@ -135,6 +134,6 @@ TEST_CASE(
   theirs.obstacle = "port 1883 is in use";
   for (int i = 0; i < 2; ++i) lab.about.take(theirs, "b", kNow);
   CHECK(lab.about.differences().empty());
-  REQUIRE(lab.complaints.size() == 2);
-  CHECK(lab.complaints[1] == "b could not take over: port 1883 is in use");
+  CHECK(lab.complaints.size() == 1);
+  CHECK(lab.about.obstacle() == "port 1883 is in use");
 }

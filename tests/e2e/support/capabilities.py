@@ -10,6 +10,8 @@ import pytest
 NETWORK_NAMESPACES = ("network namespaces", "ip netns add tandemq-probe-$$ && "
                       "ip netns delete tandemq-probe-$$ && unshare --net ip link add type veth")
 MOUNTS = ("mount namespaces", "unshare --mount mount -t tmpfs tmpfs /tmp")
+OVERLAYS = ("overlay mounts",
+            "unshare --mount mount -t overlay -o lowerdir=/usr/share:/etc overlay /etc")
 USER_MOUNTS = ("user and mount namespaces",
                "unshare --map-root-user --mount mount -t tmpfs tmpfs /tmp")
 LOOP_MOUNTS = ("loop devices, mkfs.ext4 and fsfreeze",

@@ -1,0 +1,135 @@
+#include "failover/verdict.hpp"
+
+#include "failover/forecast.hpp"
+#include "failover/reach.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace tandemq::failover {
+namespace {
+
+// A restart of keepalived takes 1.2 s, and a node that starts waits for its first responses.
+constexpr std::int64_t kBlockerLasts_ms = 2'000;
+
+constexpr std::array<std::string_view, 5> kVerdictStates = {"absent", "behind", "blocked", "manual",
+                                                            "ready"};
+constexpr std::string_view kBeforeRemedy = ". ";
+constexpr const char* kRunDoctor = "Run 'tandemqctl doctor' on that node";
+// The peer compares these two texts, so they are part of the protocol.
+constexpr std::string_view kGatewayBlocker =
+    "no failover.gateway responds to its pings. Check its network, or name a gateway that responds "
+    "on both nodes";
+constexpr std::string_view kUnlistedBlocker =
+    "the witness does not list it as in sync. Run 'tandemqctl witness show'";
+
+std::string with_remedy(const std::string& reason, std::string_view remedy) {
+  return reason + std::string(kBeforeRemedy) + std::string(remedy);
+}
+
+std::string address_blocker(bool leads, const Facts& facts, const LocalFaults& faults) {
+  if (faults.take_fails) return "'vip.command take' fails. See the log of that node";
+  if (!facts.carrier_gone_at.is_never())
+    return "its interface in the network of vip.address has no carrier. Check interface, cable and "
+           "switch";
+  if (!faults.keepalived.empty())
+    return with_remedy(faults.keepalived,
+                       "Correct that, then run 'systemctl restart tandemq-vip' on that node");
+  if (facts.address_gone_at.is_never()) return {};
+  return with_remedy(
+      leads ? "vip.address is not on its machine" : "keepalived does not run on its machine",
+      "Run 'systemctl status tandemq-vip' on that node");
+}
+
+Verdict blocked_by(const std::string& blocker) {
+  const std::size_t end = blocker.rfind(kBeforeRemedy);
+  Verdict verdict;
+  verdict.state = Verdict::State::blocked;
+  verdict.reason = blocker.substr(0, end);
+  verdict.remedy =
+      end == std::string::npos ? kRunDoctor : blocker.substr(end + kBeforeRemedy.size());
+  return verdict;
+}
+
+Verdict of_connected(const VerdictFacts& facts, const std::string& standby,
+                     const std::string& primary) {
+  // A gateway that responds to neither node says nothing about the standby's network. It prevents
+  // only a takeover by the policy `gateway`.
+  const bool is_gateway_down = is_gateway_blocker(standby) && is_gateway_blocker(primary);
+  if (!standby.empty() && (!is_gateway_down || facts.policy == FailoverPolicy::gateway)) {
+    Verdict verdict = blocked_by(standby);
+    // Clients that do not reach the primary either have nothing to lose.
+    const bool is_unreachable = !primary.empty() && !is_gateway_blocker(primary);
+    verdict.may_switch =
+        facts.in_sync && (is_gateway_down || is_unreachable || standby == kUnlistedBlocker);
+    return verdict;
+  }
+  if (!facts.in_sync)
+    return {Verdict::State::behind,
+            "it is not in sync yet",
+            "Keep both nodes running: 'tandemqctl wait --in-sync' waits for it",
+            false,
+            {}};
+  if (facts.policy == FailoverPolicy::manual)
+    return {Verdict::State::manual,
+            "failover.policy is manual",
+            "If the primary fails, run 'tandemqctl promote' on the standby",
+            true,
+            {}};
+  return {Verdict::State::ready, {}, {}, true, {}};
+}
+
+}  // namespace
+
+std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
+                       const Settings& settings, Instant now) {
+  const bool leads = traits_of(role).leads;
+  if (!leads && !faults.listeners.empty()) return with_remedy(faults.listeners, kRunDoctor);
+  if (std::string blocker = address_blocker(leads, facts, faults); !blocker.empty()) return blocker;
+  if (!leads && settings.witness && !facts.witness.answers)
+    return "the witness does not answer it. Run 'tandemqctl witness show' on that node";
+  if (facts.has_gateways && reach_of(facts, settings, now) != Reach::gateway)
+    return std::string(kGatewayBlocker);
+  if (role != Role::insync || !facts.standing.follows) return {};
+  if (settings.witness) return facts.witness.may_claim ? "" : std::string(kUnlistedBlocker);
+  if (settings.policy == FailoverPolicy::manual) return {};
+  const Forecast forecast = forecast_of(role, facts, settings, now);
+  if (forecast.serves) return {};
+  return with_remedy("it " + forecast.text.substr(0, forecast.text.rfind('.')), kRunDoctor);
+}
+
+bool is_gateway_blocker(std::string_view blocker) {
+  return blocker == kGatewayBlocker;
+}
+
+// The primary reports a silent gateway first, so that the standby does not seem to be cut off.
+bool LastingBlocker::update(std::string found, bool at_once, bool leads, Instant now) {
+  since_ = found.empty() ? Instant::never() : std::min(since_, now);
+  const std::int64_t lasts_ms = kBlockerLasts_ms / (leads && is_gateway_blocker(found) ? 2 : 1);
+  if (!found.empty() && !at_once && ms_between(since_, now) < lasts_ms) found.clear();
+  return std::exchange(text_, found) != found;
+}
+
+Verdict verdict_of(const VerdictFacts& facts) {
+  const std::string peer = facts.connected ? facts.peer_blocker : "";
+  const std::string& standby = facts.leads ? peer : facts.own_blocker;
+  const std::string& primary = facts.leads ? facts.own_blocker : peer;
+  Verdict verdict;
+  if (facts.connected) {
+    verdict = of_connected(facts, standby, primary);
+  } else if (!standby.empty()) {
+    verdict = blocked_by(standby);
+  } else {
+    verdict.reason = facts.leads ? "it is not connected" : "it has no connection to a primary";
+    verdict.remedy = "Check the other machine, and start it there with 'systemctl start tandemq'";
+  }
+  if (!is_gateway_blocker(primary)) verdict.unreachable = primary;
+  return verdict;
+}
+
+std::string_view name_of(Verdict::State state) {
+  return kVerdictStates[static_cast<std::size_t>(state)];
+}
+
+}  // namespace tandemq::failover

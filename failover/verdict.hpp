@@ -1,0 +1,73 @@
+// Verdict: whether clients would be served if the primary's machine died now. Each node finds its
+// own blocker with blocker_of() and sends it to its peer. verdict_of() gives both nodes the same
+// result from the two blockers. status, health, metrics, problems, the console, doctor, restart,
+// drill and switchover read the result and judge nothing themselves. Pure values; any thread.
+#pragma once
+
+#include "failover/machine.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace tandemq::failover {
+
+// A node's faults that are not in its Facts. Each text is a clause; empty: there is no such fault.
+struct LocalFaults {
+  std::string listeners;    // See ListenerTrial.
+  std::string keepalived;   // See KeepalivedWatch.
+  bool take_fails = false;  // See VirtualIp.
+};
+
+// Returns the fault that keeps this node from serving clients, as "reason. Remedy"; empty if there
+// is none. For a standby: after its primary has died. For a primary: now.
+std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
+                       const Settings& settings, Instant now);
+
+// Returns whether the blocker says that no gateway responds to its node.
+bool is_gateway_blocker(std::string_view blocker);
+
+// Holds a blocker back until the fault has lasted, so that a restart of keepalived raises no alarm.
+class LastingBlocker {
+ public:
+  // `at_once`: the fault needs no confirmation. Returns whether text() has changed.
+  bool update(std::string found, bool at_once, bool leads, Instant now);
+  [[nodiscard]] const std::string& text() const { return text_; }
+
+ private:
+  Instant since_ = Instant::never();
+  std::string text_;
+};
+
+struct VerdictFacts {
+  bool leads = false;      // This node is the primary.
+  bool connected = false;  // The standby follows the primary.
+  bool in_sync = false;
+  FailoverPolicy policy = FailoverPolicy::heartbeat;
+  std::string own_blocker;
+  std::string peer_blocker;  // The last one that the peer has sent.
+};
+
+struct Verdict {
+  enum class State : std::uint8_t {
+    absent,   // No standby follows a primary.
+    behind,   // The standby is not in sync.
+    blocked,  // A fault on the standby needs an operator.
+    manual,   // The standby would serve after `tandemqctl promote`.
+    ready,    // The standby would serve by itself.
+  };
+  State state = State::absent;
+  std::string reason;       // A clause about the standby. Empty if it is ready.
+  std::string remedy;       // A sentence without its period. Empty if the standby is ready.
+  bool may_switch = false;  // A planned switchover can succeed, and clients lose nothing by it.
+  std::string unreachable;  // Why clients cannot reach the primary now. Empty: they can.
+
+  [[nodiscard]] bool serves() const { return state == State::ready; }
+  [[nodiscard]] bool is_standby_fit() const { return state >= State::manual; }
+  [[nodiscard]] std::string text() const { return reason + ". " + remedy; }
+};
+
+Verdict verdict_of(const VerdictFacts& facts);
+std::string_view name_of(Verdict::State state);
+
+}  // namespace tandemq::failover

@@ -1,0 +1,199 @@
+#include "pair/keepalived_watch.hpp"
+
+#include "config/vip_addresses.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <memory>
+#include <sstream>
+#include <utility>
+
+#include <asio/ip/address.hpp>
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netdb.h>
+#include <sys/inotify.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+using VrrpInstance = doctor::KeepalivedFile::Instance;
+
+constexpr std::int64_t kKeepalivedPoll_ms = 100;
+constexpr std::uint32_t kPollsPerProbe = 5;
+// Counted in polls, so that a pause of the whole machine does not count.
+constexpr std::uint32_t kUnreadPollsMax = 10;
+
+// Returns one spelling for each address, without prefix and zone.
+std::string canonical_address(const std::string& text) {
+  asio::error_code error;
+  const auto address = asio::ip::make_address(text.substr(0, text.find_first_of("/%")), error);
+  return error ? text : address.to_string();
+}
+
+bool lists_address(const std::vector<std::string>& addresses, const std::string& wanted) {
+  return std::any_of(addresses.begin(), addresses.end(), [&](const std::string& one) {
+    return canonical_address(one) == canonical_address(wanted);
+  });
+}
+
+// Returns the first address of `vip` that the instance lacks; empty if it has all.
+std::string missing_address(const VrrpInstance& instance, const std::string& vip) {
+  for (const std::string& address : vip_addresses(vip))
+    if (!lists_address(instance.addresses, address)) return address;
+  return {};
+}
+
+bool tracks_file(const doctor::KeepalivedFile& file, const VrrpInstance& instance,
+                 const std::string& path) {
+  for (const auto& track : file.track_files)
+    for (const auto& tracked : instance.tracked)
+      if (track.file == path && track.name == tracked.name) return true;
+  return false;
+}
+
+std::optional<std::vector<InterfaceFacts>> read_interfaces() {
+  ifaddrs* list = nullptr;
+  if (::getifaddrs(&list) != 0) return std::nullopt;
+  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, ::freeifaddrs);
+  std::vector<InterfaceFacts> all;
+  for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
+    const std::string label = one->ifa_name;
+    const std::string name = label.substr(0, label.find(':'));
+    auto found = std::find_if(all.begin(), all.end(),
+                              [&](const InterfaceFacts& known) { return known.name == name; });
+    if (found == all.end())
+      found = all.insert(found, {name, (one->ifa_flags & IFF_RUNNING) != 0, {}});
+    if (one->ifa_addr == nullptr) continue;
+    const bool is_v4 = one->ifa_addr->sa_family == AF_INET;
+    if (!is_v4 && one->ifa_addr->sa_family != AF_INET6) continue;
+    const socklen_t size = is_v4 ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+    std::array<char, NI_MAXHOST> text{};
+    if (::getnameinfo(one->ifa_addr, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) ==
+        0)
+      found->addresses.emplace_back(text.data());
+  }
+  return all;
+}
+
+}  // namespace
+
+std::optional<VrrpInstance> instance_for(const doctor::KeepalivedFile& file,
+                                         const VipConfig& config) {
+  std::optional<VrrpInstance> found;
+  if (file.includes || file.has_variables) return found;
+  for (const VrrpInstance& instance : file.instances)
+    if (tracks_file(file, instance, config.role_file) &&
+        (!found || missing_address(instance, config.address).empty()))
+      found = instance;
+  return found;
+}
+
+std::string fault_of(const VrrpInstance& instance, const std::string& vip,
+                     const std::vector<InterfaceFacts>& interfaces) {
+  if (const std::string missing = missing_address(instance, vip); !missing.empty())
+    return "its keepalived is not configured for vip.address " + missing;
+  if (instance.interface.empty()) return {};
+  const std::string uses = "its keepalived uses the interface " + instance.interface + ", which ";
+  const auto used = std::find_if(interfaces.begin(), interfaces.end(),
+                                 [&](const auto& one) { return one.name == instance.interface; });
+  if (used == interfaces.end()) return uses + "does not exist";
+  if (!used->running) return uses + "is down";
+  if (instance.source.empty()) return used->addresses.empty() ? uses + "has no address" : "";
+  // keepalived adds the virtual IP even if unicast_src_ip is on no interface.
+  if (lists_address(used->addresses, instance.source)) return {};
+  for (const InterfaceFacts& other : interfaces)
+    if (lists_address(other.addresses, instance.source))
+      return uses + "is the wrong one: unicast_src_ip is on " + other.name;
+  return {};
+}
+
+KeepalivedWatch::KeepalivedWatch(VipConfig config, std::function<Result<void>()> write_role)
+    : config_(std::move(config)), write_role_(std::move(write_role)) {}
+
+KeepalivedWatch::~KeepalivedWatch() {
+  if (inotify_ >= 0) ::close(inotify_);
+}
+
+Result<void> KeepalivedWatch::start() {
+  inotify_ = ::inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+  if (inotify_ >= 0) return {};
+  return failure(
+      std::string("a keepalived that hangs will not be noticed, because inotify fails (") +
+      std::strerror(errno) + "): raise fs.inotify.max_user_instances");
+}
+
+bool KeepalivedWatch::poll(bool leads, Instant now) {
+  if (leads) {
+    fault_.clear();
+    fault_since_ = Instant::never();
+  }
+  if (ms_between(polled_at_, now) < kKeepalivedPoll_ms * (leads ? kPollsPerProbe : 1)) return false;
+  polled_at_ = now;
+  const std::string id_before = router_id();
+  if (std::string sockets = vrrp_sockets(); sockets != sockets_) {
+    sockets_ = std::move(sockets);
+    unread_polls_ = 0;
+    read_config();
+  }
+  if (!leads) check(now);
+  return router_id() != id_before;
+}
+
+void KeepalivedWatch::check(Instant now) {
+  if (was_read()) unread_polls_ = 0;
+  if (unread_polls_ > 0) unread_polls_ = std::min(unread_polls_ + 1, kUnreadPollsMax);
+  if (polls_++ % kPollsPerProbe == 0) probe();
+  fault_ = find_fault();
+  fault_since_ = fault_.empty() ? Instant::never() : std::min(fault_since_, now);
+}
+
+// A file that cannot be read leaves the configuration unknown; `tandemqctl doctor` reads it as
+// root.
+void KeepalivedWatch::read_config() {
+  for (const char* path : {doctor::kOwnKeepalivedFile, doctor::kSystemKeepalivedFile}) {
+    std::ostringstream text;
+    text << std::ifstream(path).rdbuf();
+    instance_ = instance_for(doctor::read_keepalived_file(text.str()), config_);
+    if (instance_) return;
+  }
+}
+
+// The new file has no watch until it exists, so keepalived is made to read it a second time:
+// closing a file that was opened for writing has that effect.
+void KeepalivedWatch::probe() {
+  const Result<void> written = write_role_();
+  write_error_ = written ? "" : written.error().text;
+  const char* path = config_.role_file.c_str();
+  if (!written || ::inotify_add_watch(inotify_, path, IN_CLOSE_NOWRITE | IN_ONESHOT) < 0) return;
+  const int file = ::open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+  if (file < 0) return;
+  ::close(file);
+  unread_polls_ = std::max(unread_polls_, 1U);
+}
+
+// Events of a watch on a file carry no name, so all have the same size.
+bool KeepalivedWatch::was_read() const {
+  bool is_read = false;
+  inotify_event event{};
+  while (::read(inotify_, &event, sizeof(event)) > 0)
+    is_read = is_read || (event.mask & IN_CLOSE_NOWRITE) != 0;
+  return is_read;
+}
+
+std::string KeepalivedWatch::find_fault() const {
+  if (!write_error_.empty()) return write_error_;
+  if (const auto interfaces = instance_ ? read_interfaces() : std::nullopt)
+    if (std::string fault = fault_of(*instance_, config_.address, *interfaces); !fault.empty())
+      return fault;
+  // VirtualIp reports a keepalived that does not run.
+  if (unread_polls_ < kUnreadPollsMax || sockets_.value_or("").empty()) return {};
+  return "its keepalived does not read vip.role_file: it hangs, or it watches another file";
+}
+
+}  // namespace tandemq

@@ -1,0 +1,120 @@
+#include "failover/verdict.hpp"
+
+#include <string>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+using namespace tandemq::failover;
+
+namespace {
+
+using Standby = Verdict::State;
+
+constexpr Instant kNow{1'000'000};
+constexpr Settings kHeartbeat{FailoverPolicy::heartbeat, false, 500, 2'000};
+constexpr Settings kWitness{FailoverPolicy::heartbeat, true, 500, 2'000};
+
+Facts following() {
+  Facts facts;
+  facts.standing.follows = facts.standing.in_sync = true;
+  facts.standing.term_seen = Term{1, 1};
+  facts.standing.end = {Term{1, 1}, 10, 0};
+  return facts;
+}
+
+std::string blocker(Role role, const Facts& facts, const LocalFaults& faults = {},
+                    const Settings& settings = kHeartbeat) {
+  return blocker_of(role, facts, faults, settings, kNow);
+}
+
+std::string no_gateway() {
+  Facts facts = following();
+  facts.has_gateways = true;
+  return blocker(Role::insync, facts);
+}
+
+// Returns the verdict of a pair in sync, and checks that both nodes have the same.
+Verdict judged(const std::string& standby, const std::string& primary = "",
+               FailoverPolicy policy = FailoverPolicy::heartbeat) {
+  Verdict one = verdict_of({true, true, true, policy, primary, standby});
+  const Verdict other = verdict_of({false, true, true, policy, standby, primary});
+  CHECK(one.state == other.state);
+  CHECK(one.text() == other.text());
+  CHECK(one.may_switch == other.may_switch);
+  CHECK(one.unreachable == other.unreachable);
+  return one;
+}
+
+}  // namespace
+
+TEST_CASE("a blocker names the fault, and only one that counts in the role") {
+  Facts facts = following();
+  CHECK(blocker(Role::insync, facts).empty());
+  CHECK(blocker(Role::insync, facts, {"port in use", "", false}).starts_with("port in use. "));
+  CHECK(blocker(Role::insync, facts, {"", "it hangs", false}).starts_with("it hangs. "));
+  CHECK(blocker(Role::solo, facts, {"", "", true}).starts_with("'vip.command take' fails"));
+  CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not answer"));
+  CHECK(blocker(Role::paired, facts, {}, kWitness).empty());
+  facts.witness.answers = true;
+  CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not list"));
+  CHECK(blocker(Role::syncing, facts, {}, kWitness).empty());
+  facts.standing.whole = false;
+  CHECK(blocker(Role::insync, facts).find("needs a full sync. Run") != std::string::npos);
+  facts.address_gone_at = kNow;
+  CHECK(blocker(Role::insync, facts).starts_with("keepalived does not run"));
+  CHECK(blocker(Role::solo, facts).starts_with("vip.address is not on its machine"));
+  facts.carrier_gone_at = kNow;
+  CHECK(blocker(Role::insync, facts).find("no carrier") != std::string::npos);
+}
+
+TEST_CASE("a blocker counts when it has lasted for 2 s, and ends at once") {
+  LastingBlocker lasting;
+  CHECK_FALSE(lasting.update("fault", false, false, kNow));
+  CHECK_FALSE(lasting.update("fault", false, false, kNow.plus_ms(1'999)));
+  CHECK(lasting.update("fault", false, false, kNow.plus_ms(2'000)));
+  CHECK(lasting.text() == "fault");
+  CHECK(lasting.update("", false, false, kNow.plus_ms(2'001)));
+  CHECK(lasting.text().empty());
+  CHECK(lasting.update("certain", true, false, kNow.plus_ms(2'002)));
+}
+
+TEST_CASE("only a standby that is connected, in sync and without a blocker would serve") {
+  CHECK(judged("").serves());
+  CHECK(judged("").may_switch);
+  constexpr auto kPolicy = FailoverPolicy::heartbeat;
+  CHECK(verdict_of({true, false, true, kPolicy, "", "old"}).state == Standby::absent);
+  CHECK(verdict_of({false, false, true, kPolicy, "", "old"}).unreachable.empty());
+  CHECK(verdict_of({true, true, false, kPolicy, "", ""}).state == Standby::behind);
+  const Verdict blocked = judged("port 1. 2 is in use. Free it");
+  CHECK(blocked.state == Standby::blocked);
+  CHECK(blocked.reason == "port 1. 2 is in use");
+  CHECK(blocked.remedy == "Free it");
+  CHECK_FALSE(blocked.may_switch);
+  CHECK_FALSE(judged("without a remedy").remedy.empty());
+}
+
+TEST_CASE("with the policy manual a sound standby is fit, but does not serve by itself") {
+  const Verdict verdict = judged("", "", FailoverPolicy::manual);
+  CHECK_FALSE(verdict.serves());
+  CHECK(verdict.is_standby_fit());
+  CHECK_FALSE(judged("fault", "", FailoverPolicy::manual).is_standby_fit());
+}
+
+TEST_CASE("a gateway that responds to neither node prevents only a takeover by gateway") {
+  CHECK(judged(no_gateway(), no_gateway()).serves());
+  const Verdict verdict = judged(no_gateway(), no_gateway(), FailoverPolicy::gateway);
+  CHECK_FALSE(verdict.serves());
+  CHECK(verdict.may_switch);  // Otherwise the nodes could not be restarted with another gateway.
+  CHECK(verdict.unreachable.empty());
+}
+
+TEST_CASE("a standby that alone has no gateway is cut off from the clients") {
+  CHECK_FALSE(judged(no_gateway()).serves());
+  CHECK_FALSE(judged(no_gateway()).may_switch);
+}
+
+TEST_CASE("both nodes know that clients cannot reach the primary") {
+  CHECK(judged("", "no address").unreachable == "no address");
+  CHECK(judged("no keepalived", "no address").may_switch);
+}
