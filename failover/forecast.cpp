@@ -152,6 +152,8 @@ Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, In
       return {true, "goes on alone, as it does now"};
     case Role::paired:
       if (settings.witness) return of_witnessed(facts);
+      if (settings.policy == FailoverPolicy::gateway && facts.standby_lacks_gateway)
+        return {true, "goes on alone: " + soon(settings.alone_ms, FailoverPolicy::heartbeat)};
       if (lacks_gateway(facts, settings, now)) return {false, std::string("stops: ") + kNoGateway};
       return {true, "goes on alone: " + soon(settings.alone_ms, settings.policy)};
     case Role::stalled:

@@ -127,7 +127,7 @@ bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instan
       (facts.refused || ms_between(facts.awake_since, now) >= settings.alone_ms))
     return true;
   if (settings.policy != FailoverPolicy::gateway || facts.refused) return false;
-  if (role != Role::paired && role != Role::stalled) return false;
+  if ((role != Role::paired && role != Role::stalled) || facts.standby_lacks_gateway) return false;
   if (role == Role::stalled && (facts.standby_answers || facts.standby_noted)) return false;
   if (is_silent(facts, settings.silent_ms, now) && !gateway_answers(facts, settings, now))
     return true;
@@ -154,6 +154,9 @@ std::optional<Event> classify_leader(Role role, const Facts& facts, const Settin
   if (facts.switchover == Switchover::Phase::drained) return Event::drained;
   const bool offers = facts.may_offer && facts.switchover == Switchover::Phase::none;
   if (offers && facts.disk != Disk::sound) return Event::disk_failed;
+  // The standby would decline. If it died instead, the unanswered offer would stop this node.
+  if (facts.standby_lacks_gateway && reach_of(facts, settings, now) == Reach::carrier)
+    return std::nullopt;
   return offers && lacks_reach(facts, settings, now) ? std::optional(Event::clients_lost)
                                                      : std::nullopt;
 }
@@ -188,7 +191,8 @@ bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant 
   // After a pause of the process another node may lead, so it asks first.
   return is_out_of_touch(facts, settings.alone_ms, now) &&
          ms_between(facts.awake_since, now) >= settings.alone_ms &&
-         (!by_gateway || has_been_here(facts, facts.heard_at, settings.alone_ms));
+         (!by_gateway || facts.standby_lacks_gateway ||
+          has_been_here(facts, facts.heard_at, settings.alone_ms));
 }
 
 // A witness knows whether the standby has taken over. With `manual` the standby never does so by

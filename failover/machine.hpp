@@ -72,6 +72,8 @@ struct Facts {
   Switchover::Phase switchover{};  // To the standby, as an operator wants it.
   // The process was paused while its standby was in sync, and no later ping has been answered.
   bool paused = false;
+  // The standby's last report was that no gateway responds to it, so it cannot take over.
+  bool standby_lacks_gateway = false;
 };
 
 // What follows from the facts in this role; nothing: all is as it was.

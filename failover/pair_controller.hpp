@@ -52,6 +52,7 @@ struct PairView {
   Instant carrier_gone_at = Instant::never();
   Instant address_gone_at = Instant::never();
   std::optional<bool> peer_has_address;  // The virtual IP. Empty: unknown.
+  bool peer_lacks_gateway = false;       // Its last report said so.
   Disk disk = Disk::sound;
   // The disk has completed a write and a sync that began at this time or later.
   Instant disk_proved_at = Instant::never();

@@ -173,6 +173,7 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
   facts.wants_alone = (feed.quorum().wanted_change() == QuorumChange::alone || lost) &&
                       permitted_ != QuorumChange::alone;
   facts.standby_answers = status.answers;
+  facts.standby_lacks_gateway = view.peer_lacks_gateway;
   facts.superseded = feed.superseded_by().has_value();
   facts.promised_at = status.promised_at;
   // Input proves nothing after a pause, because it may have waited in the socket.

@@ -152,6 +152,7 @@ failover::PairView PairService::see() const {
   if (keepalived_)
     view.address_gone_at = std::min(view.address_gone_at, keepalived_->fault_since());
   view.peer_has_address = about_.address_there();
+  view.peer_lacks_gateway = failover::is_gateway_blocker(about_.obstacle());
   if (node_.data.store->damage().found()) view.disk = failover::Disk::damaged;
   if (node_.disk.is_stalled()) view.disk = failover::Disk::stalled;
   view.disk_proved_at = node_.disk.proved_at();

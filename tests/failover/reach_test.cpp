@@ -87,3 +87,17 @@ TEST_CASE("a standby whose gateway has just come back does not count it") {
   CHECK_FALSE(takes(facts, Reach::carrier));
   CHECK(takes(facts, Reach::none));
 }
+
+TEST_CASE("a primary keeps the lead if its standby has reported no gateway either") {
+  constexpr Settings kGateway{FailoverPolicy::gateway, false, 500, 2'000};
+  Facts facts = asked(10'000);
+  facts.heard_at = kNow.plus_ms(-2'000);
+  CHECK(classify(Role::stalled, facts, kGateway, kNow) == Event::isolated);
+  facts.standby_lacks_gateway = true;
+  CHECK_FALSE(classify(Role::paired, facts, kGateway, kNow));  // It makes no offer.
+  CHECK_FALSE(classify(Role::stalled, facts, kGateway, kNow));
+  CHECK(may_prove(Role::stalled, facts, kGateway, kNow));
+  CHECK_FALSE(may_prove(Role::stalled, facts, kGateway, kNow.plus_ms(-1)));
+  facts.paused = true;  // The report may be old.
+  CHECK(classify(Role::stalled, facts, kGateway, kNow) == Event::isolated);
+}
