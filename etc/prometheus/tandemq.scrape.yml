@@ -9,7 +9,7 @@
 #   admin.http_token_file = FILE
 #
 # An https:// address answers plain HTTP too. To encrypt the token, add 'scheme: https' and
-# 'tls_config: {ca_file: tls.crt}' with a copy of /etc/tandemq/pair/tls.crt.
+# 'tls_config: {ca_file: ca.crt}' with a copy of /etc/tandemq/pair/ca.crt.
 rule_files:
   - /etc/prometheus/tandemq.rules.yml
 scrape_configs:

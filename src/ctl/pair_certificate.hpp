@@ -1,5 +1,6 @@
-// pair_certificate: the certificate that a new pair shows its clients: it signs itself, so devices
-// that trust tls.crt trust the pair. Both nodes have it, and it names the virtual address.
+// pair_certificate: the small certificate authority (CA) of a pair, and the server certificate that
+// it signs. Devices trust the CA, so the server certificate can get other names without a visit to
+// each device.
 #pragma once
 
 #include "base/result.hpp"
@@ -10,11 +11,24 @@
 namespace tandemq {
 
 struct CertificatePair {
-  std::string certificate;  // PEM
+  std::string certificate;  // PEM. A server certificate is followed by the CA's certificate.
   std::string key;          // PEM
 };
 
-// `names` are host names and IP addresses by which clients connect.
-Result<CertificatePair> make_pair_certificate(const std::vector<std::string>& names);
+// Makes a CA that is valid for 20 years. Its server certificates expire with it.
+Result<CertificatePair> make_pair_ca();
+// Makes a key and a server certificate. `names` are the host names and IP addresses by which
+// clients connect. Fails for any other name, and if the CA is damaged or has expired.
+Result<CertificatePair> make_pair_certificate(const CertificatePair& ca,
+                                              const std::vector<std::string>& names);
+// Returns a server certificate for `names` and the public key of `certificate`. Fails likewise.
+Result<std::string> reissue_certificate(const CertificatePair& ca, const std::string& certificate,
+                                        const std::vector<std::string>& names);
+// Returns the names in a server certificate. Fails unless this CA has signed the certificate, so
+// that a forged file cannot add a name to the next one.
+Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,
+                                              const std::string& certificate);
+// Returns each name once and in the form in which clients compare it: 2001:db8::a, plant.example.
+std::vector<std::string> canonical_names(const std::vector<std::string>& names);
 
 }  // namespace tandemq

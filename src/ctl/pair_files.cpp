@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <system_error>
 
 #include <openssl/rand.h>
@@ -40,6 +41,41 @@ bool has_path(const std::vector<std::string>& paths, const std::string& path) {
   return std::find(paths.begin(), paths.end(), path) != paths.end();
 }
 
+ConfigFile pair_file(const std::string& path, std::string content) {
+  ConfigFile file{path, std::move(content)};
+  if (path == kPairCaKey) file.readers = ConfigFile::Readers::owner;
+  if (path == kPairCaCert) file.readers = ConfigFile::Readers::all;
+  return file;
+}
+
+// Keeps an existing server certificate, because devices may rely on it, with or without a CA.
+// Otherwise the existing CA, or a new one, signs a certificate for `names`.
+Result<std::vector<ConfigFile>> certificate_files(const std::vector<std::string>& names) {
+  std::map<std::string, std::string> texts;
+  for (const char* const path : {kPairCaCert, kPairCaKey, kPairCert, kPairKey}) {
+    std::error_code error;
+    if (!std::filesystem::exists(path, error) && !error) continue;
+    auto text = read_text_file(path);
+    if (!text) return tl::unexpected(text.error());
+    texts[path] = std::move(*text);
+  }
+  if (!texts.contains(kPairCert) || !texts.contains(kPairKey)) {
+    const auto ca = texts.contains(kPairCaKey)
+                        ? CertificatePair{texts[kPairCaCert], texts[kPairCaKey]}
+                        : make_pair_ca();
+    if (!ca) return tl::unexpected(ca.error());
+    const auto server = make_pair_certificate(*ca, names);
+    if (!server) return tl::unexpected(server.error());
+    texts = {{kPairCaCert, ca->certificate},
+             {kPairCaKey, ca->key},
+             {kPairCert, server->certificate},
+             {kPairKey, server->key}};
+  }
+  std::vector<ConfigFile> files;
+  for (auto& [path, text] : texts) files.push_back(pair_file(path, std::move(text)));
+  return files;
+}
+
 }  // namespace
 
 Result<std::vector<ConfigFile>> common_files(const Config& config,
@@ -58,10 +94,9 @@ Result<std::vector<ConfigFile>> common_files(const Config& config,
   if (secret) files.push_back({kPairSecret, *secret});
   if ((!secret && !keep(kPairSecret, random_hex())) || !keep(kPairToken, random_hex()))
     return failure("OpenSSL has no random bytes.");
-  const auto made = make_pair_certificate(names);
-  if (!made) return tl::unexpected(made.error());
-  keep(kPairCert, made->certificate);
-  keep(kPairKey, made->key);
+  const auto certificates = certificate_files(names);
+  if (!certificates) return certificates;
+  files.insert(files.end(), certificates->begin(), certificates->end());
   keep(kPairUsers, std::string());
   keep(kPairRules, std::string(kRules));
   for (const std::string& path : shared_files(config)) {
@@ -86,6 +121,7 @@ Result<std::vector<ConfigFile>> follower_files(const Config& config,
     if (one.path == kPairSecret) one = {kFollowerKey, *key};
     if (one.path == kPairToken) one.content = *token;
   }
+  std::erase_if(*files, [](const ConfigFile& one) { return one.path == kPairCaKey; });
   return files;
 }
 
@@ -113,7 +149,7 @@ Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFa
       return failure("The other machine may not write '" + path + "' on this one.");
     auto content = take_payload(one, "content");
     if (!content) return tl::unexpected(content.error());
-    files.push_back({path, std::move(*content)});
+    files.push_back(pair_file(path, std::move(*content)));
   }
   files.push_back({kPairConf, offered->text});
   if (!offered->config.follower.of.empty()) return files;
@@ -125,8 +161,9 @@ Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFa
 
 Result<void> check_replaceable(const std::vector<ConfigFile>& files, const Config& own) {
   std::vector<std::string> replaceable = shared_files(own);
-  replaceable.insert(replaceable.end(), {kPairConf, kKeepalivedConf, kPairSecret, kFollowerKey,
-                                         kPairToken, kPairCert, kPairKey, kPairUsers, kPairRules});
+  replaceable.insert(replaceable.end(),
+                     {kPairConf, kKeepalivedConf, kPairSecret, kFollowerKey, kPairToken, kPairCert,
+                      kPairKey, kPairCaCert, kPairCaKey, kPairUsers, kPairRules});
   for (const ConfigFile& one : files) {
     std::error_code error;
     if (has_path(replaceable, one.path) || !std::filesystem::exists(one.path, error)) continue;

@@ -14,11 +14,12 @@ namespace tandemq {
 
 struct Config;
 
-// Secrets, certificate, users, rules and what else the settings name. Those that exist are taken as
-// they are. A new certificate is for `names`.
+// Secrets, CA, certificate, users, rules and what else the settings name. Those that exist are
+// taken as they are. A new certificate is for `names`.
 Result<std::vector<ConfigFile>> common_files(const Config& config,
                                              const std::vector<std::string>& names);
-// Returns those files for a follower: the follower key replaces the secret, and the token is new.
+// Returns those files for a follower: the follower key replaces the secret, the token is new, and
+// the key of the CA is left out.
 Result<std::vector<ConfigFile>> follower_files(const Config& config,
                                                const std::vector<std::string>& names);
 

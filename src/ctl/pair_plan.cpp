@@ -202,8 +202,8 @@ bool is_free_place(const std::string& path) {
     return false;
   const std::string name = path.substr(std::string_view(kFolder).size());
   return name != "tandemq.conf" && name != "keepalived.conf" && name != "sink-postgresql.conf" &&
-         !(name.starts_with("conf.d/") && name.ends_with(".conf")) && !name.ends_with(".new") &&
-         !name.ends_with(".before-pair");
+         path != kPairCaKey && !(name.starts_with("conf.d/") && name.ends_with(".conf")) &&
+         !name.ends_with(".new") && !name.ends_with(".before-pair");
 }
 
 Result<void> check_places(const Config& config) {
@@ -422,7 +422,8 @@ Result<OfferedSettings> parse_offered_settings(const std::string& text) {
   offered.files = shared_files(offered.config);
   offered.files.insert(offered.files.end(),
                        {offered.config.follower.of.empty() ? kPairSecret : kFollowerKey, kPairToken,
-                        kPairCert, kPairKey, kPairUsers, kPairRules});
+                        kPairCert, kPairKey, kPairCaCert, kPairUsers, kPairRules});
+  if (offered.config.follower.of.empty()) offered.files.emplace_back(kPairCaKey);
   return offered;
 }
 

@@ -96,6 +96,15 @@ TEST_CASE("the joining machine writes only files that the settings name, and no 
   }
 }
 
+TEST_CASE("only root may read the key of the CA on the joining machine") {
+  const Joining joining;
+  const Json offer = make_offer(joining.plan.second.settings, {{kPairCaKey, "key"}}).value();
+  const ConfigFile key = parse_offer(offer, joining.b).value().front();
+  CHECK(key.path == kPairCaKey);
+  CHECK(key.readers == ConfigFile::Readers::owner);
+  CHECK_FALSE(joining.error(std::string("auth.jwt_keys = ") + kPairCaKey).empty());
+}
+
 TEST_CASE("the joining machine does not replace a file that it uses for something else") {
   const tests::TempFolder folder;
   const std::string path = folder.path() + "/file";
@@ -131,6 +140,8 @@ TEST_CASE("a follower is sent the follower key and never the secret of the pair"
   CHECK(json_text(offer).find(secret) == std::string::npos);
   const auto files = by_path(parse_offer(offer, machine_at("far", "198.51.100.3")).value());
   CHECK(files.contains(kFollowerKey));
+  CHECK(files.contains(kPairCaCert));
+  CHECK_FALSE(files.contains(kPairCaKey));
   CHECK_FALSE(files.contains(kPairSecret));
   CHECK_FALSE(files.contains(kKeepalivedConf));
 }

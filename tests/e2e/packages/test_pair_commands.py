@@ -7,6 +7,7 @@ import pytest
 
 from support import wire
 from support.client import Client
+from support.devices import Devices
 from support.machine import TIMEOUT_S
 from support.netns import VIP, address
 from support.pairing import (ONE_PAIR_AT_A_TIME, USER, add_user, await_invitation, creating,
@@ -26,13 +27,18 @@ def bare(machines):
     return both
 
 
-def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare):
+def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare, tmp_path):
     a, b = bare
     add_user(a)
     sentence = f"The pair serves on {VIP}:1883. a leads, b takes over: at once if only a's process"
     assert all(sentence in said for said in pair_up(a, b))
     for one in bare:  # Root trusts the settings, so the broker must not be able to change them.
         assert one.run("find", "/etc/tandemq", "-name", "*.conf", "-not", "-user", "root") == ""
+        assert one.run("stat", "--format=%U %a", "/etc/tandemq/pair/ca.key") == "root 600\n"
+    devices, ca = Devices(tmp_path), tmp_path / "ca.crt"
+    ca.write_text(a.run("cat", "/etc/tandemq/pair/ca.crt"))
+    with a.network.inside("client"):
+        devices.expect_trust(VIP, 8883, ca, USER, "a", "b", address("clients", "b"))
     a.write("/root/thief.conf", "[thief]\naddress = mqtt://127.0.0.1:9\ntopic = x out 1\n"
                                 "user = u\npassword_file = /etc/tandemq/pair/secret\n")
     a.run("tandemqctl", "bridge", "apply", "/root/thief.conf")
@@ -122,6 +128,7 @@ def test_a_third_machine_follows_the_pair_and_leads_when_the_site_is_lost(bare, 
     for name in ("secret", "metrics.token"):
         secret = a.run("cat", f"/etc/tandemq/pair/{name}").strip()
         assert far.call("grep", "-rqF", secret, "/etc/tandemq").returncode == 1
+    assert far.run("find", "/etc/tandemq", "-name", "ca.*") == "/etc/tandemq/pair/ca.crt\n"
 
     a.power_off()
     with a.network.inside("client"):
