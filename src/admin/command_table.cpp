@@ -385,6 +385,11 @@ constexpr Command kCommands[] = {
      {},
      kCertificateColumns,
      "Lists the certificates of the TLS listeners with their expiry dates."},
+    {"tls issue", Answer::rows, Effect::changes, kTlsIssueArguments, kTlsIssueColumns,
+     "Issues the server certificate again from the CA of the pair, with more or other names. "
+     "Devices that trust ca.crt need no change. The command keeps the key, leaves certificates of "
+     "other CAs alone, and ends with 'config reload'. Run it as root.",
+     Place::assisted},
     {"tls set", Answer::rows, Effect::admits, kTlsSetArguments, kReloadColumns,
      "Replaces the certificate of the listeners on both nodes, and that of the console if it uses "
      "the same file. It checks the key, the dates and the chain, and warns of names that the new "

@@ -28,7 +28,17 @@ inline constexpr CommandArgument kFollowerKeyArguments[] = {arguments::word(
     "secret_file", "The replication.secret_file of the pair, such as /etc/tandemq/pair/secret.")};
 inline constexpr CommandArgument kRestartArguments[] = {arguments::text(
     "timeout", "How long to wait for the other node: 30s, 5m; 5m if it is not given.")};
+inline constexpr CommandArgument kTlsIssueArguments[] = {
+    arguments::text("name",
+                    "A host name or IP address to add. Repeat the option, or separate several "
+                    "names by commas."),
+    arguments::flag("only", "Drop the present names, and keep only those of --name."),
+    arguments::path("config", false,
+                    "The configuration file; otherwise /etc/tandemq/tandemq.conf. The CA is in the "
+                    "directory 'pair' beside it.")};
 
+inline constexpr CommandColumn kTlsIssueColumns[] = {{"certificate", "CERTIFICATE"},
+                                                     {"names", "NAMES"}};
 inline constexpr CommandColumn kPairColumns[] = {{"done", "done"}};
 
 }  // namespace tandemq

@@ -160,6 +160,8 @@ Result<void> take_option(Request& request, const Option& option) {
     request.file = *option.value;
   } else if (argument->name == "stdin") {
     request.payload_stdin = true;
+  } else if (argument->name == "name" && request.arguments.contains("name")) {  // Repeatable.
+    request.arguments["name"] = text_of(request.arguments, "name") + "," + *option.value;
   } else {
     request.arguments[std::string(argument->name)] =
         argument->kind == Kind::flag ? Json(true) : value_of(*argument, *option.value);

@@ -22,6 +22,7 @@
 #include "ctl/status.hpp"
 #include "ctl/status_screen.hpp"
 #include "ctl/terminal.hpp"
+#include "ctl/tls_issue_command.hpp"
 #include "ctl/transfer.hpp"
 
 #include <chrono>
@@ -200,6 +201,7 @@ int run(const std::vector<std::string>& words) {
       return complain(kWrongUse, taken.error().text);
   make_paths_absolute(*request);
   if (request->command->name == "doctor") return run_doctor(socket_of(*request), *request, now());
+  if (request->command->name == "tls issue") return run_tls_issue(client, *request, now());
   if (request->command->name == "keepalived-config")
     return run_keepalived_config(socket_of(*request), *request);
   add_author(*request);

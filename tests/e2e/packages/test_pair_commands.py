@@ -39,6 +39,8 @@ def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare, tmp_
     ca.write_text(a.run("cat", "/etc/tandemq/pair/ca.crt"))
     with a.network.inside("client"):
         devices.expect_trust(VIP, 8883, ca, USER, "a", "b", address("clients", "b"))
+        b.run("tandemqctl", "tls", "issue", "--name=mqtt.example.com")  # On the standby.
+        devices.expect_trust(VIP, 8883, ca, USER, "mqtt.example.com")
     a.write("/root/thief.conf", "[thief]\naddress = mqtt://127.0.0.1:9\ntopic = x out 1\n"
                                 "user = u\npassword_file = /etc/tandemq/pair/secret\n")
     a.run("tandemqctl", "bridge", "apply", "/root/thief.conf")
@@ -57,6 +59,7 @@ def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare, tmp_
         with Client(1883, wire.V311, VIP) as client:
             client.connect("meter", clean=False, **USER)
             payloads = [client.take().payload for _ in range(100)]
+        devices.expect_trust(VIP, 8883, ca, USER, "b", "mqtt.example.com")
     assert payloads == [str(number).encode() for number in range(100)]
 
 

@@ -1,0 +1,78 @@
+"""`tandemqctl tls issue`. packages/test_pair_commands.py tests the CA that `pair create` makes."""
+
+import pytest
+
+from support.certificates import Authority, openssl
+from support.ctl import ctl_of
+from support.devices import Devices
+from support.ports import free_port
+from support.profile import PASSWORD, USER
+
+HERE = "127.0.0.1"
+LOGIN = {"user": USER, "password": PASSWORD}
+WRONG_NAME = "does not match with the expected CN"
+
+
+class Site:
+    """A broker with two listeners. One has a certificate of the CA in pair/, the other one a
+    certificate of a company."""
+
+    def __init__(self, folder, daemon):
+        (folder / "pair").mkdir()
+        self.ca, self.ca_key = folder / "pair/ca.crt", folder / "pair/ca.key"
+        self.cert, self.key = folder / "pair/tls.crt", folder / "pair/tls.key"
+        new = ("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
+        openssl(*new, "-subj", "/CN=ca", "-addext", "keyUsage=keyCertSign", "-keyout", self.ca_key,
+                "-out", self.ca)
+        openssl(*new, "-subj", f"/CN={HERE}", "-CA", self.ca, "-CAkey", self.ca_key, "-addext",
+                f"subjectAltName=IP:{HERE},DNS:a", "-addext", "basicConstraints=CA:FALSE",
+                "-keyout", self.key, "-out", self.cert)
+        self.company = Authority(folder / "company").issue("server")
+        self.port, self.config = free_port(), folder / "tandemq.conf"
+        listeners = [f"mqtts://{HERE}:{self.port}?cert={self.cert}&key={self.key}",
+                     f"mqtts://{HERE}:{free_port()}?cert={self.company.cert}&key={self.company.key}"]
+        self.config.write_text("".join(f"listener = {url}\n" for url in listeners))
+        self.ctl = ctl_of(daemon(*(f"--listener={url}" for url in listeners)))
+        self.words = ("tls", "issue", f"--config={self.config}")
+
+    def issue(self, *words):
+        [row] = self.ctl.rows(*self.words, *words)
+        assert row["certificate"] == str(self.cert)
+        return row["names"]
+
+
+@pytest.fixture
+def site(tmp_path, daemon):
+    return Site(tmp_path, daemon)
+
+
+def test_devices_accept_the_new_certificate_with_the_ca_that_they_have(site, tmp_path):
+    devices = Devices(tmp_path)
+    company = site.company.cert.read_text()
+    # mbedTLS 2.28 ignores an address that is not listed as a DNS name.
+    assert WRONG_NAME in devices.mbedtls_error(HERE, site.port, site.ca, HERE)
+    assert site.issue() == [HERE, "a"]
+    devices.expect_trust(HERE, site.port, site.ca, LOGIN, "a")
+
+    added = ["mqtt.example.com", "192.0.2.20", "2001:db8::a"]
+    assert site.issue("--name=MQTT.example.com", "--name", "192.0.2.20,2001:db8:0::a",
+                      "--name=a") == [HERE, "a", *added]
+    devices.expect_trust(HERE, site.port, site.ca, LOGIN, "a", *added)
+
+    assert site.issue("--only", f"--name={HERE}") == [HERE]
+    devices.expect_trust(HERE, site.port, site.ca, LOGIN)
+    assert WRONG_NAME in devices.mbedtls_error(HERE, site.port, site.ca, "a")
+    assert site.company.cert.read_text() == company
+
+
+def test_a_refused_command_changes_nothing(site):
+    before = site.cert.read_text()
+    assert "'a:8883' is not a name" in site.ctl.refused(*site.words, "--name=a:8883")
+    assert "needs at least one --name" in site.ctl.refused(*site.words, "--only", code=2)
+    site.company.key.write_text("damaged")
+    assert "The reload has failed" in site.ctl.refused(*site.words, "--name=b")
+    assert site.cert.read_text() == before
+    site.cert.write_text(site.company.cert.read_text())
+    assert "No listener has a certificate of the CA" in site.ctl.refused(*site.words)
+    site.ca_key.unlink()
+    assert str(site.ca_key) in site.ctl.refused(*site.words)
