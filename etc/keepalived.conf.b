@@ -38,7 +38,7 @@ vrrp_instance tandemq {
     state BACKUP
     interface eth0
     # The same number on both nodes, and on no other pair in this network.
-    virtual_router_id 83
+    virtual_router_id 10
     # The same on both nodes: the role files decide.
     priority 200
 

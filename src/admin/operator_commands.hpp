@@ -307,7 +307,8 @@ inline constexpr CommandArgument kKeepalivedArguments[] = {
      false,
      255,
      {},
-     "virtual_router_id, 1 to 255, the same on both nodes and on no other pair; otherwise 83."},
+     "virtual_router_id, 1 to 255, the same on both nodes and on no other pair; otherwise that of "
+     "the installed keepalived.conf, or the last byte of vip.address."},
     kConfigFileArgument};
 
 inline constexpr CommandArgument kConsoleArguments[] = {

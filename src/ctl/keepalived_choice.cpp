@@ -2,9 +2,12 @@
 
 #include "config/config.hpp"
 #include "config/host_port.hpp"
+#include "config/ip_network.hpp"
 #include "config/vip_addresses.hpp"
+#include "doctor/keepalived_file.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace tandemq {
 namespace {
@@ -50,7 +53,26 @@ Result<void> check_keys(const FailoverConfig& config) {
   return {};
 }
 
+// Other pairs of the network have another virtual address, whose last byte differs.
+std::uint32_t default_router_id(const std::string& vip) {
+  constexpr std::uint32_t kInsteadOfZero = 83;
+  const IpAddress address =
+      parse_ip_address(without_prefix(vip_addresses(vip).front())).value_or(IpAddress());
+  const std::uint32_t last = address.bytes[address.is_v6 ? 15 : 3];
+  return last == 0 ? kInsteadOfZero : last;
+}
+
 }  // namespace
+
+std::uint32_t router_id_in(std::string_view keepalived_conf, const std::string& role_file) {
+  const doctor::KeepalivedFile file = doctor::read_keepalived_file(keepalived_conf);
+  for (const auto& track_file : file.track_files)
+    for (const auto& instance : file.instances)
+      for (const auto& tracked : instance.tracked)
+        if (track_file.file == role_file && tracked.name == track_file.name)
+          return static_cast<std::uint32_t>(std::strtoul(instance.router_id.c_str(), nullptr, 10));
+  return 0;
+}
 
 Result<KeepalivedConfig> keepalived_choice(const Config& config, const KeepalivedWords& words,
                                            const std::vector<NetworkAddress>& here) {
@@ -61,7 +83,7 @@ Result<KeepalivedConfig> keepalived_choice(const Config& config, const Keepalive
   choice.vip = config.failover.vip_address;
   choice.role_file = config.failover.vip_role_file;
   choice.claim_file = config.failover.vip_claim_file;
-  if (words.router_id != 0) choice.router_id = words.router_id;
+  choice.router_id = words.router_id != 0 ? words.router_id : default_router_id(choice.vip);
   choice.interface = words.interface;
   choice.own_address = words.own_ip;
   const NetworkAddress* own = find_own(config, words, here);

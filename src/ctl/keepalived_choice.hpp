@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
@@ -20,8 +21,11 @@ struct KeepalivedWords {
   std::string interface = {};
   std::string own_ip = {};
   std::string peer_ip = {};
-  std::uint32_t router_id = 0;
+  std::uint32_t router_id = 0;  // The default is the last byte of the first virtual address.
 };
+
+// Returns the virtual_router_id of the instance that tracks `role_file`, or 0 if there is none.
+std::uint32_t router_id_in(std::string_view keepalived_conf, const std::string& role_file);
 
 // The error says which key or option is missing.
 Result<KeepalivedConfig> keepalived_choice(const Config& config, const KeepalivedWords& words,

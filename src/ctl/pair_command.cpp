@@ -8,6 +8,7 @@
 #include "ctl/add_follower.hpp"
 #include "ctl/doctor.hpp"
 #include "ctl/invitation.hpp"
+#include "ctl/keepalived_command.hpp"
 #include "ctl/pair_code.hpp"
 #include "ctl/pair_files.hpp"
 #include "ctl/pair_node.hpp"
@@ -105,13 +106,15 @@ Result<std::string> Create::pair_up(PairWire& wire, const MachineFacts& first,
 // The second node comes first: as long as it fails, no client of this one notices anything.
 Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFacts& first,
                                  const MachineFacts& second) {
-  const auto plan = pair_plan(vip_, first, second, config_);
+  const auto router_id = replaces_ ? installed_router_id(kConfigFile, config_) : 0U;
+  if (!router_id) return tl::unexpected(router_id.error());
+  const auto plan = pair_plan(vip_, first, second, config_, *router_id);
   if (!plan) return tl::unexpected(plan.error());
   const std::vector<std::string> names = {plan->vip, first.node, second.node, plan->first.address,
                                           plan->second.address};
   const auto common = common_files(config_, names);
   if (!common) return tl::unexpected(common.error());
-  const auto offer = make_offer(plan->second.settings, *common);
+  const auto offer = make_offer(plan->second.settings, *common, *router_id);
   if (!offer) return tl::unexpected(offer.error());
   if (auto sent = wire.send(*offer); !sent) return tl::unexpected(sent.error());
   say(second.node + " has joined, and gets its configuration.");

@@ -125,7 +125,8 @@ Result<std::vector<ConfigFile>> follower_files(const Config& config,
   return files;
 }
 
-Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFile>& files) {
+Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFile>& files,
+                        std::uint32_t router_id) {
   const auto offered = parse_offered_settings(settings);
   if (!offered) return tl::unexpected(offered.error());
   Json all = Json::array();
@@ -134,7 +135,7 @@ Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFil
     all.push_back({{"path", one.path}});
     put_payload(all.back(), "content", one.content);
   }
-  return Json{{"settings", settings}, {"files", all}};
+  return Json{{"settings", settings}, {"files", all}, {"router_id", router_id}};
 }
 
 Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFacts& own) {
@@ -153,7 +154,11 @@ Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFa
   }
   files.push_back({kPairConf, offered->text});
   if (!offered->config.follower.of.empty()) return files;
-  auto keepalived = offered_keepalived(offered->config, own);
+  const Json router_id = message.value("router_id", Json(0U));
+  if (!router_id.is_number_unsigned() || router_id > UINT8_MAX)
+    return failure("The other machine has sent the router id " + json_text(router_id) +
+                   ": expected 1 to 255.");
+  auto keepalived = offered_keepalived(offered->config, own, router_id.get<std::uint32_t>());
   if (!keepalived) return tl::unexpected(keepalived.error());
   files.push_back({kKeepalivedConf, std::move(*keepalived), ConfigFile::Readers::all});
   return files;

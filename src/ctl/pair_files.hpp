@@ -7,6 +7,7 @@
 #include "ctl/config_files.hpp"
 #include "ctl/machine_facts.hpp"
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -24,7 +25,9 @@ Result<std::vector<ConfigFile>> follower_files(const Config& config,
                                                const std::vector<std::string>& names);
 
 // Returns the message for the joining machine: its `settings`, and those of `files` that they need.
-Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFile>& files);
+// `router_id` is as for pair_plan().
+Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFile>& files,
+                        std::uint32_t router_id = 0);
 // Returns the files that the joining machine `own` writes for that message. kPairConf and
 // kKeepalivedConf are made here, from checked values. Fails if the message has a setting or a file
 // that parse_offered_settings() does not allow.

@@ -163,32 +163,25 @@ std::string settings_of(const std::string& vip, const Side& own, const Side& oth
   return text + vip_file_lines() + line_of("vip.address", vip);
 }
 
-// Other pairs of the network have another virtual address, whose last byte differs.
-std::uint32_t router_id_of(const std::string& vip) {
-  const std::string address = without_prefix(vip);
-  const std::size_t last = address.find_last_of(".:");
-  const int base = address[last] == '.' ? 10 : 16;
-  const auto number = std::strtoul(address.c_str() + last + 1, nullptr, base) & 0xFFU;
-  return number == 0 ? 83 : static_cast<std::uint32_t>(number);
-}
-
 Result<std::string> keepalived_of(const std::string& vip, const MachineFacts& machine,
-                                  const std::string& own_address, const std::string& peer_address) {
+                                  const std::string& own_address, const std::string& peer_address,
+                                  std::uint32_t router_id) {
   Config config;
   config.node_id = machine.node;
   config.replication.peer = with_port(peer_address, kPairPort);
   config.failover.vip_address = vip;
   config.failover.vip_role_file = "/run/tandemq/role";
   config.failover.vip_claim_file = "/run/tandemq/claim";
-  const KeepalivedWords words{.own_ip = own_address, .router_id = router_id_of(vip)};
+  const KeepalivedWords words{.own_ip = own_address, .router_id = router_id};
   const auto choice = keepalived_choice(config, words, machine.addresses);
   if (!choice) return tl::unexpected(choice.error());
   return keepalived_config(*choice);
 }
 
 Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Side& other,
-                               const std::string& gateway, const std::string& lines) {
-  auto keepalived = keepalived_of(vip, own.machine, own.address, other.address);
+                               const std::string& gateway, const std::string& lines,
+                               std::uint32_t router_id) {
+  auto keepalived = keepalived_of(vip, own.machine, own.address, other.address, router_id);
   if (!keepalived) return tl::unexpected(keepalived.error());
   return PairPlan::Node{own.address, settings_of(vip, own, other, gateway, lines),
                         std::move(*keepalived)};
@@ -352,7 +345,8 @@ std::vector<std::string> follower_objections(const MachineFacts& first,
 }
 
 Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
-                           const MachineFacts& second, const Config& first_config) {
+                           const MachineFacts& second, const Config& first_config,
+                           std::uint32_t router_id) {
   if (auto fit = check_places(first_config); !fit) return tl::unexpected(fit.error());
   const NetworkAddress* const own = beside(vip, first);
   const NetworkAddress* const other = beside(vip, second);
@@ -368,9 +362,9 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
     if (std::find(second.gateways.begin(), second.gateways.end(), one) != second.gateways.end())
       gateway = one;
   const std::string added = additions(first_config);
-  auto of_first = node_of(whole, a, b, gateway, added);
+  auto of_first = node_of(whole, a, b, gateway, added, router_id);
   if (!of_first) return tl::unexpected(of_first.error());
-  auto of_second = node_of(whole, b, a, gateway, shared_lines(first_config) + added);
+  auto of_second = node_of(whole, b, a, gateway, shared_lines(first_config) + added, router_id);
   if (!of_second) return tl::unexpected(of_second.error());
   return PairPlan{address, std::move(*of_first), std::move(*of_second)};
 }
@@ -427,7 +421,8 @@ Result<OfferedSettings> parse_offered_settings(const std::string& text) {
   return offered;
 }
 
-Result<std::string> offered_keepalived(const Config& offered, const MachineFacts& own) {
+Result<std::string> offered_keepalived(const Config& offered, const MachineFacts& own,
+                                       std::uint32_t router_id) {
   const std::string& vip = offered.failover.vip_address;
   const NetworkAddress* const here = beside(vip, own);
   const auto peer = parse_host_port(offered.replication.peer);
@@ -437,7 +432,7 @@ Result<std::string> offered_keepalived(const Config& offered, const MachineFacts
     return failure("The other machine has sent vip.address = '" + vip +
                    "' and replication.peer = '" + offered.replication.peer +
                    "': expected addresses in a network of this machine.");
-  return keepalived_of(vip, own, here->address, peer->host);
+  return keepalived_of(vip, own, here->address, peer->host, router_id);
 }
 
 std::string with_addresses_of(const std::string& fresh, const std::string& before) {

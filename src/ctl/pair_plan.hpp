@@ -53,8 +53,10 @@ std::vector<std::string> machine_objections(const std::string& vip, const Machin
 std::vector<std::string> pair_objections(const std::string& vip, const MachineFacts& first,
                                          const MachineFacts& second, bool discard);
 // For machines against which nothing speaks. The error says which setting does not fit a pair.
+// `router_id` is the VRRP router id of a running pair, or 0 for the default.
 Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
-                           const MachineFacts& second, const Config& first_config);
+                           const MachineFacts& second, const Config& first_config,
+                           std::uint32_t router_id = 0);
 
 // What speaks against a machine as a follower of the pair of `first` and `other_node`.
 std::vector<std::string> follower_objections(const MachineFacts& first,
@@ -82,7 +84,8 @@ struct OfferedSettings {
 Result<OfferedSettings> parse_offered_settings(const std::string& text);
 // Returns kKeepalivedConf for the machine `own` from the addresses in `offered`. Fails unless they
 // are IP addresses that fit this machine.
-Result<std::string> offered_keepalived(const Config& offered, const MachineFacts& own);
+Result<std::string> offered_keepalived(const Config& offered, const MachineFacts& own,
+                                       std::uint32_t router_id);
 
 // The settings of a node that gets another second node: `before` with the addresses of `fresh`.
 std::string with_addresses_of(const std::string& fresh, const std::string& before);

@@ -49,8 +49,29 @@ TEST_CASE("the interface and the own address are those beside the virtual IP, no
   CHECK(choice.peer_address == "192.0.2.1");
   CHECK(choice.node == "b");
   CHECK(choice.vip == "192.0.2.10/24");
-  CHECK(choice.router_id == 83);
+  CHECK(choice.router_id == 10);
   CHECK(chosen(settings(), {.peer_ip = "192.0.2.1", .router_id = 7}).router_id == 7);
+}
+
+TEST_CASE("the default router id is the last byte of the first virtual address, and never 0") {
+  const auto id = [](const char* vip) {
+    Config config = settings();
+    config.failover.vip_address = vip;
+    return chosen(config, {"eth0", "192.0.2.2", "192.0.2.1"}).router_id;
+  };
+  CHECK(id("192.0.2.255/16") == 255);
+  CHECK(id("192.0.2.20 192.0.2.30/24") == 20);
+  CHECK(id("2001:db8::110/64") == 16);
+  CHECK(id("192.0.2.0/16") == 83);
+}
+
+TEST_CASE("the installed router id is that of the instance that tracks the role file") {
+  const std::string text =
+      "track_file role {\n file /run/role\n}\n"
+      "vrrp_instance web {\n virtual_router_id 5\n}\n"
+      "vrrp_instance ours {\n virtual_router_id 83\n track_file {\n role\n}\n}\n";
+  CHECK(router_id_in(text, "/run/role") == 83);
+  CHECK(router_id_in(text, "/run/other") == 0);
 }
 
 TEST_CASE("a peer in another network than the clients has to be named") {

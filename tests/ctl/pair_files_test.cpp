@@ -118,6 +118,18 @@ TEST_CASE("the joining machine does not replace a file that it uses for somethin
   CHECK(check_replaceable({{path, "theirs"}}, own));
 }
 
+TEST_CASE("a machine that joins a running pair gets its router id") {
+  const Joining joining;
+  const PairPlan plan = pair_plan("192.0.2.10/24", joining.a, joining.b, {}, 83).value();
+  CHECK(plan.first.keepalived.find("virtual_router_id 83\n") != std::string::npos);
+  Json offer = make_offer(plan.second.settings, {}, 83).value();
+  CHECK(by_path(parse_offer(offer, joining.b).value())[kKeepalivedConf] == plan.second.keepalived);
+  for (const Json& wrong : {Json(256U), Json(-1), Json("83")}) {
+    offer["router_id"] = wrong;
+    CHECK_FALSE(parse_offer(offer, joining.b));
+  }
+}
+
 TEST_CASE("the inviting machine takes only a plain name and plain addresses from the joining one") {
   Joining joining;
   joining.a.addresses.push_back({"eth1", "10.0.0.1", 30});

@@ -256,6 +256,13 @@ def test_keepalived_config_is_made_of_the_nodes_own_settings(daemon, tmp_path):
         word[2:].replace("=", " = ") + "\n" for word in words))
     offline = Ctl(tmp_path / "nobody.sock")
     assert offline.text("keepalived-config", f"--config={path}", *named) == text
+    # Without --router-id: the last byte of the address, unless the pair already has an id.
+    plain = ("keepalived-config", f"--config={path}", *named[:3])
+    assert "virtual_router_id 10\n" in offline.text(*plain)
+    (tmp_path / "keepalived.conf").write_text(text)
+    assert offline.text(*plain) == text
+    (tmp_path / "keepalived.conf").write_text("")  # As the shell does for "> keepalived.conf".
+    assert b"virtual_router_id is the default, 10" in offline.run(*plain).stderr
     path.write_text("node.id = n1\n")
     assert "vip.address is not set" in offline.refused("keepalived-config", f"--config={path}")
     path.write_text("no.such = key\n")

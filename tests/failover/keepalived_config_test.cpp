@@ -21,6 +21,7 @@ KeepalivedConfig node_a() {
   config.own_address = "192.0.2.1";
   config.peer_address = "192.0.2.2";
   config.vip = "192.0.2.10/24";
+  config.router_id = 10;
   config.role_file = "/run/tandemq/role";
   config.claim_file = "/run/tandemq/claim";
   return config;

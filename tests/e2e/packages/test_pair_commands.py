@@ -15,6 +15,7 @@ from support.pairing import (ONE_PAIR_AT_A_TIME, USER, add_user, await_invitatio
 from support.wait import wait_until
 
 pytestmark = ONE_PAIR_AT_A_TIME
+KEEPALIVED_CONF = "/etc/tandemq/keepalived.conf"
 
 
 @pytest.fixture
@@ -68,6 +69,8 @@ def test_a_lost_machine_is_replaced_and_a_node_leaves(machines, bare):
     add_user(a)
     pair_up(a, b)
     b.power_off()
+    a.run("sed", "-i", "s/virtual_router_id .*/virtual_router_id 83/", KEEPALIVED_CONF)
+    a.run("systemctl", "restart", "tandemq-vip")
     [new] = machines("b")
     new.install()
     new.run("systemctl", "start", "tandemq")
@@ -76,6 +79,8 @@ def test_a_lost_machine_is_replaced_and_a_node_leaves(machines, bare):
         new.run("tandemqctl", *join)
         assert create.wait(TIMEOUT_S) == 0
     assert a.unit("MainPID") == before  # It has the address of the old one: nobody is disconnected.
+    assert "virtual_router_id 83" in new.run("cat", KEEPALIVED_CONF)
+    assert new.run("cat", "/etc/tandemq/pair/ca.key") == a.run("cat", "/etc/tandemq/pair/ca.key")
     said = a.run("tandemqctl", "pair", "leave")
     assert "b serves the clients" in said
     new.run("tandemqctl", "pair", "leave")
