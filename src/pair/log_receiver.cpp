@@ -15,7 +15,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint64_t kReceivedBacklogBytes = 32U << 20U;  // Received, and not taken by the disk.
-constexpr std::int64_t kRoomAgain_ms = 10'000;
+constexpr std::int64_t kSyncAgain_ms = 10'000;
 
 // Returns the first readable record from `from` on, or 0, and the last one that follows it without
 // a gap.
@@ -70,7 +70,7 @@ void LogReceiver::post(std::function<void()> work) {
 // ---------------------------------------------------------------- the link
 
 bool LogReceiver::wants_link() const {
-  return !link_ && !stopped_ && !disk_low_ && !disk_late_ && clock_.now() >= room_again_at_;
+  return !link_ && !stopped_ && !disk_low_ && !disk_late_ && !is_paused();
 }
 
 void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
@@ -330,7 +330,7 @@ bool LogReceiver::has_room(const SnapshotBegin& snapshot) {
     trouble_.clear();
     return true;
   }
-  room_again_at_ = clock_.now().plus_ms(kRoomAgain_ms);
+  sync_again_at_ = clock_.now().plus_ms(kSyncAgain_ms);
   const bool is_new = trouble_.empty();
   trouble_ =
       "it waits for room for a full sync beside its own data: " + std::to_string(wanted >> 20U) +
@@ -352,24 +352,29 @@ void LogReceiver::obey(const StartSnapshot& start) {
     require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::receiving; }));
   }
   if (!receiver_) {
-    receiver_.emplace(config_.data_dir + "/store.image",
-                      SnapshotReceiver::Callbacks{
-                          [this](const SnapshotProgress& progress) {
-                            post([this, progress] {
-                              if (snapshot_) snapshot_->progress = progress;
-                              standby_.snapshot_taken(progress.rows);
-                            });
-                          },
-                          [this](const Position& at) { post([this, at] { installed(at); }); },
-                          [this](const std::string& why) {
-                            post([this, why] {
-                              log_->error("replication: the full sync has failed: {}", why);
-                              snapshot_.reset();
-                              drop_link("the full sync starts again");
-                            });
-                          }});
+    receiver_.emplace(
+        config_.data_dir + "/store.image",
+        SnapshotReceiver::Callbacks{
+            [this](const SnapshotProgress& progress) {
+              post([this, progress] {
+                if (snapshot_) snapshot_->progress = progress;
+                standby_.snapshot_taken(progress.rows);
+              });
+            },
+            [this](const Position& at) { post([this, at] { installed(at); }); },
+            [this](const std::string& why) { post([this, why] { on_sync_failed(why); }); }});
   }
   receiver_->begin(start.begin);
+}
+
+// The first failure is retried at once. After further ones this node pauses, because each attempt
+// makes the primary read all its data.
+void LogReceiver::on_sync_failed(const std::string& why) {
+  trouble_ = "the full sync has failed: " + why;
+  log_->error("replication: {}", trouble_);
+  snapshot_.reset();
+  if (std::exchange(sync_failed_, true)) sync_again_at_ = clock_.now().plus_ms(kSyncAgain_ms);
+  drop_link("the full sync starts again");
 }
 
 void LogReceiver::installed(const Position& at) {

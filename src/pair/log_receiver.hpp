@@ -80,6 +80,8 @@ class LogReceiver {
   [[nodiscard]] std::int64_t silent_ms() const { return link_->silent_ms(); }
   // Why it does not take what the primary has; empty: it does.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
+  // Returns true while this node stays away from its primary because of trouble().
+  [[nodiscard]] bool is_paused() const { return clock_.now() < sync_again_at_; }
   [[nodiscard]] const std::string& peer() const { return peer_; }
   // Of the primary that is followed, or was.
   [[nodiscard]] const ClientMirror& clients() const { return clients_; }
@@ -104,6 +106,7 @@ class LogReceiver {
   void require(const Result<void>& written);
   void note_outdated();
   void note_in_sync();
+  void on_sync_failed(const std::string& why);
   void installed(const Position& at);
   void send_frames();
   void drop_link(const std::string& why);
@@ -126,7 +129,8 @@ class LogReceiver {
   std::string last_words_;  // Why the last link was closed.
   std::string trouble_;
   Instant closed_at_;      // The last link, by the primary.
-  Instant room_again_at_;  // Not sooner, a full sync that had no room.
+  Instant sync_again_at_;  // The earliest retry of a full sync that had no room or has failed.
+  bool sync_failed_ = false;
   bool stopped_ = false;
   bool disk_low_ = false;
   bool disk_late_ = false;

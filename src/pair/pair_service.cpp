@@ -190,6 +190,9 @@ void PairService::look() {
 }
 
 std::string PairService::waits_for() const {
+  // The primary is alive, so the advice to promote this node would be wrong.
+  if (!links_.leads() && links_.receiver().is_paused())
+    return "This node cannot follow its primary: " + links_.receiver().trouble() + ".";
   return failover::waits_for(controller_.machine().role(), controller_.facts(),
                              controller_.settings(), node_.clock.now());
 }
@@ -402,6 +405,7 @@ PairStatus PairService::status() const {
   FailoverStatus& failover = status.failover;
   failover = failover_status(controller_.machine().role(), controller_.facts(),
                              controller_.settings(), node_.history.events(), now);
+  if (!links_.leads() && links_.receiver().is_paused()) failover.waits = waits_for();
   probes_.add_to(failover);
   const bool follows = status.peer.connected && (links_.leads() || status.peer.role == "primary");
   failover.verdict = failover::verdict_of({links_.leads(), follows,

@@ -5,6 +5,7 @@ import math
 
 import pytest
 
+from support.capabilities import MOUNTS, require
 from support.crash_load import run_load
 from support.flow import Flow, Queue
 from support.full_sync import fill, start_with_long_log
@@ -137,3 +138,18 @@ def test_a_full_sync_goes_on_where_the_link_was_cut(pair, proxy):
     one.kill()
     one.launch()
     queue.expect_all(one, flow)
+
+
+def test_a_full_sync_that_keeps_failing_is_reported(pair):
+    require(MOUNTS)
+    one, _ = start_with_long_log(pair, "1G")
+    standby, blocked = one.standby, one.standby.data("store.image") / "mount"
+    blocked.mkdir(parents=True)
+    standby.wrapper = ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs tmpfs "$0" && exec "$@"',
+                       blocked]
+    standby.launch()
+    reason = f"the full sync has failed: {blocked.parent} cannot be removed"
+    one.until(lambda: reason in standby.ctl("problems").stdout, "the problem")
+    one.until(lambda: reason in standby.ctl("doctor").stdout, "the finding")
+    blocked.rmdir()  # This also ends the mount in the daemon's namespace.
+    one.await_equal()
