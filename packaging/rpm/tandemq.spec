@@ -40,6 +40,8 @@ Nothing runs after the installation: set the database in
 make -C ../../.. install install-sink-postgresql LINK=static DESTDIR=%{buildroot} PREFIX=/usr
 install -Dm644 ../../../packaging/rpm/tandemq.preset \
   %{buildroot}/usr/lib/systemd/system-preset/50-tandemq.preset
+install -Dm644 ../../../packaging/rpm/tandemq.cil -t %{buildroot}/usr/share/selinux/packages
+install -Dm644 ../../../packaging/rpm/tandemq*.xml -t %{buildroot}/usr/lib/firewalld/services
 gzip --best --no-name %{buildroot}/usr/share/man/*/*
 
 %files
@@ -55,10 +57,12 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 /usr/lib/systemd/system/tandemq-pull.service
 /usr/lib/systemd/system/tandemq-vip.service
 /usr/lib/systemd/system-preset/50-tandemq.preset
+/usr/lib/firewalld/services/tandemq*.xml
 /usr/lib/sysusers.d/tandemq.conf
 /usr/lib/tmpfiles.d/tandemq.conf
 /usr/share/bash-completion/completions/tandemqctl
 /usr/share/zsh/site-functions/_tandemqctl
+/usr/share/selinux/packages/tandemq.cil
 %doc /usr/share/doc/tandemq
 /usr/share/tandemq
 /usr/share/man/man?/tandemq*
@@ -84,10 +88,19 @@ if [ "$1" -eq 0 ]; then
 fi
 
 %postun
+if [ "$1" -eq 0 ] && [ -e /etc/selinux/config ] && command -v semodule > /dev/null; then
+  semodule --priority=200 --remove=tandemq || :
+fi
 systemctl daemon-reload || :
 
 # After an upgrade the old program still runs. This comes after the scripts of the old package.
+# The policy may be installed in the same transaction, so the labels are set only now.
 %posttrans
+if [ -e /etc/selinux/config ] && command -v semodule > /dev/null; then
+  semodule --priority=200 --install=/usr/share/selinux/packages/tandemq.cil &&
+    restorecon -R -i /run/tandemq /run/tandemq-vip ||
+    echo "tandemq: the SELinux labels are not set, so keepalived cannot take the virtual IP." >&2
+fi
 systemctl daemon-reload || :
 if systemctl --quiet is-active tandemq.service; then
   tandemqctl restart || :

@@ -37,6 +37,9 @@ def test_systemd_keeps_a_node_that_changes_its_role(machines):
     configure(a, b, secret)
     configure(b, a, secret)
     wait_until(lambda: all(map(keepalived_is_seen, (a, b))), "keepalived on both nodes", b.text)
+    # Other options of the unit can imply this flag, and with it SELinux denies the transition.
+    [keepalived] = a.unit("MainPID", of="tandemq-vip")
+    assert "NoNewPrivs:\t0" in a.run("cat", f"/proc/{keepalived}/status")
     processes = [one.unit("MainPID") for one in (a, b)]
     for primary in (a, b, a):
         primary.run("tandemqctl", "wait", "--role=primary", "--in-sync", "--timeout=50s")
