@@ -1,5 +1,6 @@
 #include "base/base64.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 
@@ -35,12 +36,17 @@ std::string encode(std::string_view bytes, std::string_view alphabet) {
 std::optional<std::string> decode(std::string_view text, std::string_view alphabet) {
   std::string out;
   out.reserve(text.size() / 4 * 3);
+  constexpr std::uint8_t kNoDigit = 0xFF;
+  std::array<std::uint8_t, 256> digits{};
+  digits.fill(kNoDigit);
+  for (std::uint8_t i = 0; i < alphabet.size(); ++i)
+    digits[static_cast<unsigned char>(alphabet[i])] = i;
   std::uint32_t bits = 0;
   unsigned count = 0;
   for (const char c : text) {
-    const std::size_t digit = alphabet.find(c);
-    if (digit == std::string_view::npos) return std::nullopt;
-    bits = bits << 6U | static_cast<std::uint32_t>(digit);
+    const std::uint8_t digit = digits[static_cast<unsigned char>(c)];
+    if (digit == kNoDigit) return std::nullopt;
+    bits = bits << 6U | digit;
     count += 6;
     if (count < 8) continue;
     count -= 8;
