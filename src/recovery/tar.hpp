@@ -1,0 +1,35 @@
+// tar: the headers of a POSIX ustar archive that holds only regular files and directories. Links,
+// devices and extended headers are errors, so a name in an archive cannot redirect another one.
+// Pure.
+#pragma once
+
+#include "base/result.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace tandemq {
+
+inline constexpr std::size_t kTarBlock = 512;
+
+struct TarEntry {
+  std::string name;        // Without a final slash.
+  std::uint64_t size = 0;  // Bytes.
+  bool is_directory = false;
+  std::uint32_t mode = 0600;
+  std::string user = "root";
+  std::string group = "root";
+  std::uint64_t modified_s = 0;  // Since 1970.
+
+  bool operator==(const TarEntry&) const = default;
+};
+
+// Returns one block. Fails if a name is too long for ustar, or the file has 8 GB or more.
+Result<std::string> encode_tar_header(const TarEntry& entry);
+Result<TarEntry> decode_tar_header(std::string_view block);
+// Returns the number of zero bytes that follow a file of `size` bytes.
+std::size_t tar_padding(std::uint64_t size);
+
+}  // namespace tandemq
