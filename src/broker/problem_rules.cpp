@@ -43,6 +43,9 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::archive_stalled, "archive_stalled", 1, 10, 10, "Its log cannot be archived: {detail}.",
      "Repair store.archive_dir; the node then continues by itself. Until then the log grows, and a "
      "restore cannot reach the present."},
+    {Kind::no_backup, "no_backup", 1, 10, 10, "Its nightly backup {detail}.",
+     "Read 'journalctl -u tandemq-backup' on that node, remove the cause, and run 'systemctl start "
+     "tandemq-backup'."},
     {Kind::two_sites, "two_sites", 1, kMinute, kMinute,
      "Leads, too, at another site ({detail}): clients of the two sites do not see each other's "
      "messages.",

@@ -21,6 +21,7 @@ enum class ProblemKind : std::uint8_t {
   repaired,             // A node that leads with data from which a damaged part is missing.
   refilling,            // A damaged node that does not lead.
   archive_stalled,      // A node.
+  no_backup,            // A node whose scheduled backup has failed or is overdue.
   two_sites,            // A node that leads at another site.
   slow_commit,          // A node.
   queue_full,           // The client that does not fetch its messages.

@@ -15,7 +15,8 @@ constexpr std::int64_t kReportS = 60;
 std::string_view cut_detail(ProblemKind kind, std::string_view text) {
   const bool is_long = kind == ProblemKind::bridge_down || kind == ProblemKind::sink_stalled ||
                        kind == ProblemKind::store_damaged || kind == ProblemKind::archive_stalled ||
-                       kind == ProblemKind::no_takeover || kind == ProblemKind::unreachable;
+                       kind == ProblemKind::no_backup || kind == ProblemKind::no_takeover ||
+                       kind == ProblemKind::unreachable;
   return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
 }
 

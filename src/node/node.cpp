@@ -187,11 +187,13 @@ void Node::note_storage(Problems& problems, Instant now) const {
   note(ProblemKind::refilling, pair_ ? pair_->status().replication.refill : "");
   note(ProblemKind::config_refused, config_service_.problem());
   note(ProblemKind::archive_stalled, archiver_ ? archiver_->error() : "");
+  note(ProblemKind::no_backup, problem_log_.backups().problem());
 }
 
 void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
   watch_clock();
   scrubber_.poll(clock_.now());
+  problem_log_.backups().poll(disk_guard_, config_.data_dir, clock_.wall());
   const auto take = [this, resident_bytes, max_bytes](Primary& primary, Instant now) {
     Broker& broker = primary.broker();
     broker.context().logins.clock_ahead_ms = clock_.ahead_ms();

@@ -8,6 +8,7 @@
 #include "broker/problem_watch.hpp"
 #include "core/commit_timings.hpp"
 #include "net/net_figures.hpp"
+#include "node/backup_watch.hpp"
 #include "node/limit_log.hpp"
 #include "pair/node_status.hpp"
 
@@ -26,6 +27,9 @@ class ProblemLog {
       : warn_(std::move(warn)), inform_(std::move(inform)), limits_(warn_) {}
 
   void look(BrokerContext& context, const CommitTimings& timings, Instant now);
+  // Polled in either role.
+  BackupWatch& backups() { return backups_; }
+  [[nodiscard]] const BackupWatch& backups() const { return backups_; }
 
  private:
   void look_at_commits(BrokerContext& context, const CommitTimings& timings, Instant now);
@@ -36,6 +40,7 @@ class ProblemLog {
   const Write inform_;
   LimitLog limits_;
   ProblemWatch watch_;
+  BackupWatch backups_;
   struct Sums {
     std::uint64_t commits = 0;
     std::uint64_t commit_ns = 0;

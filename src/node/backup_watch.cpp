@@ -1,0 +1,37 @@
+#include "node/backup_watch.hpp"
+
+#include "admin/table.hpp"
+#include "recovery/backup_status.hpp"
+
+#include <chrono>
+#include <memory>
+
+namespace tandemq {
+namespace {
+
+// A day, plus an hour each for the timer's random delay, daylight saving time and the backup.
+constexpr std::int64_t kBackupOverdue_s = 27 * 3'600;
+
+std::string backup_problem(const std::string& data_dir, Instant wall_time) {
+  const auto status = read_backup_status(data_dir);
+  if (!status) return "has an unknown result: " + status.error().text;
+  if (!*status) return {};
+  const std::string at = show_time((*status)->at.ms);
+  if (!(*status)->error.empty()) return "failed at " + at + ": " + (*status)->error;
+  return (*status)->at < wall_time.plus_s(-kBackupOverdue_s) ? "has not run since " + at : "";
+}
+
+}  // namespace
+
+void BackupWatch::poll(DiskGuard& disk, const std::string& data_dir, Instant wall_time) {
+  if (reading_.valid()) {
+    if (reading_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return;
+    problem_ = reading_.get();
+  }
+  const auto result = std::make_shared<std::promise<std::string>>();
+  reading_ = result->get_future();
+  disk.run(
+      [result, data_dir, wall_time] { result->set_value(backup_problem(data_dir, wall_time)); });
+}
+
+}  // namespace tandemq

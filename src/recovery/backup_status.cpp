@@ -1,0 +1,43 @@
+#include "recovery/backup_status.hpp"
+
+#include "config/path_owner.hpp"
+#include "recovery/files.hpp"
+
+#include <filesystem>
+#include <sstream>
+#include <system_error>
+
+namespace tandemq {
+namespace {
+
+// Holds the time in milliseconds, and after a space the error.
+constexpr const char* kBackupStatusFile = "/backup.status";
+
+}  // namespace
+
+Result<std::optional<BackupStatus>> read_backup_status(const std::string& data_dir) {
+  const std::string path = data_dir + kBackupStatusFile;
+  std::error_code error;
+  if (!std::filesystem::exists(path, error) && !error) return std::nullopt;
+  const auto text = read_file(path);
+  if (!text) return tl::unexpected(text.error());
+  std::istringstream fields(*text);
+  BackupStatus status;
+  if (!(fields >> status.at.ms) || status.at.ms < 0) return failure(path + " is damaged");
+  std::getline(fields >> std::ws, status.error);
+  return status;
+}
+
+Result<void> write_backup_status(const std::string& data_dir,
+                                 const std::optional<BackupStatus>& status) {
+  const ActingAs owner(owner_of(data_dir));
+  const std::string path = data_dir + kBackupStatusFile;
+  if (status)
+    return replace_file(path, std::to_string(status->at.ms) + " " + status->error + "\n", {});
+  std::error_code error;
+  std::filesystem::remove(path, error);
+  if (error) return failure(path + " cannot be removed: " + error.message());
+  return sync_folder(data_dir);
+}
+
+}  // namespace tandemq
