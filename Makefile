@@ -596,6 +596,7 @@ install: all
 	  $(DESTDIR)$(PREFIX)/share/bash-completion/completions/tandemqctl
 	install -Dm644 packaging/completion.zsh $(DESTDIR)$(ZSHDIR)/_tandemqctl
 	install -Dm644 $(GUIDES:%=docs/%.md) -t $(DESTDIR)$(DOCDIR)
+	install -Dm644 docs/guides/*.md -t $(DESTDIR)$(DOCDIR)/guides
 	install -Dm644 etc/prometheus/* -t $(DESTDIR)$(PREFIX)/share/tandemq/prometheus
 	install -Dm644 etc/grafana/* -t $(DESTDIR)$(PREFIX)/share/tandemq/grafana
 	sed '$(PLACES)' etc/tandemq.conf > $(DESTDIR)$(DOCDIR)/tandemq.conf.example

@@ -51,6 +51,8 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 /usr/bin/tandemqctl
 /usr/sbin/tandemqd
 /usr/lib/systemd/system/tandemq.service
+/usr/lib/systemd/system/tandemq-backup.service
+/usr/lib/systemd/system/tandemq-backup.timer
 /usr/lib/systemd/system/tandemq-doctor.service
 /usr/lib/systemd/system/tandemq-doctor.timer
 /usr/lib/systemd/system/tandemq-pull.path
@@ -84,7 +86,8 @@ if [ "$1" -eq 1 ]; then systemctl --no-reload preset tandemq.service tandemq-vip
 
 %preun
 if [ "$1" -eq 0 ]; then
-  systemctl --no-reload disable --now tandemq-doctor.timer tandemq-vip.service tandemq.service || :
+  systemctl --no-reload disable --now tandemq-backup.timer tandemq-doctor.timer \
+    tandemq-vip.service tandemq.service || :
 fi
 
 %postun

@@ -303,16 +303,33 @@ constexpr Command kCommands[] = {
      "record and the resulting state. It changes no data. It lists damaged data; the exit status "
      "is then 1.",
      Place::offline},
-    {"backup create", Answer::live, Effect::changes, kBackupArguments, kBackupColumns,
-     "Copies the store while the broker runs, and verifies the copy. The user of the broker "
-     "needs the right to write to the folder. On the disk of data.dir the copy takes little "
-     "space at first, because it shares files."},
+    {"backup create", Answer::record, Effect::reveals, kBackupArguments, kBackupColumns,
+     "Writes the store and /etc/tandemq to one verified tar file while the broker runs. The file "
+     "holds keys and password hashes, so its mode is 0600.",
+     Place::assisted},
+    {"backup schedule", Answer::record, Effect::changes, kScheduleArguments, kScheduleColumns,
+     "Makes a backup of this machine now and every night. Old backups are deleted only after a "
+     "success. 'problems' shows a night that failed or was missed. Run it on both nodes.",
+     Place::assisted},
     {"backup restore", Answer::record, Effect::changes, kRestoreArguments, kRestoreColumns,
-     "Restores a backup to the data.dir of a broker that is not running, and verifies it; with "
-     "--archive to any later moment. If something is wrong, nothing is changed. In a pair the "
-     "node then waits: 'promote --force' takes both nodes back to the backup, 'demote' discards "
-     "it.",
+     "Restores the messages and the configuration of this machine, and starts the broker. With "
+     "--archive it rolls forward to any later moment. If something is wrong, nothing is changed. "
+     "In a pair the node then waits: 'promote --force' takes both nodes back to the backup, "
+     "'demote' discards it.",
      Place::offline},
+    {"backup run",
+     Answer::record,
+     Effect::changes,
+     {},
+     kBackupColumns,
+     "Used by tandemq-backup.timer to make the scheduled backup.",
+     Place::assisted},
+    {"backup stream",
+     Answer::rows,
+     Effect::admits,
+     {},
+     kBackupStreamColumns,
+     "Used by 'backup create' to fetch a verified copy of this node's store."},
     {"export", Answer::rows, Effect::reveals, kExportArguments, kExportColumns,
      "Writes sessions, subscriptions, queued and in-flight messages, retained messages and wills "
      "as lines of JSON. The broker keeps running. Messages that are delivered before their lines "
@@ -412,7 +429,7 @@ constexpr std::string_view kAboutOneNode[] = {
     "findings",        "findings take",   "watch",         "console",         "promote",
     "demote",          "switchover",      "fence",         "witness show",    "witness init",
     "witness repair",  "bridge settings", "diverged list", "diverged show",   "diverged replay",
-    "diverged delete", "store info",      "backup create", "config show",     "config reload",
+    "diverged delete", "store info",      "backup stream", "config show",     "config reload",
     "config diff",     "config history",  "config items",  "config outdated", "tls list",
     "tls reload",      "log level"};
 

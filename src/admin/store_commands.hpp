@@ -10,11 +10,29 @@ inline constexpr CommandArgument kInfoArguments[] = {
     arguments::path("data_dir", false, "Look into this data.dir, which no broker uses.")};
 inline constexpr CommandArgument kVerifyArguments[] = {
     arguments::path("data_dir", true, "The data.dir.")};
-inline constexpr CommandArgument kBackupArguments[] = {arguments::path_word(
-    "folder", "A folder on the broker's machine that does not exist or is empty.")};
+inline constexpr CommandArgument kBackupArguments[] = {
+    arguments::path_word("file", "The tar file to write. It must not exist."),
+    arguments::flag("store_only", "Leave out /etc/tandemq, which only root can read in full.")};
+inline constexpr CommandArgument kScheduleArguments[] = {
+    {"directory",
+     CommandArgument::Kind::word,
+     CommandArgument::Type::path,
+     false,
+     0,
+     {},
+     "An existing directory, best on another machine. Without it the schedule is shown."},
+    arguments::text(
+        "keep",
+        "The numbers of days, weeks and months to keep, as in 7d,4w,12m. The default is 7d,4w."),
+    arguments::flag("off", "Remove the schedule. The backups stay.")};
+inline constexpr std::string_view kConfigSources[] = {"backup", "current"};
 inline constexpr CommandArgument kRestoreArguments[] = {
-    arguments::path_word("folder", "The folder of the backup."),
-    arguments::path("data_dir", true, "The data.dir that gets the store."),
+    arguments::path_word("file", "The backup: a tar file, or a directory with backup.json."),
+    {"config", CommandArgument::Kind::option, CommandArgument::Type::text, false, 0, kConfigSources,
+     "If /etc/tandemq differs from the backup: 'backup' replaces it, 'current' keeps it."},
+    arguments::path(
+        "data_dir", false,
+        "Restore only the store, to this data.dir of a stopped broker. No service is started."),
     arguments::path("archive", false, "Roll forward with the records in this store.archive_dir."),
     arguments::text(
         "until",
@@ -66,7 +84,19 @@ inline constexpr CommandColumn kVerifyColumns[] = {
     {"digest", "digest"},
     {"damaged", "damaged parts", CommandColumn::Show::count},
 };
-inline constexpr CommandColumn kBackupColumns[] = {{"progress", "PROGRESS"}};
+inline constexpr CommandColumn kBackupColumns[] = {
+    {"file", "file"},
+    {"bytes", "size", CommandColumn::Show::bytes},
+    {"has_config", "with /etc/tandemq"},
+    {"position", "last record", CommandColumn::Show::count},
+    {"sessions", "sessions", CommandColumn::Show::count},
+    {"messages", "messages", CommandColumn::Show::count},
+    {"deleted", "old backups deleted", CommandColumn::Show::count},
+};
+inline constexpr CommandColumn kScheduleColumns[] = {{"directory", "nightly backups in"},
+                                                     {"keep", "kept"}};
+inline constexpr CommandColumn kBackupStreamColumns[] = {{"progress", "PROGRESS"},
+                                                         {"name", "FILE"}};
 inline constexpr CommandColumn kRestoreColumns[] = {
     {"position", "last record", CommandColumn::Show::count},
     {"last_at", "of", CommandColumn::Show::time},
@@ -78,6 +108,8 @@ inline constexpr CommandColumn kRestoreColumns[] = {
     {"messages", "messages", CommandColumn::Show::count},
     {"digest", "digest"},
     {"moved_to", "old store moved to"},
+    {"config", "configuration"},
+    {"config_moved_to", "old configuration moved to"},
 };
 
 }  // namespace tandemq

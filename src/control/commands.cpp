@@ -258,7 +258,7 @@ void add_record_handlers(const CommandCallbacks& callbacks, CommandHandlers& han
 namespace {
 
 // Commands whose answers already have wall time, or have a key like tables_at, which is a position.
-constexpr std::array<std::string_view, 3> kNoLogTime = {"backup create", "store info", "tls list"};
+constexpr std::array<std::string_view, 3> kNoLogTime = {"backup stream", "store info", "tls list"};
 
 void put_wall_time(Json& json) {
   if (json.is_array())

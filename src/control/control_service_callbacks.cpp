@@ -187,9 +187,9 @@ void ControlService::add_store_callbacks(CommandCallbacks& callbacks) {
           const std::string& folder, const std::function<void(const std::string&)>& progress) {
         auto backup = create_backup(store, folder, node, clock.wall(), progress);
         if (backup) {
-          log->info("a backup was made in {}", folder);
+          log->info("the store was copied for a backup, at record {}", backup->position.lsn);
         } else {
-          log->error("no backup was made in {}: {}", folder, backup.error().text);
+          log->error("the store cannot be copied for a backup: {}", backup.error().text);
         }
         return backup;
       };

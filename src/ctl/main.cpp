@@ -5,6 +5,9 @@
 #include "base/version.hpp"
 #include "config/path_owner.hpp"
 #include "config/text_files.hpp"
+#include "ctl/backup_create.hpp"
+#include "ctl/backup_restore.hpp"
+#include "ctl/backup_schedule.hpp"
 #include "ctl/client.hpp"
 #include "ctl/command_line.hpp"
 #include "ctl/completion.hpp"
@@ -31,6 +34,7 @@
 #include <exception>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <iostream>
 #include <iterator>
 #include <string>
@@ -126,15 +130,37 @@ int run_status(const Request& request) {
   return kDone;
 }
 
-// What takes long says now and then how far it is.
-int run_offline(const Request& request) {
-  const auto begin = std::chrono::steady_clock::now();
-  const auto progress = [begin](const std::string& text) {
-    if (std::chrono::steady_clock::now() - begin < kPatience) return;
-    inform(text);
+// Returns a function that prints the steps of a command once that command has run for a second.
+std::function<void(const std::string&)> late_progress() {
+  return [begin = std::chrono::steady_clock::now()](const std::string& text) {
+    if (std::chrono::steady_clock::now() - begin >= kPatience) inform(text);
   };
+}
+
+int run_backup(const AdminClient& client, const Request& request) {
+  const std::string_view name = request.command->name;
+  const Json& arguments = request.arguments;
+  Result<Json> record;
+  if (name == "backup create") {
+    const auto created =
+        create_backup_file(client, text_of(arguments, "file"),
+                           !arguments.value("store_only", false), now(), late_progress());
+    if (!created) return complain(created.error());
+    record = *created;
+  }
+  if (name == "backup schedule") record = schedule_backups(arguments, now());
+  if (name == "backup run") record = run_scheduled_backup(client, now(), late_progress());
+  if (name == "backup restore")
+    record = restore_from_backup(client, arguments, now(), late_progress());
+  if (!record) return complain(kRefused, record.error().text);
+  Printer printer(*request.command, request.json, false, screen_of_output());
+  print(printer.take(json_text(*record), now()));
+  return kDone;
+}
+
+int run_offline(const Request& request) {
   const Result<OfflineAnswer> answer =
-      answer_offline(*request.command, request.arguments, now(), progress);
+      answer_offline(*request.command, request.arguments, late_progress());
   if (!answer) return complain(kRefused, answer.error().text);
   Printer printer(*request.command, request.json, false, screen_of_output());
   print(printer.take(json_text(answer->record), now()));
@@ -200,6 +226,8 @@ int run(const std::vector<std::string>& words) {
     if (const Result<void> taken = take(*request); !taken)
       return complain(kWrongUse, taken.error().text);
   make_paths_absolute(*request);
+  if (request->command->name.starts_with("backup ") && !is_for_broker(*request->command))
+    return run_backup(client, *request);
   if (request->command->name == "doctor") return run_doctor(socket_of(*request), *request, now());
   if (request->command->name == "tls issue") return run_tls_issue(client, *request, now());
   if (request->command->name == "keepalived-config")

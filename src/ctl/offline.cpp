@@ -1,6 +1,5 @@
 #include "ctl/offline.hpp"
 
-#include "admin/time_format.hpp"
 #include "base/ensure.hpp"
 #include "config/path_owner.hpp"
 #include "recovery/files.hpp"
@@ -40,32 +39,10 @@ Result<OfflineAnswer> verify(const std::string& folder, const Say& progress) {
   return answer;
 }
 
-Result<OfflineAnswer> restore(const Json& arguments, Instant now, const Say& progress) {
-  RestoreOrder order;
-  order.backup = text_of(arguments, "folder");
-  order.data_dir = text_of(arguments, "data_dir");
-  order.archive = text_of(arguments, "archive");
-  order.replace = arguments.value("replace", false);
-  order.now = now;
-  order.timeline = arguments.value("timeline", 0U);
-  if (order.timeline != 0 && order.archive.empty())
-    return failure("--timeline needs --archive, the archive of the log.");
-  if (arguments.contains("until")) {
-    const auto until = parse_moment(text_of(arguments, "until"));
-    if (!until) return tl::unexpected(until.error());
-    if (order.archive.empty()) return failure("--until needs --archive, the archive of the log.");
-    order.until = *until;
-  }
-  const auto restored = restore_backup(order, progress);
-  if (!restored) return tl::unexpected(restored.error());
-  return OfflineAnswer{to_json(*restored), {}};
-}
-
 }  // namespace
 
-Result<OfflineAnswer> answer_offline(const Command& command, const Json& arguments, Instant now,
+Result<OfflineAnswer> answer_offline(const Command& command, const Json& arguments,
                                      const Say& progress) {
-  if (command.name == "backup restore") return restore(arguments, now, progress);
   const bool shows = command.name == "store info";
   ENSURE(shows || command.name == "store verify", "every command that is done offline stands here");
   // RocksDB writes to a store when it opens it.

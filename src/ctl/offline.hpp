@@ -5,7 +5,6 @@
 #include "admin/command.hpp"
 #include "admin/json.hpp"
 #include "base/result.hpp"
-#include "base/time.hpp"
 
 #include <functional>
 #include <string>
@@ -20,7 +19,7 @@ struct OfflineAnswer {
 
 // The command is one that can be done offline, the arguments are checked. `progress` is called now
 // and then. If root runs `store info` or `store verify`, the process becomes the store's owner.
-Result<OfflineAnswer> answer_offline(const Command& command, const Json& arguments, Instant now,
+Result<OfflineAnswer> answer_offline(const Command& command, const Json& arguments,
                                      const std::function<void(const std::string&)>& progress);
 
 }  // namespace tandemq

@@ -43,7 +43,7 @@ std::string string_of(const Json& json, const char* key) {
 Result<Backup> fill(const RocksStore& store, const std::string& folder, const std::string& node,
                     Instant now, const std::function<void(const std::string&)>& progress) {
   const std::string copy = folder + "/store";
-  progress("copying the store to " + copy);
+  progress("copying the store");
   if (auto copied = store.checkpoint(copy); !copied) return tl::unexpected(copied.error());
   progress("verifying the copy");
   const auto verified = verify_folder(copy, progress);
@@ -84,7 +84,11 @@ Result<Backup> read_backup(const std::string& folder) {
   const std::string path = folder + "/backup.json";
   const Result<std::string> text = read_file(path);
   if (!text) return failure(folder + " holds no backup: " + text.error().text);
-  const Json json = parse_json(*text).value_or(Json());
+  return parse_backup(*text, path);
+}
+
+Result<Backup> parse_backup(const std::string& text, const std::string& path) {
+  const Json json = parse_json(text).value_or(Json());
   if (!json.is_object()) return failure(path + " cannot be understood: it is not a JSON object");
   if (const std::uint64_t format = number_of(json, "format"); format != kBackupFormat)
     return failure(path + " is of format " + std::to_string(format) + ", which is not known; " +

@@ -37,6 +37,8 @@ Result<Backup> create_backup(const RocksStore& store, const std::string& folder,
                              const std::string& node, Instant now,
                              const std::function<void(const std::string&)>& progress);
 
+// Parses the text of backup.json. The error names `path`.
+Result<Backup> parse_backup(const std::string& text, const std::string& path);
 // What backup.json says.
 Result<Backup> read_backup(const std::string& folder);
 

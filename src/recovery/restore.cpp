@@ -49,7 +49,7 @@ class Restorer {
         progress_(progress),
         target_(order.data_dir),
         backup_(order.backup),
-        backup_store_(order.backup + "/store"),
+        backup_store_(order.unpack ? "" : order.backup + "/store"),
         archive_(order.archive),
         data_dir_(target_.for_owner()),
         fresh_(path("restore.tmp")) {}
@@ -57,7 +57,7 @@ class Restorer {
   Result<Restored> run() {
     // A copy that root has made of a backup keeps its links, and these then belong to root.
     std::error_code ignored;
-    if (fs::is_symlink(order_.backup + "/store", ignored))
+    if (!order_.unpack && fs::is_symlink(order_.backup + "/store", ignored))
       return failure(order_.backup + "/store is a symbolic link, and a backup has none");
     auto restored = restore();
     if (restored) return restored;
@@ -70,12 +70,12 @@ class Restorer {
  private:
   Result<Restored> restore() {
     const ActingAs writer(target_.owner());
-    auto backup = [&] {
+    if (!order_.unpack) {
       const ActingAs reader(backup_.owner());
-      return read_backup(backup_.for_owner());
-    }();
-    if (!backup) return tl::unexpected(backup.error());
-    result_.backup = std::move(*backup);
+      auto backup = read_backup(backup_.for_owner());
+      if (!backup) return tl::unexpected(backup.error());
+      result_.backup = std::move(*backup);
+    }
     Result<void> done = check_place();
     if (!done) return tl::unexpected(done.error());
     done = copy();
@@ -108,6 +108,10 @@ class Restorer {
     fs::remove_all(fresh_, error);  // Of a restore that was interrupted.
     if (error) return failure(fresh_ + " cannot be removed: " + error.message());
     if (auto made = make_private_folder(fresh_); !made) return made;
+    if (order_.unpack) {
+      progress_("unpacking the backup");
+      return order_.unpack(fresh_).map([this](const Backup& backup) { result_.backup = backup; });
+    }
     const ActingAs reader(backup_store_.owner());
     const std::string source = backup_store_.for_owner();
     if (auto plain = check_no_links(source); !plain) return plain;
@@ -208,7 +212,9 @@ class Restorer {
     const std::string aside = path("quarantine") + "/" + std::to_string(order_.now.ms);
     const bool old = exists(path("store"));
     const bool old_new = exists(path("store.new"));
-    if (old || old_new) fs::create_directories(aside, error);
+    // Without its bases, no file of this node counts as an edit of the restored configuration.
+    fs::remove(path("config.bases"), error);
+    if (!error && (old || old_new)) fs::create_directories(aside, error);
     if (!error && old_new) fs::rename(path("store.new"), aside + "/store.new", error);
     if (!error) fs::rename(fresh_, path("store.new"), error);
     if (!error && old) fs::rename(path("store"), aside + "/store", error);

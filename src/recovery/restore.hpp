@@ -17,6 +17,8 @@ namespace tandemq {
 
 struct RestoreOrder {
   std::string backup;  // Its folder.
+  // Replaces `backup`: creates the files of the store in a directory, as the owner of data.dir.
+  std::function<Result<Backup>(const std::string& directory)> unpack;
   std::string data_dir;
   std::string archive;           // Empty: the state of the backup.
   std::optional<Instant> until;  // The last record was sealed then or before; nothing: all of them.

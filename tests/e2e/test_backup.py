@@ -3,6 +3,7 @@
 import json
 import shutil
 import subprocess
+import tarfile
 import threading
 import time
 
@@ -72,15 +73,15 @@ def test_a_backup_under_load_holds_all_that_was_acknowledged_before(started, tmp
     with Load(one) as load:
         wait_until(lambda: load.acknowledged > 100, "100 messages")
         before = load.acknowledged
-        rows = ctl.rows("backup", "create", str(tmp_path / "backup"))
+        made = ctl.record("backup", "create", str(tmp_path / "backup"))
         after = load.acknowledged
         wait_until(lambda: load.acknowledged > after + 100, "100 more messages")
-    assert rows[-1]["folder"] == str(tmp_path / "backup")
-    assert rows[-1]["sessions"] == 1
+    assert made["file"] == str(tmp_path / "backup")
+    assert made["sessions"] == 1
     one.kill()
     restored = ctl.record("backup", "restore", str(tmp_path / "backup"), data_dir(one), "--replace")
-    assert restored["position"] == rows[-1]["position"]
-    assert restored["digest"] == rows[-1]["digest"]
+    assert restored["position"] == made["position"]
+    assert restored["digest"] == made["digest"]
     one.start()
     payloads = queued(one)
     assert payloads == [str(n) for n in range(1, len(payloads) + 1)]
@@ -96,27 +97,25 @@ def test_a_crash_during_a_backup_loses_nothing(started, tmp_path, delay_ms):
     sent = [f"<{n}>" + "x" * 1000 for n in range(300)]
     publish(one, *sent)
     stream = ctl.stream("backup", "create", str(tmp_path / "backup"))
-    stream.stdout.readline()
+    wait_until(lambda: (one.folder / "data/backup.tmp").exists(), "the copy to begin")
     time.sleep(delay_ms / 1000)
     one.restart()
     stream.communicate()
     assert queued(one) == sent
     target = f"--data-dir={tmp_path / 'target'}"
-    if not (tmp_path / "backup" / "backup.json").exists():
-        assert "holds no backup" in ctl.refused("backup", "restore", str(tmp_path / "backup"),
-                                                target)
+    assert not (one.folder / "data/backup.tmp").exists()
+    if stream.returncode != 0:
+        assert not list(tmp_path.glob("backup*"))
     else:
         assert ctl.record("backup", "restore", str(tmp_path / "backup"), target)["messages"] == 300
 
 
-def test_a_backup_needs_an_empty_folder_that_the_broker_can_write(started, tmp_path):
+def test_a_backup_needs_a_new_name_in_an_existing_directory(started, tmp_path):
     _, ctl = started
     (tmp_path / "taken").write_text("x")
-    for folder in (tmp_path, tmp_path / "taken"):
-        done = ctl.run("backup", "create", str(folder))
-        assert done.returncode == 1 and str(folder) in done.stderr.decode()
-    done = ctl.run("backup", "create", str(tmp_path / "made" / "for" / "it"))
-    assert done.returncode == 0, done.stderr
+    for path in (tmp_path, tmp_path / "taken", tmp_path / "not mounted" / "backup"):
+        assert str(path) in ctl.refused("backup", "create", str(path))
+    assert (tmp_path / "taken").read_text() == "x"
 
 
 def test_a_path_is_that_of_the_operator(started, tmp_path):
@@ -124,8 +123,9 @@ def test_a_path_is_that_of_the_operator(started, tmp_path):
     done = subprocess.run([CTL, f"--socket={ctl.socket}", "backup", "create", "here"],
                           cwd=tmp_path, capture_output=True, timeout=TIMEOUT_S)
     assert done.returncode == 0, done.stderr
-    assert b"PROGRESS" in done.stdout
-    assert json.loads((tmp_path / "here" / "backup.json").read_text())["format"] == 1
+    assert str(tmp_path / "here").encode() in done.stdout
+    with tarfile.open(tmp_path / "here") as backup:
+        assert json.load(backup.extractfile("backup.json"))["format"] == 1
 
 
 def test_a_store_is_replaced_only_on_demand_and_never_under_a_broker(started, tmp_path):
@@ -157,7 +157,8 @@ def test_restore_says_what_is_no_backup(started, tmp_path):
     _, ctl = started
     target = f"--data-dir={tmp_path / 'target'}"
     assert "holds no backup" in ctl.refused("backup", "restore", str(tmp_path), target)
-    assert "needs DATA_DIR" in ctl.refused("backup", "restore", str(tmp_path), code=2)
+    assert "--config does not apply" in ctl.refused("backup", "restore", str(tmp_path), target,
+                                                    "--config=backup")
 
 
 def moment():

@@ -106,6 +106,6 @@ def test_a_crash_during_a_backup_loses_nothing(daemon, tmp_path):
         await load.serving()
         process = back_up(load)
         assert await asyncio.to_thread(process.wait, TIMEOUT_S) == 0, process.stdout.read().decode()
-        assert any(backups[-1].iterdir())
+        assert backups[-1].is_file()
 
     run_load(daemon(), harm)

@@ -1,8 +1,10 @@
 """Root runs tandemqctl beside a broker of another user, and does not lend that user its rights."""
 
+import json
 import os
 import shutil
 import subprocess
+import tarfile
 
 import pytest
 
@@ -12,6 +14,7 @@ from support.daemon import Daemon, run_daemon
 from support.logins import lets_in
 from support.paths import CTL, ROOT
 from support.profile import OPEN
+from support.wait import wait_until
 
 USER = 65534
 WITH_OWN_ETC = ("unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc && exec "$@"')
@@ -45,13 +48,13 @@ class Site:
     def start(self, *options):
         """Root starts tandemqd, which becomes the owner of the directory above data.dir."""
         self.broker = Daemon((OPEN, *options), lambda folder: give(folder) or [])
-        self.data = self.broker.folder / "data"
+        self.data, self.socket = self.broker.folder / "data", self.broker.folder / "admin.sock"
         return self.broker
 
     def ctl(self, *words, status=0, text=""):
         """Returns all that tandemqctl has printed."""
         done = subprocess.run(
-            [*WITH_OWN_ETC, self.etc.parent, CTL, f"--socket={self.broker.folder}/admin.sock",
+            [*WITH_OWN_ETC, self.etc.parent, CTL, f"--socket={self.socket}",
              *words], input=text, capture_output=True, text=True, timeout=TIMEOUT_S)
         assert status in (None, done.returncode), done.stdout + done.stderr
         return done.stdout + done.stderr
@@ -97,7 +100,6 @@ def test_a_backup_and_an_archive_that_only_root_can_reach_are_restored(site, cop
     site.ctl("publish", "hall", "later", "--retain", "--qos=1")
     broker.stop()
     subprocess.run(["cp", copy, saved / "backup", saved / "archive", site.private], check=True)
-    site.ctl("store", "verify", f"--data-dir={site.private}/backup")
     site.ctl("backup", "restore", site.private / "backup", f"--data-dir={site.data}", "--replace",
              f"--archive={site.private}/archive")
     assert owners(site.data) == {USER}
@@ -107,8 +109,11 @@ def test_a_backup_and_an_archive_that_only_root_can_reach_are_restored(site, cop
 
 def test_a_restore_follows_no_link_with_the_rights_of_root(site):
     broker = site.start()
-    backup = site.data / "backup"
-    site.ctl("backup", "create", backup)
+    backup = site.own_directory("backup")
+    site.ctl("backup", "create", site.private / "backup.tar", "--store-only")
+    subprocess.run(["tar", "-xf", site.private / "backup.tar", "-C", backup], check=True)
+    (site.private / "backup.tar").unlink()
+    give(*backup.rglob("*"))
     broker.stop()
     (site.private / "secret").write_text("for root")
     restore = ("backup", "restore", backup, f"--data-dir={site.data}", "--replace")
@@ -122,6 +127,67 @@ def test_a_restore_follows_no_link_with_the_rights_of_root(site):
     plant_link(backup / "store/extra", site.private / "secret")
     assert "symbolic link" in site.ctl(*restore, status=1)
     assert not (site.data / "store/extra").exists()
+
+
+def test_a_backup_has_the_configuration_and_follows_only_links_of_root(site):
+    site.start()
+    site.configure()
+    (site.private / "key").write_text("for root")
+    (site.etc / "tls.key").symlink_to(site.private / "key")
+    site.ctl("backup", "create", site.top / "first.tar")
+    with tarfile.open(site.top / "first.tar") as backup:
+        assert backup.extractfile("etc/tandemq/tls.key").read() == b"for root"
+        assert b"data.dir" in backup.extractfile("etc/tandemq/tandemq.conf").read()
+    plant_link(site.data / "away", site.private)
+    assert "symbolic link" in site.ctl("backup", "create", site.data / "away/x.tar", status=1)
+    give(site.etc / "tls.key")
+    assert "symbolic link" in site.ctl("backup", "create", site.private / "x.tar", status=1)
+    assert [path.name for path in site.private.iterdir()] == ["key"]
+
+
+def schedule_backups(site):
+    """As `backup schedule` does, but without systemd."""
+    site.configure("node.id = a")
+    schedule = {"directory": str(site.private), "keep": "1d"}
+    (site.etc / "backup.schedule").write_text(json.dumps(schedule))
+    (site.private / ".tandemq-backups").touch()
+
+
+def test_a_standby_makes_its_nightly_backup_only_while_it_is_in_sync(site, pair):
+    both = pair()
+    a, b = both.nodes
+    site.data = b.folder / "data"
+    schedule_backups(site)
+    site.socket = b.folder / "admin.sock"
+    both.await_sync()
+    site.ctl("backup", "run")
+    b.stop()
+    a.stop()
+    b.launch()
+    wait_until(lambda: "nor in sync" in site.ctl("backup", "run", status=1), "the refusal", b.text)
+    assert len(list(site.private.glob("tandemq-*"))) == 1
+
+
+def test_a_night_prunes_only_after_a_success_and_a_failure_is_a_problem(site):
+    broker = site.start()
+    schedule_backups(site)
+    old, other = (site.private / f"tandemq-{node}-2020-01-01T010000Z.tar" for node in "ab")
+    old.touch()
+    other.touch()
+
+    def findings():
+        return [row["finding"] for row in broker.ask_rows("problems") or ()
+                if row.get("kind") == "no_backup" and not row["over"]]
+
+    broker.stop()
+    plant_link(site.data / "backup.status.new", other)
+    site.ctl("backup", "run", status=1)
+    assert old.exists() and other.read_text() == "" and owners(site.data) == {USER}
+    broker.start()
+    assert "cannot connect to a broker" in wait_until(findings, "the problem", broker.text)[0]
+    made = json.loads(site.ctl("--json", "backup", "run").splitlines()[-1])
+    assert {str(path) for path in site.private.glob("tandemq-*")} == {made["file"], str(other)}
+    wait_until(lambda: not findings(), "the end of the problem", broker.text)
 
 
 def test_root_writes_only_the_password_file_that_etc_names(site):

@@ -1,0 +1,195 @@
+#include "recovery/backup_file.hpp"
+
+#include "base/ensure.hpp"
+#include "config/host_port.hpp"
+#include "recovery/files.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <set>
+#include <sstream>
+#include <utility>
+
+#include <openssl/evp.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::string_view kManifestName = "backup.json";
+constexpr std::string_view kSumsName = "SHA256SUMS";
+constexpr std::string_view kStorePrefix = "store/";
+constexpr std::uint64_t kHeldBytesMax = 512U << 20U;  // Of all that the reader keeps in memory.
+constexpr std::size_t kReadBytes = 1U << 20U;
+
+Result<void> check_entry_name(const TarEntry& entry) {
+  const bool is_allowed =
+      entry.is_directory
+          ? entry.name == "store" || is_config_name(entry.name)
+          : is_data_name(entry.name) || (is_config_name(entry.name) && entry.name != kSavedConfig);
+  if (is_allowed) return {};
+  return failure("the name '" + entry.name + "' is not allowed in a backup");
+}
+
+class BackupReader {
+ public:
+  BackupReader(std::FILE* input, const std::string& store_directory)
+      : input_(input), store_directory_(store_directory) {}
+
+  Result<BackupContents> run() {
+    std::rewind(input_);
+    while (true) {
+      const auto entry = read(kTarBlock).and_then(decode_tar_header);
+      if (!entry) return tl::unexpected(entry.error());
+      const bool is_last = entry->name == kSumsName;
+      if (auto named = check_entry_name(*entry); !named && !is_last)
+        return tl::unexpected(named.error());
+      if (!names_.insert(entry->name).second) return failure("'" + entry->name + "' occurs twice");
+      auto content = read_content(*entry);
+      if (!content) return tl::unexpected(content.error());
+      if (is_last) return finish(*content);
+      if (!entry->is_directory) sums_.insert(digest_.finish(entry->name));
+      if (entry->name == kManifestName) manifest_ = *content;
+      if (is_config_name(entry->name)) config_[entry->name] = {*entry, std::move(*content)};
+    }
+  }
+
+ private:
+  Result<std::string> read(std::size_t size) {
+    std::string bytes(size, '\0');
+    if (std::fread(bytes.data(), 1, size, input_) == size) return bytes;
+    return failure(std::ferror(input_) != 0 ? std::strerror(errno) : "the file ends too early");
+  }
+
+  // Returns nothing for a file of the store.
+  Result<std::string> read_content(const TarEntry& entry) {
+    const bool is_store = entry.name.starts_with(kStorePrefix);
+    const bool unpacks = is_store && !store_directory_.empty();
+    held_bytes_ += kTarBlock + (is_store ? 0 : entry.size);
+    if (held_bytes_ > kHeldBytesMax) return failure("the configuration has more than 512 MB");
+    GrowingFile file;
+    Result<void> done;
+    if (unpacks)
+      done = file.open(store_directory_ + "/" + entry.name.substr(kStorePrefix.size()), 0);
+    std::string content;
+    for (std::uint64_t left = entry.size; done && left > 0;) {
+      const auto bytes = read(std::min<std::uint64_t>(left, kReadBytes));
+      if (!bytes) return bytes;
+      left -= bytes->size();
+      digest_.add(*bytes);
+      if (!is_store) content += *bytes;
+      if (unpacks) done = file.append(*bytes);
+    }
+    if (done && unpacks) done = file.sync();
+    if (!done) return tl::unexpected(done.error());
+    if (auto padding = read(tar_padding(entry.size)); !padding) return padding;
+    return content;
+  }
+
+  Result<BackupContents> finish(const std::string& sums) {
+    const auto mismatch = [](const std::string& line) {
+      return failure("the checksum of '" + line.substr(line.find("  ") + 2) + "' does not match");
+    };
+    std::istringstream lines(sums);
+    for (std::string line; std::getline(lines, line);)
+      if (sums_.erase(line) == 0) return mismatch(line);
+    if (!sums_.empty()) return mismatch(*sums_.begin());
+    auto backup = parse_backup(manifest_, std::string(kManifestName));
+    if (!backup) return tl::unexpected(backup.error());
+    return BackupContents{std::move(*backup), std::move(config_)};
+  }
+
+  std::FILE* const input_;
+  const std::string& store_directory_;
+  std::uint64_t held_bytes_ = 0;
+  FileDigest digest_;
+  std::set<std::string> names_;
+  std::set<std::string> sums_;  // The lines that SHA256SUMS must have.
+  std::string manifest_;
+  SavedFiles config_;
+};
+
+}  // namespace
+
+bool is_data_name(std::string_view name) {
+  if (!name.starts_with(kStorePrefix)) return name == kManifestName;
+  name.remove_prefix(kStorePrefix.size());
+  return !name.empty() && !name.starts_with('.') &&
+         std::all_of(name.begin(), name.end(), [](char c) { return is_alphanumeric_or("._-", c); });
+}
+
+bool is_config_name(std::string_view name) {
+  const std::string path = std::string(name) + "/";
+  const auto has = [&](const char* part) { return path.find(part) != std::string::npos; };
+  return path.starts_with(std::string(kSavedConfig) + "/") && !has("//") && !has("/./") &&
+         !has("/../") && !has("\\") &&
+         std::none_of(name.begin(), name.end(), [](unsigned char c) { return c < ' '; });
+}
+
+FileDigest::FileDigest() : context_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
+  const bool begun = context_ && EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr) == 1;
+  ENSURE(begun, "OpenSSL computes SHA-256");
+}
+
+void FileDigest::add(std::string_view bytes) {
+  EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size());
+}
+
+std::string FileDigest::finish(const std::string& name) {
+  std::array<unsigned char, 32> digest{};
+  EVP_DigestFinal_ex(context_.get(), digest.data(), nullptr);
+  *this = FileDigest();
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
+  std::string line;
+  for (const unsigned char byte : digest) line += {kHexDigits[byte >> 4U], kHexDigits[byte & 0xFU]};
+  return line + "  " + name;
+}
+
+Result<void> BackupWriter::begin(const TarEntry& entry) {
+  if (auto ended = end_entry(); !ended) return ended;
+  if (auto named = check_entry_name(entry); !named) return named;
+  const auto header = encode_tar_header(entry);
+  if (!header) return tl::unexpected(header.error());
+  entry_ = entry;
+  left_ = entry.size;
+  return put(*header);
+}
+
+Result<void> BackupWriter::write(std::string_view bytes) {
+  if (bytes.size() > left_) return failure("'" + entry_.name + "' is longer than announced");
+  left_ -= bytes.size();
+  digest_.add(bytes);
+  return put(bytes);
+}
+
+Result<void> BackupWriter::finish() {
+  if (auto ended = end_entry(); !ended) return ended;
+  TarEntry last{std::string(kSumsName), sums_.size()};
+  last.modified_s = entry_.modified_s;
+  const auto header = encode_tar_header(last);
+  if (!header) return tl::unexpected(header.error());
+  const std::string end(tar_padding(sums_.size()) + 2 * kTarBlock, '\0');
+  if (auto written = put(*header + sums_ + end); !written) return written;
+  if (std::fflush(output_) != 0 || ::fsync(::fileno(output_)) != 0)
+    return failure(std::strerror(errno));
+  return {};
+}
+
+Result<void> BackupWriter::end_entry() {
+  if (left_ > 0) return failure("'" + entry_.name + "' is shorter than announced");
+  if (!entry_.name.empty() && !entry_.is_directory) sums_ += digest_.finish(entry_.name) + "\n";
+  return put(std::string(tar_padding(entry_.size), '\0'));
+}
+
+Result<void> BackupWriter::put(std::string_view bytes) {
+  if (std::fwrite(bytes.data(), 1, bytes.size(), output_) == bytes.size()) return {};
+  return failure(std::strerror(errno));
+}
+
+Result<BackupContents> read_backup_file(std::FILE* input, const std::string& store_directory) {
+  return BackupReader(input, store_directory).run();
+}
+
+}  // namespace tandemq

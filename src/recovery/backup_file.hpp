@@ -1,0 +1,80 @@
+// backup_file: a backup and the configuration of its machine, as one tar file.
+//
+//   backup.json, store/NAME   the directory of recovery/backup.hpp
+//   etc/tandemq/...           the configuration; optional
+//   SHA256SUMS                of all other files, in the format of sha256sum; the last entry
+//
+// Writer and reader refuse every other name. Both block the calling thread.
+#pragma once
+
+#include "recovery/backup.hpp"
+#include "recovery/tar.hpp"
+
+#include <cstdint>
+#include <cstdio>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <openssl/types.h>
+
+namespace tandemq {
+
+inline constexpr std::string_view kSavedConfig = "etc/tandemq";
+
+struct SavedFile {
+  TarEntry entry;
+  std::string content;
+};
+// By the name in the tar file, so a directory precedes its entries.
+using SavedFiles = std::map<std::string, SavedFile>;
+
+struct BackupContents {
+  Backup backup;
+  SavedFiles config;
+};
+
+// Returns whether the name is backup.json or a plain name in store/.
+bool is_data_name(std::string_view name);
+// Returns whether the name is kSavedConfig or below it, without dots that lead elsewhere.
+bool is_config_name(std::string_view name);
+
+// The SHA-256 of one file after the other.
+class FileDigest {
+ public:
+  FileDigest();
+  void add(std::string_view bytes);
+  // Returns the line of SHA256SUMS, and begins the next file.
+  std::string finish(const std::string& name);
+
+ private:
+  std::shared_ptr<EVP_MD_CTX> context_;
+};
+
+class BackupWriter {
+ public:
+  explicit BackupWriter(std::FILE* output) : output_(output) {}
+
+  // Begins an entry. write() must then get exactly entry.size bytes.
+  Result<void> begin(const TarEntry& entry);
+  Result<void> write(std::string_view bytes);
+  // Writes the checksums and the end of the archive, and syncs the file.
+  Result<void> finish();
+
+ private:
+  Result<void> end_entry();
+  Result<void> put(std::string_view bytes);
+
+  std::FILE* const output_;
+  TarEntry entry_;
+  std::uint64_t left_ = 0;  // Bytes of entry_.
+  FileDigest digest_;
+  std::string sums_;
+};
+
+// Reads the file from its beginning, and checks all names and checksums. Unless `store_directory`
+// is empty, the files of the store are created and synced there.
+Result<BackupContents> read_backup_file(std::FILE* input, const std::string& store_directory);
+
+}  // namespace tandemq

@@ -1,0 +1,134 @@
+"""The backup as a tar file: what other tools make of it, and what is refused in it."""
+
+import base64
+import hashlib
+import http.server
+import io
+import json
+import socketserver
+import subprocess
+import tarfile
+import threading
+import time
+
+import pytest
+
+from support.ctl import Ctl, ctl_of
+from support.wait import wait_until
+
+
+@pytest.fixture
+def saved(daemon, tmp_path):
+    """A broker with a retained message, and its backup."""
+    one = daemon()
+    ctl_of(one).text("publish", "hall", "kept in the backup", "--retain", "--qos=1")
+    ctl_of(one).text("backup", "create", str(tmp_path / "backup.tar"), "--store-only")
+    return one, tmp_path / "backup.tar"
+
+
+def test_tar_and_sha256sum_read_a_backup_and_no_copy_stays(saved, tmp_path):
+    one, backup = saved
+    assert backup.stat().st_mode & 0o777 == 0o600
+    assert [path.name for path in tmp_path.iterdir()] == ["backup.tar"]
+    wait_until(lambda: not any((one.folder / "data/backup.tmp").iterdir()), "the copy to go")
+    subprocess.run("tar -xf backup.tar && sha256sum --quiet --check SHA256SUMS", shell=True,
+                   cwd=tmp_path, check=True)
+    assert ctl_of(one).record("store", "verify", f"--data-dir={tmp_path}")["messages"] == 1
+    restored = ctl_of(one).record("backup", "restore", str(tmp_path), f"--data-dir={tmp_path}/new")
+    assert restored["messages"] == 1
+
+
+def test_a_standby_makes_a_backup(pair, tmp_path):
+    both = pair()
+    with both.connected() as client:
+        client.publish("hall", b"1", 1, 1, retain=True)
+    both.await_equal()
+    [standby] = [node for node in both.nodes if not node.leads()]
+    ctl = ctl_of(standby)
+    assert ctl.record("backup", "create", str(tmp_path / "b.tar"))["node"] == "b"
+    restored = ctl.record("backup", "restore", str(tmp_path / "b.tar"), f"--data-dir={tmp_path}/new")
+    assert restored["messages"] == 1
+
+
+def test_a_short_or_changed_backup_is_not_restored(saved, tmp_path):
+    one, backup = saved
+    whole = backup.read_bytes()
+    for content, error in ((whole[:len(whole) // 2], "ends too early"), (b"", "ends too early"),
+                           (whole.replace(b"kept in", b"lost in"), "checksum of 'store/"),
+                           (b"x" * 1000, "tar header")):
+        backup.write_bytes(content)
+        assert error in ctl_of(one).refused("backup", "restore", str(backup),
+                                            f"--data-dir={tmp_path}/new")
+        assert not any((tmp_path / "new").iterdir())
+
+
+def with_entry(backup, name, kind):
+    """Returns the backup with one more entry, and with checksums that match."""
+    output = io.BytesIO()
+    with tarfile.open(backup) as old, tarfile.open(fileobj=output, mode="w",
+                                                   format=tarfile.USTAR_FORMAT) as new:
+        added = tarfile.TarInfo(name)
+        added.type, added.linkname = kind, "/etc"
+        new.addfile(added)
+        for entry in old:
+            content = old.extractfile(entry).read()
+            if entry.name == "SHA256SUMS":
+                content += f"{hashlib.sha256().hexdigest()}  {name}\n".encode()
+            entry.size = len(content)
+            new.addfile(entry, io.BytesIO(content))
+    return output.getvalue()
+
+
+def test_a_hostile_entry_is_refused(saved, tmp_path):
+    one, backup = saved
+    hostile = tmp_path / "hostile.tar"
+    restore = ("backup", "restore", str(hostile), f"--data-dir={tmp_path}/new")
+    cases = [(name, tarfile.REGTYPE, "is not allowed") for name in (
+        f"{tmp_path}/planted", "../../planted", "store/../../../planted", "store/..", "store/a/b",
+        "etc/cron.d/planted", "etc/tandemq/../planted", "etc/tandemq.old/planted", "etc/tandemq")]
+    cases += [("etc/tandemq/link", kind, "neither a regular file")
+              for kind in (tarfile.SYMTYPE, tarfile.LNKTYPE, tarfile.CHRTYPE, tarfile.FIFOTYPE)]
+    for name, kind, error in (*cases, ("store/CURRENT", tarfile.REGTYPE, "occurs twice")):
+        hostile.write_bytes(with_entry(backup, name, kind))
+        assert error in ctl_of(one).refused(*restore), name
+        assert {path.name for path in tmp_path.rglob("*")} == {"backup.tar", "hostile.tar", "new"}
+    hostile.write_bytes(with_entry(backup, "etc/tandemq/harmless", tarfile.REGTYPE))
+    assert ctl_of(one).record(*restore)["messages"] == 1
+
+
+DATA = {"data": base64.b64encode(b"four").decode()}
+
+
+@pytest.mark.parametrize("rows, error", [
+    ([{"name": "etc/tandemq/keepalived.conf", "size": 4}, DATA, {"done": True}], "not allowed"),
+    ([{"name": "store/../../planted", "size": 4}, DATA, {"done": True}], "not allowed"),
+    ([{"name": "store/CURRENT", "size": 3}, DATA, {"done": True}], "longer than announced"),
+    ([{"name": "store/CURRENT", "size": 5}, DATA, {"done": True}], "shorter than announced"),
+    ([{"name": "store/CURRENT", "size": 4}, DATA], "not sent the whole store")])
+def test_a_hostile_broker_gets_nothing_into_a_backup(tmp_path, rows, error):
+    class Broker(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            self.rfile.read(int(self.headers["Content-Length"]))
+            lines = "".join(json.dumps(row) + "\n" for row in rows)
+            self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(lines)}\r\n\r\n{lines}".encode())
+
+    with socketserver.UnixStreamServer(str(tmp_path / "socket"), Broker) as server:
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        assert error in Ctl(tmp_path / "socket").refused("backup", "create", f"{tmp_path}/b.tar")
+    assert [path.name for path in tmp_path.iterdir()] == ["socket"]
+
+
+def test_a_missed_night_is_a_problem_on_either_node(pair):
+    for node in pair().nodes:
+        def findings():
+            return [row["finding"] for row in node.ask_rows("problems") or ()
+                    if row.get("kind") == "no_backup" and not row["over"]]
+
+        def last_backup(hours):
+            (node.folder / "status").write_text(f"{int(time.time() - hours * 3600) * 1000}\n")
+            (node.folder / "status").rename(node.folder / "data/backup.status")
+
+        last_backup(hours=28)
+        assert any("has not run since" in one for one in wait_until(findings, "the problem"))
+        last_backup(hours=26)
+        wait_until(lambda: not findings(), "the end of the problem", node.text)
