@@ -1,6 +1,7 @@
 #include "ctl/backup_config.hpp"
 
 #include "config/path_owner.hpp"
+#include "ctl/service.hpp"
 #include "ctl/status.hpp"
 #include "recovery/files.hpp"
 
@@ -50,6 +51,13 @@ Result<void> save_path(const std::string& name, int depth, SavedFiles& files) {
     if (!content) return failure(owned.shown(content.error().text));
     files[name] = {entry_of(name, file), std::move(*content)};
     files[name].entry.size = files[name].content.size();
+    // A link becomes a file, and loses the protection of its target's directory.
+    if (TarEntry& entry = files[name].entry;
+        (entry.mode & S_IROTH) != 0 &&
+        files[name].content.find("PRIVATE KEY") != std::string::npos) {
+      entry.mode = 0640;
+      entry.group = kBrokerUser;
+    }
   }
   if (!S_ISDIR(file.st_mode)) return {};
   files[name] = {entry_of(name, file), {}};

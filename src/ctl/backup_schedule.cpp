@@ -12,6 +12,7 @@
 #include <system_error>
 #include <vector>
 
+#include <pwd.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -49,6 +50,12 @@ Result<void> mark_directory(const std::string& path) {
   if (!fs::is_directory(path, ignored))
     return failure(path + " is not a directory: create or mount it first.");
   const OwnedPath directory(path);
+  // A restore trusts the configuration in a backup.
+  if (const passwd* const broker = ::getpwnam(kBrokerUser);
+      broker != nullptr && directory.owner().uid == broker->pw_uid)
+    return failure(
+        "The user " + std::string(kBrokerUser) + " may write to " + path +
+        ", so the broker could change or delete its backups. Give the directory to root.");
   const auto marked = directory.for_root().and_then([&](const std::string& pinned) {
     const std::string marker = pinned + "/" + kBackupMarker;
     if (fs::exists(fs::symlink_status(marker, ignored))) return Result<void>();

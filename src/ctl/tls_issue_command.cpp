@@ -93,7 +93,11 @@ Result<void> apply_reissues(const AdminClient& client, const std::vector<Reissue
     ++written;
   if (done) {
     const auto reloaded = ask_rows(client, "config reload", Json::object());
-    if (reloaded) return {};
+    if (reloaded) {
+      // The reload also applies other edits that were waiting.
+      for (const Json& row : *reloaded) inform(text_of(row, "change"));
+      return {};
+    }
     done = failure("The reload has failed: " + reloaded.error().text);
   }
   for (std::size_t i = 0; i < written; ++i)
@@ -108,6 +112,7 @@ Result<void> apply_reissues(const AdminClient& client, const std::vector<Reissue
 int run_tls_issue(const AdminClient& client, const Request& request, Instant now) {
   if (request.arguments.contains("only") && !request.arguments.contains("name"))
     return complain(kWrongUse, "--only needs at least one --name.");
+  pull_after_change(client);  // The other node may have changed the certificate.
   const auto all = plan_reissues(request.arguments);
   if (!all) return complain(kRefused, all.error().text);
   if (const auto applied = apply_reissues(client, *all); !applied)
