@@ -20,7 +20,7 @@ std::optional<doctor::KeepalivedFile::Instance> shipped(const std::string& more 
 
 TEST_CASE("only a keepalived.conf that tracks the role file and is understood is judged") {
   REQUIRE(shipped());
-  CHECK(shipped()->router_id == "83");
+  CHECK(shipped()->router_id == "10");
   CHECK_FALSE(shipped("", "/run/other/role"));
   CHECK_FALSE(shipped("include more.conf\n"));
   CHECK_FALSE(shipped("$NIC=eth0\n"));
