@@ -326,3 +326,26 @@ def test_a_follower_gets_the_users_and_changes_none(tmp_path):
         site.lose_site()
         ctl_of(site.far).text("promote", "--force")
         assert logs_in(site.far, "dora") and not may_publish(site.far, "dora", "hall/1")
+
+
+@pytest.mark.parametrize("victim", ["primary", "standby"])
+def test_a_crash_in_the_middle_of_a_large_change_leaves_one_whole_version(plant, victim):
+    a, b = plant.a, plant.b
+    entry = scram_line("", "password")
+    before = a.status()["lsn"]
+    plant.file(a, "passwd").write_text("".join(f"u{i}{entry}" for i in range(30_000)))
+    reloading = ctl_of(a).stream("config", "reload")
+    plant.pair.until(lambda: b.status()["lsn"] > before + 2, "the first blocks")
+    if victim == "primary":
+        plant.pair.kill()
+        plant.pair.launch()  # a applies its edit when it is in sync again.
+    else:
+        b.kill()
+        b.launch()
+    reloading.communicate()
+    plant.pair.until(lambda: len(versions(b)) == 2, "the new version")
+    plant.switch_over()
+    primary = plant.pair.primary
+    assert lets_in(primary, "u0", "password") and lets_in(primary, "u29999", "password")
+    assert not logs_in(primary, "carl") and len(versions(primary)) == 2
+    ctl_of(primary).text("verify")
