@@ -121,6 +121,20 @@ constexpr Command kCommands[] = {
      "is not restarted. Upgrades run this command. The exit status is 0 only if the broker was "
      "restarted and the nodes are in sync again.",
      Place::assisted},
+    {"vip list",
+     Answer::rows,
+     Effect::shows,
+     {},
+     kVipColumns,
+     "Lists the virtual IP addresses of the primary, with the number of client connections and up "
+     "to 10 machines that they come from."},
+    {"vip add", Answer::record, Effect::changes, kVipAddArguments, kPairColumns,
+     "Adds a virtual IP address on this machine, and restarts its broker as 'restart' does. Run it "
+     "as root on the standby, then on the primary: that costs one switchover.",
+     Place::assisted},
+    {"vip remove", Answer::record, Effect::changes, kVipRemoveArguments, kPairColumns,
+     "Removes a virtual IP address in the same way. It is refused while clients use the address.",
+     Place::assisted},
     {"keepalived-config", Answer::record, Effect::reveals, kKeepalivedArguments, kKeepalivedColumns,
      "Prints a keepalived.conf for this node, with every line explained, from the settings "
      "vip.*, node.id and replication.*.",

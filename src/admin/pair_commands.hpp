@@ -28,6 +28,17 @@ inline constexpr CommandArgument kFollowerKeyArguments[] = {arguments::word(
     "secret_file", "The replication.secret_file of the pair, such as /etc/tandemq/pair/secret.")};
 inline constexpr CommandArgument kRestartArguments[] = {arguments::text(
     "timeout", "How long to wait for the other node: 30s, 5m; 5m if it is not given.")};
+inline constexpr CommandArgument kVipDryRun = arguments::flag("dry_run", "Only check the change.");
+inline constexpr CommandArgument kVipAddArguments[] = {
+    arguments::word("address", "A free address in the clients' network, such as 192.0.2.20/24."),
+    kVipDryRun};
+inline constexpr CommandArgument kVipRemoveArguments[] = {
+    arguments::word("address", "One of the virtual addresses."),
+    arguments::flag("force", "Also if clients still use it."), kVipDryRun};
+inline constexpr CommandColumn kVipColumns[] = {
+    {"address", "ADDRESS"},
+    {"connections", "CONNECTIONS", CommandColumn::Show::count},
+    {"from", "FROM"}};
 inline constexpr CommandArgument kTlsIssueArguments[] = {
     arguments::text("name",
                     "A host name or IP address to add. Repeat the option, or separate several "

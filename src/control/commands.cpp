@@ -314,6 +314,7 @@ CommandHandlers make_command_handlers(const CommandCallbacks& callbacks) {
   add_explain_handler(callbacks, handlers);
   add_transfer_handlers(callbacks, handlers);
   add_acl_handlers(callbacks, handlers);
+  add_vip_handler(callbacks, handlers);
   add_diverged_handlers(callbacks, handlers);
   add_bridge_handlers(callbacks, handlers);
   add_problem_handlers(callbacks, handlers);

@@ -81,6 +81,7 @@ void add_transfer_handlers(const CommandCallbacks& callbacks, CommandHandlers& h
 void add_acl_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
 void add_problem_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
 void add_bridge_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
+void add_vip_handler(const CommandCallbacks& callbacks, CommandHandlers& handlers);
 void add_diverged_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
 
 // Puts the messages in that are on disk only.

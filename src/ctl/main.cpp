@@ -27,6 +27,7 @@
 #include "ctl/terminal.hpp"
 #include "ctl/tls_issue_command.hpp"
 #include "ctl/transfer.hpp"
+#include "ctl/vip_command.hpp"
 
 #include <chrono>
 #include <cstdio>
@@ -230,6 +231,8 @@ int run(const std::vector<std::string>& words) {
     return run_backup(client, *request);
   if (request->command->name == "doctor") return run_doctor(socket_of(*request), *request, now());
   if (request->command->name == "tls issue") return run_tls_issue(client, *request, now());
+  if (request->command->name.starts_with("vip ") && !is_for_broker(*request->command))
+    return run_vip_change(client, *request);
   if (request->command->name == "keepalived-config")
     return run_keepalived_config(socket_of(*request), *request);
   add_author(*request);

@@ -1,11 +1,13 @@
 #include "ctl/pair_plan.hpp"
 
+#include "config/ip_network.hpp"
 #include "config/listener_url.hpp"
 #include "config/options.hpp"
 #include "config/settings.hpp"
 #include "config/shared_settings.hpp"
 #include "config/vip_addresses.hpp"
 #include "ctl/keepalived_choice.hpp"
+#include "ctl/vip_change.hpp"
 
 #include <algorithm>
 #include <array>
@@ -34,7 +36,7 @@ const NetworkAddress* beside(const std::string& vip, const MachineFacts& machine
   const auto found = std::find_if(
       machine.addresses.begin(), machine.addresses.end(), [&](const NetworkAddress& one) {
         const unsigned bits = prefix_of(vip) == 0 ? one.prefix : prefix_of(vip);
-        return !same_address(one.address, address) && same_network(one.address, address, bits);
+        return !lists_vip(vip, one.address) && same_network(one.address, address, bits);
       });
   return found == machine.addresses.end() ? nullptr : &*found;
 }
@@ -353,7 +355,9 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
   if (own == nullptr || other == nullptr)
     return failure("No address of both machines is in the network of " + vip + ".");
   const std::string address = without_prefix(vip);
-  const std::string whole = address + "/" + std::to_string(own->prefix);
+  // A running pair may have further addresses.
+  const std::string whole =
+      address + "/" + std::to_string(own->prefix) + vip.substr(std::min(vip.find(' '), vip.size()));
   const auto paths = second_path(*own, first, second);
   const Side a{first, own->address, paths.first};
   const Side b{second, other->address, paths.second};
@@ -426,9 +430,12 @@ Result<std::string> offered_keepalived(const Config& offered, const MachineFacts
   const std::string& vip = offered.failover.vip_address;
   const NetworkAddress* const here = beside(vip, own);
   const auto peer = parse_host_port(offered.replication.peer);
-  const unsigned bits_max = vip.find(':') == std::string::npos ? 32 : 128;
-  if (here == nullptr || !peer || prefix_of(vip) > bits_max ||
-      vip != without_prefix(vip) + "/" + std::to_string(prefix_of(vip)))
+  const auto is_address = [](const std::string& one) {
+    const auto address = parse_ip_address(without_prefix(one));
+    return address && prefix_of(one) <= (address->is_v6 ? 128U : 32U) &&
+           one == without_prefix(one) + "/" + std::to_string(prefix_of(one));
+  };
+  if (here == nullptr || !peer || !std::ranges::all_of(vip_addresses(vip), is_address))
     return failure("The other machine has sent vip.address = '" + vip +
                    "' and replication.peer = '" + offered.replication.peer +
                    "': expected addresses in a network of this machine.");

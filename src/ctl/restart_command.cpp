@@ -28,14 +28,20 @@ constexpr int kMovesMax = 2;
 
 class RestartRun {
  public:
-  RestartRun(const std::string& socket, milliseconds timeout)
-      : client_(socket), timeout_(timeout) {}
+  RestartRun(const std::string& socket, milliseconds timeout, const BeforeRestart& before)
+      : client_(socket), timeout_(timeout), before_(before) {}
 
   // What was done. The error: the node was not restarted, or is not back as it should be.
   Result<std::string> run() {
     while (true) {
       const auto status = client_.ask("status", Json::object());
-      if (!status) return restart_silent();
+      if (!status && !before_) return restart_silent();
+      // A node that has just handed over does not answer for a moment.
+      if (!status) {
+        if (waited() >= timeout_) return failure("Not restarted: " + status.error().text);
+        std::this_thread::sleep_for(kLookEvery);
+        continue;
+      }
       const RestartStep step = restart_step(*status);
       if (!checked_ && !check_config())
         return failure("Not restarted: the broker would not start with this configuration.");
@@ -87,6 +93,8 @@ class RestartRun {
   }
 
   Result<std::string> restart() {
+    if (auto done = before_ ? before_() : Result<void>(); !done)
+      return tl::unexpected(done.error());
     if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
       return tl::unexpected(done.error());
     const milliseconds restarted_after = waited();
@@ -104,6 +112,7 @@ class RestartRun {
 
   const AdminClient client_;
   const milliseconds timeout_;
+  const BeforeRestart& before_;
   const Clock::time_point began_ = Clock::now();
   bool checked_ = false;
   bool waits_ = false;
@@ -114,10 +123,15 @@ class RestartRun {
 
 }  // namespace
 
+Result<std::string> restart_node(const std::string& socket, milliseconds timeout,
+                                 const BeforeRestart& before) {
+  return RestartRun(socket, timeout, before).run();
+}
+
 int run_restart(const std::string& socket, const Request& request, Instant now) {
   const auto timeout = parse_duration(request.arguments.value("timeout", std::string("5m")));
   if (!timeout) return complain(kWrongUse, timeout.error().text);
-  const auto done = RestartRun(socket, *timeout).run();
+  const auto done = restart_node(socket, *timeout, nullptr);
   if (!done) return complain(kRefused, done.error().text);
   Printer printer(*request.command, request.json, false, screen_of_output());
   std::cout << printer.take(json_text(Json{{"done", *done}}), now) << std::flush;

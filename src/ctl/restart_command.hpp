@@ -1,12 +1,21 @@
 // restart_command: runs `tandemqctl restart`. Called by main, its thread, which waits.
 #pragma once
 
+#include "base/result.hpp"
 #include "base/time.hpp"
 #include "ctl/command_line.hpp"
 
+#include <chrono>
+#include <functional>
 #include <string>
 
 namespace tandemq {
+
+// Runs when this node no longer leads, just before its restart. An error prevents the restart.
+using BeforeRestart = std::function<Result<void>()>;
+// Returns what was done. `before` may be null.
+Result<std::string> restart_node(const std::string& socket, std::chrono::milliseconds timeout,
+                                 const BeforeRestart& before);
 
 int run_restart(const std::string& socket, const Request& request, Instant now);
 
