@@ -259,14 +259,8 @@ Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigPro
   Outcome outcome{{}, proposal.version};
   if (records) {
     // One block a record, so that messages go on in between.
-    for (const ConfigPut& block : proposal.change.blocks) {
-      const auto put =
-          tandemq::change(parts_.runner, callbacks_.streams(), [this, block](Step& step) {
-            if (!callbacks_.switches_over()) step.apply(block);
-            return !callbacks_.switches_over();
-          });
-      if (!put || !*put) return failure(put ? kRoleChanged : put.error().text);
-    }
+    for (const ConfigPut& block : proposal.change.blocks)
+      if (auto put = record_block(block); !put) return tl::unexpected(std::move(put.error()));
   } else if (!proposal.edits.empty()) {
     auto sent = send_to_primary(view, proposal.edits);
     if (!sent) return sent;
@@ -277,6 +271,20 @@ Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigPro
     append_lines(lines, outcome.lines);
     return Outcome{std::move(lines), outcome.version};
   });
+}
+
+// Only the core thread may call callbacks_: their objects end before this worker does.
+Result<void> ConfigService::record_block(const ConfigPut& block) {
+  const auto promise = std::make_shared<std::promise<Result<void>>>();
+  const auto refuse = [promise] { promise->set_value(failure(kRoleChanged)); };
+  parts_.runner.post(
+      [=, this](Primary& primary, Instant now) {
+        if (callbacks_.switches_over()) return refuse();
+        Step(primary.broker().context(), now, primary.effects()).apply(block);
+        callbacks_.streams().when_committed(primary, [promise] { promise->set_value({}); });
+      },
+      refuse);
+  return await(parts_.io, promise->get_future(), kFlushGlances);
 }
 
 Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,

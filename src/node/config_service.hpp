@@ -93,6 +93,7 @@ class ConfigService {
   // ---- The worker.
   Result<Lines> reload_now(const View& view, bool force);
   Result<Outcome> commit(const View& view, ConfigProposal proposal);
+  Result<void> record_block(const ConfigPut& block);
   Result<Outcome> send_to_primary(const View& view, const std::vector<ItemEdit>& edits);
   Result<Lines> install(BuiltConfig built, const ConfigProposal* recorded);
   Result<std::vector<LocalCopy>> review_files(const View& view);
