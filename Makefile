@@ -573,7 +573,7 @@ console: $(NODE_MODULES)
 
 # As packages have it too. What the manual pages refer to lies in DOCDIR.
 DOCDIR := $(PREFIX)/share/doc/tandemq
-GUIDES := AUDIT BRIDGES CONSOLE DURABILITY FAILURES INSTALL JWT LISTENERS METRICS MIGRATION MQTT OPERATIONS REPLICATION SECURITY SINKS
+GUIDES := AUDIT BRIDGES CONFIGURATION CONSOLE DURABILITY FAILURES INSTALL JWT LISTENERS METRICS MIGRATION MQTT OPERATIONS REPLICATION SECURITY SINKS
 PLACES := s|@PREFIX@|$(PREFIX)|g; s|@SYSCONFDIR@|$(SYSCONFDIR)|g; s|docs/\([A-Z]*\.md\)|$(DOCDIR)/\1|g
 # The bill of materials and the licence notices of program $(1), for the package $(2). They are not
 # below doc/, which minimal installations leave out.
