@@ -10,7 +10,7 @@ import pytest
 from support import wire
 from support.certificates import PAST, Authority
 from support.ctl import ctl_of
-from support.doctor import OK, await_finding, has
+from support.doctor import OK, await_finding
 from support.followed import Sites
 from support.logins import as_user, lets_in, mosquitto_lines, scram_line, written
 from support.ports import free_port
@@ -100,7 +100,7 @@ def test_an_edit_of_an_outdated_acl_is_refused_until_it_is_repeated_on_the_curre
     assert "version 2 is in force on a and b" in reload(a)
     assert states(b) == {"acl": "outdated"}
     assert "is outdated" in reload(b)
-    assert (b.folder / "config-outdated").exists()
+    plant.pair.until((b.folder / "config-outdated").exists, "the request for a pull")
 
     rule = "user carl\ntopic readwrite yard/#\n"
     append(plant.file(b, "acl"), rule)
@@ -212,7 +212,7 @@ def test_a_broken_or_missing_file_fails_the_reload_and_does_not_stop_a_start(dae
         one.restart()
         assert lets_in(one, *one.login)
         wait_until(lambda: refusals(one), "the file to be a problem", one.text)
-        assert not has(one, "configuration", OK, "valid")
+        assert b"configuration is valid" not in ctl_of(one).run("doctor").stdout
     (one.folder / "passwd").rmdir()
     ctl_of(one).text("config", "pull")
     assert (one.folder / "passwd").read_text() == users

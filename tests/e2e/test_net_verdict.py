@@ -22,22 +22,24 @@ def test_the_verdict_is_right(network, name):
 def test_a_primary_outlives_its_standby_while_the_gateway_ignores_pings(net_pair):
     pair = net_pair("--heartbeat.timeout_ms=2000", "--replication.timeout_ms=4000",
                     policy="gateway")
-    a, b = pair.nodes
     drop_pings(pair)
-    pair.until(lambda: "no failover.gateway" in verdict(a).get("reason", ""), "the verdict")
-    pair.until(lambda: verdict(a)["may_switch"], "the primary to miss the gateway too")
+    # The node that notices later may take over first.
+    pair.until(lambda: all(one["may_switch"] and "no failover.gateway" in one.get("reason", "")
+                           for one in map(verdict, pair.nodes)), "both nodes to miss the gateway")
+    a, b = pair.find_primary(), pair.standby
+    restarts = a.says("restarts with its new role")
     pair.lose_host(b)
     pair.until(lambda: role_of(a) in ("solo", "reconciling"), "a to decide")
     allow_pings(pair)
     with pair.connect() as client:
         client.publish("hall/1", b"alone", qos=1)
-    assert not a.says("restarts with its new role")
+    assert a.says("restarts with its new role") == restarts
 
 
 def test_different_router_ids_are_reported(network):
     pair = serving_pair(network, wrapper=seeing_keepalived_conf(network))
     try:
-        reconfigured("router_id 83", "router_id 84")(pair)
+        reconfigured("router_id 10", "router_id 11")(pair)
         pair.until(lambda: "virtual_router_id" in pair.primary.ctl("doctor").stdout, "the warning")
     finally:
         stop_and_remove([pair])

@@ -141,7 +141,7 @@ HARMLESS = {
     "keepalived is reloaded": Case(reconfigured("router_id b", "router_id hall")),
     "keepalived is restarted": Case(_restart_keepalived),
     "keepalived's child is killed": Case(_signal_vrrp(signal.SIGKILL)),
-    "keepalived has another router id": Case(reconfigured("router_id 83", "router_id 84")),
+    "keepalived has another router id": Case(reconfigured("router_id 10", "router_id 11")),
     "the cable is out for a moment": Case(_touch_cable),
     "the interface gets a second address": Case(on_b("addr add 192.0.2.22/24 dev clients")),
     "the interface is renumbered": Case(_renumber),
