@@ -109,6 +109,8 @@ void BridgePublishCheck::on_connected(Instant now) {
   phase_ = Phase::connecting;
   published_ = acknowledged_ = 0;
   arrived_.clear();
+  unreleased_.clear();
+  released_.clear();
   connected_at_ = progress_at_ = now;
   packets_.clear();
   packets_.emplace_back(greeting());
@@ -157,7 +159,14 @@ void BridgePublishCheck::on_connack(const mqtt::Connack& packet) {
 
 void BridgePublishCheck::on_ack(const mqtt::Ack& packet) {
   if (packet.type == PacketType::pubrel) {
-    packets_.emplace_back(mqtt::Ack{PacketType::pubcomp, packet.packet_id, {}, {}});
+    released_.push_back(packet.packet_id);
+    if (!unreleased_.empty()) unreleased_.pop_front();
+    if (unreleased_.empty()) {
+      for (const std::uint16_t id : std::exchange(released_, {}))
+        packets_.emplace_back(mqtt::Ack{PacketType::pubcomp, id, {}, {}});
+    } else {
+      packets_.emplace_back(mqtt::Ack{PacketType::pubrec, unreleased_.front(), {}, {}});
+    }
   } else if (is_error(packet.reason)) {
     close("it refuses the message: " + std::string(name(packet.reason)));
   } else if (packet.type == PacketType::pubrec) {
@@ -168,8 +177,11 @@ void BridgePublishCheck::on_ack(const mqtt::Ack& packet) {
 }
 
 void BridgePublishCheck::on_message(const mqtt::Publish& packet) {
-  if (packet.qos != mqtt::QoS::at_most_once) {
-    const bool is_qos2 = packet.qos == mqtt::QoS::exactly_once;
+  const bool is_qos2 = packet.qos == mqtt::QoS::exactly_once;
+  // aedes 1.2.0 repeats a message if it reads the PUBRECs one by one, before the first PUBCOMP.
+  // That order is forced here, so that the result does not depend on timing.
+  if (is_qos2 && current().purpose == Purpose::resume) unreleased_.push_back(packet.packet_id);
+  if (packet.qos != mqtt::QoS::at_most_once && (!is_qos2 || unreleased_.size() <= 1)) {
     packets_.emplace_back(
         mqtt::Ack{is_qos2 ? PacketType::pubrec : PacketType::puback, packet.packet_id, {}, {}});
   }
@@ -187,7 +199,9 @@ void BridgePublishCheck::advance(bool is_quiet) {
     if (qos_ == 0) ++acknowledged_;
   }
   if (acknowledged_ < connection.messages.size()) return;
-  if (count_arrived(connection.awaited) < connection.awaited.size() && !is_quiet) return;
+  const bool awaits =
+      count_arrived(connection.awaited) < connection.awaited.size() || !unreleased_.empty();
+  if (awaits && !is_quiet) return;
   phase_ = Phase::fencing;
   packets_.emplace_back(mqtt::Ping{PacketType::pingreq});
 }

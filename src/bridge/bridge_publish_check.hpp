@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -87,6 +88,8 @@ class BridgePublishCheck {
   std::size_t published_ = 0;
   std::size_t acknowledged_ = 0;
   std::map<std::string, std::string> arrived_;  // The topics of test messages, by payload.
+  std::deque<std::uint16_t> unreleased_;  // Packet ids of the backlog; the first has its PUBREC.
+  std::vector<std::uint16_t> released_;   // Their PUBCOMPs wait until `unreleased_` is empty.
   Instant connected_at_;
   Instant progress_at_;  // The last packet that was not a message of another client.
 

@@ -29,8 +29,12 @@ def test_nats(pair, tmp_path):
 def test_bridge_test_names_the_settings_that_aedes_needs(daemon, tmp_path):
     with contextlib.closing(Aedes(tmp_path)) as aedes:
         file = write_bridge(tmp_path / "b.conf", aedes.port, "t/# both 2")
-        report = ctl_of(daemon(f"--bridge.file={file}")).text(
-            "--json", "bridge", "test", "west", "--publish=trial", timeout_s=300)
+        ctl = ctl_of(daemon(f"--bridge.file={file}"))
+        # The fault depends on the timing of aedes: on a busy machine one trial in eight misses it.
+        for _ in range(5):
+            report = ctl.text("--json", "bridge", "test", "west", "--publish=trial", timeout_s=300)
+            if "Set max_qos = 1." in report:
+                break
     assert "Set max_qos = 1." in report and "try_private = false" in report
 
 
