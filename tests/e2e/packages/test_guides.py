@@ -104,6 +104,7 @@ def test_the_virtual_ip_and_the_certificate_change_under_load(machines, tmp_path
     b.copy(certificate.key, "/root/privkey.pem")
     with a.network.inside("client"):
         asyncio.run(follow_guides(Booted(a, b), company))
+    await_in_sync(a, b)
     for one in (a, b):
         assert VIP not in one.run("sh", "-c", f"ip address; cat {SETTINGS}/keepalived.conf")
         assert "Unchanged" in one.run("tandemqctl", "vip", "remove", VIP)
