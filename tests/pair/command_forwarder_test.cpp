@@ -2,6 +2,7 @@
 
 #include "pair/forwarded_commands.hpp"
 #include "tests/replication/two_nodes.hpp"
+#include "tests/sim/luck.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -97,10 +98,11 @@ TEST_CASE("a standby gets the record, the rows or the error of its primary") {
 TEST_CASE("a forwarded request of 64 MB never fills the link") {
   ForwardingPair pair;
   pair.welcome();
-  CHECK(pair.run("publish", {{"topic", "t"}, {"payload", std::string(64U << 20U, 'x')}}) ==
-        R"({"bytes":67108864})");
+  const std::size_t size = (sim::kIsSanitized ? 2U : 64U) << 20U;  // JSON is slow there.
+  CHECK(pair.run("publish", {{"topic", "t"}, {"payload", std::string(size, 'x')}}) ==
+        json_text(Json{{"bytes", size}}));
   CHECK(pair.unsent_max < CommandParts::kWindowBytes + CommandPart::kBytesMax);
-  CHECK(pair.audited.arguments.at("payload_size") == 64U << 20U);
+  CHECK(pair.audited.arguments.at("payload_size") == size);
 }
 
 TEST_CASE("a primary checks the command, its arguments and the rights of a console again") {
