@@ -118,15 +118,15 @@ bool same_network(std::string_view one, std::string_view other, std::string_view
 
 std::string vrrp_sockets() {
   constexpr std::size_t kLocalColumn = 1;
-  constexpr std::size_t kInodeColumn = 9;
+  constexpr std::size_t kColumnsUpToInode = 10;
   std::string inodes;
   for (const char* path : {"/proc/self/net/raw", "/proc/self/net/raw6"}) {
     std::ifstream sockets(path);
     for (std::string line; std::getline(sockets, line);) {
       std::istringstream words(line);
-      std::array<std::string, kInodeColumn + 1> columns;
+      std::array<std::string, kColumnsUpToInode> columns;
       for (std::string& column : columns) words >> column;
-      if (columns[kLocalColumn].ends_with(kVrrpSocket)) inodes += columns[kInodeColumn] + " ";
+      if (columns[kLocalColumn].ends_with(kVrrpSocket)) inodes += columns.back() + " ";
     }
   }
   return inodes;

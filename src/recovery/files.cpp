@@ -112,9 +112,8 @@ Result<void> replace_file(const std::string& path, std::string_view bytes,
   ::unlink(next.c_str());
   Result<void> done = create_file(next, bytes, &rights);
   if (done && ::rename(next.c_str(), path.c_str()) != 0) done = failed(path, "replaced", errno);
-  if (done) return sync_folder(parent_directory(path));
-  ::unlink(next.c_str());
-  return done;
+  if (!done) ::unlink(next.c_str());
+  return done.and_then([&] { return sync_folder(parent_directory(path)); });
 }
 
 Result<void> sync_folder(const std::string& path) {
