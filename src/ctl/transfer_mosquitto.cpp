@@ -53,7 +53,7 @@ Result<MosquittoConf> read_conf(const std::string& path, const MosquittoTarget& 
   return translate_mosquitto_conf(texts, target);
 }
 
-std::string text_of(const MosquittoConf& conf, const std::string& path) {
+std::string translated_text(const MosquittoConf& conf, const std::string& path) {
   std::string text = "# Translated from " + path + ".\n";
   for (const std::string& line : conf.lines) text += line + "\n";
   return text;
@@ -63,7 +63,7 @@ std::string text_of(const MosquittoConf& conf, const std::string& path) {
 Result<void> put_conf(const MosquittoConf& conf, const std::string& path, const std::string& out,
                       bool is_dry) {
   std::cerr << harmless_lines(report_of(conf));
-  const std::string text = text_of(conf, path);
+  const std::string text = translated_text(conf, path);
   if (!out.empty() && !is_dry) return write_mosquitto_conf(conf, out, text);
   const bool is_terminal = screen_of_output().columns > 0;  // A file needs the exact bytes.
   std::cout << (is_terminal ? harmless_lines(text) : text) << std::flush;

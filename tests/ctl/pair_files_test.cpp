@@ -74,7 +74,7 @@ TEST_CASE("the joining machine refuses settings that run a program or name a pat
         "audit.to = /srv/audit", "admin.socket = /srv/socket", "admin.group = users",
         "vip.role_file = /srv/role", "replication.secret_file = /srv/secret",
         "listener = unix:///srv/socket", "include /srv/*.conf", "auth.jwt_keys = /srv/keys",
-        "node.id = c", "vip.address = 192.0.2.10/24 192.0.2.11/24", "vip.address = 192.0.2.10/24x",
+        "node.id = c", "vip.address = 192.0.2.10/24 dev eth1", "vip.address = 192.0.2.10/24x",
         "vip.address = 198.51.100.1/24", "replication.peer = example.com:7400"}) {
     CAPTURE(line);
     CHECK_FALSE(joining.error(line).empty());

@@ -38,8 +38,7 @@ TEST_CASE("an address that keepalived could not serve is refused") {
                                        {"192.0.2.255", "the whole network"},
                                        {"203.0.113.9", "in no network of eth0"},
                                        {"2001:db8::10", "no virtual address of this family"}})
-    CHECK_MESSAGE(with_vip(kOne, address, kHere).error().text.find(words) != std::string::npos,
-                  address);
+    CHECK(with_vip(kOne, address, kHere).error().text.find(words) != std::string::npos);
   CHECK(without_vip(kOne, "192.0.2.10").error().text.find("the last") != std::string::npos);
   CHECK_FALSE(with_vip({"", kOne.keepalived_conf}, "192.0.2.20", kHere));
 }
