@@ -4,6 +4,7 @@
 #include "config/config.hpp"
 #include "config/listener_tls.hpp"
 #include "config/path_owner.hpp"
+#include "config/settings_file.hpp"
 
 #include <algorithm>
 #include <array>
@@ -15,32 +16,9 @@
 #include <string_view>
 #include <system_error>
 
-#include <glob.h>
 #include <unistd.h>
 
 namespace tandemq {
-namespace {
-
-// The settings of the files that a pattern of the shell matches, in the order of their names.
-Result<SettingList> read_matching(const std::string& pattern) {
-  SettingList all;
-  ::glob_t found{};
-  // A name without a wildcard stays as it is, so that a file that is missing is an error.
-  const int outcome = ::glob(pattern.c_str(), GLOB_NOMAGIC | GLOB_ERR, nullptr, &found);
-  const int error = errno;
-  const std::vector<std::string> paths(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-  ::globfree(&found);
-  if (outcome == GLOB_ABORTED && error != ENOENT)
-    return failure("its folder cannot be read: " + std::generic_category().message(error));
-  for (const std::string& path : paths) {
-    const auto text = read_text_file(path);
-    if (!text) return tl::unexpected(text.error());
-    all.append(parse_config_text(*text, path));
-  }
-  return all;
-}
-
-}  // namespace
 
 std::string node_id_of_host() {
   std::array<char, kNodeIdSizeMax + 1> name{};
@@ -51,25 +29,6 @@ std::string node_id_of_host() {
     if (std::isalnum(static_cast<unsigned char>(c)) == 0) c = '-';
   return id.empty() ? "node" : id;
 }
-
-namespace {
-
-SettingList unread(const Error& error) {
-  SettingList list;
-  list.findings.push_back({Finding::Weight::error, error.text});
-  return list;
-}
-
-SettingList read_settings_file(const std::string& path) {
-  if (path.empty()) return {};
-  const auto read_included = [&](const std::string& pattern) {
-    return read_matching(std::filesystem::path(path).parent_path() / pattern);
-  };
-  const auto text = read_text_file(path);
-  return text ? parse_config_text(*text, path, read_included) : unread(text.error());
-}
-
-}  // namespace
 
 LoadedConfig load_config(const std::string& path, const SettingList& command_line) {
   return make_config(read_settings_file(path), command_line);
@@ -145,6 +104,12 @@ std::vector<Finding> check_files(const Config& config) {
   check_readable("auth.acl_file", config.auth.acl_file);
   check_readable("auth.jwt_keys", config.auth.jwt_keys);
   check_readable("bridge.file", config.bridge_file);
+  if (!config.witness.etcd.empty()) {
+    check_readable("witness.etcd_password_file", config.witness.password_file);
+    check_readable("witness.etcd_ca", config.witness.ca);
+    check_readable("witness.etcd_cert", config.witness.cert);
+    check_readable("witness.etcd_key", config.witness.key);
+  }
   for (const ListenerConfig& listener : config.listeners) {
     const std::string place = "listener = '" + listener.url + "': ";
     check_readable(place + "auth.password_file", listener.auth.password_file.value_or(""));

@@ -1,0 +1,51 @@
+#include "config/settings_file.hpp"
+
+#include "config/text_files.hpp"
+
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
+#include <vector>
+
+#include <glob.h>
+
+namespace tandemq {
+namespace {
+
+// The settings of the files that a pattern of the shell matches, in the order of their names.
+Result<SettingList> read_matching(const std::string& pattern) {
+  SettingList all;
+  ::glob_t found{};
+  // A name without a wildcard stays as it is, so that a file that is missing is an error.
+  const int outcome = ::glob(pattern.c_str(), GLOB_NOMAGIC | GLOB_ERR, nullptr, &found);
+  const int error = errno;
+  const std::vector<std::string> paths(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+  ::globfree(&found);
+  if (outcome == GLOB_ABORTED && error != ENOENT)
+    return failure("its folder cannot be read: " + std::generic_category().message(error));
+  for (const std::string& path : paths) {
+    const auto text = read_text_file(path);
+    if (!text) return tl::unexpected(text.error());
+    all.append(parse_config_text(*text, path));
+  }
+  return all;
+}
+
+SettingList unread(const Error& error) {
+  SettingList list;
+  list.findings.push_back({Finding::Weight::error, error.text});
+  return list;
+}
+
+}  // namespace
+
+SettingList read_settings_file(const std::string& path) {
+  if (path.empty()) return {};
+  const auto read_included = [&](const std::string& pattern) {
+    return read_matching(std::filesystem::path(path).parent_path() / pattern);
+  };
+  const auto text = read_text_file(path);
+  return text ? parse_config_text(*text, path, read_included) : unread(text.error());
+}
+
+}  // namespace tandemq
