@@ -1,0 +1,42 @@
+"""For tests that type a guide as written, on booted machines."""
+
+import re
+
+from support import wire
+from support.client import Client
+from support.netns import VIP
+from support.paths import ROOT
+from support.upgrades import await_in_sync, leader
+
+
+class Booted:
+    """A pair of booted machines, as the load wants a daemon."""
+
+    port, host, login = 1883, VIP, wire.LOGIN
+
+    def __init__(self, a, b):
+        self.nodes = {"a": a, "b": b}
+
+    def is_alive(self):
+        return True
+
+    def may_be_killed(self):
+        await_in_sync(*self.nodes.values())
+        return True
+
+    def kill(self):
+        leader(*self.nodes.values()).run("systemctl", "kill", "--signal=KILL", "tandemq")
+
+    def launch(self):
+        """systemd does that."""
+
+    def client(self, version=wire.V5):
+        return Client(self.port, version, self.host, login=self.login)
+
+    def text(self):
+        return "\n".join(one.text() for one in self.nodes.values())
+
+
+def commands_of(guide):
+    text = (ROOT / f"docs/guides/{guide}.md").read_text()
+    return re.findall(r"^([ab]|far)# (.*)$", text, re.MULTILINE)
