@@ -1,5 +1,7 @@
 #include "failover/etcd_witness.hpp"
 
+#include "config/config.hpp"
+#include "config/text_files.hpp"
 #include "failover/etcd_gateway.hpp"
 #include "transport/client_tls.hpp"
 #include "transport/http_client.hpp"
@@ -240,6 +242,28 @@ Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
   std::vector<HttpClient> endpoints;
   for (EtcdUrl& url : urls) endpoints.emplace_back(io, std::move(url), url.tls ? tls : nullptr);
   return std::make_unique<EtcdWitness>(std::make_shared<Lane>(io, config, std::move(endpoints)));
+}
+
+Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config& config,
+                                              std::uint32_t timeout_ms) {
+  const WitnessConfig& witness = config.witness;
+  if (witness.etcd.empty()) return std::unique_ptr<Witness>();
+  EtcdWitnessConfig etcd;
+  etcd.timeout_ms = timeout_ms;
+  etcd.urls = witness.etcd;
+  etcd.cluster = config.cluster_id;
+  etcd.user = witness.user;
+  etcd.ca = witness.ca;
+  etcd.cert = witness.cert;
+  etcd.key = witness.key;
+  if (!witness.password_file.empty()) {
+    auto password = read_first_line(witness.password_file);
+    if (!password) return failure("witness.etcd_password_file: " + password.error().text);
+    etcd.password = std::move(*password);
+  }
+  auto made = make_etcd_witness(io, etcd);
+  if (!made) return failure("witness.etcd: " + made.error().text);
+  return made;
 }
 
 }  // namespace tandemq

@@ -19,6 +19,8 @@
 
 namespace tandemq {
 
+struct Config;
+
 struct EtcdWitnessConfig {
   std::vector<std::string> urls;  // "http://HOST:PORT" or "https://HOST:PORT", at least one.
   std::string cluster;
@@ -34,5 +36,9 @@ struct EtcdWitnessConfig {
 // The error names what is wrong with the configuration; etcd itself is not asked yet.
 Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
                                                    const EtcdWitnessConfig& config);
+// The same from the settings witness.*. Null: they name none.
+Result<std::unique_ptr<Witness>> make_witness(
+    asio::io_context& io, const Config& config,
+    std::uint32_t timeout_ms = EtcdWitnessConfig().timeout_ms);
 
 }  // namespace tandemq

@@ -66,6 +66,8 @@ Forecast of_standby(Role role, const Facts& facts, const Settings& settings, Ins
   const bool manual = settings.policy == FailoverPolicy::manual;
   if (lacks_gateway(facts, settings, now))
     return {false, std::string("does not take over: ") + kNoGateway};
+  if (role == Role::insync && facts.rules_differ)
+    return {false, "does not take over: the nodes have different failover rules"};
   if (role == Role::insync && !manual)
     return {true, "takes over: " + soon(takeover_ms(facts, settings), settings.policy)};
   const char* why = manual ? "because failover.policy is manual" : "because it has no primary";

@@ -85,7 +85,7 @@ std::optional<Event> classify_orphan(Role role, const Facts& facts, const Settin
   const bool gone = facts.refused || is_silent(facts, settings.silent_ms, now);
   if (role == Role::claiming)
     return gone && facts.standing.can_serve ? std::nullopt : std::optional(Event::refuted);
-  if (!gone || settings.policy == FailoverPolicy::manual) return std::nullopt;
+  if (!gone || settings.policy == FailoverPolicy::manual || facts.rules_differ) return std::nullopt;
   Standing standing = facts.standing;
   standing.follows = false;  // Connections to a lost host are not closed.
   if (promotion_blocker(standing) != Objection::none) return std::nullopt;
@@ -148,7 +148,8 @@ std::optional<Event> classify_leader(Role role, const Facts& facts, const Settin
   if (role == Role::promoting) return facts.serves ? std::optional(Event::serves) : std::nullopt;
   if (role != Role::solo && is_cut_off(facts, settings, now)) return Event::cut_off;
   if (role != Role::stalled && facts.wants_alone) return Event::standby_lost;
-  const bool may_pair = !settings.witness || (facts.witness.answers && !facts.witness.full);
+  const bool may_pair =
+      settings.witness ? facts.witness.answers && !facts.witness.full : !facts.adopts_witness;
   if (role == Role::solo && facts.wants_pair && may_pair) return Event::standby_near;
   if (role != Role::paired) return std::nullopt;
   if (facts.switchover == Switchover::Phase::drained) return Event::drained;

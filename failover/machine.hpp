@@ -74,6 +74,9 @@ struct Facts {
   bool paused = false;
   // The standby's last report was that no gateway responds to it, so it cannot take over.
   bool standby_lacks_gateway = false;
+  // During a change of the rules; see rule_change.hpp.
+  bool rules_differ = false;    // This standby does not take over by itself.
+  bool adopts_witness = false;  // This primary admits no standby yet.
 };
 
 // What follows from the facts in this role; nothing: all is as it was.
@@ -115,6 +118,7 @@ class Machine {
   // a pause.
   bool wake(Instant now);
   [[nodiscard]] Instant awake_since() const { return awake_since_; }
+  void use_witness(bool uses) { settings_.witness = uses; }
   // What has happened; says what has to be done.
   Action take(Event event, Instant now);
   [[nodiscard]] std::optional<Event> classify(const Facts& facts, Instant now) const {
@@ -135,7 +139,7 @@ class Machine {
   [[nodiscard]] const std::deque<Change>& changes() const { return changes_; }
 
  private:
-  const Settings settings_;
+  Settings settings_;
   Role role_ = Role::reconciling;
   std::uint64_t losses_ = 0;
   Instant woken_at_;  // Last.

@@ -16,7 +16,9 @@ std::string text(std::string_view view) {
 
 PairController::PairController(Config config, NodeFile& file, std::function<PairView()> see)
     : config_(std::move(config)), file_(file), see_(std::move(see)), machine_(config_.settings) {
-  if (config_.settings.witness) dialogue_.emplace(config_.us, config_.mode);
+  if (!config_.settings.witness) return;
+  machine_.use_witness(rules().uses_witness());
+  dialogue_.emplace(config_.us, config_.mode).set_needs_record(uses_witness());
 }
 
 // What is out of date by now is left out.
@@ -50,6 +52,7 @@ void PairController::look() {
   if (file_.state().role != NodeState::Role::primary) paused_until_ = {};
   if (!ended_) {
     watch_silence();
+    follow_peer_rules();
     const Facts seen = facts();
     if (seen.disk == Disk::sound && !lacks_reach(seen, settings(), now())) offer_ = {};
     if (seen.disk == Disk::stalled) disk_steady_at_ = now().plus_ms(kSteady_ms);
@@ -84,7 +87,10 @@ Action PairController::change(Event event) {
   const Action action = machine_.take(event, now());
   const Role role = machine_.role();
   if (role != before) {
-    if (role == Role::promoting) promoted_above_ = highest_term();
+    if (role == Role::promoting) {
+      promoted_above_ = highest_term();
+      peer_.rules.reset();
+    }
     proof_.under_way = witness_.awaits_verdict = witness_.admits = false;
     const bool gives_up = before == Role::claiming && role != Role::promoting &&
                           !witness_.promotes && !witness_.offered;
@@ -109,7 +115,7 @@ void PairController::act(Action action) {
       actions_.emplace_back(BeginTerm{});
       return;
     case Action::pair:
-      witness_.admits = dialogue_.has_value();
+      witness_.admits = uses_witness();
       if (witness_.admits) return dialogue_->admit(standby(), now());
       [[fallthrough]];
     case Action::go_alone:
@@ -136,9 +142,9 @@ void PairController::prove() {
   if (fences && (fence_.runs || now() < fence_.again_at)) return;
   const bool waits =
       witness_.releases || witness_.promotes || witness_.offered || now() < witness_.again_at;
-  if (dialogue_ && waits) return;
+  if (uses_witness() && waits) return;
   proof_ = {proof_.number + 1, true};
-  if (dialogue_) {
+  if (uses_witness()) {
     witness_.awaits_verdict = true;
     if (machine_.role() == Role::stalled) return dialogue_->alone();
     return begin_claim(false);
@@ -239,7 +245,7 @@ void PairController::led(const Result<void>& done) {
     log(Severity::error, noted.error().text);
     return take(Event::failed);
   }
-  if (dialogue_) dialogue_->hold();
+  if (uses_witness()) dialogue_->hold();
   look();
 }
 
@@ -274,7 +280,7 @@ Result<void> PairController::promote(bool forced) {
     return failure("This node is about to change its role: ask again.");
   witness_.refusal.clear();
   forced_ = forced;
-  if (!dialogue_) {
+  if (!uses_witness()) {
     take(Event::promote);
     return {};
   }

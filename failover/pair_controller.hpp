@@ -91,9 +91,10 @@ struct AskWitness {  // Then witness_answered().
 struct NearMiss {  // See RoleCounts::near_misses.
   std::int64_t silent_ms = 0;
 };
-using PairAction =
-    std::variant<RoleChanged, BeginTerm, GrantWish, BeginHandover, OfferLead, AskForLead,
-                 DeclineOffer, OfferLapsed, Restart, RunFence, AskWitness, NearMiss, LogLine>;
+struct ReportRules {};  // rules() has changed: send it to the peer.
+using PairAction = std::variant<RoleChanged, BeginTerm, GrantWish, BeginHandover, OfferLead,
+                                AskForLead, DeclineOffer, OfferLapsed, Restart, RunFence,
+                                AskWitness, NearMiss, ReportRules, LogLine>;
 
 // The reason in the offer of a primary whose disk is stalled or damaged.
 inline constexpr std::string_view kDiskFailed = "disk failed";
@@ -139,6 +140,12 @@ class PairController {
   void unreachable(bool refused);  // `refused`: no process listens there.
   // A newer term has begun.
   void superseded(const std::string& why);
+
+  // ---- The failover rules. Each node reports its own first on each link; see add_rules().
+  [[nodiscard]] NodeRules rules() const;
+  void take_rules(const Readiness& readiness);  // Of the peer.
+  // A standby stops using the witness as if witness.etcd were not set, and so will its primary.
+  Result<void> leave_witness();
 
   // ---- The second path.
   [[nodiscard]] Beat beat() const;
@@ -202,7 +209,7 @@ class PairController {
 
   // ---- What there is to see.
   [[nodiscard]] const Machine& machine() const { return machine_; }
-  [[nodiscard]] const Settings& settings() const { return config_.settings; }
+  [[nodiscard]] const Settings& settings() const { return machine_.settings(); }
   [[nodiscard]] const PeerKnowledge& peer() const { return peer_; }
   // Null: no witness.etcd.
   [[nodiscard]] const WitnessDialogue* witness() const { return dialogue_ ? &*dialogue_ : nullptr; }
@@ -284,6 +291,12 @@ class PairController {
   void end_admission();
   void tell_trouble(bool answered);
 
+  // pair_controller_rules.cpp
+  [[nodiscard]] bool uses_witness() const { return settings().witness; }
+  void follow_peer_rules();
+  void adopt_witness();
+  Result<void> set_suspended(bool suspended);
+
   const Config config_;
   NodeFile& file_;
   const std::function<PairView()> see_;
@@ -309,6 +322,7 @@ class PairController {
   bool forced_ = false;           // The last promote() was forced.
   bool demotes_ = false;          // This node stops leading even if the switchover fails.
   bool ends_as_standby_ = false;  // The role that end_run() has chosen for node.state.
+  bool left_witness_ = false;
   bool looking_ = false;
   bool ended_ = false;
 };

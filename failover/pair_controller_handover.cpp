@@ -26,7 +26,7 @@ Result<void> PairController::hand_over(std::string reach) {
   // A node that clients do not reach may not reach the witness either, but its standby may.
   // Clients pause while an offer is out, and a damaged primary can still serve them.
   const bool can_wait = reach.empty() || (reach == kDiskFailed && view.disk == Disk::damaged);
-  if (can_wait && dialogue_ && !witness.answers)
+  if (can_wait && uses_witness() && !witness.answers)
     return failure("The witness does not answer, and without it the standby could not lead.");
   if (witness.full)
     return failure("The witness takes no writes, so this node could not be in sync afterwards.");
@@ -76,6 +76,9 @@ std::string PairController::objection_to_offer(const std::string& reach) const {
   // The offer may have been under way for long, and the peer may have restarted and lead again.
   if (machine_.role() != Role::insync || !seen.standing.in_sync)
     return "it may lack something, or it has allowed its peer to lead";
+  // A primary that uses the witness leads again unless the record names another node.
+  if (peer_.rules && peer_.rules->uses_witness() != uses_witness())
+    return "only one of the two nodes uses the witness at the moment";
   if (view.disk == Disk::damaged) return "data on its disk are damaged";
   if (view.disk == Disk::stalled || view.now < disk_steady_at_)
     return "its disk is stalled, or was a moment ago";
@@ -142,7 +145,7 @@ void PairController::decide_on_offer() {
     actions_.emplace_back(DeclineOffer{std::move(why)});
     return;
   }
-  if (!dialogue_) return accept_offer();
+  if (!uses_witness()) return accept_offer();
   const Standing standing = facts().standing;
   WitnessDialogue::Claim claim = claim_of(*dialogue_, standing, config_.term_number);
   claim.offered = standing.end.term;
@@ -165,7 +168,7 @@ void PairController::accept_offer() {
 
 std::optional<HandOver> PairController::answer_to_offer(Term seen, const Result<void>& led) const {
   const bool has_begun = seen < file_.state().term_seen;
-  if (!has_begun && dialogue_) return std::nullopt;
+  if (!has_begun && uses_witness()) return std::nullopt;
   return HandOver{has_begun ? HandOver::Say::taken : HandOver::Say::declined, see_().end,
                   led ? "" : led.error().text};
 }

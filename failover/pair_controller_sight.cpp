@@ -17,8 +17,9 @@ Hello PairController::greet(const std::string& node) {
   hello.boot_id = config_.us.boot;
   hello.is_primary = view.feed != nullptr;
   hello.wants_snapshot = state.damage == NodeState::Damage::incomplete;
-  hello.led_paired =
-      !hello.is_primary && !hello.wants_snapshot && state.role == NodeState::Role::primary;
+  // A node that uses the witness leads again by the record, so it does not yield to a longer log.
+  hello.led_paired = !hello.is_primary && !hello.wants_snapshot && !uses_witness() &&
+                     state.role == NodeState::Role::primary;
   hello.outdated = state.outdated;
   hello.term_seen = state.term_seen;
   hello.end = hello.wants_snapshot ? state.needed_end : view.end;
@@ -45,7 +46,10 @@ std::optional<Refused> PairController::take_call(const std::string& node, const 
   };
   Term seen = is_about_to_lead() ? new_term() : file_.state().term_seen;
   peer_.node = node;
-  if (view.feed != nullptr && !hello.is_primary) return std::nullopt;
+  if (view.feed != nullptr && !hello.is_primary) {
+    peer_.rules.reset();
+    return std::nullopt;
+  }
   peer_.take(hello, seen, view.end, view.now);
   if (view.feed == nullptr) {
     if (!hello.is_primary) peer_.may_lead = true;  // From the answer it learns the same.
@@ -179,6 +183,7 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
   // Input proves nothing after a pause, because it may have waited in the socket.
   facts.paused = status.promised_at < paused_until_;
   facts.switchover = feed.switchover_phase();
+  facts.adopts_witness = dialogue_ && !uses_witness() && (!peer_.rules || peer_.rules->has_witness);
 }
 
 void PairController::add_paths(const PairView& view, Facts& facts) const {
@@ -213,8 +218,9 @@ Facts PairController::facts() const {
     facts.standing = standing(view);
     facts.heard_at = view.standby.heard_at;
     facts.seen_at = view.input_at;
+    facts.rules_differ = peer_.rules && !rules_agree(rules(), *peer_.rules);
     // The peer has begun a term since this node decided to lead. Only force may outbid that term.
-    facts.superseded = machine_.role() == Role::promoting && !forced_ && !dialogue_ &&
+    facts.superseded = machine_.role() == Role::promoting && !forced_ && !uses_witness() &&
                        promoted_above_ < peer_.term;
   }
   add_paths(view, facts);
@@ -223,7 +229,7 @@ Facts PairController::facts() const {
       peer_.refused_at.ms > 0 && std::max(facts.heard_at, facts.seen_at) <= peer_.refused_at;
   facts.may_offer = view.now >= offer_.again_at || offer_.disk < view.disk ||
                     reach_of(facts, settings(), view.now) < offer_.reach;
-  if (dialogue_)
+  if (uses_witness())
     facts.witness = witnessed(*dialogue_, facts.standing, config_.term_number, view.now);
   return facts;
 }

@@ -13,7 +13,7 @@ constexpr std::int64_t kAskAgain_ms = 200;
 void PairController::ask_witness() {
   if (!dialogue_) return;
   const Facts seen = facts();
-  dialogue_->set_urgent(misses_peer(machine_.role(), seen, settings(), now()));
+  dialogue_->set_urgent(uses_witness() && misses_peer(machine_.role(), seen, settings(), now()));
   dialogue_->set_seen(seen.standing.term_seen);
   if (auto request = dialogue_->due(now())) actions_.emplace_back(AskWitness{std::move(*request)});
 }
@@ -37,7 +37,7 @@ void PairController::begin_claim(bool forced) {
 }
 
 void PairController::take_verdict() {
-  if (!dialogue_ || witness_.releases) return;
+  if (!uses_witness() || witness_.releases) return;
   if (dialogue_->verdict() == WitnessDialogue::Verdict::pending) return;
   if (witness_.promotes) return end_promotion();
   if (witness_.offered) return end_offer();
@@ -88,7 +88,7 @@ void PairController::end_admission() {
 }
 
 void PairController::release() {
-  if (!dialogue_ || dialogue_->renewed_at().ms == 0 || std::exchange(witness_.releases, true))
+  if (!uses_witness() || dialogue_->renewed_at().ms == 0 || std::exchange(witness_.releases, true))
     return;
   dialogue_->release();
   ask_witness();
@@ -100,6 +100,9 @@ bool PairController::has_released() const {
 
 Result<void> PairController::establish() {
   if (!dialogue_) return failure("There is no witness: witness.etcd is not set.");
+  if (!uses_witness())
+    return failure(
+        "The primary writes the record by itself as soon as both nodes have witness.etcd.");
   if (!dialogue_->knows())
     return failure("The witness has not answered yet: " + dialogue_->trouble());
   if (dialogue_->entry().record)

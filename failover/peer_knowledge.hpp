@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "failover/rule_change.hpp"
 #include "replication/protocol.hpp"
 
 #include <optional>
@@ -26,6 +27,7 @@ struct PeerKnowledge {
   Instant returns_at;
   bool tried = false;  // No connection was possible, or it has answered that it does not lead.
   Instant refused_at;  // No process listened at its address. Zero: never.
+  std::optional<NodeRules> rules;  // As the peer has last reported them.
 
   // It has connected to this node, which has seen `term_seen`, and whose log ends at `our_end`.
   void take(const Hello& hello, Term term_seen, const Position& our_end, Instant now);

@@ -17,12 +17,15 @@ constexpr std::array<std::string_view, 5> kVerdictStates = {"absent", "behind", 
                                                             "ready"};
 constexpr std::string_view kBeforeRemedy = ". ";
 constexpr const char* kRunDoctor = "Run 'tandemqctl doctor' on that node";
-// The peer compares these two texts, so they are part of the protocol.
+// The peer compares these texts, so they are part of the protocol.
 constexpr std::string_view kGatewayBlocker =
     "no failover.gateway responds to its pings. Check its network, or name a gateway that responds "
     "on both nodes";
 constexpr std::string_view kUnlistedBlocker =
     "the witness does not list it as in sync. Run 'tandemqctl witness show'";
+constexpr std::string_view kRulesBlocker =
+    "the nodes have different failover rules (witness, policy or timeouts). Make the same change "
+    "on the other node; 'tandemqctl doctor' names the settings";
 
 std::string with_remedy(const std::string& reason, std::string_view remedy) {
   return reason + std::string(kBeforeRemedy) + std::string(remedy);
@@ -61,8 +64,8 @@ Verdict of_connected(const VerdictFacts& facts, const std::string& standby,
     Verdict verdict = blocked_by(standby);
     // Clients that do not reach the primary either have nothing to lose.
     const bool is_unreachable = !primary.empty() && !is_gateway_blocker(primary);
-    verdict.may_switch =
-        facts.in_sync && (is_gateway_down || is_unreachable || standby == kUnlistedBlocker);
+    verdict.may_switch = facts.in_sync && (is_gateway_down || is_unreachable ||
+                                           standby == kUnlistedBlocker || standby == kRulesBlocker);
     return verdict;
   }
   if (!facts.in_sync)
@@ -92,6 +95,7 @@ std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
   if (facts.has_gateways && reach_of(facts, settings, now) != Reach::gateway)
     return std::string(kGatewayBlocker);
   if (role != Role::insync || !facts.standing.follows) return {};
+  if (facts.rules_differ) return std::string(kRulesBlocker);
   if (settings.witness) return facts.witness.may_claim ? "" : std::string(kUnlistedBlocker);
   if (settings.policy == FailoverPolicy::manual) return {};
   const Forecast forecast = forecast_of(role, facts, settings, now);

@@ -82,6 +82,13 @@ void WitnessDialogue::establish(const WitnessRecord& record) {
   record_ = record;
 }
 
+void WitnessDialogue::adopt(const WitnessRecord& record, const std::string& standby) {
+  begin(Want::adopt, Verdict::pending);
+  record_ = record;
+  ours_ = record.term;
+  standby_.node = standby;
+}
+
 void WitnessDialogue::refuse(std::string why) {
   verdict_ = Verdict::refused;
   why_ = std::move(why);
@@ -117,7 +124,7 @@ bool WitnessDialogue::has_news() const {
 }
 
 Result<WitnessRecord> WitnessDialogue::wanted() const {
-  if (want_ == Want::establish) return record_;
+  if (want_ == Want::establish || want_ == Want::adopt) return record_;
   if (!entry_.record) return failure(kNoRecord);
   const WitnessRecord& record = truth();
   switch (want_) {
@@ -137,6 +144,7 @@ Result<WitnessRecord> WitnessDialogue::wanted() const {
 std::optional<WitnessDialogue::Request> WitnessDialogue::due(Instant now) {
   if (asked_.waits || now < again_at_) return std::nullopt;
   if (!knows_ || looks_) return read(now);
+  if (is_foreign()) return ms_between(asked_.sent_at, now) < kWatch_ms ? std::nullopt : read(now);
   if (verdict_ == Verdict::pending) return swap(now);
   if (want_ == Want::claim || want_ == Want::release) return std::nullopt;
   const bool watches = want_ == Want::watch;
@@ -176,7 +184,8 @@ std::optional<WitnessDialogue::Request> WitnessDialogue::swap(Instant now) {
   asked_.wish = wishes_;
   asked_.sent_at = now;
   if (wished_at_.ms == 0) wished_at_ = now;
-  const bool over_damage = want_ == Want::establish && damaged_revision_ != 0;
+  const bool over_damage =
+      (want_ == Want::establish || want_ == Want::adopt) && damaged_revision_ != 0;
   const bool strikes = full_ && entry_.record && verdict_ == Verdict::pending;
   const auto struck = strikes ? strike_for(*entry_.record, *record) : std::nullopt;
   asked_.writes = !struck;
@@ -187,6 +196,17 @@ std::optional<WitnessDialogue::Request> WitnessDialogue::swap(Instant now) {
 
 bool WitnessDialogue::is_ours() const {
   return entry_.record && entry_.record->term == ours_ && entry_.record->primary == us_.node;
+}
+
+bool WitnessDialogue::is_foreign() const {
+  if (want_ != Want::adopt || verdict_ != Verdict::pending || !entry_.record) return false;
+  const WitnessRecord& record = *entry_.record;
+  return ours_ < record.term || (record.primary != us_.node && record.primary != standby_.node);
+}
+
+std::string WitnessDialogue::record_trouble() const {
+  if (!needs_record_) return is_foreign() ? kForeignRecord : "";
+  return !entry_.record ? kNoRecord : entry_.record->term < asked_.seen ? kOld : std::string();
 }
 
 bool WitnessDialogue::superseded() const {
@@ -204,7 +224,7 @@ void WitnessDialogue::know(const WitnessEntry& entry, Instant now) {
   entry_ = entry;
   damaged_revision_ = 0;
   answered_at_ = now;
-  trouble_ = !entry.record ? kNoRecord : entry.record->term < asked_.seen ? kOld : std::string();
+  trouble_ = record_trouble();
 }
 
 void WitnessDialogue::take(const WitnessOutcome& outcome, Instant now) {

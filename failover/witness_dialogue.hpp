@@ -22,6 +22,11 @@ inline constexpr std::int64_t kRenewalHolds_ms = 800;
 // A standby must see the record unchanged for this long before it claims: longer than that.
 inline constexpr std::int64_t kUnmoved_ms = 900;
 
+inline constexpr const char* kForeignRecord =
+    "The witness has the record of another pair, or of an earlier one, with the same cluster.id. "
+    "Use another etcd. If no pair uses the record any more, delete the keys /tandemq/CLUSTER and "
+    "/tandemq/CLUSTER/heir with 'etcdctl del'";
+
 class WitnessDialogue {
  public:
   enum class Want : std::uint8_t {
@@ -32,6 +37,7 @@ class WitnessDialogue {
     alone,      // Only this node listed.
     release,    // To be waited for no more.
     establish,  // A record where there is none that is of use.
+    adopt,      // The first record of a primary that has led without the witness.
   };
   enum class Verdict : std::uint8_t { pending, done, refused };
   // Nothing expected: a read.
@@ -70,6 +76,11 @@ class WitnessDialogue {
   // Whatever stands there: of a leader the record of its term, otherwise the first one of a
   // cluster.
   void establish(const WitnessRecord& record);
+  // Replaces only an older record that names this node or `standby` as the primary. Any other one
+  // is reported as trouble() until it is gone.
+  void adopt(const WitnessRecord& record, const std::string& standby);
+  // While the witness is not in use, a missing or old record is no trouble.
+  void set_needs_record(bool needs) { needs_record_ = needs; }
   // See misses_peer(): a leader renews, another node asks often.
   void set_urgent(bool urgent) { urgent_ = urgent; }
   // The highest term that this node has seen. An older record is not what stood there last.
@@ -116,6 +127,8 @@ class WitnessDialogue {
   void refuse(std::string why);
   [[nodiscard]] Result<WitnessRecord> wanted() const;
   [[nodiscard]] bool is_ours() const;
+  [[nodiscard]] bool is_foreign() const;
+  [[nodiscard]] std::string record_trouble() const;
   [[nodiscard]] const WitnessRecord& truth() const;
   [[nodiscard]] bool has_news() const;
 
@@ -149,6 +162,7 @@ class WitnessDialogue {
   Instant renewed_at_;
   std::string trouble_;
 
+  bool needs_record_ = true;
   bool urgent_ = false;
   bool full_ = false;
   bool looks_ = false;  // A read is next.

@@ -19,6 +19,8 @@ constexpr ByteView kFileMagic("TQNODE\0", 7);
 constexpr std::uint8_t kFormat = 1;
 constexpr std::size_t kHeadSize = kFileMagic.size() + 1;
 constexpr std::size_t kChecksumSize = 8;
+constexpr std::uint8_t kOutdatedFlag = 1;
+constexpr std::uint8_t kSuspendedFlag = 2;
 constexpr mode_t kFileMode = 0640;
 constexpr const char* kBootIdFile = "/proc/sys/kernel/random/boot_id";
 
@@ -84,7 +86,8 @@ std::string encode(const NodeState& state) {
   writer.u64(state.term_seen.counter);
   writer.u64(state.term_seen.node);
   writer.u8(static_cast<std::uint8_t>(state.role));
-  writer.u8(state.outdated ? 1 : 0);
+  writer.u8(static_cast<std::uint8_t>((state.outdated ? kOutdatedFlag : 0) |
+                                      (state.witness_suspended ? kSuspendedFlag : 0)));
   writer.u8(static_cast<std::uint8_t>(state.sync));
   const bool is_damaged = state.damage != NodeState::Damage::none;
   if (state.log_ahead_ms != 0 || state.is_follower || is_damaged)
@@ -113,7 +116,7 @@ Result<NodeState> decode_node_state(ByteView bytes) {
   state.term_seen.counter = reader.u64();
   state.term_seen.node = reader.u64();
   const std::uint8_t role = reader.u8();
-  const std::uint8_t outdated = reader.u8();
+  const std::uint8_t flags = reader.u8();
   const std::uint8_t sync = reader.u8();
   if (!reader.done()) state.log_ahead_ms = static_cast<std::int64_t>(reader.u64());
   if (!reader.done()) state.is_follower = reader.u8() == 1;
@@ -121,11 +124,12 @@ Result<NodeState> decode_node_state(ByteView bytes) {
   if (state.damage == NodeState::Damage::incomplete)
     state.needed_end = {{reader.u64(), reader.u64()}, reader.u64(), reader.u64()};
   state.role = static_cast<NodeState::Role>(role);
-  state.outdated = outdated == 1;
+  state.outdated = (flags & kOutdatedFlag) != 0;
+  state.witness_suspended = (flags & kSuspendedFlag) != 0;
   state.sync = static_cast<NodeState::Sync>(sync);
-  const bool known = state.role <= NodeState::Role::solo && outdated <= 1 &&
-                     state.sync <= NodeState::Sync::installed &&
-                     state.damage <= NodeState::Damage::refilled;
+  const bool known =
+      state.role <= NodeState::Role::solo && flags <= (kOutdatedFlag | kSuspendedFlag) &&
+      state.sync <= NodeState::Sync::installed && state.damage <= NodeState::Damage::refilled;
   if (!reader.done() || !known) return failure("its fields are not those of a node");
   return state;
 }

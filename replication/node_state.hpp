@@ -41,6 +41,8 @@ struct NodeState {
   bool is_follower = false;       // At another site: `role` is what it was since it is one.
   Damage damage = Damage::none;
   Position needed_end{};  // With `incomplete`: the peer may lead if its log reaches this position.
+  // This node neither asks the witness nor trusts its record; see failover/rule_change.hpp.
+  bool witness_suspended = false;
   bool operator==(const NodeState&) const = default;
 };
 

@@ -192,6 +192,10 @@ class Checker {
     const ReplicationConfig& replication = config_.replication;
     check_address("replication.listen", replication.listen, 0);
     check_address("replication.peer", replication.peer, 1);
+    for (const std::string& address : replication.fallback_listen)
+      check_address("replication.fallback_listen", address, 1);
+    for (const std::string& address : replication.fallback_peer)
+      check_address("replication.fallback_peer", address, 1);
     check_tls();
     check_follower();
     if (!config_.follower.of.empty()) return;

@@ -20,6 +20,15 @@ constexpr ConfigOption kPairOptions[] = {
      kAfterRestart,
      "The replication.listen of the other node, HOST:PORT. Both nodes need both keys, because "
      "each of them may become the primary."},
+    {"replication.fallback_listen",
+     [](Config& c) -> ConfigField { return &c.replication.fallback_listen; }, any(), kAfterRestart,
+     "Another address on which the other node may connect, HOST:PORT. Repeat the key for more. The "
+     "node starts even if the machine no longer has this address. 'tandemqctl pair set' keeps the "
+     "previous address here."},
+    {"replication.fallback_peer",
+     [](Config& c) -> ConfigField { return &c.replication.fallback_peer; }, any(), kAfterRestart,
+     "Another address of the other node, HOST:PORT, which is tried if replication.peer does not "
+     "answer. Repeat the key for more."},
     {"replication.mode", [](Config& c) -> ConfigField { return &c.replication.mode; },
      words(kModes), kAfterRestart,
      "What an acknowledgement waits for while the standby is in sync. async: only this node; "
@@ -129,7 +138,8 @@ constexpr ConfigOption kPairOptions[] = {
     {"witness.etcd", [](Config& c) -> ConfigField { return &c.witness.etcd; }, any(), kAfterRestart,
      "The witness that makes failover safe in every network partition: an etcd 3.4 or later "
      "that does not run on either node, http://HOST:PORT or https://HOST:PORT. Repeat the key "
-     "for each member of its cluster. To begin, run 'tandemqctl witness init'. With a witness, "
+     "for each member of its cluster. 'tandemqctl witness add' adds it to a running pair. With a "
+     "witness, "
      "failover.policy = fence still runs the command before a takeover, and manual still waits "
      "for the operator."},
     {"witness.etcd_user", [](Config& c) -> ConfigField { return &c.witness.user; }, any(),

@@ -13,6 +13,8 @@ enum class ReplicationMode : std::uint8_t { async, received, written, flushed };
 struct ReplicationConfig {
   std::string listen;  // host:port; empty: no standby can connect.
   std::string peer;    // host:port of the other node; empty: this node is alone, and primary.
+  std::vector<std::string> fallback_listen;  // Further addresses of this node,
+  std::vector<std::string> fallback_peer;    // and of the other one.
   ReplicationMode mode = ReplicationMode::written;
   std::string secret_file;  // Its first line; both nodes have the same.
   bool encrypt = true;      // With a key that follows from the secret, or with certificates:

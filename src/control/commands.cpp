@@ -248,6 +248,9 @@ void add_record_handlers(const CommandCallbacks& callbacks, CommandHandlers& han
   handlers.records["status"] = [callbacks](const Json&) { return show_status(callbacks); };
   handlers.records["witness show"] = [callbacks](const Json&) { return callbacks.witness(false); };
   handlers.records["witness init"] = [callbacks](const Json&) { return callbacks.witness(true); };
+  handlers.records["witness leave"] = [callbacks](const Json&) {
+    return callbacks.leave_witness();
+  };
   handlers.records["witness repair"] = [callbacks](const Json&) { return callbacks.witness(true); };
   handlers.records["console"] = [callbacks](const Json& a) { return callbacks.console(a); };
   handlers.records["publish"] = [callbacks](const Json& a) { return publish(callbacks, a); };

@@ -112,7 +112,8 @@ void ControlService::add_pair_callbacks(CommandCallbacks& callbacks) {
     callbacks.witness = [](bool) {
       return failure("There is no witness: witness.etcd is not set.");
     };
-    callbacks.demote = callbacks.switchover = [] { return failure(kNoPeer); };
+    callbacks.demote = callbacks.switchover =
+        callbacks.leave_witness = [] { return failure(kNoPeer); };
     callbacks.fence = [](bool) { return failure(kNoPeer); };
     callbacks.try_bridges = [] {
       std::promise<Result<Json>> none;
@@ -130,6 +131,9 @@ void ControlService::add_pair_callbacks(CommandCallbacks& callbacks) {
   };
   callbacks.witness = [&io, pair](bool establish) {
     return flat(ask_core(io, [pair, establish] { return pair->witness(establish); }));
+  };
+  callbacks.leave_witness = [&io, pair] {
+    return flat(ask_core(io, [pair] { return pair->leave_witness(); }));
   };
   callbacks.demote = [&io, pair] {
     return await_core(io, [pair](Answered answered) { pair->demote(std::move(answered)); });

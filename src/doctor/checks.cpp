@@ -283,7 +283,7 @@ void check_witness(const Facts& facts, Report& report) {
   if (!facts.witness_answers) return;
   if (*facts.witness_answers && !facts.witness_trouble.empty())
     return report.error(facts.witness_trouble);
-  if (*facts.witness_answers) return report.ok("the witness answers, and has a record");
+  if (*facts.witness_answers) return report.ok("the witness answers");
   report.error("the witness does not work, so after a failure neither node would serve clients: " +
                (facts.witness_trouble.empty() ? "it has not answered yet" : facts.witness_trouble));
 }

@@ -140,6 +140,15 @@ Result<Json> PairRequests::witness(bool establish) {
   return to_json(witness_status(*controller_.witness(), node_.clock.now()));
 }
 
+Result<Json> PairRequests::leave_witness() {
+  const auto left = controller_.leave_witness();
+  callbacks_.act();
+  const auto& primary = controller_.peer().rules;
+  return left.map([&] {
+    return Json{{"primary_uses_witness", !primary || primary->uses_witness()}};
+  });
+}
+
 // ---------------------------------------------------------------- bridge test
 
 void PairRequests::try_bridges(Answered answered) {

@@ -67,6 +67,7 @@ class PairRequests {
   void try_bridges(Answered answered);
   // What the witness says; `establish` has its record written where there is none.
   Result<Json> witness(bool establish);
+  Result<Json> leave_witness();  // See PairController::leave_witness().
   // The two ends of commands that a standby forwards to its primary.
   [[nodiscard]] CommandForwarding forwarding() const { return parts_.forwarder.forwarding(); }
   [[nodiscard]] ForwardedCommands& forwarded() const { return parts_.forwarded; }

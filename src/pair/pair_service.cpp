@@ -1,6 +1,7 @@
 #include "pair/pair_service.hpp"
 
 #include "config/command_words.hpp"
+#include "failover/etcd_witness.hpp"
 #include "failover/forecast.hpp"
 #include "net/bridge_session.hpp"
 #include "pair/node_witness.hpp"
@@ -38,6 +39,10 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
       controller_(controller_config_of(node_), node_.file, [this] { return see(); }),
       about_({[this] { return virtual_ip_ ? virtual_ip_->is_here() : std::nullopt; },
               [this] { return readiness(); },
+              [this](Readiness& ours) { add_rules(controller_.rules(), ours); },
+              [this](const Readiness& theirs) {
+                if (!node_.is_follower()) controller_.take_rules(theirs);
+              },
               [this](std::int64_t ahead_ms) { follow_time(ahead_ms); },
               [log = node_.log](const std::string& text) { log->warn("{}", text); },
               callbacks_.console, callbacks_.take_console, callbacks_.findings,
@@ -222,7 +227,8 @@ void PairService::watch_blocker() {
                                      virtual_ip_->take_fails()};
   std::string found = failover::blocker_of(controller_.machine().role(), facts, faults,
                                            controller_.settings(), now);
-  if (blocker_.update(std::move(found), !faults.listeners.empty(), leads, now)) about_.renew();
+  const bool at_once = !faults.listeners.empty() || facts.rules_differ;
+  if (blocker_.update(std::move(found), at_once, leads, now)) about_.renew();
   const bool may_be_blocked = !(leads ? about_.obstacle() : blocker_.text()).empty();
   const failover::Verdict verdict =
       may_be_blocked ? status().failover.verdict : failover::Verdict{};
@@ -262,6 +268,8 @@ void PairService::act_later() {
           [this](const auto& order) {
             if constexpr (requires { switchover_.carry_out(order); }) {
               switchover_.carry_out(order);
+            } else if constexpr (requires { about_.carry_out(order); }) {
+              about_.carry_out(order);
             } else {
               carry_out(order);
             }

@@ -35,7 +35,8 @@ std::vector<Frame> PeerAbout::due(Instant now, std::uint16_t version) {
   std::vector<Frame> frames;
   frames.reserve(4);  // With push_back() alone, GCC 12 warns of an overflow that cannot happen.
   frames.emplace_back(about);
-  if (version >= Readiness::kSince) frames.emplace_back(callbacks_.readiness());
+  if (version >= Readiness::kSince)
+    callbacks_.add_rules(std::get<Readiness>(frames.emplace_back(callbacks_.readiness())));
   if (version >= ConsoleNews::kSince) frames.emplace_back(callbacks_.console());
   if (version >= DoctorFindings::kSince) frames.emplace_back(callbacks_.findings());
   return frames;
@@ -70,6 +71,7 @@ std::optional<bool> PeerAbout::address_there() const {
 
 void PeerAbout::take_readiness(const Readiness& readiness, const std::string& node, Instant now) {
   readiness_ = readiness;
+  callbacks_.take_rules(readiness);
   callbacks_.follow_time(static_cast<std::int64_t>(readiness.log_ms) - now.ms);
   std::string keys;
   for (const std::string& key : differences()) keys += (keys.empty() ? "" : ", ") + key;

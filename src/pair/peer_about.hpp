@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "failover/pair_controller.hpp"
 #include "replication/protocol.hpp"
 
 #include <cstdint>
@@ -24,6 +25,9 @@ class PeerAbout {
   struct Callbacks {
     std::function<std::optional<bool>()> address_here;  // Nothing: not known.
     std::function<Readiness()> readiness;               // Of this node.
+    // Adds the failover rules of this node, and reads those of the peer.
+    std::function<void(Readiness&)> add_rules;
+    std::function<void(const Readiness&)> take_rules;
     // So much the time of the peer's log is ahead of ours, give or take the way.
     std::function<void(std::int64_t ahead_ms)> follow_time;
     std::function<void(const std::string&)> complain;
@@ -38,6 +42,7 @@ class PeerAbout {
 
   // On a new link, or because it has changed: all is said again.
   void renew();
+  void carry_out(const failover::ReportRules&) { renew(); }
   // What is to be said now, in this version of the protocol: now and then, and when the virtual
   // address has come or gone.
   std::vector<Frame> due(Instant now, std::uint16_t version);

@@ -36,7 +36,8 @@ Channel::Identity make_identity(const Config& config, const std::vector<std::str
 
 PeerConnector::PeerConnector(asio::io_context& io, const Clock& clock, const Config& config,
                              std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
-    : clock_(clock),
+    : io_(io),
+      clock_(clock),
       config_(config),
       log_(std::move(log)),
       callbacks_(std::move(callbacks)),
@@ -64,9 +65,23 @@ Result<void> PeerConnector::start() {
     addresses_ = config_.follower.of;
   } else if (auto opened = listener_.open(replication.listen); !opened) {
     return opened;
+  } else {
+    open_fallbacks();
   }
   dial();
   return {};
+}
+
+void PeerConnector::open_fallbacks() {
+  const ReplicationConfig& replication = config_.replication;
+  addresses_.insert(addresses_.end(), replication.fallback_peer.begin(),
+                    replication.fallback_peer.end());
+  for (const std::string& address : replication.fallback_listen) {
+    PeerListener& listener = fallbacks_.emplace_back(
+        io_, [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); });
+    if (const auto opened = listener.open(address); !opened)
+      log_->info("replication.fallback_listen is not in use: {}", opened.error().text);
+  }
 }
 
 void PeerConnector::set_secrets(std::vector<std::string> secrets) {
@@ -76,6 +91,7 @@ void PeerConnector::set_secrets(std::vector<std::string> secrets) {
 
 void PeerConnector::stop() {
   listener_.close();
+  for (PeerListener& listener : fallbacks_) listener.close();
   dialler_.cancel();
   timer_.cancel();
   for (const Link& link : std::exchange(waiting_, {})) link->close();
@@ -160,14 +176,16 @@ void PeerConnector::dial() {
                 });
 }
 
-// Of a pair that is followed only one node answers: it is news when none has.
+// A failure counts only when all addresses have failed. The peer's process is dead only if all of
+// them have refused the connection.
 void PeerConnector::take_failure(const std::string& why) {
+  all_refused_ = dialler_.was_refused() && (next_address_ == 0 || all_refused_);
   failures_ += (failures_.empty() ? "" : "; ") + why;
   next_address_ = (next_address_ + 1) % addresses_.size();
   if (next_address_ == 0) {
     problem_ = std::exchange(failures_, {});
     report("replication: " + problem_);
-    callbacks_.unreachable(problem_, dialler_.was_refused());
+    callbacks_.unreachable(problem_, all_refused_);
   }
   dial_later();
 }
@@ -181,6 +199,8 @@ void PeerConnector::take_dialled(asio::ip::tcp::socket socket) {
   PeerLink::Handlers handlers;
   handlers.opened = [this, weak] {
     problem_.clear();
+    failures_.clear();
+    if (config_.follower.of.empty()) next_address_ = 0;  // The next link prefers replication.peer.
     const Link one = weak.lock();
     if (one && forget(one)) callbacks_.dialled(one);
     dial_later();
@@ -189,6 +209,7 @@ void PeerConnector::take_dialled(asio::ip::tcp::socket socket) {
   handlers.closed = [this, weak](const std::string& why, bool) {
     problem_ = why;
     report("replication: " + why);
+    all_refused_ = false;
     dials_with_ = (dials_with_ + 1) % secrets_.size();
     next_address_ = (next_address_ + 1) % addresses_.size();
     callbacks_.unreachable(why, false);

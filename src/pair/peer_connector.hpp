@@ -15,6 +15,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -55,6 +56,7 @@ class PeerConnector {
   [[nodiscard]] std::uint16_t port() const { return listener_.port(); }
 
  private:
+  void open_fallbacks();
   bool admit(const asio::ip::tcp::socket& socket);
   void accept(asio::ip::tcp::socket socket);
   void await_hello(const Link& link);
@@ -65,6 +67,7 @@ class PeerConnector {
   bool forget(const Link& link);  // False: it did not wait.
   void report(const std::string& sentence, const std::string& caller = {});
 
+  asio::io_context& io_;
   const Clock& clock_;
   const Config config_;
   std::shared_ptr<spdlog::logger> log_;
@@ -74,12 +77,14 @@ class PeerConnector {
   std::shared_ptr<asio::ssl::context> tls_;
   Entropy entropy_;
   PeerListener listener_;
+  std::list<PeerListener> fallbacks_;
   PeerDialler dialler_;
   RateBudget peers_;                    // Connections from the peer's addresses,
   RateBudget unlisted_;                 // and from others.
   std::vector<std::string> addresses_;  // Dialled in turn.
   std::size_t next_address_ = 0;
   std::string failures_;  // Of the addresses before that one.
+  bool all_refused_ = false;
   asio::steady_timer timer_;
   std::vector<Link> waiting_;  // Connections that are not authenticated yet; the oldest first.
   Link dialled_;               // The peer has not answered yet.

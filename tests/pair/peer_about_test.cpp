@@ -18,15 +18,15 @@ struct Lab {
   std::int64_t log_ahead_ms = 0;
   ConsoleNews taken;
   DoctorFindings findings;
-  PeerAbout about{{[this] { return here; }, [this] { return ours; },
-                   [this](std::int64_t ahead_ms) { log_ahead_ms = ahead_ms; },
-                   [this](const std::string& text) { complaints.push_back(text); },
-                   [] {
-                     return ConsoleNews{"", 7, {8}};
-                   },
-                   [this](const ConsoleNews& news) { taken = news; },
-                   [] { return DoctorFindings{"{}"}; },
-                   [this](const DoctorFindings& theirs) { findings = theirs; }}};
+  PeerAbout about{
+      {[this] { return here; }, [this] { return ours; }, [](Readiness&) {}, [](const Readiness&) {},
+       [this](std::int64_t ahead_ms) { log_ahead_ms = ahead_ms; },
+       [this](const std::string& text) { complaints.push_back(text); },
+       [] {
+         return ConsoleNews{"", 7, {8}};
+       },
+       [this](const ConsoleNews& news) { taken = news; }, [] { return DoctorFindings{"{}"}; },
+       [this](const DoctorFindings& theirs) { findings = theirs; }}};
 
   void hear(std::int64_t offset_ms, About::Address address = About::Address::unknown) {
     about.take(About{static_cast<std::uint64_t>(kNow.ms + offset_ms), address, "1"}, "b", kNow);

@@ -23,10 +23,8 @@ void PairNode::make_controller() {
   Life& life = *life_;
   life.file.emplace(file_, [this](const NodeState& next) { return write(next); });
   life.controller = std::make_unique<FaultyController>(
-      PairController::Config{failover::settings_of(config_),
-                             {file_.node, life.incarnation, boot()},
-                             config_.replication.mode,
-                             number()},
+      PairController::Config{
+          rules_, {file_.node, life.incarnation, boot()}, config_.replication.mode, number()},
       *life.file, [this] { return see(); }, world_.fault);
   if (world_.witness != nullptr) life.question.way = world_.witness->connect(file_.node);
 }
@@ -45,6 +43,7 @@ PairView PairNode::see() const {
   view.stops = !life.again_at.is_never();
   view.heartbeat = life.heartbeat ? &*life.heartbeat : nullptr;
   view.gateway = life.gateway ? &*life.gateway : nullptr;
+  view.peer_lacks_gateway = life.peer_lacks_gateway;
   view.carrier_gone_at = view.address_gone_at = world_.carrier_gone_at[index_];
   if (is_frozen_for(config_.replication.timeout_ms)) {
     view.disk = failover::Disk::stalled;
@@ -62,6 +61,7 @@ void PairNode::look() {
   life.controller->look();
   if (has(PairFault::alone_unproven)) life.controller->prove_blindly();
   act_soon();
+  report();
   tell_news();
 }
 
@@ -222,7 +222,7 @@ bool PairNode::may_lead() const {
 
 void PairNode::promote(bool forced) {
   life_->forced = forced;
-  const auto asked = life_->controller->promote(forced || world_.witness != nullptr);
+  const auto asked = life_->controller->promote(forced || life_->controller->settings().witness);
   if (!asked) tell("is not promoted: " + asked.error().text);
   act_soon();
 }
@@ -234,6 +234,12 @@ void PairNode::demote() {
 
 void PairNode::switch_over() {
   hand_over({});
+}
+
+bool PairNode::leave_witness() {
+  const bool has_left = life_->controller->leave_witness().has_value();
+  act_soon();
+  return has_left;
 }
 
 void PairNode::repair_witness() {

@@ -44,6 +44,7 @@ void PairNode::drain() {
       durable->written = durable->flushed = durable->received;
     if (life.link != 0) world_.net->send(life.link, index_, frame, world_.now);
   }
+  report();
 }
 
 void PairNode::obey(Demand&& demand) {

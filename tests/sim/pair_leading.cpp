@@ -109,7 +109,7 @@ void PairNode::release(const Committed& levels, bool alone, bool was_alone) {
   // A node that stops to lead has noted so, and lets out what its standby has.
   if (alone && life.again_at.is_never()) {
     world_.judge.acknowledges_alone(index_, file_);
-    if (world_.witness != nullptr)
+    if (life.controller->settings().witness)
       world_.judge.acknowledges_alone(index_, life.primary->position().term,
                                       world_.witness->entry());
   }
@@ -126,6 +126,7 @@ void PairNode::replicate() {
   watch_move();
   for (const Frame& frame : life.feed->take_frames())
     if (life.link != 0) world_.net->send(life.link, index_, frame, world_.now);
+  report();
   for (FeedRequest& request : life.feed->take_requests())
     life.questions.push_back({std::move(request), world_.now.plus_ms(world_.luck.below(10))});
   for (const std::string& alarm : life.feed->take_alarms()) world_.judge.alarm(index_, alarm);

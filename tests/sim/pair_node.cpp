@@ -24,6 +24,7 @@ PairNode::PairNode(NodeIndex index, PairWorld& world)
     : index_(index),
       world_(world),
       config_(world.plan.plan.config),
+      rules_(failover::settings_of(config_)),
       store_(std::make_unique<MemoryStore>()),
       disk_lag_ms_(world.plan.plan.writer_lag_ms) {
   file_.node = index == 0 ? "a" : "b";
@@ -285,6 +286,9 @@ void PairNode::on_dialled(WireId wire) {
 void PairNode::on_frame(WireId wire, Frame&& frame) {
   Life& life = *life_;
   if (wire == life.call && wire != 0) return on_call_answered(frame);
+  if (const auto* readiness = std::get_if<Readiness>(&frame);
+      readiness != nullptr && wire == life.link)
+    return take_report(*readiness);
   if (wire == life.link && life.primary) {
     life.feed->receive(std::move(frame), world_.now);
     return finish_batch();

@@ -10,6 +10,7 @@
 #include "failover/gateway_record.hpp"
 #include "failover/heartbeat.hpp"
 #include "failover/memory_witness.hpp"
+#include "failover/verdict.hpp"
 #include "recovery/recover.hpp"
 #include "replication/feed.hpp"
 #include "replication/feed_source.hpp"
@@ -112,6 +113,9 @@ class PairNode {
   void demote();
   void switch_over();  // Only if it serves.
   void repair_witness();
+  void set_rules(const failover::Settings& rules) { rules_ = rules; }  // For its next start.
+  [[nodiscard]] bool leave_witness();
+  [[nodiscard]] const failover::PairController& controller() const { return *life_->controller; }
 
   // ---- The clients.
   Front& front() { return life_->front; }
@@ -180,6 +184,9 @@ class PairNode {
     WireId link = 0;  // To the primary, or to the standby.
     WireId call = 0;  // By which a primary has called.
     Instant dial_at;
+    WireId reported_on = 0;  // The link on which the peer has got the current Readiness.
+    failover::LastingBlocker blocker;
+    bool peer_lacks_gateway = false;
     bool stopped = false;  // It has ceased to follow.
     bool flushing = false;
     bool alone = true;  // A primary, when its last batch ended.
@@ -250,6 +257,7 @@ class PairNode {
   void carry_out(const failover::RunFence&);
   void carry_out(const failover::AskWitness& order);
   void carry_out(const failover::NearMiss&) {}
+  void carry_out(const failover::ReportRules&) { life_->reported_on = 0; }
   void carry_out(const failover::LogLine& order) { tell(order.text); }
   void restart(const std::string& why, bool aside = false);
   bool hand_over(const std::string& reach);
@@ -262,6 +270,8 @@ class PairNode {
   void ask_gateway();
   void send_beat();
   void tell_news();
+  void report();
+  void take_report(const Readiness& readiness);
 
   // pair_following.cpp
   void greet(WireId wire, Hello&& hello);
@@ -293,6 +303,7 @@ class PairNode {
   const NodeIndex index_;
   PairWorld& world_;
   const Config& config_;
+  failover::Settings rules_;
   std::unique_ptr<MemoryStore> store_;
   std::unique_ptr<MemoryStore> snapshot_store_;
   std::unique_ptr<MemoryStore> damaged_store_;

@@ -3,6 +3,7 @@
 #include "tests/sim/pair_node.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace tandemq::sim {
 
@@ -41,6 +42,26 @@ void PairNode::send_beat() {
 
 void PairNode::tell_news() {
   if (life_->heartbeat && life_->said != life_->controller->beat()) send_beat();
+}
+
+// As pair/peer_about: the first Readiness follows the Welcome.
+void PairNode::report() {
+  Life& life = *life_;
+  if (!world_.plan.reports) return;
+  const failover::PairController& controller = *life.controller;
+  const std::string found = failover::blocker_of(controller.machine().role(), controller.facts(),
+                                                 {}, controller.settings(), world_.now);
+  if (life.blocker.update(found, false, leads(), world_.now)) life.reported_on = 0;
+  if (life.link == 0 || (!leads() && life.standby->status().greeting)) return;
+  if (std::exchange(life.reported_on, life.link) == life.link) return;
+  Readiness readiness{life.blocker.text(), {}, 0};
+  if (!has(PairFault::hides_its_rules)) failover::add_rules(controller.rules(), readiness);
+  world_.net->send(life.link, index_, readiness, world_.now);
+}
+
+void PairNode::take_report(const Readiness& readiness) {
+  life_->peer_lacks_gateway = failover::is_gateway_blocker(readiness.obstacle);
+  life_->controller->take_rules(readiness);
 }
 
 void PairNode::take_beat(const std::string& bytes) {

@@ -40,6 +40,7 @@ constexpr std::array<std::string_view, static_cast<std::size_t>(PairFault::count
     "trusts its disk",
     "cuts an unreadable log",
     "drops unreadable messages",
+    "hides its rules",
 };
 
 // Of the topics of the clients, some.

@@ -20,6 +20,7 @@ struct PairPlan {
   bool second_path = false;         // Datagrams between the nodes; see BeatNet.
   bool channels = false;            // Frames pass a Channel, on which bits are flipped.
   bool witness = false;             // There is one, and it decides.
+  bool reports = false;             // The nodes exchange their Readiness.
   std::uint32_t witness_lost_once_in = 40;  // Of what is asked there, and of the answers.
   std::uint32_t state_lost_once_in = 0;     // Of what is written to node.state; 0: nothing.
   bool fence_fails_again = true;            // After it has failed.
@@ -64,6 +65,7 @@ enum class PairFault : std::uint8_t {
   trusts_its_disk,       // A standby accepts the lead without a probe of its disk.
   cuts_unreadable_log,   // A start takes an unreadable part of the log for a torn write.
   drops_unreadable,      // A primary discards the messages that it cannot read.
+  hides_its_rules,       // A node does not report its failover rules.
   count
 };
 std::string_view name_of(PairFault fault);

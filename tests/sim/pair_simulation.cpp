@@ -48,8 +48,8 @@ PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream
   world_.fence = [this](NodeIndex node) { fail(node, true); };
   world_.runs = [this](NodeIndex node) { return nodes_[node].runs(); };
   world_.disk_of = [this](NodeIndex node) { return nodes_[node].disk(); };
+  if (plan_.witness || plan_.reports) world_.witness = &witness_;
   if (plan_.witness) {
-    world_.witness = &witness_;
     witness_.connect("the operator")
         ->swap(0, first_record({"a", 0, ""}, Term{}, plan_.plan.config.replication.mode),
                [](const WitnessOutcome&) {});

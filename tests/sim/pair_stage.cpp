@@ -34,7 +34,7 @@ PairPlan plan_under(Setting setting, const PairScenario& scenario, Luck& luck) {
   pair.plan.writer_lag_ms = 1 + luck.below(5);
   pair.wire_lag_ms = 1 + luck.below(10);
   pair.restart_steps = 1;
-  pair.second_path = true;
+  pair.second_path = pair.reports = true;
   pair.fence_fails_again = false;
   pair.witness_lost_once_in = kWitnessLostOnceIn;
   pair.witness = setting == Setting::witness;

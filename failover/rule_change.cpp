@@ -1,0 +1,49 @@
+#include "failover/rule_change.hpp"
+
+#include <string_view>
+
+namespace tandemq::failover {
+namespace {
+
+// The value is a digit for each of the two flags, then NodeRules::policy.
+constexpr std::string_view kRulesKey = "failover rules";
+constexpr std::size_t kRuleFlags = 2;
+
+}  // namespace
+
+NodeRules rules_of(const Settings& settings, bool suspended) {
+  return {std::string(name_of(settings.policy)) + " " + std::to_string(settings.silent_ms) + " " +
+              std::to_string(settings.alone_ms),
+          settings.witness, suspended};
+}
+
+void add_rules(const NodeRules& rules, Readiness& readiness) {
+  const std::string flags{rules.has_witness ? '1' : '0', rules.suspended ? '1' : '0'};
+  readiness.settings.emplace_back(kRulesKey, flags + rules.policy);
+}
+
+std::optional<NodeRules> rules_in(const Readiness& readiness) {
+  for (const auto& [key, value] : readiness.settings)
+    if (key == kRulesKey && value.size() >= kRuleFlags)
+      return NodeRules{value.substr(kRuleFlags), value[0] == '1', value[1] == '1'};
+  return std::nullopt;
+}
+
+// With a witness, acknowledged messages depend on no policy and no timeout (invariant I3).
+bool rules_agree(const NodeRules& standby, const NodeRules& primary) {
+  if (!standby.has_witness && !primary.has_witness) return standby.policy == primary.policy;
+  return standby.uses_witness() && primary.uses_witness();
+}
+
+// A standby without witness.etcd writes the flag too: it may get the setting back, and the record
+// may still list it then.
+bool standby_suspends(const NodeRules& standby, const NodeRules& primary) {
+  if (standby.has_witness) return !primary.uses_witness();
+  return standby.suspended || primary.uses_witness();
+}
+
+bool primary_suspends(const NodeRules& primary, const NodeRules& standby) {
+  return primary.uses_witness() && !standby.has_witness && standby.suspended;
+}
+
+}  // namespace tandemq::failover

@@ -1,0 +1,36 @@
+// rule_change: keeps a pair safe while its nodes have different failover rules, as they do between
+// the two steps of a change. Each node reports its rules on the link. README.md of this directory
+// has the argument. Pure values.
+#pragma once
+
+#include "failover/machine.hpp"
+#include "replication/protocol.hpp"
+
+#include <optional>
+#include <string>
+
+namespace tandemq::failover {
+
+struct NodeRules {
+  std::string policy;        // With the timeouts. Only compared.
+  bool has_witness = false;  // witness.etcd is set.
+  bool suspended = false;    // NodeState::witness_suspended
+
+  [[nodiscard]] bool uses_witness() const { return has_witness && !suspended; }
+  bool operator==(const NodeRules&) const = default;
+};
+
+NodeRules rules_of(const Settings& settings, bool suspended);
+
+// The rules travel as one entry of Readiness::settings, which older versions ignore.
+void add_rules(const NodeRules& rules, Readiness& readiness);
+std::optional<NodeRules> rules_in(const Readiness& readiness);
+
+// Whether a standby may take over by itself from this primary.
+bool rules_agree(const NodeRules& standby, const NodeRules& primary);
+// Returns the value that NodeState::witness_suspended of a standby must have.
+bool standby_suspends(const NodeRules& standby, const NodeRules& primary);
+// Whether a primary stops using its witness.
+bool primary_suspends(const NodeRules& primary, const NodeRules& standby);
+
+}  // namespace tandemq::failover
