@@ -12,6 +12,9 @@ namespace tandemq::arguments {
 constexpr CommandArgument word(std::string_view name, std::string_view about) {
   return {name, CommandArgument::Kind::word, CommandArgument::Type::text, true, 0, {}, about};
 }
+constexpr CommandArgument words(std::string_view name, std::string_view about) {
+  return {name, CommandArgument::Kind::words, CommandArgument::Type::text, true, 0, {}, about};
+}
 constexpr CommandArgument maybe_word(std::string_view name, std::string_view about) {
   return {name, CommandArgument::Kind::word, CommandArgument::Type::text, false, 0, {}, about};
 }

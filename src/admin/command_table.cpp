@@ -108,6 +108,17 @@ constexpr Command kCommands[] = {
      "Prints the content of follower.key_file for a follower that is set up by hand. The key is "
      "derived from the secret of the pair, and does not reveal it.",
      Place::assisted},
+    {"pair set address", Answer::record, Effect::changes, kSetAddressArguments, kPairColumns,
+     "Changes the address of a node in the settings of this machine, and restarts its broker as "
+     "'restart' does. Run it as root on the node that has the new address, then on the other one.",
+     Place::assisted},
+    {"pair set network", Answer::record, Effect::changes, kSetNetworkArguments, kPairColumns,
+     "Moves replication to another network; the old one becomes the fallback and the second path. "
+     "Run it as root on the standby, then on the primary: that costs one switchover.",
+     Place::assisted},
+    {"pair set gateway", Answer::record, Effect::changes, kSetGatewayArguments, kPairColumns,
+     "Sets failover.gateway in the same way. Refused unless each address answers a ping.",
+     Place::assisted},
     {"pair leave", Answer::record, Effect::changes, kNone, kPairColumns,
      "Removes this machine from its pair. The other node keeps the data if both are in sync. A "
      "follower at another site stops following.",
@@ -171,13 +182,22 @@ constexpr Command kCommands[] = {
      kWitnessColumns,
      "Shows what this node knows of the witness: its record has the primary and the nodes that "
      "may lead."},
+    {"witness add", Answer::record, Effect::changes, kWitnessAddArguments, kPairColumns,
+     "Tests an etcd, and makes it the witness. Run it as root on the standby, then on the primary: "
+     "that costs one switchover. In between, no node takes over by itself.",
+     Place::assisted},
+    {"witness remove", Answer::record, Effect::changes, kWitnessRemoveArguments, kPairColumns,
+     "Removes the witness in the same way, also if it no longer answers.", Place::assisted},
+    {"witness leave", Answer::record, Effect::changes, kNone, kWitnessLeaveColumns,
+     "Used by 'witness remove' on the standby: neither node uses the witness until this one "
+     "restarts."},
     {"witness init",
      Answer::record,
      Effect::changes,
      {},
      kWitnessColumns,
-     "Writes the first record of this cluster to the witness. This node will lead. Refused if "
-     "there is a record."},
+     "Writes the first record of a new pair that was set up with witness.etcd. This node will "
+     "lead. Refused if there is a record."},
     {"witness repair",
      Answer::record,
      Effect::changes,
@@ -439,13 +459,13 @@ constexpr Command kCommands[] = {
 // Each node answers these itself: they are about its role, its files or its process, or both nodes
 // have the answer. Every other command of a broker runs on the primary.
 constexpr std::string_view kAboutOneNode[] = {
-    "status",          "problems",        "events",        "history",         "health",
-    "findings",        "findings take",   "watch",         "console",         "promote",
-    "demote",          "switchover",      "fence",         "witness show",    "witness init",
-    "witness repair",  "bridge settings", "diverged list", "diverged show",   "diverged replay",
-    "diverged delete", "store info",      "backup stream", "config show",     "config reload",
-    "config diff",     "config history",  "config items",  "config outdated", "tls list",
-    "tls reload",      "log level"};
+    "status",          "problems",        "events",          "history",       "health",
+    "findings",        "findings take",   "watch",           "console",       "promote",
+    "demote",          "switchover",      "fence",           "witness show",  "witness init",
+    "witness repair",  "witness leave",   "bridge settings", "diverged list", "diverged show",
+    "diverged replay", "diverged delete", "store info",      "backup stream", "config show",
+    "config reload",   "config diff",     "config history",  "config items",  "config outdated",
+    "tls list",        "tls reload",      "log level"};
 
 }  // namespace
 

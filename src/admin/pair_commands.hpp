@@ -50,6 +50,32 @@ inline constexpr CommandArgument kTlsIssueArguments[] = {
 
 inline constexpr CommandColumn kTlsIssueColumns[] = {{"certificate", "CERTIFICATE"},
                                                      {"names", "NAMES"}};
+inline constexpr CommandArgument kChangeAlone = arguments::flag(
+    "alone", "Restart this node although the other one is away. Clients are disconnected.");
+inline constexpr CommandArgument kSetAddressArguments[] = {
+    arguments::word("node", "The name of the node that gets the address."),
+    arguments::word("address", "Its new address, in a network that the pair uses."), kChangeAlone,
+    kVipDryRun};
+inline constexpr CommandArgument kSetNetworkArguments[] = {
+    arguments::word("network",
+                    "A network in which both machines have an address, such as 10.9.0.0/24."),
+    arguments::text("peer", "The address of the other node there, unless it is heartbeat.peer."),
+    kChangeAlone, kVipDryRun};
+inline constexpr CommandArgument kSetGatewayArguments[] = {
+    arguments::words("address", "One or more addresses that answer pings, or 'none'."),
+    kChangeAlone, kVipDryRun};
+inline constexpr CommandArgument kWitnessAddArguments[] = {
+    arguments::words("url", "Each member of the etcd cluster, such as http://192.0.2.5:2379."),
+    arguments::text("user", "The user name for etcd."),
+    arguments::path("password_file", false, "A file with the password of that user."),
+    arguments::path("ca", false, "The authority that signed the certificate of etcd, in PEM."),
+    arguments::path("cert", false, "The client certificate of this node, in PEM."),
+    arguments::path("key", false, "The private key of that certificate, in PEM."),
+    kChangeAlone,
+    kVipDryRun};
+inline constexpr CommandArgument kWitnessRemoveArguments[] = {kChangeAlone, kVipDryRun};
+inline constexpr CommandColumn kWitnessLeaveColumns[] = {
+    {"primary_uses_witness", "the primary uses it"}};
 inline constexpr CommandColumn kPairColumns[] = {{"done", "done"}};
 
 }  // namespace tandemq

@@ -55,21 +55,6 @@ std::vector<std::string> default_gateways() {
   return all;
 }
 
-// Some routers answer no ping: as failover.gateway they would keep a standby from taking over.
-bool answers(const std::string& gateway) {
-  asio::io_context io;
-  constexpr std::uint32_t kEvery_ms = 100;
-  const auto now = [] {
-    const auto since = Clock::now().time_since_epoch();
-    return Instant{std::chrono::duration_cast<milliseconds>(since).count()};
-  };
-  GatewayProbe probe(io, {{gateway}, kEvery_ms, kEvery_ms, 0}, {now, [](const std::string&) {}});
-  if (!probe.start()) return false;
-  io.run_for(kNeighbourPatience);
-  probe.stop();
-  return probe.record().answered_at() > Instant{};
-}
-
 bool is_port_free(std::uint16_t port) {
   const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (socket < 0) return true;
@@ -156,7 +141,7 @@ MachineFacts look_at_machine(const std::string& socket, const std::string& node,
   facts.clock_ms = std::chrono::duration_cast<milliseconds>(since).count();
   if (auto here = network_addresses()) facts.addresses = std::move(*here);
   facts.gateways = default_gateways();
-  std::erase_if(facts.gateways, [](const std::string& one) { return !answers(one); });
+  std::erase_if(facts.gateways, [](const std::string& one) { return !answers_ping(one); });
   std::error_code error;
   facts.has_keepalived = fs::exists("/usr/sbin/keepalived", error);
   look_at_broker(socket, ports, facts);
@@ -164,6 +149,20 @@ MachineFacts look_at_machine(const std::string& socket, const std::string& node,
 }
 
 // The kernel asks the network for the machine that has an address before it sends there.
+bool answers_ping(const std::string& address) {
+  asio::io_context io;
+  constexpr std::uint32_t kEvery_ms = 100;
+  const auto now = [] {
+    const auto since = Clock::now().time_since_epoch();
+    return Instant{std::chrono::duration_cast<milliseconds>(since).count()};
+  };
+  GatewayProbe probe(io, {{address}, kEvery_ms, kEvery_ms, 0}, {now, [](const std::string&) {}});
+  if (!probe.start()) return false;
+  io.run_for(kNeighbourPatience);
+  probe.stop();
+  return probe.record().answered_at() > Instant{};
+}
+
 bool is_address_taken(const std::string& address) {
   sockaddr_in to{};
   to.sin_family = AF_INET;

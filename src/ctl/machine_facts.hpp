@@ -32,6 +32,8 @@ Result<MachineFacts> machine_facts_of(const Json& object);
 // `node` empty: the name of the host. `ports` are those that the pair will use.
 MachineFacts look_at_machine(const std::string& socket, const std::string& node,
                              const std::vector<std::uint16_t>& ports);
+// Waits half a second. As failover.gateway, a router that does not answer would block a takeover.
+bool answers_ping(const std::string& address);
 // Whether another machine of the network has this address already. IPv4 only; waits half a second.
 bool is_address_taken(const std::string& address);
 

@@ -18,6 +18,7 @@
 #include "ctl/manual.hpp"
 #include "ctl/offline.hpp"
 #include "ctl/pair_command.hpp"
+#include "ctl/pair_set_command.hpp"
 #include "ctl/passwd_command.hpp"
 #include "ctl/printer.hpp"
 #include "ctl/restart_command.hpp"
@@ -216,7 +217,7 @@ int run(const std::vector<std::string>& words) {
   if (request->command->name == "fence") return run_fence(socket_of(*request), *request, now());
   if (request->command->name == "drill") return run_drill(socket_of(*request), *request);
   if (request->command->name == "restart") return run_restart(socket_of(*request), *request, now());
-  if (request->command->name.starts_with("pair "))
+  if (request->command->name.starts_with("pair ") && !is_pair_setting(request->command->name))
     return run_pair(socket_of(*request), *request, now());
   const AdminClient client(socket_of(*request));
   if (request->command->name == "export") return run_export(client, *request);
@@ -233,6 +234,7 @@ int run(const std::vector<std::string>& words) {
   if (request->command->name == "tls issue") return run_tls_issue(client, *request, now());
   if (request->command->name.starts_with("vip ") && !is_for_broker(*request->command))
     return run_vip_change(client, *request);
+  if (is_pair_setting(request->command->name)) return run_pair_setting(client, *request);
   if (request->command->name == "keepalived-config")
     return run_keepalived_config(socket_of(*request), *request);
   add_author(*request);

@@ -114,8 +114,8 @@ std::string shared_lines(const Config& config) {
 
 constexpr std::array<std::string_view, 3> kAddressKeys = {"replication.", "heartbeat.",
                                                           "failover.gateway"};
-constexpr std::array<std::string_view, 5> kPairKeys = {"replication.", "heartbeat.", "failover.",
-                                                       "vip.", "follower."};
+constexpr std::array<std::string_view, 6> kPairKeys = {"replication.", "heartbeat.", "failover.",
+                                                       "vip.",         "follower.",  "witness."};
 
 // Those that begin with one of the keys, or all others.
 std::string lines_with(std::string_view text, bool wanted, std::span<const std::string_view> keys) {

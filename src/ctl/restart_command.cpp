@@ -34,14 +34,9 @@ class RestartRun {
   // What was done. The error: the node was not restarted, or is not back as it should be.
   Result<std::string> run() {
     while (true) {
-      const auto status = client_.ask("status", Json::object());
+      const auto status = await_status(client_, before_ ? timeout_ - waited() : milliseconds(0));
       if (!status && !before_) return restart_silent();
-      // A node that has just handed over does not answer for a moment.
-      if (!status) {
-        if (waited() >= timeout_) return failure("Not restarted: " + status.error().text);
-        std::this_thread::sleep_for(kLookEvery);
-        continue;
-      }
+      if (!status) return failure("Not restarted: " + status.error().text);
       const RestartStep step = restart_step(*status);
       if (!checked_ && !check_config())
         return failure("Not restarted: the broker would not start with this configuration.");
@@ -97,17 +92,9 @@ class RestartRun {
       return tl::unexpected(done.error());
     if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
       return tl::unexpected(done.error());
-    const milliseconds restarted_after = waited();
-    while (true) {
-      const auto status = client_.ask("status", Json::object());
-      const RestartLack lack = restart_lack(status ? &*status : nullptr);
-      if (lack == RestartLack::nothing)
-        return std::string(moves_ > 0 ? "restarted, after the other node took over" : "restarted");
-      const bool is_away = lack == RestartLack::other_node;
-      if (waited() >= (is_away ? restarted_after + away_patience() : timeout_))
-        return failure(sentence_of(lack));
-      std::this_thread::sleep_for(kLookEvery);
-    }
+    return await_pair(client_, timeout_ - waited()).map([this] {
+      return std::string(moves_ > 0 ? "restarted, after the other node took over" : "restarted");
+    });
   }
 
   const AdminClient client_;
@@ -122,6 +109,29 @@ class RestartRun {
 };
 
 }  // namespace
+
+Result<Json> await_status(const AdminClient& client, milliseconds timeout) {
+  const auto end = Clock::now() + timeout;
+  while (true) {
+    auto status = client.ask("status", Json::object());
+    if (status) return std::move(*status);
+    if (Clock::now() >= end) return failure(status.error().text);
+    std::this_thread::sleep_for(kLookEvery);
+  }
+}
+
+Result<void> await_pair(const AdminClient& client, milliseconds timeout) {
+  const auto began = Clock::now();
+  while (true) {
+    const auto status = client.ask("status", Json::object());
+    const RestartLack lack = restart_lack(status ? &*status : nullptr);
+    if (lack == RestartLack::nothing) return {};
+    const bool is_away = lack == RestartLack::other_node;
+    if (Clock::now() - began >= (is_away ? std::min(kAwayPatience, timeout) : timeout))
+      return failure(sentence_of(lack));
+    std::this_thread::sleep_for(kLookEvery);
+  }
+}
 
 Result<std::string> restart_node(const std::string& socket, milliseconds timeout,
                                  const BeforeRestart& before) {

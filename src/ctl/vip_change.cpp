@@ -79,8 +79,8 @@ bool lists_vip(const std::string& vip_address, const std::string& address) {
   });
 }
 
-Result<VipFiles> with_vip(const VipFiles& files, const std::string& address,
-                          const std::vector<NetworkAddress>& here) {
+Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
+                           const std::vector<NetworkAddress>& here) {
   if (!parse_ip_address(without_prefix(address)))
     return failure("'" + address + "' is not an IP address, such as 192.0.2.20/24.");
   const auto value = vip_value_in(files.pair_conf);
@@ -88,7 +88,7 @@ Result<VipFiles> with_vip(const VipFiles& files, const std::string& address,
   const std::string before = files.pair_conf.substr(value->begin, value->size);
   const auto whole = with_own_prefix(address, files.keepalived_conf, here);
   if (!whole) return tl::unexpected(whole.error());
-  VipFiles next = files;
+  NodeFiles next = files;
   if (!lists_vip(before, address)) next.pair_conf.insert(value->begin + value->size, " " + *whole);
   if (vip_line_in(files.keepalived_conf, address)) return next;
   const auto beside = vip_line_in(files.keepalived_conf, vip_beside(before, address));
@@ -101,7 +101,7 @@ Result<VipFiles> with_vip(const VipFiles& files, const std::string& address,
   return next;
 }
 
-Result<VipFiles> without_vip(const VipFiles& files, const std::string& address) {
+Result<NodeFiles> without_vip(const NodeFiles& files, const std::string& address) {
   if (!parse_ip_address(without_prefix(address)))
     return failure("'" + address + "' is not an IP address, such as 192.0.2.10.");
   const auto value = vip_value_in(files.pair_conf);
@@ -114,7 +114,7 @@ Result<VipFiles> without_vip(const VipFiles& files, const std::string& address) 
   std::string rest;
   for (const std::string& one : vip_addresses(before))
     if (!lists_vip(one, address)) rest += (rest.empty() ? "" : " ") + one;
-  VipFiles next = files;
+  NodeFiles next = files;
   next.pair_conf.replace(value->begin, value->size, rest);
   if (const auto line = vip_line_in(files.keepalived_conf, address))
     next.keepalived_conf.erase(line->begin, line->size);

@@ -8,22 +8,22 @@ namespace {
 const std::vector<NetworkAddress> kHere = {
     {"eth1", "203.0.113.1", 24}, {"eth0", "192.0.2.1", 24}, {"eth0", "2001:db8::1", 64}};
 
-VipFiles files_with(const std::string& value, const std::string& lines) {
+NodeFiles files_with(const std::string& value, const std::string& lines) {
   return {"node.id = a\nvip.address = " + value + "\nlog.level = debug\n",
           "vrrp_instance tandemq {\n  interface eth0\n  unicast_peer {\n    192.0.2.2\n  }\n"
           "  virtual_ipaddress {\n" +
               lines + "  }\n}\n"};
 }
 
-const VipFiles kOne = files_with("192.0.2.10/24", "    192.0.2.10/24\n");
-const VipFiles kTwo =
+const NodeFiles kOne = files_with("192.0.2.10/24", "    192.0.2.10/24\n");
+const NodeFiles kTwo =
     files_with("192.0.2.10/24 192.0.2.20/24", "    192.0.2.10/24\n    192.0.2.20/24\n");
 
 }  // namespace
 
 TEST_CASE("an address is added and removed, also again and after half a change") {
-  const VipFiles half{kTwo.pair_conf, kOne.keepalived_conf};
-  for (const VipFiles& files : {kOne, half, kTwo}) {
+  const NodeFiles half{kTwo.pair_conf, kOne.keepalived_conf};
+  for (const NodeFiles& files : {kOne, half, kTwo}) {
     CHECK(with_vip(files, "192.0.2.20", kHere).value() == kTwo);
     CHECK(without_vip(files, "192.0.2.20/24").value() == kOne);
   }
