@@ -105,7 +105,7 @@ void PairNode::start() {
 void PairNode::end_life(bool power) {
   frozen_at_ = Instant::never();
   if (!life_) return;
-  if (world_.witness != nullptr && life_->forced && !life_->primary)
+  if (life_->controller->settings().witness && life_->forced && !life_->primary)
     world_.judge.permit_loss("the witness may have it lead by force in its next life");
   world_.ends(index_);
   world_.net->end_of(index_, power, world_.now);

@@ -94,6 +94,7 @@ constexpr std::array kRemoved = {
     Removed{PairFault::leads_empty, 40, Setting::heartbeat},
     Removed{PairFault::keeps_clients_out, 44, Setting::heartbeat},
     Removed{PairFault::believes_the_witness, 40, Setting::witness},
+    Removed{PairFault::hides_its_rules, 57, Setting::heartbeat},
 };
 
 bool is_noticed(const Removed& one) {
@@ -257,6 +258,22 @@ TEST_CASE("row 47: another process has a port of the standby") {
 
 TEST_CASE("row 54: the primary's disk hangs") {
   play(54);
+}
+
+TEST_CASE("row 55: a fault while the witness is added") {
+  play(55);
+}
+
+TEST_CASE("row 56: a fault while the witness is removed") {
+  play(56);
+}
+
+TEST_CASE("row 57: a fault while the policy or a timeout changes") {
+  play(57);
+}
+
+TEST_CASE("row 58: no gateway answers, then the standby is lost") {
+  play(58);
 }
 
 // That is about the scripts, so no matter for a sanitizer.

@@ -427,8 +427,8 @@ std::vector<PairScenario> scenarios_of_hosts() {
 const std::vector<PairScenario>& pair_scenarios() {
   static const std::vector<PairScenario> kScenarios = [] {
     std::vector<PairScenario> all = scenarios_of_hosts();
-    std::vector<PairScenario> more = scenarios_of_paths();
-    std::move(more.begin(), more.end(), std::back_inserter(all));
+    for (const auto& more : {scenarios_of_paths(), scenarios_of_rules()})
+      all.insert(all.end(), more.begin(), more.end());
     std::sort(all.begin(), all.end(),
               [](const PairScenario& one, const PairScenario& two) { return one.row < two.row; });
     return all;
