@@ -412,3 +412,23 @@ TEST_CASE("what is offered is refused when the witness does not answer, unless i
     CHECK(lab.b.dialogue.verdict() == Verdict::done);
   }
 }
+
+TEST_CASE("a primary adopts the witness over an old record of its pair, but over no other") {
+  Lab lab;
+  lab.make_pair();
+  WitnessDialogue& dialogue = lab.b.dialogue;
+  dialogue.set_needs_record(false);
+  const auto adopts = [&](Term term, const std::string& standby) {
+    dialogue.adopt(first_record(dialogue.us(), term, kMode), standby);
+    lab.pass(1'000);
+    lab.talk(lab.b);
+    return dialogue.verdict() == Verdict::done;
+  };
+  CHECK_FALSE(adopts(Term{5, 2}, "c"));
+  CHECK(dialogue.trouble() == kForeignRecord);
+  CHECK_FALSE(adopts(Term{0, 2}, "a"));
+  CHECK(lab.record().primary == "a");
+  CHECK(adopts(Term{5, 2}, "a"));
+  CHECK(lab.record().primary == "b");
+  CHECK(lab.record().insync.size() == 1);
+}

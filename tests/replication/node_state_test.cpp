@@ -56,6 +56,7 @@ TEST_CASE("a node state is read as it was written, with every role and phase") {
       state.role = role;
       state.sync = sync;
       state.outdated = !state.outdated;
+      state.witness_suspended = sync >= Sync::installing;
       REQUIRE(write_node_state(folder.path(), state).has_value());
       CHECK(read_node_state(folder.path()).value() == state);
     }

@@ -1,19 +1,18 @@
-"""The guides for the virtual IP and the certificate, typed as written on booted machines, while
-numbered messages of QoS 1 and 2 flow. With -s it prints the longest gap of each command."""
+"""The guides for changes of a pair, typed as written on booted machines, while numbered messages
+of QoS 1 and 2 flow. With -s it prints the longest gap of each command."""
 
 import asyncio
 import json
-import re
 import ssl
 
 from support import wire
 from support.certificates import Authority
-from support.client import Client
 from support.crash_load import Load
+from support.etcd import Etcd
+from support.guides import Booted, commands_of
 from support.machine import TIMEOUT_S
 from support.netns import VIP
 from support.pairing import ONE_PAIR_AT_A_TIME, SETTINGS, creating, pair_up
-from support.paths import ROOT
 from support.tls_client import TlsClient
 from support.upgrades import await_in_sync, leader
 from support.wait import wait_until
@@ -23,44 +22,29 @@ NEW_VIP = "192.0.2.20"
 RATE = 200  # Messages a second.
 
 
-class Booted:
-    """A pair of booted machines, as the load wants a daemon."""
-
-    port, host, login = 1883, VIP, wire.LOGIN
-
-    def __init__(self, a, b):
-        self.nodes = {"a": a, "b": b}
-
-    def is_alive(self):
-        return True
-
-    def may_be_killed(self):
-        await_in_sync(*self.nodes.values())
-        return True
-
-    def kill(self):
-        leader(*self.nodes.values()).run("systemctl", "kill", "--signal=KILL", "tandemq")
-
-    def launch(self):
-        """systemd does that."""
-
-    def client(self, version=wire.V5):
-        return Client(self.port, version, self.host, login=self.login)
-
-    def text(self):
-        return "\n".join(one.text() for one in self.nodes.values())
-
-
-def commands_of(guide):
-    text = (ROOT / f"docs/guides/{guide}.md").read_text()
-    return re.findall(r"^([ab])# (.*)$", text, re.MULTILINE)
-
-
 def accepts(authority, host, name):
     with TlsClient(8883, ssl.create_default_context(cadata=authority), host=name,
                    address=host) as client:
         client.connect(user=wire.LOGIN[0], password=wire.LOGIN[1])
     return True
+
+
+async def type_command(load, one, command):
+    await load.serving()
+    load.ledger.forget_gaps()
+    said = await asyncio.to_thread(one.run, "sh", "-c", f"cd /root && {command}")
+    await load.serving()
+    print(f"{load.ledger.gap_ns / 1e9:5.2f} s  {one.host}# {command}")
+    return said
+
+
+def pair_with_user(machines):
+    a, b = machines("a", "b")
+    for one in (a, b):
+        one.install()
+    pair_up(a, b)
+    a.run("tandemqctl", "passwd", "set", wire.LOGIN[0], "--kind=scram", input=wire.LOGIN[1])
+    return a, b
 
 
 async def follow_guides(pair, company):
@@ -82,10 +66,7 @@ async def follow_guides(pair, company):
             await load.serving()
             await load.until(lambda: not json.loads(one.run(
                 "tandemqctl", "--json", "vip", "list").splitlines()[0])["connections"], "the move")
-        load.ledger.forget_gaps()
-        await asyncio.to_thread(one.run, "sh", "-c", f"cd /root && {command}")
-        await load.serving()
-        print(f"{load.ledger.gap_ns / 1e9:5.2f} s  {name}# {command}")
+        await type_command(load, one, command)
         if "mqtt.example.com" in command:
             assert await asyncio.to_thread(accepts, own_ca, NEW_VIP, "mqtt.example.com")
     await load.settle()
@@ -93,11 +74,7 @@ async def follow_guides(pair, company):
 
 
 def test_the_virtual_ip_and_the_certificate_change_under_load(machines, tmp_path):
-    a, b = machines("a", "b")
-    for one in (a, b):
-        one.install()
-    pair_up(a, b)
-    a.run("tandemqctl", "passwd", "set", wire.LOGIN[0], "--kind=scram", input=wire.LOGIN[1])
+    a, b = pair_with_user(machines)
     company = Authority(tmp_path / "company")
     certificate = company.issue("server", san=f"IP:{NEW_VIP}")
     b.copy(certificate.cert, "/root/fullchain.pem")
@@ -110,6 +87,62 @@ def test_the_virtual_ip_and_the_certificate_change_under_load(machines, tmp_path
         assert "Unchanged" in one.run("tandemqctl", "vip", "remove", VIP)
 
 
+def await_good(*nodes):
+    for one in nodes:
+        wait_until(lambda one=one: one.call("tandemqctl", "health").returncode == 0, "good health",
+                   lambda one=one: one.call("tandemqctl", "status").stdout + one.text())
+
+
+async def begin_with_a(load, a, b):
+    """Each guide begins with a as the primary."""
+    await asyncio.to_thread(await_good, a, b)
+    if await asyncio.to_thread(leader, a, b) is b:
+        await type_command(load, b, "tandemqctl switchover")
+        await asyncio.to_thread(await_good, a, b)
+
+
+async def change_the_pair(pair, etcd):
+    a, b = pair.nodes.values()
+    load = Load(pair, 1, RATE)
+    await load.begin()
+    for guide in ("gateway", "node-address", "replication-network", "witness"):
+        await begin_with_a(load, a, b)
+        for name, command in commands_of(guide):
+            await type_command(load, pair.nodes[name], command.replace("eth0", "clients"))
+            if "witness show" in command:
+                await asyncio.to_thread(await_good, a, b)
+                assert len(etcd.records()[0]["insync"]) == 2
+                await asyncio.to_thread(etcd.kill)  # The removal must work without it.
+
+    await begin_with_a(load, a, b)
+    await type_command(load, b, "ip address add 192.0.2.8/24 dev clients")
+    await type_command(load, b, "ip address del 192.0.2.7/24 dev clients")
+    for one in (b, a):
+        await type_command(load, one, "tandemqctl pair set address b 192.0.2.8")
+    await asyncio.to_thread(await_good, a, b)
+    await type_command(load, b, "systemctl kill --signal=KILL tandemq")
+    await load.settle()
+
+
+def test_gateway_addresses_and_witness_change_under_load(machines):
+    a, b = pair_with_user(machines)
+    for words, refusal in (("pair set gateway 192.0.2.254", "does not answer a ping"),
+                           ("pair set address b 192.0.2.7", "Run this command on b first"),
+                           ("witness add http://203.0.113.3:2379", "cannot write to the witness")):
+        assert refusal in a.call("tandemqctl", *words.split()).stderr
+    a.network.ip("client", "address add 192.0.2.254/24 dev clients")
+    etcd = Etcd(a.network)
+    with a.network.inside("client"):
+        asyncio.run(change_the_pair(Booted(a, b), etcd))
+    await_good(a, b)
+    assert a is leader(a, b)
+    assert "198.51.100.2:7400" in a.run("ss", "-tnH")
+    for one in (a, b):
+        assert "Unchanged" in one.run("tandemqctl", "witness", "remove")
+        assert "192.0.2.7" not in one.run("cat", f"{SETTINGS}/keepalived.conf")
+        assert one.call("tandemqctl", "doctor").returncode == 0
+
+
 def test_a_new_machine_gets_all_virtual_addresses(machines):
     a, b = machines("a", "b")
     for one in (a, b):
@@ -118,7 +151,7 @@ def test_a_new_machine_gets_all_virtual_addresses(machines):
     assert "already" in a.call("tandemqctl", "vip", "add", "192.0.2.2").stderr
     for one in (a, b):  # The primary first, which costs a second switchover.
         said = one.run("tandemqctl", "vip", "add", NEW_VIP)
-    assert "and of the other one" in said
+    assert "Both nodes have the change" in said
     b.power_off()
     [new] = machines("b")
     new.install()
