@@ -425,8 +425,10 @@ Result<std::string> keep_damaged_store(const Data& data, const std::string& data
   Result<void> kept =
       is_aside ? move_directory(data_dir + kDamaged, aside) : make_private_folder(aside);
   if (kept && !is_aside) kept = data.on_disk->checkpoint(aside + "/store");
-  if (!kept) return tl::unexpected(kept.error());
-  return aside;
+  if (kept) return aside;
+  std::error_code ignored;  // Each failed attempt would leave an empty directory.
+  fs::remove(aside, ignored);
+  return tl::unexpected(kept.error());
 }
 
 Result<void> keep_bridge_file(Data& data, const std::string& folder, const std::string& text) {

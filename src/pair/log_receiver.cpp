@@ -251,29 +251,46 @@ void LogReceiver::note_in_sync() {
   std::filesystem::remove_all(config_.data_dir + "/store.old", error);
 }
 
-// What only this node has is exported before it goes; if it cannot be, it stays.
-bool LogReceiver::export_tail(Lsn from, const Position& end) {
+Result<void> LogReceiver::export_tail(Lsn from, const Position& end) {
+  const auto exported = export_diverged(*data_.store, from, end, config_.data_dir + "/diverged");
+  if (!exported)
+    return failure("the records that " + peer_ +
+                   " lacks cannot be exported: " + exported.error().text);
   log_->error(
       "replication: records {} to {} of term {} are not in the log of {}: they are exported and "
       "cut off",
       from, end.lsn, end.term.counter, peer_);
-  const auto exported = export_diverged(*data_.store, from, end, config_.data_dir + "/diverged");
-  if (exported) {
-    log_->warn("replication: see 'tandemqctl diverged list': {}", *exported);
-  } else {
-    log_->error("replication: the tail is not cut off: {}", exported.error().text);
-    callbacks_.again("the tail could not be exported");
-  }
-  return exported.has_value();
+  log_->warn("replication: see 'tandemqctl diverged list': {}", *exported);
+  return {};
+}
+
+// Data that only this node has must be saved before they are discarded. Only the saving is
+// repeated, because a restart would hide the problem and cost the primary another full sync.
+void LogReceiver::save_then(const std::function<Result<void>()>& save,
+                            const std::function<void()>& discard) {
+  const Result<void> saved = save();
+  if (saved) return discard();
+  if (std::exchange(trouble_, saved.error().text) != saved.error().text)
+    log_->error("replication: {}. This node keeps its data, and tries again every {} s", trouble_,
+                kSyncAgain_ms / 1'000);
+  snapshot_.reset();
+  sync_again_at_ = Instant::never();
+  timer_.expires_after(std::chrono::milliseconds(kSyncAgain_ms));
+  timer_.async_wait([this, save, discard](const asio::error_code& error) {
+    if (!error && is_paused()) save_then(save, discard);
+  });
 }
 
 void LogReceiver::obey(const CutTail& cut) {
   const Position end = standby_.end();
+  const Lsn from = cut.lsn + 1;
   stop();
-  if (!export_tail(cut.lsn + 1, end)) return;
-  data_.store->cut(cut.lsn + 1);
-  data_.store->sync();
-  callbacks_.again("a tail was cut off");
+  save_then([this, from, end] { return export_tail(from, end); },
+            [this, from] {
+              data_.store->cut(from);
+              data_.store->sync();
+              callbacks_.again("a tail was cut off");
+            });
 }
 
 // What the snapshot replaces is kept whole if the primary lacks any of it. Null: it lacks nothing.
@@ -316,7 +333,7 @@ Result<void> LogReceiver::keep_damaged_tail() {
     next = last.lsn + 1;
   }
   const auto path = keep_damaged_store(data_, config_.data_dir);
-  if (!path) return tl::unexpected(path.error());
+  if (!path) return failure("the damaged store cannot be kept: " + path.error().text);
   log_->error("replication: {} may lack data that cannot be read here: the store is kept in {}",
               peer_, *path);
   return {};
@@ -387,16 +404,14 @@ void LogReceiver::installed(const Position& at) {
         peer_);
   stop();
   const Lsn from = std::max(standby_.snapshot_fork() + 1, data_.store->first_lsn());
-  if (is_incomplete() || data_.store->damage().found()) {
-    if (const auto kept = keep_damaged_tail(); !kept) {
-      log_->error("replication: the damaged store is not replaced: {}", kept.error().text);
-      return callbacks_.again("the damaged store could not be kept");
-    }
-  } else if (from <= end.lsn && !export_tail(from, end)) {
-    return;
-  }
-  require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));
-  callbacks_.again("a full sync was taken");
+  const auto save = [this, from, end] {
+    if (is_incomplete() || data_.store->damage().found()) return keep_damaged_tail();
+    return from <= end.lsn ? export_tail(from, end) : Result<void>();
+  };
+  save_then(save, [this] {
+    require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));
+    callbacks_.again("a full sync was taken");
+  });
 }
 
 void LogReceiver::obey(const HangUp& hang_up) {
@@ -409,15 +424,16 @@ void LogReceiver::obey(const HangUp& hang_up) {
 }
 
 void LogReceiver::stop() {
+  sync_again_at_ = {};  // Ends save_then(): a promoted node must discard nothing.
+  timer_.cancel();
   if (std::exchange(stopped_, true)) return;
   drop_link("this node stops following");
-  timer_.cancel();
   committer_.stop();
 }
 
 void LogReceiver::set_timer() {
   const Instant due = standby_.next_due();
-  if (due >= timer_at_) return;
+  if (stopped_ || due >= timer_at_) return;
   timer_at_ = due;
   const Instant now = clock_.now();
   timer_.expires_after(std::chrono::milliseconds(std::max<std::int64_t>(0, ms_between(now, due))));

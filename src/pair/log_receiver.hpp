@@ -95,7 +95,8 @@ class LogReceiver {
  private:
   void drain();
   void obey(Demand&& demand);
-  bool export_tail(Lsn from, const Position& end);
+  Result<void> export_tail(Lsn from, const Position& end);
+  void save_then(const std::function<Result<void>()>& save, const std::function<void()>& discard);
   [[nodiscard]] std::function<Result<void>()> keeper() const;
   [[nodiscard]] bool is_incomplete() const;
   Result<void> keep_damaged_tail();

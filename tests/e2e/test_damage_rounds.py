@@ -134,6 +134,25 @@ def test_neither_leads_if_the_only_copy_of_a_message_is_unreadable(pair):
     assert list(a.data("quarantine").glob("[0-9]*/store"))
 
 
+def test_a_damaged_store_that_cannot_be_kept_is_reported_and_kept_later(pair):
+    one, _, _ = with_backlog(pair)
+    a, b = one.nodes
+    publish_alone(one)
+    damage_tables(a)
+    damage_log(a)
+    a.data("quarantine").touch()
+    for node in one.nodes:
+        node.launch()
+    one.until(lambda: "The other node is damaged" in waits(b), "b to say why it waits")
+    one.promote(b, "--force")
+    reason = "the damaged store cannot be kept"
+    one.until(lambda: reason in a.ctl("problems").stdout, "the problem")
+    one.until(lambda: reason in a.ctl("doctor").stdout, "the finding")
+    a.data("quarantine").unlink()
+    await_health(one)
+    assert a.says(REFILLED) == 1 and list(a.data("quarantine").glob("[0-9]*/store"))
+
+
 def damage_block(node, luck, running):
     """Damages a random block of a random file, but not the zeros at the end of the log."""
     files = sorted(node.data("store").iterdir())

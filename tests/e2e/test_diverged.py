@@ -34,8 +34,8 @@ def publish_alone(node):
     return time.monotonic() + EXPIRY_S
 
 
-def diverge(one):
-    """`b` has led since `a`, which is back and has cut off its tail. Its name."""
+def force_b(one):
+    """Leaves `a` stopped, with records that `b` lacks. Returns when the last of them expires."""
     a, b = one.nodes
     with a.connected(client_id="reader", clean=False, props=KEEP) as reader:
         reader.subscribe(("t/#", 2))
@@ -49,6 +49,13 @@ def diverge(one):
     with b.connected() as sender:
         sender.publish("t/x", b"meanwhile", 1)
         sender.publish("own", b"own", 1, 2, retain=True)
+    return expired_at
+
+
+def diverge(one):
+    """`b` has led since `a`, which is back and has cut off its tail. Its name."""
+    a = one.nodes[0]
+    expired_at = force_b(one)
     a.launch()
     one.await_sync()
     one.until(lambda: tails(a), "the tail to be cut off")
@@ -143,3 +150,33 @@ def test_a_tail_is_named_without_its_folder_and_a_damaged_one_is_said_to_be(pair
     done = b.ctl("diverged", "replay", tail["name"])
     assert done.returncode == 1 and "is damaged" in done.stderr
     assert json.loads(done.stdout.splitlines()[0])["published"] > 0
+
+
+def block_export(one):
+    """Returns when `a` reports that it cannot export its tail."""
+    a = one.nodes[0]
+    force_b(one)
+    a.data("diverged").touch()
+    a.launch()
+    reason = "the records that b lacks cannot be exported"
+    one.until(lambda: reason in a.ctl("problems").stdout, "the problem")
+    one.until(lambda: reason in a.ctl("doctor").stdout, "the finding")
+    assert a.says(reason) == 1
+
+
+def test_a_tail_that_cannot_be_exported_is_reported_and_exported_later(pair):
+    one = pair()
+    a = one.nodes[0]
+    block_export(one)
+    a.data("diverged").unlink()
+    one.await_equal()
+    assert [tail["messages"] for tail in tails(a)] == [7]
+
+
+def test_a_node_that_cannot_export_its_tail_can_be_promoted_with_it(pair):
+    one = pair()
+    a, b = one.nodes
+    block_export(one)
+    b.kill()
+    one.promote(a, "--force")
+    assert [row["topic"] for row in rows(a, "retained", "list")] == ["t/kept"]
