@@ -4,6 +4,7 @@
 #include "config/host_port.hpp"
 #include "config/vip_addresses.hpp"
 #include "ctl/client.hpp"
+#include "ctl/follower_wait.hpp"
 #include "ctl/invitation.hpp"
 #include "ctl/pair_files.hpp"
 #include "ctl/pair_plan.hpp"
@@ -22,7 +23,6 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::uint16_t kNextFollowerPort = 7403;  // The broker has follower.listen.
-constexpr std::chrono::seconds kConnectPatience{60};
 constexpr std::chrono::seconds kSayEvery{10};
 constexpr std::chrono::milliseconds kFollowerLook{200};
 
@@ -89,7 +89,7 @@ class AddFollower {
                           const MachineFacts& first);
   Result<void> send_files(PairWire& wire, const JoiningMachine& follower, const MachineFacts& first,
                           const std::vector<std::string>& followed);
-  Result<void> await_sync(PairWire& wire, const std::string& node);
+  Result<void> await_sync(PairWire& wire, const std::string& node, FollowerWait& wait);
 
   const std::string& socket_;
   const AdminClient client_;
@@ -135,11 +135,12 @@ Result<std::string> AddFollower::add(PairWire& wire, const JoiningMachine& follo
   const auto listen_at = parse_host_port(config_.follower.listen);
   const std::vector<std::string> followed = followed_addresses(
       follower.host, listen_at ? listen_at->port : kFollowerPort, first, config_);
+  FollowerWait wait(node, client_.ask("status", Json::object()).value_or(Json::object()));
   FollowerPort port(client_);
   Result<void> done;
   if (!listen_at) done = port.open();
   if (done) done = send_files(wire, follower, first, followed);
-  if (done) done = await_sync(wire, node);
+  if (done) done = await_sync(wire, node, wait);
   const std::string text = node + " follows the pair and has all its data. If this site is lost, " +
                            "run 'tandemqctl promote' on " + node + ".";
   if (done) done = wire.finish(text);
@@ -171,22 +172,18 @@ Result<void> AddFollower::send_files(PairWire& wire, const JoiningMachine& follo
 }
 
 // All data go over the line first, which may take hours.
-Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node) {
-  Clock::time_point connected_at = Clock::now();
+Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, FollowerWait& wait) {
+  const Clock::time_point began = Clock::now();
   Clock::time_point said_at = Clock::now();
   bool is_first = true;
   while (!is_interrupted()) {
     const auto status = client_.ask("status", Json::object());
     if (auto good = wire.check_waiting(); !good) return good;
-    const Json followers = status ? part_of(*status, "followers") : Json::array();
-    for (const Json& one : followers) {
-      if (text_of(one, "node") != node || !one.value("connected", false)) continue;
-      if (one.value("in_sync", false)) return {};
-      connected_at = Clock::now();
-    }
-    if (Clock::now() - connected_at > kConnectPatience)
-      return failure(node + " does not connect to this pair: 'journalctl -u tandemq' on " + node +
-                     " says why.");
+    const auto elapsed =
+        std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began);
+    const auto in_sync = wait.poll(status.value_or(Json::object()), elapsed);
+    if (!in_sync) return tl::unexpected(in_sync.error());
+    if (*in_sync) return {};
     if (Clock::now() - said_at > kSayEvery) {
       said_at = Clock::now();
       if (auto sent = wire.send({{"waits", true}}); !sent) return sent;

@@ -74,6 +74,8 @@ Json to_json(const FollowerStatus& follower) {
             {"heard_ms_ago", follower.heard_ms}};
   put(json, "version", follower.version);
   if (follower.takes_snapshot) json["full_sync"] = true;
+  if (follower.takes_snapshot) json["full_sync_rows"] = follower.full_sync_rows;
+  if (follower.full_syncs != 0) json["full_syncs"] = follower.full_syncs;
   if (follower.newer_term != 0) json["leads_in_term"] = follower.newer_term;
   return json;
 }

@@ -60,8 +60,10 @@ struct FollowerStatus {  // At another site, as the node that leads sees it.
   std::string address;
   std::string version;
   bool connected = false;
-  bool in_sync = false;         // It may be promoted: it has had all that was committed.
-  bool takes_snapshot = false;  // A full sync is under way.
+  bool in_sync = false;              // It may be promoted: it has had all that was committed.
+  bool takes_snapshot = false;       // A full sync is under way.
+  std::uint64_t full_syncs = 0;      // The number that have begun. A resumed one counts once.
+  std::uint64_t full_sync_rows = 0;  // The rows of the latest one that the follower has stored.
   Lsn lsn = 0;
   std::uint64_t lag_records = 0;
   std::uint64_t lag_bytes = 0;

@@ -162,6 +162,7 @@ void SiteLogSender::take(const Link& link, const Hello& hello) {
 // ---------------------------------------------------------------- a follower
 
 void SiteLogSender::take(Remote& remote, Frame&& frame) {
+  if (const auto* taken = std::get_if<SnapshotTaken>(&frame)) remote.full_sync_rows = taken->rows;
   if (const auto* about = std::get_if<About>(&frame)) {
     remote.version = about->version;
   } else if (!std::holds_alternative<Readiness>(frame) &&
@@ -183,7 +184,13 @@ void SiteLogSender::lose(Remote& remote, const std::string& why) {
 
 void SiteLogSender::flush(Remote& remote) {
   if (!remote.link || !remote.link->is_open()) return;
-  for (const Frame& frame : remote.feed.take_frames()) remote.link->send(frame);
+  for (const Frame& frame : remote.feed.take_frames()) {
+    if (const auto* begin = std::get_if<SnapshotBegin>(&frame); begin && !begin->resumed) {
+      ++remote.full_syncs;
+      remote.full_sync_rows = 0;
+    }
+    remote.link->send(frame);
+  }
   tell_about(remote);
   if (const auto why = remote.feed.take_hang_up()) lose(remote, *why);
 }
@@ -242,6 +249,8 @@ FollowerStatus SiteLogSender::status_of(const Remote& remote) const {
   status.connected = feed.connected;
   status.in_sync = feed.in_sync;
   status.takes_snapshot = feed.takes_snapshot;
+  status.full_syncs = remote.full_syncs;
+  status.full_sync_rows = remote.full_sync_rows;
   status.lsn = feed.received;
   status.lag_records = lag.records;
   status.lag_bytes = lag.bytes;

@@ -55,7 +55,9 @@ class SiteLogSender {
     Link link;  // Null: not connected.
     std::string address;
     std::string version;
-    Instant about_at;  // The next About is due.
+    Instant about_at;              // The next About is due.
+    std::uint64_t full_syncs = 0;  // See FollowerStatus.
+    std::uint64_t full_sync_rows = 0;
   };
 
   void open();

@@ -130,6 +130,8 @@ def test_a_follower_that_was_away_too_long_gets_everything_anew(sites):
     one.far.launch()
     one.await_equal()
     assert one.far.says("a full sync from")
+    (follower,) = one.pair.primary.status()["followers"]
+    assert follower["full_syncs"] == 1
     assert one.pair.in_sync(), "the pair was disturbed"
     one.lose_site()
     one.until(lambda: not one.far.status()["peer"]["connected"], "the end of the link")
