@@ -12,7 +12,7 @@ import pytest
 
 from support.capabilities import NETWORK_NAMESPACES, require
 from support.client import unique
-from support.paths import ROOT
+from support.paths import CTL, ROOT
 from support.wait import TIMEOUT_S, wait_until
 
 
@@ -103,6 +103,16 @@ def test_a_node_that_cannot_start_ends_the_pair(run, tmp_path):
     one = run()
     assert one.error() == "Node b could not start. The lines above say why."
     assert "b | " in one.text() and "A pair runs" not in one.text()
+
+
+def test_a_node_that_hangs_at_its_start_ends_the_pair(run, tmp_path):
+    (tmp_path / "build").unlink()
+    programs = tmp_path / "build/release"
+    programs.mkdir(parents=True)
+    (programs / "tandemqctl").symlink_to(CTL)
+    (programs / "tandemqd").write_text("#!/bin/sh\ntrap '' TERM\nexec sleep infinity\n")
+    (programs / "tandemqd").chmod(0o755)
+    assert run(RUN_TIMEOUT="1").error().startswith("Node a has not started within 1 s.")
 
 
 def test_missing_packages_are_named_if_nobody_can_install_them(tmp_path):
