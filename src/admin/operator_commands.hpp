@@ -227,8 +227,8 @@ inline constexpr CommandArgument kDrillArguments[] = {
                  "vip.address, or without one the listener of this node and the same port of its "
                  "peer."),
     plain_option("timeout",
-                 "How long the pair may take to be in sync again: 500ms, 30s, 5m; 5m "
-                 "if it is not given.")};
+                 "How long each step may take, such as the wait until the pair is in sync again: "
+                 "500ms, 30s, 5m; 5m if it is not given.")};
 inline constexpr CommandColumn kDrillColumns[] = {
     {"step", "STEP"}, {"what", "WHAT"}, {"value", "VALUE", CommandColumn::Show::count}};
 

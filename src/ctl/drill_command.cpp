@@ -26,6 +26,7 @@ constexpr milliseconds kGlanceEvery{50};
 constexpr milliseconds kAnswerEvery{5};
 constexpr milliseconds kServedPatience{10'000};  // Of clients after a move; before one, a fifth.
 constexpr milliseconds kSettling{1'000};         // What is served for a moment only is not served.
+constexpr milliseconds kDrillResponseTimeout{30'000};
 constexpr const char* kUsualTimeout = "5m";
 
 std::int64_t ms_of(Steady::duration passed) {
@@ -35,7 +36,7 @@ std::int64_t ms_of(Steady::duration passed) {
 class DrillRun {
  public:
   DrillRun(const std::string& socket, const Request& request, milliseconds timeout)
-      : client_(socket),
+      : client_(socket, std::min(timeout, kDrillResponseTimeout)),
         socket_(socket),
         request_(request),
         timeout_(timeout),
@@ -48,12 +49,13 @@ class DrillRun {
   Result<void> there_and_back();
   Result<DrillLook> move(const WantedState& wanted, DrillMove& made);
   void end_probing(bool served, DrillMove& made);
-  [[nodiscard]] std::optional<DrillLook> glance(const WantedState& wanted) const;
+  [[nodiscard]] AdminClient client_until(Steady::time_point deadline) const;
+  [[nodiscard]] std::optional<DrillLook> glance(const WantedState& wanted,
+                                                Steady::time_point deadline) const;
   Result<void> compare(DrillLook& look);
   Result<std::uint64_t> tail_records() const;
   Result<bool> begin_probing();
   Steady::time_point take_answers(Steady::time_point from);
-  [[nodiscard]] bool await_service(Steady::time_point from, milliseconds patience);
   void show(const std::vector<Json>& rows);
 
   const AdminClient client_;
@@ -168,12 +170,17 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
   made.lsn = moved->value("lsn", std::uint64_t{0});
   made.took_ms = moved->value("took_ms", std::int64_t{0});
   progress(made.to + " leads; waiting for clients and for the pair to be in sync");
-  const bool served = await_service(began_, kServedPatience);
+  const Steady::time_point deadline = moved_at + timeout_;
+  bool served = false;
   std::optional<DrillLook> look;
   while (!look || prober_) {
-    if (prober_ && Steady::now() - moved_at >= kSettling) end_probing(served, made);
-    if (!look && (look = glance(wanted))) made.sync_ms = ms_of(Steady::now() - moved_at);
-    if (!look && Steady::now() - moved_at >= timeout_)
+    if (prober_) {
+      served = take_answers(began_) >= moved_at || served;
+      if (Steady::now() - moved_at >= (served ? kSettling : std::min(kServedPatience, timeout_)))
+        end_probing(served, made);
+    }
+    if (!look && (look = glance(wanted, deadline))) made.sync_ms = ms_of(Steady::now() - moved_at);
+    if (!look && Steady::now() >= deadline)
       return failure("the pair was not in sync again within " + std::to_string(timeout_.count()) +
                      " ms.");
     std::this_thread::sleep_for(kGlanceEvery);
@@ -189,8 +196,14 @@ void DrillRun::end_probing(bool served, DrillMove& made) {
   prober_.reset();
 }
 
-std::optional<DrillLook> DrillRun::glance(const WantedState& wanted) const {
-  const auto status = AdminClient(socket_, timeout_).ask("status", Json::object());
+AdminClient DrillRun::client_until(Steady::time_point deadline) const {
+  return AdminClient(socket_,
+                     std::max(milliseconds(ms_of(deadline - Steady::now())), kGlanceEvery));
+}
+
+std::optional<DrillLook> DrillRun::glance(const WantedState& wanted,
+                                          Steady::time_point deadline) const {
+  const auto status = client_until(deadline).ask("status", Json::object());
   if (!status || !meets(*status, wanted)) return std::nullopt;
   return drill_look_of(*status);
 }
@@ -199,16 +212,12 @@ std::optional<DrillLook> DrillRun::glance(const WantedState& wanted) const {
 Result<bool> DrillRun::begin_probing() {
   prober_.emplace();
   if (auto started = prober_->start(targets_); !started) return tl::unexpected(started.error());
-  return await_service(Steady::now(), kServedPatience / 5);
-}
-
-// Until something that was asked from now on is answered; answers are counted from `from`.
-bool DrillRun::await_service(Steady::time_point from, milliseconds patience) {
+  const milliseconds patience = std::min(kServedPatience / 5, timeout_);
   const Steady::time_point begin = Steady::now();
   Steady::time_point asked{};
   while (asked < begin && Steady::now() - begin < patience) {
     std::this_thread::sleep_for(kAnswerEvery);
-    asked = std::max(asked, take_answers(from));
+    asked = std::max(asked, take_answers(begin));
   }
   return asked >= begin;
 }
@@ -225,15 +234,15 @@ Steady::time_point DrillRun::take_answers(Steady::time_point from) {
 
 // A standby that has just been admitted may be asked for something else still.
 Result<void> DrillRun::compare(DrillLook& look) {
-  const Steady::time_point began = Steady::now();
+  const Steady::time_point deadline = Steady::now() + timeout_;
   while (true) {
-    const auto verified = client_.ask("verify", Json::object());
+    const auto verified = client_until(deadline).ask("verify", Json::object());
     if (verified) {
       look.digest = text_of(*verified, "ours");
       look.peer_digest = text_of(*verified, "theirs");
       return {};
     }
-    if (Steady::now() - began >= timeout_) return failure(verified.error().text);
+    if (Steady::now() >= deadline) return failure(verified.error().text);
     std::this_thread::sleep_for(kGlanceEvery);
   }
 }

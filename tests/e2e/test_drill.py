@@ -108,5 +108,17 @@ def test_a_drill_without_its_second_half_says_who_leads(pair, proxy):
     one.await_equal()
 
 
+def test_a_drill_waits_for_a_frozen_node_no_longer_than_its_timeout(pair):
+    one = pair()
+    one.await_sync()
+    frozen = one.primary
+    frozen.pause()
+    try:  # Without --timeout it would wait as long as ctl() does.
+        code, _, said = drill(one, frozen, "--timeout=500ms")
+    finally:
+        frozen.go_on()
+    assert code == 1 and "does not answer" in said
+
+
 def test_a_broker_alone_has_nothing_to_rehearse(daemon):
     assert "no peer" in Ctl(daemon().folder / "admin.sock").refused("drill")
