@@ -80,7 +80,7 @@ class Acl::Parser {
       const auto role = acl_.roles_.find(grant.role);
       if (role == acl_.roles_.end())
         return complaint(grant.line, "roles " + grant.role,
-                         {"there is no line 'role " + grant.role + "'"});
+                         {"there is no line " + quoted("role " + grant.role)});
       if (grant.group.empty())
         acl_.users_[grant.user].shared.push_back(role->second);
       else

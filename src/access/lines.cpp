@@ -30,14 +30,22 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(begin, text.find_last_not_of(kWhiteSpace) - begin + 1);
 }
 
+std::size_t find_password_hash(std::string_view text) {
+  std::size_t first = std::string_view::npos;
+  for (const std::string_view mark : {"$6$", "$7$", "$argon2id$", "$scram-sha-256$"})
+    first = std::min(first, text.find(mark));
+  return first;
+}
+
 std::string quoted(std::string_view text) {
-  std::string out(text.substr(0, kQuotedSizeMax));
+  const std::string_view start = text.substr(0, kQuotedSizeMax);
+  std::string out(start.substr(0, find_password_hash(start)));
   const bool is_utf8 = is_mqtt_utf8(out);
   for (char& byte : out) {
     const auto value = static_cast<unsigned char>(byte);
     if (value < 0x20 || value == 0x7F || (value > 0x7F && !is_utf8)) byte = '?';
   }
-  return "'" + out + (text.size() > kQuotedSizeMax ? "...'" : "'");
+  return "'" + out + (text.size() > out.size() ? "...'" : "'");
 }
 
 }  // namespace tandemq

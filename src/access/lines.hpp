@@ -2,6 +2,7 @@
 // and comments. Must not outlive the text.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -27,7 +28,11 @@ class LinesView {
 // The text without white space at both ends.
 std::string_view trimmed(std::string_view text);
 
-// The text between quotes, fit for a log: shortened, UTF-8, '?' for control characters.
+// Returns the position of the first password hash in the text, or npos.
+std::size_t find_password_hash(std::string_view text);
+
+// The text between quotes, fit for a log: shortened, UTF-8, '?' for control characters. It ends
+// before a password hash.
 std::string quoted(std::string_view text);
 
 }  // namespace tandemq

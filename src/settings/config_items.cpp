@@ -1,6 +1,7 @@
 #include "settings/config_items.hpp"
 
 #include "access/digest.hpp"
+#include "access/lines.hpp"
 #include "config/shared_settings.hpp"
 
 #include <algorithm>
@@ -95,7 +96,8 @@ bool is_secret(std::string_view name, const ItemContent& content) {
   const ItemKind kind = kind_of_item(name);
   return kind == ItemKind::users || kind == ItemKind::private_key ||
          kind == ItemKind::shared_keys || kind == ItemKind::unknown ||
-         (content && content->find("PRIVATE KEY") != std::string::npos);
+         (content && content->find("PRIVATE KEY") != std::string::npos) ||
+         (content && kind == ItemKind::rules && find_password_hash(*content) != std::string::npos);
 }
 
 bool is_replicated(const ConfigOption& option) {

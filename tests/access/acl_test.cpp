@@ -490,6 +490,16 @@ TEST_CASE("what is wrong with roles and groups is told with its line") {
   CHECK(why("roles\n") == "ACL file, line 1, 'roles': nothing follows roles.");
 }
 
+TEST_CASE("an error does not repeat a password hash that was pasted into the rules") {
+  for (const char* const mark : {"$6$", "$7$101$", "$argon2id$v=19$", "$scram-sha-256$4096$"})
+    for (const char* const before : {"", "topic ", "user bob\nroles "}) {
+      const auto acl = Acl::parse(std::string(before) + "anna:" + mark + "SALT$HASH x\n");
+      REQUIRE_FALSE(acl);
+      CHECK(acl.error().text.find("anna:...'") != std::string::npos);
+      CHECK(acl.error().text.find("SALT") == std::string::npos);
+    }
+}
+
 TEST_CASE("where a rule stands can be told") {
   const Acl acl = parsed("topic read a\nuser ann\npattern read %c/x\n\nrole r\n  topic write b\n");
   CHECK(acl.place_of(1).section == "anonymous");

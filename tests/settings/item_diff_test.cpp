@@ -39,6 +39,12 @@ TEST_CASE("a large change is cut short") {
   CHECK(rules.lines.back() == "and 5801 more");
 }
 
+TEST_CASE("rules with a pasted password hash show only a fingerprint") {
+  const ItemDiff rules = diff("acl", "topic a\n", "topic a\nanna:$7$101$SALT$HASH\n");
+  CHECK(rules.summary.starts_with("acl: replaced, SHA-256 "));
+  CHECK(rules.lines.empty());
+}
+
 TEST_CASE("keys show only a fingerprint, also in the wrong file") {
   for (const char* const name : {"8883.key", "8883.psk", "jwt-keys", "acl"}) {
     const ItemDiff key = diff(name, "old", "PRIVATE KEY");
