@@ -158,7 +158,7 @@ class MachineRestore {
     const bool was_running = status || systemctl({"is-active", "--quiet", kBrokerUnit});
     catch_interruptions();  // From here on the restore either completes or is undone.
     const auto restored = systemctl({"stop", kBrokerUnit}).and_then([&] { return replace(); });
-    if (!restored) return failure(restored.error().text + undo(was_running));
+    if (!restored) return failure(restored.error().text + undo(restored.error(), was_running));
     Result<void> done = forget_other_node(config_, was_unused);
     if (done) done = systemctl({"start", kBrokerUnit});
     if (done) done = systemctl({"restart", kVipUnit});
@@ -219,8 +219,10 @@ class MachineRestore {
   }
 
   // Returns the end of the error message.
-  [[nodiscard]] std::string undo(bool was_running) const {
+  [[nodiscard]] std::string undo(const Error& error, bool was_running) const {
     Result<void> done = old_config_.empty() ? Result<void>() : put_config_back(old_config_);
+    if (done && error.cause == Error::Cause::damage)
+      return "\nThe broker stays stopped. Check data.dir before you start it.";
     if (done && was_running) done = systemctl({"start", kBrokerUnit});
     return done ? "\nNothing was changed."
                 : "\nUndoing the restore has failed: " + done.error().text;

@@ -64,7 +64,7 @@ class Restorer {
     std::string text = restored.error().text;
     for (const OwnedPath* one : {&target_, &backup_, &backup_store_, &archive_})
       text = one->shown(std::move(text));
-    return failure(std::move(text));
+    return failure(std::move(text), left_changed_ ? Error::Cause::damage : Error::Cause::other);
   }
 
  private:
@@ -208,20 +208,54 @@ class Restorer {
     Result<void> done = write_file(fresh_ + "/" + kMark, "");
     if (done) done = sync_folder(fresh_);
     if (!done) return done;
-    std::error_code error;
     const std::string aside = path("quarantine") + "/" + std::to_string(order_.now.ms);
     const bool old = exists(path("store"));
     const bool old_new = exists(path("store.new"));
+    std::error_code error;
+    if (old || old_new) fs::create_directories(aside, error);
+    if (error) done = failure(aside + " cannot be made: " + error.message());
     // Without its bases, no file of this node counts as an edit of the restored configuration.
-    fs::remove(path("config.bases"), error);
-    if (!error && (old || old_new)) fs::create_directories(aside, error);
-    if (!error && old_new) fs::rename(path("store.new"), aside + "/store.new", error);
-    if (!error) fs::rename(fresh_, path("store.new"), error);
-    if (!error && old) fs::rename(path("store"), aside + "/store", error);
-    if (!error) fs::rename(path("store.new"), path("store"), error);
-    if (error) return failure("the restored store cannot be put in place: " + error.message());
+    const std::string bases = path("config.bases");
+    if (done && exists(bases)) done = move(bases, bases + ".old");
+    if (done && old_new) done = move(path("store.new"), aside + "/store.new");
+    if (done) done = move(fresh_, path("store.new"));
+    if (done && old) done = move(path("store"), aside + "/store");
+    if (done) done = move(path("store.new"), path("store"));
+    if (done) done = sync_folder(data_dir_);
+    if (!done) {
+      const std::string rest = undo_moves();
+      fs::remove(aside, error);  // Only if it is empty.
+      return failure("the restored store cannot be put in place: " + done.error().text + rest);
+    }
+    fs::remove(bases + ".old", error);
     if (old || old_new) result_.moved_to = target_.shown(aside);
-    return sync_folder(data_dir_);
+    return {};
+  }
+
+  Result<void> move(const std::string& from, const std::string& to) {
+    std::error_code error;
+    fs::rename(from, to, error);
+    if (error) return failure(from + " cannot be moved to " + to + ": " + error.message());
+    moves_.emplace_back(from, to);
+    return {};
+  }
+
+  // Returns the end of the error message, which is empty if all files are back.
+  std::string undo_moves() {
+    std::error_code error;
+    while (!moves_.empty()) {
+      fs::rename(moves_.back().second, moves_.back().first, error);
+      if (error) break;
+      moves_.pop_back();
+    }
+    const Result<void> synced = sync_folder(data_dir_);
+    left_changed_ = error || !synced;
+    if (!error) return synced ? "" : ". The files were moved back, but " + synced.error().text;
+    std::string text =
+        ". Undoing that has failed too: " + error.message() + ". Run, in this order:";
+    for (auto one = moves_.rbegin(); one != moves_.rend(); ++one)
+      text += "\n  mv -T " + one->second + " " + one->first;
+    return text;
   }
 
   const RestoreOrder& order_;
@@ -232,6 +266,8 @@ class Restorer {
   const OwnedPath archive_;
   const std::string data_dir_;
   const std::string fresh_;
+  std::vector<std::pair<std::string, std::string>> moves_;  // The old and the new path of each.
+  bool left_changed_ = false;                               // Undoing the moves has failed.
   Restored result_;
 };
 

@@ -44,7 +44,8 @@ struct Restored {
 bool is_restored(const std::string& data_dir);
 Result<void> forget_restored(const std::string& data_dir);
 
-// The error leaves the data.dir as it was.
+// An error leaves the data.dir as it was, unless its cause is `damage`: then moved files could not
+// be moved back, and the text names them.
 Result<Restored> restore_backup(const RestoreOrder& order,
                                 const std::function<void(const std::string&)>& progress);
 

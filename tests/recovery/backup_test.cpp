@@ -9,6 +9,7 @@
 
 #include <filesystem>
 #include <memory>
+#include <set>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -135,6 +136,30 @@ TEST_CASE("a store that is there is replaced only on demand, and kept") {
   CHECK(open_store(lab.data_dir + "/store")->last_lsn() == 3);
   CHECK(restored->moved_to == lab.data_dir + "/quarantine/10000");
   CHECK(open_store(restored->moved_to + "/store")->last_lsn() == 6);
+}
+
+TEST_CASE("a restore that cannot move the old store moves everything else back") {
+  Lab lab;
+  REQUIRE(lab.create());
+  for (const char* const name : {"/store/old", "/store.new/older", "/quarantine/10000/store/taken"})
+    fs::create_directories(lab.target + name);
+  REQUIRE(write_file(lab.target + "/config.bases", "bases"));
+  const auto paths = [&] {
+    return std::set<fs::path>(fs::recursive_directory_iterator(lab.target), {});
+  };
+  const std::set<fs::path> before = paths();
+  RestoreOrder order;
+  order.replace = true;
+  const auto refused = lab.restore(order);
+  REQUIRE_FALSE(refused);
+  CHECK(problem(refused).find("/store cannot be moved to") != std::string::npos);
+  CHECK(refused.error().cause == Error::Cause::other);
+  CHECK(paths() == before);
+
+  fs::remove_all(lab.target + "/quarantine");
+  REQUIRE(lab.restore(order));
+  CHECK_FALSE(fs::exists(lab.target + "/config.bases"));
+  CHECK_FALSE(fs::exists(lab.target + "/config.bases.old"));
 }
 
 TEST_CASE("a damaged backup changes nothing") {
