@@ -1,10 +1,14 @@
 """Root runs tandemqctl beside a broker of another user, and does not lend that user its rights."""
 
+import contextlib
+import http.server
 import json
 import os
 import shutil
+import socketserver
 import subprocess
 import tarfile
+import threading
 
 import pytest
 
@@ -64,6 +68,11 @@ class Site:
         (self.top / name).mkdir()
         give(self.top / name)
         return self.top / name
+
+    def add_broker_account(self):
+        (self.etc.parent / "passwd").write_text(
+            f"root:x:0:0::/:/bin/sh\ntandemq:x:{USER}:{USER}::/:/bin/false\n")
+        (self.etc.parent / "group").write_text(f"root:x:0:\ntandemq:x:{USER}:\n")
 
     def configure(self, *lines):
         (self.etc / "tandemq.conf").write_text("\n".join((f"data.dir = {self.data}", *lines, "")))
@@ -224,6 +233,86 @@ def test_a_pull_follows_no_link_with_the_rights_of_root(site):
     plant_link(rules.parent, site.private)
     site.ctl("config", "pull", status=1)
     assert [path.read_text() for path in site.private.iterdir()] == ["for root"]
+
+
+@contextlib.contextmanager
+def offering(site, name, path, deletes_socket=False):
+    """Stands in for a broker that reports `path` as its outdated copy of the item `name`."""
+    row = json.dumps({"name": name, "path": str(path), "version": 2, "payload": "offered"}) + "\n"
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            self.rfile.read(int(self.headers["Content-Length"]))
+            if deletes_socket:
+                site.socket.unlink()
+            self.wfile.write(f"HTTP/1.0 200 OK\r\nContent-Length: {len(row)}\r\n\r\n{row}".encode())
+
+    with socketserver.UnixStreamServer(str(site.socket), Handler) as server:
+        thread = threading.Thread(target=server.serve_forever)
+        thread.start()
+        try:
+            yield
+        finally:
+            server.shutdown()
+            thread.join()
+            site.socket.unlink(missing_ok=True)
+
+
+def test_a_broker_that_deletes_its_socket_does_not_count_as_root(site):
+    site.socket, target = site.top / "admin.sock", site.private / "acl"
+    with offering(site, "acl", target, deletes_socket=True):
+        site.ctl("config", "pull", status=None)
+    assert not target.exists()
+    with offering(site, "acl", target):  # The socket stays and belongs to root.
+        site.ctl("config", "pull")
+    assert target.read_text() == "offered"
+
+
+def test_root_writes_a_certificate_only_below_etc_tandemq(site):
+    site.data = site.own_directory("data")
+    site.socket = site.data / "admin.sock"
+    (site.etc / "ssl").symlink_to(site.private)
+
+    def pull(path, status):
+        site.configure(f"listener = mqtts://127.0.0.1:8883?cert={path}&key={path}.key")
+        with offering(site, "8883.cert", path):
+            return site.ctl("config", "pull", status=status)
+
+    for path in (site.private / "tls.crt", "/etc/tandemq/ssl/tls.crt"):
+        assert "Permission denied" in pull(path, 1)
+    assert not list(site.private.iterdir())
+    pull("/etc/tandemq/tls.crt", 0)
+    assert (site.etc / "tls.crt").read_text() == "offered"
+
+
+def test_the_broker_of_the_package_gets_no_file_written_that_etc_does_not_name(site):
+    site.data = site.own_directory("data")
+    site.socket, target = site.data / "admin.sock", site.own_directory("outside") / "acl"
+    site.configure(f"admin.socket = {site.socket}")
+    with offering(site, "acl", target):
+        assert "does not name this file" in site.ctl("config", "pull", status=1)
+    assert not target.exists()
+
+
+def test_nightly_backups_do_not_go_to_a_directory_of_the_broker(site):
+    site.start()
+    site.configure()
+    site.add_broker_account()
+    nas = site.own_directory("nas")
+    assert "could change or delete its backups" in site.ctl("backup", "schedule", nas, status=1)
+    assert not list(nas.iterdir()) and not (site.etc / "backup.schedule").exists()
+
+
+def test_a_key_behind_a_link_is_not_readable_by_all_in_a_backup(site):
+    site.start()
+    site.configure()
+    (site.private / "key").write_text("not a PRIVATE KEY")
+    (site.private / "key").chmod(0o644)
+    (site.etc / "tls.key").symlink_to(site.private / "key")
+    site.ctl("backup", "create", site.top / "backup.tar")
+    with tarfile.open(site.top / "backup.tar") as backup:
+        key = backup.getmember("etc/tandemq/tls.key")
+    assert (key.mode, key.gname) == (0o640, "tandemq")
 
 
 def test_settings_that_an_older_version_pushed_are_read_with_the_rights_of_the_broker(site):
