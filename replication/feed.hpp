@@ -64,6 +64,7 @@ class Feed {
   [[nodiscard]] bool take_switchover_request();    // See Switchover, as the next one.
   [[nodiscard]] std::optional<std::string> take_switchover_failure();
   [[nodiscard]] const Switchover& switchover() const { return switchover_; }
+  [[nodiscard]] Switchover& switchover_to_site() { return switchover_; }  // See SiteHandover.
   [[nodiscard]] Switchover::Phase switchover_phase() const;
 
   // ---- What the shell carries out. See FeedOutput.

@@ -94,6 +94,7 @@ void SiteFeed::disconnected(Instant now) {
   phase_ = Phase::absent;
   status_.connected = status_.takes_snapshot = false;
   absent_since_ = now;
+  if (std::exchange(asked_to_lead_, false)) news_.push_back({{}, status_.received, false});
   frames_.clear();
 }
 
@@ -101,6 +102,8 @@ void SiteFeed::take(const Frame& frame, Instant now) {
   status_.heard_at = now;
   if (const auto* durable = std::get_if<Durable>(&frame)) {
     on(*durable);
+  } else if (const auto* message = std::get_if<HandOver>(&frame)) {
+    on(*message);
   } else if (const auto* taken = std::get_if<SnapshotTaken>(&frame)) {
     while (!pieces_.empty() && pieces_.front() <= taken->rows) pieces_.pop_front();
   } else if (const auto* differs = std::get_if<Differs>(&frame)) {
@@ -118,9 +121,25 @@ void SiteFeed::on(const Durable& durable) {
     unreceived_bytes_ -= sent_.front().bytes;
     sent_.pop_front();
   }
+  if (asked_to_lead_) news_.push_back({{}, status_.received});
   if (status_.in_sync || status_.received < in_sync_at_) return;
   status_.in_sync = true;
   pinged_at_ = Instant{};  // It learns that at once.
+}
+
+void SiteFeed::on(const HandOver& message) {
+  const bool asks = message.say == HandOver::Say::asked;
+  if (!asks && !asked_to_lead_) return hang_up("it responds to an offer that was not made");
+  if (!status_.in_sync) {
+    frames_.emplace_back(HandOver{HandOver::Say::refused, {}, "This node has not caught up yet."});
+    return;
+  }
+  asked_to_lead_ = true;
+  news_.push_back({message, status_.received});
+}
+
+void SiteFeed::send(const HandOver& message) {
+  if (asked_to_lead_) frames_.emplace_back(message);
 }
 
 // ---------------------------------------------------------------- what it gets
@@ -229,6 +248,10 @@ SiteFeed::Lag SiteFeed::lag(Instant now) const {
 
 bool SiteFeed::is_forgotten(Instant now) const {
   return !status_.connected && ms_between(absent_since_, now) >= kSiteKept_ms;
+}
+
+std::vector<HandoverNews> SiteFeed::take_news() {
+  return std::exchange(news_, {});
 }
 
 std::vector<Frame> SiteFeed::take_frames() {

@@ -2,13 +2,15 @@
 // store, on a thread that the core never waits for. Only committed records are sent, so a follower
 // never has a record that the pair takes back. No commit waits for a follower.
 //
-// It speaks the protocol of a standby, and core/standby is the other side. It never offers the
-// lead. There is one for each follower. It outlives the link for ten minutes, so that a full sync
-// goes on where the link broke. Never reads a clock. Pure over the Store; one thread.
+// It speaks the protocol of a standby, and core/standby is the other side. A request for the lead
+// is passed on to SiteHandover. There is one for each follower. It outlives the link for ten
+// minutes, so that a full sync goes on where the link broke. Never reads a clock. Pure over the
+// Store; one thread.
 #pragma once
 
 #include "replication/feed_source.hpp"
 #include "replication/protocol.hpp"
+#include "replication/site_handover.hpp"
 #include "store/store.hpp"
 
 #include <cstdint>
@@ -52,6 +54,10 @@ class SiteFeed {
   // Now and then, and when more is committed: sends what the follower can take.
   void advance(Lsn committed, Instant now);
 
+  // Sends a message of SiteHandover, unless the link on which the follower has asked is gone.
+  void send(const HandOver& message);
+
+  [[nodiscard]] std::vector<HandoverNews> take_news();
   [[nodiscard]] std::vector<Frame> take_frames();
   // The link is to be closed, after the frames: why, for the log.
   [[nodiscard]] std::optional<std::string> take_hang_up();
@@ -80,6 +86,7 @@ class SiteFeed {
   void send_snapshot(Instant now);
   void send_records();
   void on(const Durable& durable);
+  void on(const HandOver& message);
   void hang_up(std::string why);
   void drop_snapshot();
 
@@ -107,6 +114,8 @@ class SiteFeed {
   std::uint64_t snapshot_rows_ = 0;
   Instant snapshot_next_at_;
 
+  bool asked_to_lead_ = false;  // On the present link.
+  std::vector<HandoverNews> news_;
   std::vector<Frame> frames_;
   std::optional<std::string> hang_up_;
 };

@@ -126,6 +126,17 @@ constexpr Command kCommands[] = {
     {"pair plan", Answer::record, Effect::reveals, kPairPlanArguments, kPairColumns,
      "Prints the files that 'pair create' writes, without the secrets, for Ansible.",
      Place::assisted},
+    {"site follow", Answer::record, Effect::changes, kSiteFollowArguments, kPairColumns,
+     "Makes this node of a pair follow the site that was promoted after a disaster. Run it as root "
+     "on both nodes. Their clients are disconnected; data that only they have are kept as "
+     "diverged.",
+     Place::assisted},
+    {"site switchover", Answer::record, Effect::changes, kSiteSwitchoverArguments, kPairColumns,
+     "Moves the service from that site back to the pair, without losing a message. Run it as root "
+     "on one node, which becomes the primary, then on the other one.",
+     Place::assisted},
+    {"site handover", Answer::record, Effect::changes, kNone, kMoveColumns,
+     "Used by 'site switchover' to take the lead from the promoted follower."},
     {"restart", Answer::record, Effect::changes, kRestartArguments, kPairColumns,
      "Restarts the broker of this machine without an interruption for clients: a standby at "
      "once, a primary after the other node has taken over. If the other node is away, the broker "
@@ -465,7 +476,7 @@ constexpr std::string_view kAboutOneNode[] = {
     "witness repair",  "witness leave",   "bridge settings", "diverged list", "diverged show",
     "diverged replay", "diverged delete", "store info",      "backup stream", "config show",
     "config reload",   "config diff",     "config history",  "config items",  "config outdated",
-    "tls list",        "tls reload",      "log level"};
+    "tls list",        "tls reload",      "log level",       "site handover"};
 
 }  // namespace
 

@@ -76,6 +76,14 @@ inline constexpr CommandArgument kWitnessAddArguments[] = {
 inline constexpr CommandArgument kWitnessRemoveArguments[] = {kChangeAlone, kVipDryRun};
 inline constexpr CommandColumn kWitnessLeaveColumns[] = {
     {"primary_uses_witness", "the primary uses it"}};
+inline constexpr CommandArgument kSiteFollowArguments[] = {
+    arguments::word("host", "The promoted follower, as HOST or HOST:PORT; the port is 7402."),
+    kVipDryRun};
+inline constexpr CommandArgument kSiteSwitchoverArguments[] = {
+    arguments::flag("alone", "Take over although the other node of the pair does not respond."),
+    arguments::flag("handover_only",
+                    "Only take over, and change no file and no service. For use without systemd."),
+    kVipDryRun};
 inline constexpr CommandColumn kPairColumns[] = {{"done", "done"}};
 
 }  // namespace tandemq

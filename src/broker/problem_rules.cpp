@@ -49,8 +49,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::two_sites, "two_sites", 1, kMinute, kMinute,
      "Leads, too, at another site ({detail}): clients of the two sites do not see each other's "
      "messages.",
-     "Stop tandemqd at one of the two sites, then let that one follow: docs/REPLICATION.md, 'A "
-     "follower at another site'."},
+     "Run 'tandemqctl site follow HOST' on both nodes of the old site: see "
+     "docs/guides/going-home.md. After a drill, stop the follower instead."},
     {Kind::slow_commit, "slow_commit", 1, kMinute, 2 * kMinute,
      "Acknowledgements take {detail}, because {other}.",
      "Look at the disks of both nodes and the network between them: 'tandemqctl status'."},

@@ -36,6 +36,7 @@ struct CommandCallbacks {
   std::function<Result<Json>(bool establish)> witness = nullptr;
   std::function<Result<Json>()> leave_witness = nullptr;
   std::function<Result<Json>()> switchover = nullptr;
+  std::function<Result<Json>()> site_handover = nullptr;
   std::function<Result<Json>(const Json& arguments)> console = nullptr;
   std::function<Result<std::vector<Json>>()> findings = nullptr;
   std::function<Result<Json>(const Json& arguments)> take_findings = nullptr;

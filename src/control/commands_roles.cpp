@@ -124,6 +124,9 @@ void add_role_handlers(const CommandCallbacks& callbacks, CommandHandlers& handl
   };
   handlers.records["demote"] = [callbacks](const Json&) { return callbacks.demote(); };
   handlers.records["switchover"] = [callbacks](const Json&) { return callbacks.switchover(); };
+  handlers.records["site handover"] = [callbacks](const Json&) {
+    return callbacks.site_handover();
+  };
   handlers.records["fence"] = [callbacks](const Json& a) {
     return callbacks.fence(a.value("force", false));
   };

@@ -10,8 +10,9 @@
 namespace tandemq {
 namespace {
 
-constexpr int kFenceGlances = 350;   // It has 30 s.
-constexpr int kConfigGlances = 250;  // Large password files; tandemqctl has 30 s.
+constexpr int kFenceGlances = 350;     // It has 30 s.
+constexpr int kConfigGlances = 250;    // Large password files; tandemqctl has 30 s.
+constexpr int kHandoverGlances = 250;  // Longer than the timeouts of SiteHandover.
 constexpr std::int64_t kMsPerMinute = 60'000;
 constexpr const char* kNoPeer = "This node has no peer: replication.peer is not set.";
 
@@ -112,7 +113,7 @@ void ControlService::add_pair_callbacks(CommandCallbacks& callbacks) {
     callbacks.witness = [](bool) {
       return failure("There is no witness: witness.etcd is not set.");
     };
-    callbacks.demote = callbacks.switchover =
+    callbacks.demote = callbacks.switchover = callbacks.site_handover =
         callbacks.leave_witness = [] { return failure(kNoPeer); };
     callbacks.fence = [](bool) { return failure(kNoPeer); };
     callbacks.try_bridges = [] {
@@ -140,6 +141,11 @@ void ControlService::add_pair_callbacks(CommandCallbacks& callbacks) {
   };
   callbacks.switchover = [&io, pair] {
     return await_core(io, [pair](Answered answered) { pair->switchover(std::move(answered)); });
+  };
+  callbacks.site_handover = [&io, pair] {
+    return await_core(
+        io, [pair](Answered answered) { pair->site_handover(std::move(answered)); },
+        kHandoverGlances);
   };
   callbacks.try_bridges = [&io, pair] {
     const auto promise = std::make_shared<std::promise<Result<Json>>>();

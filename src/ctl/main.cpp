@@ -23,6 +23,7 @@
 #include "ctl/printer.hpp"
 #include "ctl/restart_command.hpp"
 #include "ctl/role_commands.hpp"
+#include "ctl/site_command.hpp"
 #include "ctl/status.hpp"
 #include "ctl/status_screen.hpp"
 #include "ctl/terminal.hpp"
@@ -234,6 +235,8 @@ int run(const std::vector<std::string>& words) {
   if (request->command->name == "tls issue") return run_tls_issue(client, *request, now());
   if (request->command->name.starts_with("vip ") && !is_for_broker(*request->command))
     return run_vip_change(client, *request);
+  if (request->command->name.starts_with("site ") && !is_for_broker(*request->command))
+    return run_site(client, *request);
   if (is_pair_setting(request->command->name)) return run_pair_setting(client, *request);
   if (request->command->name == "keepalived-config")
     return run_keepalived_config(socket_of(*request), *request);

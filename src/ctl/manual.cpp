@@ -102,7 +102,7 @@ constexpr Group kGroups[] = {
     {"Users, rights and settings", " passwd acl tls config log "},
     {"The pair",
      " pair switchover promote demote restart verify drill wait fence witness diverged "
-     "vip keepalived-config "},
+     "vip site keepalived-config "},
     {"Data", " backup store export import "},
     {"Other", " "}};
 

@@ -261,7 +261,8 @@ int run_leave(const std::string& socket) {
   if (done) done = node.restart(in_sync);
   if (!done) return refuse({done.error().text});
   node.keep();
-  say(farewell(status->contains("other_site"), in_sync, text_of(peer, "node")));
+  say(farewell(part_of(*status, "other_site").contains("followed"), in_sync,
+               text_of(peer, "node")));
   return kDone;
 }
 

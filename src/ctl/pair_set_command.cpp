@@ -6,8 +6,8 @@
 #include "config/options.hpp"
 #include "ctl/machine_facts.hpp"
 #include "ctl/node_change.hpp"
+#include "ctl/remote_probes.hpp"
 #include "ctl/vip_change.hpp"
-#include "failover/etcd_witness.hpp"
 #include "failover/witness_dialogue.hpp"
 #include "replication/peer_link.hpp"
 
@@ -23,7 +23,6 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint32_t kPeerConnect_ms = 3'000;
-constexpr std::uint32_t kWitnessProbe_ms = 3'000;
 constexpr std::chrono::milliseconds kLeavePoll{50};
 constexpr int kLeavePollsMax = 200;
 // The options of `witness add`, and their settings.
@@ -128,23 +127,6 @@ Result<NodeChange> set_gateway(const Json& arguments, const NodeBefore& before) 
     return {};
   };
   return change;
-}
-
-// A swap that no revision allows changes nothing, returns the record, and needs the right to write.
-Result<WitnessEntry> probe_witness(const Config& config) {
-  asio::io_context io;
-  const auto witness = make_witness(io, config, kWitnessProbe_ms);
-  if (!witness) return tl::unexpected(witness.error());
-  Result<WitnessEntry> entry = failure("The witness does not answer.");
-  const WitnessRecord unused = first_record({config.node_id, 0, {}}, {}, config.replication.mode);
-  (*witness)->swap(UINT64_MAX, unused, [&](const WitnessOutcome& outcome) {
-    if (const auto* conflict = std::get_if<WitnessConflict>(&outcome)) entry = conflict->entry;
-    if (const auto* unknown = std::get_if<WitnessUnknown>(&outcome))
-      entry = failure("This machine cannot write to the witness: " + unknown->why);
-    io.stop();
-  });
-  io.run();
-  return entry;
 }
 
 // An older version would take over without regard to the change.

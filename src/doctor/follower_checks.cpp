@@ -11,7 +11,7 @@ void check_followed(const Facts& facts, Report& report) {
   if (!facts.other_site.empty())
     return report.error("the node " + facts.other_site +
                         " leads, too, at the site that this node has followed: stop one of the two "
-                        "sites, see docs/REPLICATION.md");
+                        "sites, see docs/guides/going-home.md");
   if (facts.leads)
     return report.ok("this node was promoted, and the site that it has followed does not lead");
   if (!facts.peer_connected)
@@ -39,7 +39,7 @@ void check_followers(const Facts& facts, Report& report) {
     if (one.leads) {
       report.error("the follower " + one.node +
                    " was promoted and leads, too: stop one of the two sites, see "
-                   "docs/REPLICATION.md");
+                   "docs/guides/going-home.md");
     } else if (!one.connected) {
       report.warning("the follower " + one.node + " is away: " + lacks);
     } else if (one.lag_ms >= kFollowerBehind_ms) {

@@ -116,7 +116,9 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
   } else {
     problems.end(ProblemKind::no_takeover, pair.peer.node);
   }
-  if (!pair.other_site.empty())
+  for (const Problem& one : problems.open(ProblemKind::two_sites))
+    problems.solve(ProblemKind::two_sites, one.subject);  // Unless it is seen again below.
+  if (pair.is_follower && !pair.other_site.empty())
     problems.see({ProblemKind::two_sites, pair.other_site, {}, pair.peer.address}, now);
   note_followers(problems, pair, now);
   if (!pair.is_follower) note_standby(problems, pair.peer, now);

@@ -123,7 +123,7 @@ struct PairStatus {
   std::vector<FollowerStatus> followers{};  // Of a node that leads.
   std::string followers_at;                 // follower.listen; empty: there are none.
   bool is_follower = false;                 // At another site, or was one until it was promoted.
-  std::string other_site{};                 // Of one that was promoted: the old site leads, too.
+  std::string other_site{};                 // The node that leads, too, at another site.
 };
 
 struct NodeStatus {

@@ -7,8 +7,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kAskSiteEvery_ms = 10'000;
-constexpr std::int64_t kOtherSiteOver_ms = 25'000;  // Two questions without an answer.
+constexpr std::int64_t kAskSiteEvery_ms = 3'000;
+constexpr std::int64_t kOtherSiteOver_ms = 15'000;  // Several questions without an answer.
 
 }  // namespace
 
@@ -16,14 +16,20 @@ Result<void> OtherSites::start() {
   return node_.file.change([follows = node_.is_follower()](NodeState& state) {
     if (follows && !state.is_follower) state.role = NodeState::Role::standby;
     state.is_follower = follows;
+    // The witness of a pair misses the terms of another site, so a node that returns to its pair
+    // leads without the record, and writes a new one: see failover/rule_change.hpp.
+    if (follows) state.witness_suspended = true;
   });
 }
 
 // ---------------------------------------------------------------- followers
 
-void OtherSites::lead(Term term, Lsn committed) {
+void OtherSites::lead(Term term, Feed& feed) {
   term_ = term;
-  committed_ = committed;
+  committed_ = feed.committed();
+  feed_ = &feed;
+  called();  // After a handover the other site needs a moment to step down.
+  handover_.emplace(feed.switchover_to_site(), node_.file);
   open();
 }
 
@@ -38,12 +44,42 @@ void OtherSites::open() {
     runner.keep_log(from, allowance);
   };
   callbacks.changed = [this](std::vector<FollowerStatus> all) {
-    asio::post(node_.io, [this, all = std::move(all)]() mutable { followers_ = std::move(all); });
+    asio::post(node_.io, [this, all = std::move(all)]() mutable { on_followers(std::move(all)); });
+  };
+  callbacks.handover = [this](const std::string& node, const HandoverNews& news) {
+    asio::post(node_.io, [this, node, news] {
+      news_.emplace_back(node, news);
+      look_();
+    });
   };
   feeding_ = std::make_unique<SiteLogSender>(*node_.data.store, node_.clock, node_.config(),
                                              node_.settings.follower_keys, lead, node_.log,
                                              std::move(callbacks));
   feeding_->committed(committed_);
+}
+
+void OtherSites::on_followers(std::vector<FollowerStatus> all) {
+  followers_ = std::move(all);
+  for (FollowerStatus& one : followers_) {
+    if (one.heard_ms >= kOtherSiteOver_ms) one.newer_term = 0;
+    if (one.node == met_ && one.connected) met_at_ = {};  // It follows this node now.
+  }
+}
+
+// Two batches of the runner: the first one seals all changes, so the second one sees the log's end.
+std::string OtherSites::poll_handover(bool stops) {
+  if (news_.empty() && !hands_over()) return {};
+  node_.runner.run([this](Primary&, Instant now) {
+    for (const auto& one : std::exchange(news_, {})) handover_->on_news(one.first, one.second, now);
+  });
+  node_.runner.run([&](Primary& primary, Instant now) {
+    handover_->poll({now, primary.position(), feed_->quorum().is_settled(), stops});
+  });
+  SiteHandover::Output output = handover_->take_output();
+  for (const std::string& text : output.warnings) node_.log->warn("switchover: {}", text);
+  for (auto& message : output.messages)
+    if (feeding_) feeding_->send(std::move(message));
+  return std::move(output.step_down);
 }
 
 void OtherSites::committed(Lsn lsn) {
@@ -75,8 +111,8 @@ void OtherSites::meet(const std::string& node) {
   if (!is_new) return;
   node_.log->error(
       "followers: the node {} leads, too, at the site that this node has followed. Clients of the "
-      "two sites do not see each other's messages. Stop one of the two: see 'A follower at another "
-      "site' in docs/REPLICATION.md",
+      "two sites do not see each other's messages. Stop one of the two: see "
+      "docs/guides/going-home.md",
       node);
 }
 
@@ -87,18 +123,28 @@ std::string_view OtherSites::next_steps() const {
            "its data.dir and start it.";
   return "Let clients connect to this site. Before the other site starts again, keep tandemqd from "
          "starting there ('systemctl disable tandemq'), or both lead. Then let its nodes follow "
-         "this one: docs/REPLICATION.md, 'When the old site comes back'.";
+         "this one: see docs/guides/going-home.md.";
 }
 
-void OtherSites::add_to(PairStatus& status) const {
+// A standby knows only the problems that its primary shares.
+std::string OtherSites::other_leader(bool follows_peer) const {
+  if (met_at_.ms > 0 && ms_between(met_at_, node_.clock.now()) < kOtherSiteOver_ms) return met_;
+  for (const FollowerStatus& one : followers_)
+    if (one.newer_term != 0) return one.node;
+  if (!follows_peer) return {};
+  for (const Problem& one : node_.data.notes.problems.open(ProblemKind::two_sites))
+    if (ms_between(one.last, node_.clock.now()) < kOtherSiteOver_ms) return one.subject;
+  return {};
+}
+
+void OtherSites::add_to(PairStatus& status, bool follows_peer) const {
   const FollowerConfig& follower = node_.config().follower;
   for (const std::string& address : follower.of)
     status.peer.address += (status.peer.address.empty() ? "" : ", ") + address;
   status.is_follower = node_.is_follower();
   status.followers_at = follower.listen;
   status.followers = followers_;
-  if (met_at_.ms > 0 && ms_between(met_at_, node_.clock.now()) < kOtherSiteOver_ms)
-    status.other_site = met_;
+  status.other_site = other_leader(follows_peer);
 }
 
 }  // namespace tandemq

@@ -1,7 +1,7 @@
 // OtherSites: the followers at other sites, which get the log from this node while it leads; and,
 // if this node is such a follower itself, what it knows of the site that it follows. An operator
 // decides which site leads. After a promotion both may lead: this node asks the other site, logs
-// that it leads, too, and goes on.
+// that it leads, too, and goes on. It hands the lead back when a node that follows it asks.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -9,17 +9,24 @@
 #include "pair/node_parts.hpp"
 #include "pair/node_status.hpp"
 #include "pair/site_log_sender.hpp"
+#include "replication/feed.hpp"
+#include "replication/site_handover.hpp"
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
 
 class OtherSites {
  public:
-  explicit OtherSites(const NodeParts& node) : node_(node) {}
+  // `look` makes the owner call poll_handover().
+  OtherSites(const NodeParts& node, std::function<void()> look)
+      : node_(node), look_(std::move(look)) {}
 
   // Writes down whether this node is a follower. One that has just become a follower does not lead
   // again because it led before.
@@ -27,10 +34,14 @@ class OtherSites {
 
   // ---- Followers.
   // This node leads in that term from now on.
-  void lead(Term term, Lsn committed);
+  void lead(Term term, Feed& feed);
   void committed(Lsn lsn);
   void reload();
   void stop() { feeding_.reset(); }
+  // Advances a handover to a follower. Returns the reason to step down, or an empty string.
+  // `stops`: this run of the node is about to end.
+  [[nodiscard]] std::string poll_handover(bool stops);
+  [[nodiscard]] bool hands_over() const { return handover_ && handover_->is_under_way(); }
 
   // ---- The site that this node follows, or has followed.
   void called() { called_at_ = node_.clock.now(); }  // It was dialled.
@@ -44,12 +55,19 @@ class OtherSites {
   // What the operator has to do after the promotion.
   [[nodiscard]] std::string_view next_steps() const;
 
-  void add_to(PairStatus& status) const;
+  // `follows_peer`: this node is the standby of a pair, and is connected to its primary.
+  void add_to(PairStatus& status, bool follows_peer) const;
 
  private:
   void open();
+  void on_followers(std::vector<FollowerStatus> all);
+  [[nodiscard]] std::string other_leader(bool follows_peer) const;
 
   const NodeParts& node_;
+  const std::function<void()> look_;
+  const Feed* feed_ = nullptr;  // Null: this node does not lead.
+  std::optional<SiteHandover> handover_;
+  std::vector<std::pair<std::string, HandoverNews>> news_;  // By node, until poll_handover().
   Term term_;                               // In which this node leads. Zero: it does not.
   Lsn committed_ = 0;                       // The last committed record.
   std::string listen_;                      // Where feeding_ listens. Empty: no followers.

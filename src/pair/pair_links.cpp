@@ -139,7 +139,7 @@ Position PairLinks::end() const {
 
 void PairLinks::add_to(failover::PairView& view) const {
   view.feed = feed_;
-  view.has_link = has_link();
+  view.has_link = has_link() || sites_.hands_over();  // SiteHandover watches its own link.
   view.end = end();
   if (leads()) return;
   view.standby = receiver_->standby().status();

@@ -60,6 +60,7 @@ class PairRequests {
   void promote(bool force, Answered answered);
   // The standby leads; asked of either node.
   void switchover(Answered answered) { parts_.switchover.ask(std::move(answered)); }
+  void site_handover(Answered answered) { parts_.switchover.ask_site(std::move(answered)); }
   void demote(Answered answered);  // A standby in sync leads first, if it can.
   // failover.fence_command ends the other node. `force`: although it is in sync.
   void fence(bool force, Answered answered) { parts_.fence.ask(force, std::move(answered)); }

@@ -53,7 +53,7 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
               [log = node_.log](const std::string& text) { log->warn("{}", text); }}),
       forwarder_(node_.io, node_.is_follower()),
       forwarded_(node_.io),
-      sites_(node_),
+      sites_(node_, [this] { look(); }),
       links_(node_, controller_, sites_, {about_, reach_, forwarder_, forwarded_},
              {callbacks_.archived, callbacks_.stops, [this] { look(); }, [this] { act_later(); },
               [this](const std::string& why) { restart(why); },
@@ -182,6 +182,8 @@ void PairService::look() {
   virtual_ip_->watch();
   if (keepalived_ && keepalived_->poll(links_.leads(), node_.clock.now())) about_.renew();
   if (const auto came = virtual_ip_->came()) node_.counts.lacked_address = !*came;
+  if (const std::string why = sites_.poll_handover(callbacks_.stops()); !why.empty())
+    controller_.superseded(why);
   controller_.look();
   act_later();
   log_wait();
@@ -360,7 +362,7 @@ std::function<void(Instant)> PairService::feed(const Primary& primary, Feed& fee
                                                LogSender::Shared shared) {
   forwarder_.retire();
   links_.lead(primary, feed, shared);
-  sites_.lead(primary.position().term, feed.committed());
+  sites_.lead(primary.position().term, feed);
   return [this, &feed](Instant at) {
     links_.replicate(at);
     sites_.committed(feed.committed());
@@ -403,7 +405,7 @@ PairStatus PairService::status() const {
   PairStatus status;
   status.peer.address = config.replication.peer;
   status.replication.mode = kModes[static_cast<std::size_t>(config.replication.mode)];
-  sites_.add_to(status);
+  sites_.add_to(status, !node_.is_follower() && !links_.leads() && links_.has_link());
   links_.add_to(status);
   status.unreached_sites = reach_.troubles();
   status.vip_address = config.failover.vip_address;

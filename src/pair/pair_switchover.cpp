@@ -7,10 +7,20 @@ namespace tandemq {
 void PairSwitchover::ask(Answered answered) {
   if (node_.is_follower())
     return answered(
-        failure("There is no switchover between sites: see 'When the old site comes "
-                "back' in docs/REPLICATION.md."));
+        failure("There is no switchover between sites, except with 'tandemqctl site switchover' "
+                "after a disaster: see docs/guides/going-home.md."));
   const auto begun = links_.leads() ? begin_if_fit() : links_.receiver().ask_to_lead();
   if (!begun) return answered(tl::unexpected(begun.error()));
+  await(std::move(answered));
+}
+
+void PairSwitchover::ask_site(Answered answered) {
+  if (!node_.is_follower())
+    return answered(failure("This node does not follow another site: follower.of is not set."));
+  if (links_.leads()) return answered(failure("This node is the primary already."));
+  if (answered_) return answered(failure("This node has asked the other site already."));
+  if (const auto asked = links_.receiver().ask_to_lead(); !asked)
+    return answered(tl::unexpected(asked.error()));
   await(std::move(answered));
 }
 
@@ -112,6 +122,7 @@ void PairSwitchover::look() {
 
 void PairSwitchover::end_run() {
   if (!links_.leads() || !links_.feed().switchover().has_offered_lead()) return;
+  if (node_.is_follower()) return;  // The operator waits at the other site.
   if (links_.feed().switchover_phase() != Switchover::Phase::accepted)
     return fail("Whether the standby leads now is not known: see 'tandemqctl status'.");
   const Position& heir = links_.feed().switchover().successor_begin();

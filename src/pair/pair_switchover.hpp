@@ -32,6 +32,8 @@ class PairSwitchover {
 
   // ---- The operator wants the standby to lead; asked of either node.
   void ask(Answered answered);
+  // The operator wants this follower to lead in the place of the promoted one that it follows.
+  void ask_site(Answered answered);
   // The operator of the standby has asked this node, which leads.
   void take_wish();
   // This node leads, and hands over. The error says why it does not. `reach`: see TakeOver.

@@ -61,6 +61,16 @@ void SiteLogSender::reload(std::vector<std::string> secrets) {
   asio::post(io_, [this, next = std::move(secrets)]() mutable { secrets_ = std::move(next); });
 }
 
+void SiteLogSender::send(SiteHandover::Output::Message message) {
+  asio::post(io_, [this, message = std::move(message)] {
+    for (const auto& remote : remotes_) {
+      if (remote->node != message.node) continue;
+      remote->feed.send(message.frame);
+      flush(*remote);
+    }
+  });
+}
+
 // ---------------------------------------------------------------- new connections
 
 // If the port is in use, the node leads nevertheless, and tries again.
@@ -152,8 +162,8 @@ void SiteLogSender::take(const Link& link, const Hello& hello) {
   } else if (!known) {
     log_->error(
         "followers: {} leads, too, in the newer term {}: an operator has promoted it. Clients of "
-        "the two sites do not see each other's messages. Stop this site, or that one: see 'A "
-        "follower at another site' in docs/REPLICATION.md",
+        "the two sites do not see each other's messages. Stop this site, or that one: see "
+        "docs/guides/going-home.md",
         node, newer);
   }
   flush(remote);
@@ -180,9 +190,15 @@ void SiteLogSender::lose(Remote& remote, const std::string& why) {
     log_->warn("followers: {} is away: {}", remote.node, why);
   if (const Link link = std::exchange(remote.link, nullptr)) link->close();
   remote.feed.disconnected(clock_.now());
+  pass_news(remote);
+}
+
+void SiteLogSender::pass_news(Remote& remote) {
+  for (const HandoverNews& news : remote.feed.take_news()) callbacks_.handover(remote.node, news);
 }
 
 void SiteLogSender::flush(Remote& remote) {
+  pass_news(remote);
   if (!remote.link || !remote.link->is_open()) return;
   for (const Frame& frame : remote.feed.take_frames()) {
     if (const auto* begin = std::get_if<SnapshotBegin>(&frame); begin && !begin->resumed) {

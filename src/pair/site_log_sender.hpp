@@ -31,6 +31,7 @@ class SiteLogSender {
     // Keep the log from `from` on: `allowance` bytes more than replication.log_bytes_max.
     std::function<void(Lsn from, std::uint64_t allowance)> keep_log;
     std::function<void(std::vector<FollowerStatus>)> changed;  // Five times a second.
+    std::function<void(const std::string& node, const HandoverNews&)> handover;
   };
 
   // `secrets`: NodeSettings::follower_keys.
@@ -43,6 +44,7 @@ class SiteLogSender {
 
   void committed(Lsn lsn) { committed_.store(lsn, std::memory_order_relaxed); }
   void reload(std::vector<std::string> secrets);
+  void send(SiteHandover::Output::Message message);
 
  private:
   using Link = std::shared_ptr<PeerLink>;
@@ -67,6 +69,7 @@ class SiteLogSender {
   void take(Remote& remote, Frame&& frame);
   void lose(Remote& remote, const std::string& why);
   void flush(Remote& remote);
+  void pass_news(Remote& remote);
   void tell_about(Remote& remote);
   void tick();
   void report();

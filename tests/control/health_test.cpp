@@ -42,6 +42,16 @@ TEST_CASE("a node whose disk is stalled is live, but neither ready nor the prima
   }
 }
 
+TEST_CASE("no node is ready while two sites lead, but a primary keeps its clients") {
+  for (NodeStatus status : {primary(true, true), standby("following", true)}) {
+    status.pair->other_site = "far";
+    const HealthReport health = health_of(status, false);
+    CHECK_FALSE(health.ready);
+    CHECK(health.primary == status.leads);
+    CHECK(health.why.starts_with("Two sites lead"));
+  }
+}
+
 TEST_CASE("a node that leads is ready, with its standby or without") {
   for (const NodeStatus& status : {alone(), primary(false, false), primary(true, true)}) {
     const HealthReport health = health_of(status, false);

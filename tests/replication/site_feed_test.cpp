@@ -211,3 +211,28 @@ TEST_CASE("of two sites that lead neither follows, and the older one knows of th
   REQUIRE(refusals.size() == 1);
   CHECK(refusals[0].why == Refused::Why::superseded);
 }
+
+TEST_CASE(
+    "the request of a follower for the lead counts only on its link, and when it is in sync") {
+  Lab lab;
+  const HandOver asked{HandOver::Say::asked, {}, {}};
+  const HandOver offered{HandOver::Say::offered, lab.log.end(), {}};
+  lab.connect(lab.hello(2), 5);
+  lab.feed.take(asked, lab.now);
+  CHECK(lab.frames<HandOver>().at(0).say == HandOver::Say::refused);
+  lab.feed.take(Durable{5, 5, 5, 0}, lab.now);
+  CHECK(lab.feed.take_news().empty());
+
+  lab.feed.take(asked, lab.now);
+  lab.feed.take(Durable{5, 5, 5, 0}, lab.now);
+  lab.feed.send(offered);
+  CHECK(lab.frames<HandOver>() == std::vector{offered});
+  lab.feed.disconnected(lab.now);
+  CHECK(lab.feed.take_news() == std::vector<HandoverNews>{{asked, 5}, {{}, 5}, {{}, 5, false}});
+
+  lab.connect(lab.hello(5), 5);
+  lab.feed.send(offered);
+  CHECK(lab.frames<HandOver>().empty());
+  lab.feed.take(HandOver{HandOver::Say::taken, {}, {}}, lab.now);
+  CHECK(lab.feed.take_hang_up().has_value());
+}

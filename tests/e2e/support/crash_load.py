@@ -172,11 +172,15 @@ class Load:
         self.resting = False
         self.start(self.publishers + self.watchers)
 
-    async def settle(self):
-        """Lets all come to rest, kills once more, and proves on what is left that all is there."""
+    async def rest(self):
+        """Stops publishing until `resting` is reset, and waits until all messages have arrived."""
         self.resting, self.parked = True, False
         await self._until_idle()
         await self._fence()
+
+    async def settle(self):
+        """Lets all come to rest, kills once more, and proves on what is left that all is there."""
+        await self.rest()
         await self.until(self.daemon.may_be_killed, "the daemon to be ready for its last crash")
         self.kill()
         self.launch()

@@ -1,0 +1,88 @@
+#include "replication/site_handover.hpp"
+
+#include <utility>
+
+namespace tandemq {
+
+void SiteHandover::on_news(const std::string& node, const HandoverNews& news, Instant now) {
+  const bool asks = news.message && news.message->say == HandOver::Say::asked;
+  if (asks && node != successor_) on_request(node, now);
+  if (node != successor_ || has_stepped_down_ || !news_.connected) return;
+  news_ = news;
+  if (news.message && !asks) on_response(*news.message);
+}
+
+void SiteHandover::on_request(const std::string& node, Instant now) {
+  std::string refusal;
+  if (!file_.state().is_follower) {
+    refusal = "Only a promoted follower hands over to another site, and this node is in a pair.";
+  } else if (is_under_way()) {
+    refusal = "The site is handing over to " + successor_ + " already.";
+  }
+  if (!refusal.empty())
+    return output_.messages.push_back({node, {HandOver::Say::refused, {}, refusal}});
+  successor_ = node;
+  news_ = {};
+  deadline_ = now.plus_ms(kDrainTimeout_ms);
+  switchover_.begin(now);
+  output_.warnings.push_back(node + " asks to lead at the other site; clients wait");
+}
+
+void SiteHandover::on_response(const HandOver& response) {
+  if (!switchover_.receive(response)) return;
+  if (response.say == HandOver::Say::taken)
+    return step_down(successor_ + " leads at the other site, in term " +
+                     std::to_string(response.end.term.counter));
+  successor_.clear();
+  if (const auto recorded = record_role(NodeState::Role::solo); !recorded)
+    output_.warnings.push_back("this node will need 'tandemqctl promote' after a restart: " +
+                               recorded.error().text);
+}
+
+void SiteHandover::poll(const View& view) {
+  if (!is_under_way() || has_stepped_down_) return;
+  const bool is_late = view.now >= deadline_;
+  if (switchover_.has_offered_lead()) {
+    if (is_late || !news_.connected)
+      step_down(successor_ +
+                " was offered the lead and has not responded. If it does not lead, run 'tandemqctl "
+                "promote --force' here");
+    return;
+  }
+  if (view.stops) return give_up("the node that leads is about to stop");
+  if (!news_.connected) return give_up("the connection to " + successor_ + " was lost");
+  if (view.settled && news_.received == view.end.lsn) return offer(view);
+  if (is_late)
+    give_up(successor_ + " has not received the whole log within " +
+            std::to_string(kDrainTimeout_ms) + " ms");
+}
+
+void SiteHandover::offer(const View& view) {
+  if (const auto recorded = record_role(NodeState::Role::standby); !recorded)
+    return give_up(recorded.error().text);
+  switchover_.offer();
+  deadline_ = view.now.plus_ms(kOfferTimeout_ms);
+  output_.messages.push_back({successor_, {HandOver::Say::offered, view.end, {}}});
+}
+
+void SiteHandover::give_up(const std::string& why) {
+  switchover_.fail(why);
+  output_.messages.push_back(
+      {std::exchange(successor_, {}),
+       {HandOver::Say::refused, {}, "The other site has not handed over: " + why + "."}});
+}
+
+void SiteHandover::step_down(std::string why) {
+  has_stepped_down_ = true;
+  output_.step_down = std::move(why);
+}
+
+Result<void> SiteHandover::record_role(NodeState::Role role) {
+  return file_.change([role](NodeState& state) { state.role = role; });
+}
+
+SiteHandover::Output SiteHandover::take_output() {
+  return std::exchange(output_, {});
+}
+
+}  // namespace tandemq

@@ -1,0 +1,21 @@
+// remote_probes: asks other machines before a command changes this one. Each probe has a timeout.
+// Called by main, its thread, which waits.
+#pragma once
+
+#include "base/result.hpp"
+#include "config/config.hpp"
+#include "failover/witness.hpp"
+
+#include <string>
+
+namespace tandemq {
+
+// Returns the record at the witness. Fails unless this machine may write it.
+Result<WitnessEntry> probe_witness(const Config& config);
+// Returns whether a process listens at HOST:PORT. Fails if the machine does not respond.
+Result<bool> probe_port(const std::string& address);
+// Returns the term of the node that accepts followers at HOST:PORT. It proves the follower key of
+// `config`, and replaces a link that this node has to that address.
+Result<Term> probe_site(const Config& config, const std::string& address);
+
+}  // namespace tandemq

@@ -1,0 +1,40 @@
+// site_plan: decides what `tandemqctl site follow` and `site switchover` do on one machine. Each
+// decision starts from the present state, so an interrupted command can be repeated. Pure.
+#pragma once
+
+#include "admin/json.hpp"
+#include "base/result.hpp"
+#include "config/load.hpp"
+#include "config/settings.hpp"
+#include "replication/node_state.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace tandemq {
+
+// While this file exists, a node of a pair is a follower. Its other settings stay as they are.
+inline constexpr const char* kFollowConf = "/etc/tandemq/conf.d/95-follower.conf";
+
+// Returns HOST:PORT for the argument of `site follow`.
+Result<std::string> site_address(const std::string& host);
+std::string follow_conf(const std::string& address);
+// Returns the configuration with `text` in the place of kFollowConf; empty: without that file.
+LoadedConfig with_follow_conf(SettingList settings, const std::string& text);
+// Fails unless a node with this node.state can follow a site that leads in `term`.
+Result<void> check_site_term(const NodeState& state, Term term);
+
+// Whether the broker with this `status` runs with follower.of.
+bool runs_as_follower(const Json& status);
+
+enum class PeerPort : std::uint8_t { closed, open, unreachable };  // replication.peer
+enum class SiteStep : std::uint8_t {
+  none,       // The node is in its pair already.
+  take_over,  // Ask the other site for the lead, then continue as for `lead`.
+  lead,       // The node has the lead: restart it as the primary of the pair.
+  join,       // The peer is back in the pair: restart this node as its standby.
+};
+// `alone`: the operator accepts an unreachable peer. The error says what to do.
+Result<SiteStep> next_site_step(const Json& status, PeerPort peer, bool alone);
+
+}  // namespace tandemq
