@@ -113,20 +113,12 @@ Result<WitnessRecord> WitnessDialogue::claimed(const Claim& claim) const {
   return next;
 }
 
-// What a leader's record says, whatever stands there: only a newer term changes it.
-const WitnessRecord& WitnessDialogue::truth() const {
-  const bool knows_better = held_.term == ours_ && !(ours_ < entry_.record->term);
-  return knows_better ? held_ : *entry_.record;
-}
-
-bool WitnessDialogue::has_news() const {
-  return urgent_ || !held_.settled || entry_.record != held_;
-}
-
 Result<WitnessRecord> WitnessDialogue::wanted() const {
   if (want_ == Want::establish || want_ == Want::adopt) return record_;
   if (!entry_.record) return failure(kNoRecord);
-  const WitnessRecord& record = truth();
+  // Only a newer term changes the record of a leader, even if the witness shows an older one.
+  const bool knows_better = held_.term == ours_ && !(ours_ < entry_.record->term);
+  const WitnessRecord& record = knows_better ? held_ : *entry_.record;
   switch (want_) {
     case Want::claim:
       return claimed(claim_);
@@ -150,12 +142,10 @@ std::optional<WitnessDialogue::Request> WitnessDialogue::due(Instant now) {
   const bool watches = want_ == Want::watch;
   const std::int64_t every_ms = !watches ? kRenew_ms : urgent_ ? kWatchUrgently_ms : kWatch_ms;
   if (ms_between(asked_.sent_at, now) < every_ms) return std::nullopt;
-  if (!watches && has_news() && (urgent_ || !full_)) return swap(now);
-  return ms_between(proven_at_, now) < kProve_ms || !entry_.record ? read(now) : prove(now);
-}
-
-// A swap that no revision allows: it reads, and is refused by a witness that takes no writes.
-std::optional<WitnessDialogue::Request> WitnessDialogue::prove(Instant now) {
+  const bool has_news = urgent_ || !held_.settled || entry_.record != held_;
+  if (!watches && has_news && (urgent_ || !full_)) return swap(now);
+  if (ms_between(proven_at_, now) < kProve_ms || !entry_.record) return read(now);
+  // A swap that no revision allows: it reads, and is refused by a witness that takes no writes.
   read(now);
   asked_.writes = true;
   proven_at_ = now;
@@ -204,11 +194,6 @@ bool WitnessDialogue::is_foreign() const {
   return ours_ < record.term || (record.primary != us_.node && record.primary != standby_.node);
 }
 
-std::string WitnessDialogue::record_trouble() const {
-  if (!needs_record_) return is_foreign() ? kForeignRecord : "";
-  return !entry_.record ? kNoRecord : entry_.record->term < asked_.seen ? kOld : std::string();
-}
-
 bool WitnessDialogue::superseded() const {
   return knows_ && entry_.record && ours_ < entry_.record->term;
 }
@@ -224,7 +209,11 @@ void WitnessDialogue::know(const WitnessEntry& entry, Instant now) {
   entry_ = entry;
   damaged_revision_ = 0;
   answered_at_ = now;
-  trouble_ = record_trouble();
+  if (needs_record_) {
+    trouble_ = !entry.record ? kNoRecord : entry.record->term < asked_.seen ? kOld : std::string();
+  } else {
+    trouble_ = is_foreign() ? kForeignRecord : "";
+  }
 }
 
 void WitnessDialogue::take(const WitnessOutcome& outcome, Instant now) {

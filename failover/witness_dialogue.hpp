@@ -119,7 +119,6 @@ class WitnessDialogue {
   void begin(Want want, Verdict verdict);
   std::optional<Request> read(Instant now);
   std::optional<Request> swap(Instant now);
-  std::optional<Request> prove(Instant now);
   void know(const WitnessEntry& entry, Instant now);
   void take_full();
   void take_conflict();
@@ -128,9 +127,6 @@ class WitnessDialogue {
   [[nodiscard]] Result<WitnessRecord> wanted() const;
   [[nodiscard]] bool is_ours() const;
   [[nodiscard]] bool is_foreign() const;
-  [[nodiscard]] std::string record_trouble() const;
-  [[nodiscard]] const WitnessRecord& truth() const;
-  [[nodiscard]] bool has_news() const;
 
   const WitnessMember us_;
   const ReplicationMode mode_;

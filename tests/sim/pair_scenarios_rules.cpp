@@ -64,6 +64,7 @@ class RuleOperator {
     if (!new_rules_.witness && node_at(primary).controller().settings().witness)
       return node_at(standby).controller().rules().has_witness && node_at(standby).leave_witness();
     stage_.crash(standby);
+    stage_.within(3'000, "the primary notices the restart", [&] { return !stage_.are_in_sync(); });
     start(standby);
     return true;
   }
@@ -166,8 +167,9 @@ void row_57(PairStage& stage) {
 }
 
 void row_58(PairStage& stage) {
-  stage.cut_gateways(kA);
   stage.cut_gateways(kB);
+  stage.pass(2'000);  // Otherwise a hands over, because b has reported that a gateway answers.
+  stage.cut_gateways(kA);
   stage.keeps_leading(kA, 5'000);
   stage.never_leads(kB);
   stage.once_in(2) ? stage.lose_power(kB) : stage.cut_both();
