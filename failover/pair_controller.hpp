@@ -174,7 +174,7 @@ class PairController {
   // Whether the standby may be asked to lead now; the error says why not. `reach`: empty if an
   // operator wants it; a name_of(Reach) if clients do not reach this node; kDiskFailed.
   Result<void> hand_over(std::string reach);
-  void handover_failed();  // See Feed::take_switchover_failure().
+  void handover_failed();  // See Switchover::take_failure().
   // The primary offers the lead; `reach` as above. The caller then probes the disk: this node
   // accepts only when PairView::disk_proved_at is not older than the offer.
   void offered(const std::string& reach);

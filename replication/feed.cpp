@@ -222,14 +222,6 @@ void Feed::refuse_switchover(const std::string& why) {
   output_.frames.emplace_back(HandOver{HandOver::Say::refused, log_.end(), why});
 }
 
-bool Feed::take_switchover_request() {
-  return switchover_.take_request();
-}
-
-std::optional<std::string> Feed::take_switchover_failure() {
-  return switchover_.take_failure();
-}
-
 // ---------------------------------------------------------------- what the shell carries out
 
 std::vector<Frame> Feed::take_frames() {

@@ -60,11 +60,9 @@ class Feed {
   // ---- A planned switchover. The error says why not now.
   Result<void> begin_switchover(Instant now);
   void offer_lead(std::string reach = {});         // Only when it is drained.
-  void refuse_switchover(const std::string& why);  // Of take_switchover_request().
-  [[nodiscard]] bool take_switchover_request();    // See Switchover, as the next one.
-  [[nodiscard]] std::optional<std::string> take_switchover_failure();
+  void refuse_switchover(const std::string& why);  // After Switchover::take_request().
   [[nodiscard]] const Switchover& switchover() const { return switchover_; }
-  [[nodiscard]] Switchover& switchover_to_site() { return switchover_; }  // See SiteHandover.
+  [[nodiscard]] Switchover& switchover() { return switchover_; }
   [[nodiscard]] Switchover::Phase switchover_phase() const;
 
   // ---- What the shell carries out. See FeedOutput.

@@ -17,6 +17,10 @@ namespace {
 constexpr std::uint64_t kReceivedBacklogBytes = 32U << 20U;  // Received, and not taken by the disk.
 constexpr std::int64_t kSyncAgain_ms = 10'000;
 
+bool is_incomplete(const NodeFile& file) {
+  return file.state().damage == NodeState::Damage::incomplete;
+}
+
 // Returns the first readable record from `from` on, or 0, and the last one that follows it without
 // a gap.
 std::pair<Lsn, Position> readable_part(const LogRescue::Log& log, Lsn from) {
@@ -112,7 +116,7 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
   };
   link_->set_handlers(std::move(handlers));
   if (snapshot_) hello.snapshot = snapshot_->progress;
-  if (is_incomplete()) hello.history = data_.rescue->terms();
+  if (is_incomplete(file_)) hello.history = data_.rescue->terms();
   link_->send(standby_.connected(std::move(hello), clock_.now()));
   callbacks_.about.renew();
   drain();
@@ -300,7 +304,7 @@ std::function<Result<void>()> LogReceiver::keeper() const {
   // A damaged store would fail the check of the copy: see keep_damaged_tail().
   if (data_.store->damage().found()) return nullptr;
   const Lsn fork = standby_.snapshot_fork();
-  if (is_incomplete() &&
+  if (is_incomplete(file_) &&
       (fork >= file_.state().needed_end.lsn || fork + 1 >= data_.rescue->first()))
     return nullptr;
   return
@@ -308,16 +312,12 @@ std::function<Result<void>()> LogReceiver::keeper() const {
        now = clock_.now()] { return keep_data(*store, end, folder, node, now); };
 }
 
-bool LogReceiver::is_incomplete() const {
-  return file_.state().damage == NodeState::Damage::incomplete;
-}
-
 // Exports the readable records that the primary lacks. If it may lack more, the store is kept too.
 Result<void> LogReceiver::keep_damaged_tail() {
   const Lsn fork = standby_.snapshot_fork();
-  const Lsn end = is_incomplete() ? file_.state().needed_end.lsn : standby_.end().lsn;
+  const Lsn end = is_incomplete(file_) ? file_.state().needed_end.lsn : standby_.end().lsn;
   if (fork >= end) return {};
-  const LogRescue rescue = is_incomplete() ? *data_.rescue : LogRescue(log_of(*data_.store));
+  const LogRescue rescue = is_incomplete(file_) ? *data_.rescue : LogRescue(log_of(*data_.store));
   // A file holds consecutive records, so there is one for each part between unreadable records.
   for (Lsn next = fork + 1; next <= rescue.end().lsn;) {
     const auto [from, last] = readable_part(rescue.log(), next);
@@ -405,7 +405,7 @@ void LogReceiver::installed(const Position& at) {
   stop();
   const Lsn from = std::max(standby_.snapshot_fork() + 1, data_.store->first_lsn());
   const auto save = [this, from, end] {
-    if (is_incomplete() || data_.store->damage().found()) return keep_damaged_tail();
+    if (is_incomplete(file_) || data_.store->damage().found()) return keep_damaged_tail();
     return from <= end.lsn ? export_tail(from, end) : Result<void>();
   };
   save_then(save, [this] {

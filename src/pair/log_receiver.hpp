@@ -98,7 +98,6 @@ class LogReceiver {
   Result<void> export_tail(Lsn from, const Position& end);
   void save_then(const std::function<Result<void>()>& save, const std::function<void()>& discard);
   [[nodiscard]] std::function<Result<void>()> keeper() const;
-  [[nodiscard]] bool is_incomplete() const;
   Result<void> keep_damaged_tail();
   bool has_room(const SnapshotBegin& snapshot);
   void obey(const CutTail& cut);

@@ -82,7 +82,7 @@ void LogSender::replicate(Instant now) {
   const Switchover::Phase phase = feed_.switchover_phase();
   if (phase == Switchover::Phase::drained || phase != moved_) callbacks_.wishes();
   moved_ = phase;
-  if (feed_.take_switchover_request()) callbacks_.move_wished();
+  if (feed_.switchover().take_request()) callbacks_.move_wished();
   send(feed_.take_frames());
   if (link_ && link_->is_open()) {
     send(callbacks_.about.due(now, link_->version()));

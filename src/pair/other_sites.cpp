@@ -29,7 +29,7 @@ void OtherSites::lead(Term term, Feed& feed) {
   committed_ = feed.committed();
   feed_ = &feed;
   called();  // After a handover the other site needs a moment to step down.
-  handover_.emplace(feed.switchover_to_site(), node_.file);
+  handover_.emplace(feed.switchover(), node_.file);
   open();
 }
 

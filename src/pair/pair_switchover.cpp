@@ -112,7 +112,7 @@ void PairSwitchover::look() {
       fail("The connection to the primary was lost: see 'tandemqctl status'.");
     return;
   }
-  const auto why = links_.feed().take_switchover_failure();
+  const auto why = links_.feed().switchover().take_failure();
   if (!why) return;
   node_.log->warn("switchover: {}", *why);
   fail(*why);

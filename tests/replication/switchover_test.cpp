@@ -88,15 +88,15 @@ TEST_CASE("a standby that takes over says where it begins") {
   CHECK(lab.feed.switchover().successor_begin() == begin);
   lab.feed.disconnected(lab.now);
   CHECK(lab.feed.switchover_phase() == Phase::accepted);
-  CHECK_FALSE(lab.feed.take_switchover_failure());
+  CHECK_FALSE(lab.feed.switchover().take_failure());
 }
 
 TEST_CASE("a standby that declines leaves all as it was") {
   Offered lab;
   lab.feed.receive(HandOver{Say::declined, lab.log.end(), "it is busy"}, lab.now);
   CHECK_FALSE(lab.feed.switchover().is_under_way());
-  CHECK(lab.feed.take_switchover_failure() == "The standby does not lead: it is busy");
-  CHECK_FALSE(lab.feed.take_switchover_failure());
+  CHECK(lab.feed.switchover().take_failure() == "The standby does not lead: it is busy");
+  CHECK_FALSE(lab.feed.switchover().take_failure());
   lab.append();
   lab.acknowledge();
   CHECK(lab.feed.committed() == lab.log.end().lsn);
@@ -112,8 +112,8 @@ TEST_CASE("an offer stands when the standby is lost, because it may have been ta
   }
   CHECK(lab.feed.switchover().has_offered_lead());
   CHECK(lab.feed.quorum().wanted_change() == QuorumChange::alone);
-  CHECK(
-      lab.feed.take_switchover_failure().value_or("").starts_with("Whether the standby leads now"));
+  CHECK(lab.feed.switchover().take_failure().value_or("").starts_with(
+      "Whether the standby leads now"));
 }
 
 TEST_CASE("a switchover without an offer ends with its standby, or when it takes too long") {
@@ -130,7 +130,8 @@ TEST_CASE("a switchover without an offer ends with its standby, or when it takes
     }
   }
   CHECK_FALSE(lab.feed.switchover().is_under_way());
-  CHECK(lab.feed.take_switchover_failure().value_or("").starts_with("This node leads as before: "));
+  CHECK(
+      lab.feed.switchover().take_failure().value_or("").starts_with("This node leads as before: "));
 }
 
 TEST_CASE("the standby's operator may ask, and learns why not") {
@@ -138,8 +139,8 @@ TEST_CASE("the standby's operator may ask, and learns why not") {
   lab.connect();
   lab.frames();
   lab.feed.receive(HandOver{Say::asked, lab.log.end(), {}}, lab.now);
-  CHECK(lab.feed.take_switchover_request());
-  CHECK_FALSE(lab.feed.take_switchover_request());
+  CHECK(lab.feed.switchover().take_request());
+  CHECK_FALSE(lab.feed.switchover().take_request());
   lab.feed.refuse_switchover("not now");
   const auto refusals = lab.frames<HandOver>();
   REQUIRE(refusals.size() == 1);

@@ -164,7 +164,7 @@ void PairNode::watch_move() {
   const Switchover::Phase move = feed.switchover_phase();
   if (move == Switchover::Phase::drained || move != life_->moved) life_->look_at = world_.now;
   life_->moved = move;
-  if (const auto why = feed.take_switchover_failure()) {
+  if (const auto why = feed.switchover().take_failure()) {
     tell(*why);
     life_->controller->handover_failed();
     act_soon();

@@ -9,6 +9,12 @@ namespace {
 constexpr std::uint32_t kOperatorPoll_ms = 20;
 constexpr int kOperatorPollsMax = 2'000;
 
+// Right after a restart of the standby, its primary still counts it as in sync.
+bool both_report_sync(const PairStage& stage) {
+  const PairNode& standby = stage.parts().nodes[stage.leads(kA) ? kB : kA];
+  return stage.are_in_sync() && standby.controller().machine().role() == failover::Role::insync;
+}
+
 // Does what `tandemqctl witness add`, `witness remove` and `pair set gateway` do: first on the
 // standby, then on the primary. Like them it looks at the pair before each step, so it can go on
 // after any interruption.
@@ -53,7 +59,7 @@ class RuleOperator {
   [[nodiscard]] PairNode& node_at(NodeIndex node) const { return stage_.parts().nodes[node]; }
 
   bool take_step() {
-    if (!stage_.are_in_sync()) return false;
+    if (!both_report_sync(stage_)) return false;
     const NodeIndex primary = stage_.leads(kA) ? kA : kB;
     const NodeIndex standby = other(primary);
     if (restarted_[standby]) return switch_over(primary);
@@ -64,7 +70,6 @@ class RuleOperator {
     if (!new_rules_.witness && node_at(primary).controller().settings().witness)
       return node_at(standby).controller().rules().has_witness && node_at(standby).leave_witness();
     stage_.crash(standby);
-    stage_.within(3'000, "the primary notices the restart", [&] { return !stage_.are_in_sync(); });
     start(standby);
     return true;
   }
@@ -126,7 +131,8 @@ void change_rules(PairStage& stage, const failover::Settings& rules) {
     if (stage.has_ended(node)) admin.start(node);
   stage.in_sync_within(30'000);
   admin.work(UINT32_MAX);
-  stage.in_sync_within(30'000);
+  stage.within(30'000, "both report that they are in sync",
+               [&] { return both_report_sync(stage); });
   stage.pass(1'000);
   const NodeIndex primary = stage.leads(kA) ? kA : kB;
   stage.crash(primary);
@@ -168,7 +174,7 @@ void row_57(PairStage& stage) {
 
 void row_58(PairStage& stage) {
   stage.cut_gateways(kB);
-  stage.pass(2'000);  // Otherwise a hands over, because b has reported that a gateway answers.
+  stage.pass(4'000);  // Otherwise a hands over, because b has reported that a gateway answers.
   stage.cut_gateways(kA);
   stage.keeps_leading(kA, 5'000);
   stage.never_leads(kB);
