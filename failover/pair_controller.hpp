@@ -145,6 +145,7 @@ class PairController {
   [[nodiscard]] NodeRules rules() const;
   void take_rules(const Readiness& readiness);  // Of the peer.
   // A standby stops using the witness as if witness.etcd were not set, and so will its primary.
+  // A node without witness.etcd notes that it must not wait for a record when it gets the setting.
   Result<void> leave_witness();
 
   // ---- The second path.

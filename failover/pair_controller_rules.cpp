@@ -22,7 +22,8 @@ void PairController::take_rules(const Readiness& readiness) {
 }
 
 Result<void> PairController::leave_witness() {
-  if (!dialogue_ || left_witness_) return {};
+  if (!dialogue_) return set_suspended(true);
+  if (left_witness_) return {};
   const Role role = machine_.role();
   if ((role != Role::insync && role != Role::syncing) || witness_.offered || witness_.promotes)
     return failure("This node is not a standby that follows its primary.");

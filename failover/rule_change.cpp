@@ -9,6 +9,10 @@ namespace {
 constexpr std::string_view kRulesKey = "failover rules";
 constexpr std::size_t kRuleFlags = 2;
 
+bool is_manual(const NodeRules& rules) {
+  return rules.policy.starts_with(name_of(FailoverPolicy::manual));
+}
+
 }  // namespace
 
 NodeRules rules_of(const Settings& settings, bool suspended) {
@@ -29,10 +33,12 @@ std::optional<NodeRules> rules_in(const Readiness& readiness) {
   return std::nullopt;
 }
 
-// With a witness, acknowledged messages depend on no policy and no timeout (invariant I3).
+// With a witness, acknowledged messages depend on no policy and no timeout (invariant I3). But
+// the verdict of a primary must not promise a takeover by a standby with the policy `manual`.
 bool rules_agree(const NodeRules& standby, const NodeRules& primary) {
   if (!standby.has_witness && !primary.has_witness) return standby.policy == primary.policy;
-  return standby.uses_witness() && primary.uses_witness();
+  return standby.uses_witness() && primary.uses_witness() &&
+         is_manual(standby) == is_manual(primary);
 }
 
 // A standby without witness.etcd writes the flag too: it may get the setting back, and the record

@@ -12,7 +12,7 @@
 namespace tandemq::failover {
 
 struct NodeRules {
-  std::string policy;        // With the timeouts. Only compared.
+  std::string policy;        // The name, then the timeouts.
   bool has_witness = false;  // witness.etcd is set.
   bool suspended = false;    // NodeState::witness_suspended
 

@@ -200,8 +200,8 @@ constexpr Command kCommands[] = {
     {"witness remove", Answer::record, Effect::changes, kWitnessRemoveArguments, kPairColumns,
      "Removes the witness in the same way, also if it no longer answers.", Place::assisted},
     {"witness leave", Answer::record, Effect::changes, kNone, kWitnessLeaveColumns,
-     "Used by 'witness remove' on the standby: neither node uses the witness until this one "
-     "restarts."},
+     "Used by 'witness add' and 'witness remove' before the restart: suspends the witness until "
+     "both nodes run with it."},
     {"witness init",
      Answer::record,
      Effect::changes,

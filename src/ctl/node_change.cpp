@@ -78,6 +78,8 @@ Result<void> check_settings(const NodeFiles& next, const NodeChange& change) {
 
 // After an error the files are as they were.
 Result<void> install_node_files(const NodeFiles& next, const NodeChange& change) {
+  if (auto done = change.before_install ? change.before_install() : Result<void>(); !done)
+    return done;
   ConfigFiles files;
   auto done = files.put({{kPairConf, next.pair_conf},
                          {kKeepalivedConf, next.keepalived_conf, ConfigFile::Readers::all}});

@@ -33,6 +33,7 @@ struct NodeChange {
   // The files are written before a switchover, because keepalived needs them to move the address.
   bool before_switchover = false;
   std::function<Result<void>()> check = nullptr;  // Runs unless the change is in force already.
+  BeforeRestart before_install = nullptr;         // Runs before the files are written.
   BeforeRestart before_restart = nullptr;         // Runs after the files were written.
   // Whether the other node has the change too. Null: the settings that the nodes compare show it.
   std::function<std::optional<bool>()> is_complete = nullptr;

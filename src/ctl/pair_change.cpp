@@ -12,6 +12,8 @@
 #include <string_view>
 #include <utility>
 
+#include <asio/ip/address.hpp>
+
 namespace tandemq {
 namespace {
 
@@ -174,6 +176,20 @@ Result<SettingValues> plan_network(const Config& config, const std::string& netw
   values["heartbeat.listen"] = {old.listen};
   values["heartbeat.peer"] = {old.peer};
   return values;
+}
+
+bool is_third_machine(const std::string& address, const Config& config,
+                      const std::string& keepalived_conf, const std::vector<NetworkAddress>& here) {
+  asio::error_code invalid;
+  const asio::ip::address ip = asio::ip::make_address(address, invalid);
+  if (!invalid && (ip.is_loopback() || ip.is_unspecified() || ip.is_multicast())) return false;
+  std::vector<std::string> taken;
+  for (const NetworkAddress& own : here) taken.push_back(own.address);
+  for (const char* key : {"replication.peer", "replication.fallback_peer", "heartbeat.peer"})
+    for (const std::string& value : values_in(config, key)) taken.push_back(host_in(value));
+  std::istringstream words(keepalived_conf);  // It has the virtual addresses and unicast_peer.
+  for (std::string word; words >> word;) taken.push_back(word.substr(0, word.find('/')));
+  return std::ranges::none_of(taken, [&](const auto& one) { return same_address(one, address); });
 }
 
 }  // namespace tandemq

@@ -45,4 +45,8 @@ Result<SettingValues> plan_network(const Config& config, const std::string& netw
                                    const std::string& peer,
                                    const std::vector<NetworkAddress>& here);
 
+// Whether an address can be a gateway: it belongs to one machine that is not a node of the pair.
+bool is_third_machine(const std::string& address, const Config& config,
+                      const std::string& keepalived_conf, const std::vector<NetworkAddress>& here);
+
 }  // namespace tandemq

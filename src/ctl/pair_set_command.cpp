@@ -7,7 +7,6 @@
 #include "ctl/machine_facts.hpp"
 #include "ctl/node_change.hpp"
 #include "ctl/remote_probes.hpp"
-#include "ctl/vip_change.hpp"
 #include "failover/witness_dialogue.hpp"
 #include "replication/peer_link.hpp"
 
@@ -35,6 +34,11 @@ constexpr std::array<std::pair<const char*, const char*>, 5> kWitnessOptions = {
 
 Json peer_status(const NodeBefore& before) {
   return part_of(before.status.value_or(Json::object()), "peer");
+}
+
+// --alone has no effect while the peer is connected.
+bool is_without_peer(const Json& arguments, const NodeBefore& before) {
+  return arguments.value("alone", false) && !peer_status(before).value("connected", false);
 }
 
 // The words become lines of a file.
@@ -81,7 +85,7 @@ Result<NodeChange> set_address(const Json& arguments, const NodeBefore& before) 
   NodeChange change{node + " has the address " + address + " in the settings of this node",
                     std::move(plan->settings), std::move(plan->keepalived_conf), !is_own};
   change.is_complete = [is_own] { return is_own ? std::nullopt : std::optional(true); };
-  if (is_own || arguments.value("alone", false)) return change;
+  if (is_own || is_without_peer(arguments, before)) return change;
   change.check = [node, address, link = change.settings.at("replication.peer").front()] {
     const bool has_link = same_address(parse_host_port(link).value_or(HostPort{}).host, address);
     return has_link ? check_connects(link, node) : check_pings(address);
@@ -98,7 +102,7 @@ Result<NodeChange> set_network(const Json& arguments, const NodeBefore& before) 
       "this node replicates between " + plan->at("replication.listen").front() + " and " + peer,
       std::move(*plan)};
   change.is_complete = [] { return std::nullopt; };
-  if (!arguments.value("alone", false))
+  if (!is_without_peer(arguments, before))
     change.check = [peer] { return check_pings(parse_host_port(peer).value_or(HostPort{}).host); };
   return change;
 }
@@ -109,14 +113,8 @@ Result<NodeChange> set_gateway(const Json& arguments, const NodeBefore& before) 
   if (*gateways == std::vector<std::string>{"none"}) gateways->clear();
   std::string names;
   for (const std::string& one : *gateways) {
-    const auto is_own = [&](const NetworkAddress& own) { return same_address(own.address, one); };
-    const auto is_peer = [&](const std::string& address) {
-      return same_address(parse_host_port(address).value_or(HostPort{}).host, one);
-    };
-    if (std::ranges::any_of(before.addresses, is_own) || is_peer(before.config.replication.peer) ||
-        is_peer(before.config.failover.heartbeat_peer) ||
-        lists_vip(before.config.failover.vip_address, one))
-      return failure(one + " is an address of the pair. A gateway must be a third machine.");
+    if (!is_third_machine(one, before.config, before.files.keepalived_conf, before.addresses))
+      return failure(one + " cannot be a gateway: name a third machine, such as the router.");
     names += (names.empty() ? "" : ", ") + one;
   }
   NodeChange change{names.empty() ? "this node has no gateway" : "this node pings " + names,
@@ -157,7 +155,8 @@ Result<void> check_new_witness(const NodeBefore& before, const SettingValues& se
   return {};
 }
 
-Result<NodeChange> add_witness(const Json& arguments, const NodeBefore& before) {
+Result<NodeChange> add_witness(const AdminClient& client, const Json& arguments,
+                               const NodeBefore& before) {
   const auto urls = words_at(arguments, "url");
   if (!urls) return tl::unexpected(urls.error());
   NodeChange change{"this node has the witness " + urls->front(), {{"witness.etcd", *urls}}};
@@ -168,6 +167,13 @@ Result<NodeChange> add_witness(const Json& arguments, const NodeBefore& before) 
   }
   change.check = [&before, settings = change.settings] {
     return check_new_witness(before, settings);
+  };
+  if (!before.config.witness.etcd.empty()) return change;
+  if (!before.status) return failure("The broker is not running. Run 'systemctl start tandemq'.");
+  // Otherwise a node that restarts without its peer would wait for a record that no node writes.
+  change.before_install = [&client]() -> Result<void> {
+    const auto left = client.ask("witness leave", Json::object());
+    return left ? Result<void>() : failure(left.error().text);
   };
   return change;
 }
@@ -208,7 +214,7 @@ int run_pair_setting(const AdminClient& client, const Request& request) {
     if (name == "pair set address") return set_address(request.arguments, before);
     if (name == "pair set network") return set_network(request.arguments, before);
     if (name == "pair set gateway") return set_gateway(request.arguments, before);
-    if (name == "witness add") return add_witness(request.arguments, before);
+    if (name == "witness add") return add_witness(client, request.arguments, before);
     return remove_witness(client, before);
   });
 }

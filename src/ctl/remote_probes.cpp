@@ -1,5 +1,7 @@
 #include "ctl/remote_probes.hpp"
 
+#include "config/path_owner.hpp"
+#include "config/text_files.hpp"
 #include "failover/etcd_witness.hpp"
 #include "replication/follower_key.hpp"
 #include "replication/peer_link.hpp"
@@ -52,35 +54,25 @@ Result<asio::ip::tcp::socket> dial_once(asio::io_context& io, PeerDialler& diall
   return outcome;
 }
 
-}  // namespace
-
-// A swap that no revision allows changes nothing, returns the record, and needs the right to write.
-Result<WitnessEntry> probe_witness(const Config& config) {
+Result<WitnessOutcome> swap_record(const Config& config, std::uint64_t revision, Term term) {
+  const ActingAs broker(owner_of(config.data_dir));
   asio::io_context io;
   const auto witness = make_witness(io, config, kRemoteProbe_ms);
   if (!witness) return tl::unexpected(witness.error());
-  Result<WitnessEntry> entry = failure("The witness does not answer.");
-  const WitnessRecord unused = first_record({config.node_id, 0, {}}, {}, config.replication.mode);
-  (*witness)->swap(UINT64_MAX, unused, [&](const WitnessOutcome& outcome) {
-    if (const auto* conflict = std::get_if<WitnessConflict>(&outcome)) entry = conflict->entry;
-    if (const auto* unknown = std::get_if<WitnessUnknown>(&outcome))
-      entry = failure("This machine cannot write to the witness: " + unknown->why);
+  WitnessOutcome outcome = WitnessUnknown{"it does not answer"};
+  const WitnessRecord record = first_record({config.node_id, 0, {}}, term, config.replication.mode);
+  (*witness)->swap(revision, record, [&](const WitnessOutcome& answer) {
+    outcome = answer;
     io.stop();
   });
   io.run();
-  return entry;
+  if (const auto* unknown = std::get_if<WitnessUnknown>(&outcome))
+    return failure("This machine cannot write to the witness: " + unknown->why);
+  return outcome;
 }
 
-Result<bool> probe_port(const std::string& address) {
-  asio::io_context io;
-  PeerDialler dialler(io);
-  const auto socket = dial_once(io, dialler, address);
-  if (!socket && !dialler.was_refused()) return tl::unexpected(socket.error());
-  return socket.has_value();
-}
-
-Result<Term> probe_site(const Config& config, const std::string& address) {
-  const auto keys = load_follower_keys(config);
+Result<Term> probe_term(const Config& config, const std::string& address,
+                        const Result<std::vector<std::string>>& keys) {
   if (!keys) return tl::unexpected(keys.error());
   const auto tls = make_peer_context(config.replication);
   if (!tls) return tl::unexpected(tls.error());
@@ -99,6 +91,44 @@ Result<Term> probe_site(const Config& config, const std::string& address) {
     if (term) break;
   }
   return term;
+}
+
+}  // namespace
+
+// A swap that no revision allows changes nothing, returns the record, and needs the right to write.
+Result<WitnessEntry> probe_witness(const Config& config) {
+  return swap_record(config, UINT64_MAX, {}).map([](const WitnessOutcome& outcome) {
+    const auto* conflict = std::get_if<WitnessConflict>(&outcome);
+    return conflict != nullptr ? conflict->entry : WitnessEntry{};
+  });
+}
+
+Result<void> reset_witness(const Config& config, Term term) {
+  const auto entry = probe_witness(config);
+  if (!entry) return tl::unexpected(entry.error());
+  if (!entry->record) return {};
+  const auto outcome = swap_record(config, entry->revision, term);
+  if (!outcome) return tl::unexpected(outcome.error());
+  if (std::holds_alternative<WitnessDone>(*outcome)) return {};
+  return failure("Another node is writing the witness's record: stop the broker of that node.");
+}
+
+Result<bool> probe_port(const std::string& address) {
+  asio::io_context io;
+  PeerDialler dialler(io);
+  const auto socket = dial_once(io, dialler, address);
+  if (!socket && !dialler.was_refused()) return tl::unexpected(socket.error());
+  return socket.has_value();
+}
+
+Result<Term> probe_site(const Config& config, const std::string& address) {
+  const ActingAs broker(owner_of(config.data_dir));
+  return probe_term(config, address, load_follower_keys(config));
+}
+
+Result<Term> probe_peer(const Config& config) {
+  const ActingAs broker(owner_of(config.data_dir));
+  return probe_term(config, config.replication.peer, read_secrets(config.replication.secret_file));
 }
 
 }  // namespace tandemq

@@ -65,15 +65,14 @@ Result<Config> config_in_pair() {
 
 // ---------------------------------------------------------------- follow
 
-// The secret and node.state belong to the broker's user.
 Result<void> check_site(const Config& config, const std::string& address) {
-  const ActingAs broker(owner_of(config.data_dir));
   const auto term = probe_site(config, address);
   if (!term)
     return failure("No site accepts this node as a follower: " + term.error().text +
                    ". Check that 'tandemqctl promote' was run there, and that its firewall lets "
                    "this machine connect to " +
                    address + ".");
+  const ActingAs broker(owner_of(config.data_dir));
   const auto state = read_node_state(config.data_dir);
   if (!state) return tl::unexpected(state.error());
   return check_site_term(state->value_or(NodeState()), *term);
@@ -172,16 +171,22 @@ Result<void> await_serving(const AdminClient& client, const Config& config) {
       "doctor'.");
 }
 
+PeerPort look_at_peer(const Config& config, Term term) {
+  const auto listens = probe_port(config.replication.peer);
+  if (!listens) return PeerPort::unreachable;
+  if (!*listens) return PeerPort::closed;
+  return probe_peer(config).value_or(Term{}).counter > term.counter ? PeerPort::has_taken_over
+                                                                    : PeerPort::open;
+}
+
 Result<std::string> switch_site(const AdminClient& client, const Json& arguments) {
   const auto config = config_in_pair();
   if (!config) return tl::unexpected(config.error());
   const auto status = await_status(client, kSiteRoleTimeout);
   if (!status) return tl::unexpected(status.error());
-  const auto listens = probe_port(config->replication.peer);
-  const PeerPort peer = !listens   ? PeerPort::unreachable
-                        : *listens ? PeerPort::open
-                                   : PeerPort::closed;
-  const auto step = next_site_step(*status, peer, arguments.value("alone", false));
+  const Term term{status->value("term", std::uint64_t{0}), 0};
+  const auto step =
+      next_site_step(*status, look_at_peer(*config, term), arguments.value("alone", false));
   if (!step) return tl::unexpected(step.error());
   if (*step == SiteStep::none && read_text_file(kFollowConf))
     return failure("'tandemqctl site follow' has not finished on this node: run it again.");
@@ -191,7 +196,10 @@ Result<std::string> switch_site(const AdminClient& client, const Json& arguments
     return tl::unexpected(fit.error());
   if (arguments.value("dry_run", false)) return std::string(kSiteDryRun);
   const bool joins = *step == SiteStep::join;
-  auto done = return_to_pair(client, *step);
+  // By the record from before the disaster, a peer that has not followed could lead on old data.
+  const bool resets = *step == SiteStep::take_over && !config->witness.etcd.empty();
+  auto done = resets ? reset_witness(*config, term) : Result<void>();
+  if (done) done = return_to_pair(client, *step);
   if (done) done = joins ? await_pair(client, kSiteSyncTimeout) : await_serving(client, *config);
   if (!done) return tl::unexpected(done.error());
   return std::string(joins ? "Now this node is the standby of its pair, and in sync."

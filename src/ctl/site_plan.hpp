@@ -27,7 +27,13 @@ Result<void> check_site_term(const NodeState& state, Term term);
 // Whether the broker with this `status` runs with follower.of.
 bool runs_as_follower(const Json& status);
 
-enum class PeerPort : std::uint8_t { closed, open, unreachable };  // replication.peer
+// The state of replication.peer.
+enum class PeerPort : std::uint8_t {
+  unreachable,
+  closed,          // The peer is a follower, or is stopped.
+  open,            // The peer runs in the pair, as it did before the disaster.
+  has_taken_over,  // The peer runs in the pair, in a newer term than the other site's.
+};
 enum class SiteStep : std::uint8_t {
   none,       // The node is in its pair already.
   take_over,  // Ask the other site for the lead, then continue as for `lead`.

@@ -251,8 +251,8 @@ class Restorer {
     const Result<void> synced = sync_folder(data_dir_);
     left_changed_ = error || !synced;
     if (!error) return synced ? "" : ". The files were moved back, but " + synced.error().text;
-    std::string text =
-        ". Undoing that has failed too: " + error.message() + ". Run, in this order:";
+    std::string text = ". Undoing that has failed too: " + error.message() +
+                       ". Run, in this order, as the owner of data.dir (not as root):";
     for (auto one = moves_.rbegin(); one != moves_.rend(); ++one)
       text += "\n  mv -T " + one->second + " " + one->first;
     return text;

@@ -39,6 +39,16 @@ TEST_CASE("settings are replaced in place, deleted and appended, and other lines
         "# a = 0\na = 5\na = 6\nb = 2\nd = 7\n");
 }
 
+TEST_CASE("a gateway must be a third machine") {
+  Config config = node_a();
+  config.replication.fallback_peer = {"10.8.0.2:7400"};
+  const std::string keepalived = keepalived_with("192.0.2.1", "192.0.2.3") + "  192.0.2.10/24\n";
+  for (const char* address : {"127.0.0.2", "::1", "0.0.0.0", "224.0.0.1", "192.0.2.7", "192.0.2.2",
+                              "10.9.0.2", "10.8.0.2", "192.0.2.3", "192.0.2.10"})
+    CHECK_MESSAGE(!is_third_machine(address, config, keepalived, kAddresses), address);
+  CHECK(is_third_machine("192.0.2.254", config, keepalived, kAddresses));
+}
+
 TEST_CASE("a node with a new address listens on the old one for as long as it has it") {
   const auto plan = plan_address(node_a(), kKeepalived, true, "192.0.2.7", kAddresses).value();
   CHECK(plan.settings.at("replication.listen") == Values{"192.0.2.7:7400"});

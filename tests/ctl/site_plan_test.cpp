@@ -76,7 +76,8 @@ TEST_CASE("a site switchover continues from the state that it finds") {
   promoted["other_site"]["leads_too"] = "far";
   CHECK(refuses(next_site_step(promoted, PeerPort::closed, false), "Both sites lead"));
   const Json orphan = follower_status("standby", "unknown", true);
-  CHECK(next_site_step(orphan, PeerPort::open, false).value() == SiteStep::join);
+  CHECK(next_site_step(orphan, PeerPort::has_taken_over, false).value() == SiteStep::join);
+  CHECK(refuses(next_site_step(orphan, PeerPort::open, false), "has not taken over"));
   CHECK(refuses(next_site_step(orphan, PeerPort::closed, false), "promote --force"));
   CHECK(next_site_step({{"role", "primary"}}, PeerPort::open, false).value() == SiteStep::none);
 }

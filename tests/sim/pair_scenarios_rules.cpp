@@ -64,6 +64,7 @@ class RuleOperator {
     const NodeIndex standby = other(primary);
     if (restarted_[standby]) return switch_over(primary);
     if (!written_[standby]) {
+      if (new_rules_.witness && !node_at(standby).leave_witness()) return false;
       node_at(standby).set_rules(new_rules_);
       return written_[standby] = true;
     }
@@ -127,6 +128,7 @@ void change_rules(PairStage& stage, const failover::Settings& rules) {
   interrupt_change(stage, admin);
   stage.pass(stage.below(6'000));
   stage.heal();
+  stage.pass(2'000);  // A fence that is under way ends its node.
   for (const NodeIndex node : {kA, kB})
     if (stage.has_ended(node)) admin.start(node);
   stage.in_sync_within(30'000);
