@@ -97,25 +97,29 @@ std::string nearest_command(const std::vector<std::string>& plain) {
   return {};
 }
 
-// The command that the first words name, longest first; they are removed.
-Result<const Command*> take_command(std::vector<std::string>& plain) {
-  if (plain.empty()) return failure("No command is given. Run 'tandemqctl --help' for a list.");
-  for (std::size_t count = std::min<std::size_t>(plain.size(), 2); count > 0; --count) {
-    const std::vector<std::string> first(plain.begin(),
-                                         plain.begin() + static_cast<std::ptrdiff_t>(count));
-    const Command* command = find_command(joined(first));
+// Returns the command that the first words name, longest first, and removes them. Null: none.
+const Command* take_name(std::vector<std::string>& plain) {
+  constexpr std::ptrdiff_t kNameWordsMax = 3;
+  for (auto count = std::min(std::ssize(plain), kNameWordsMax); count > 0; --count) {
+    const Command* command = find_command(joined({plain.begin(), plain.begin() + count}));
     if (command == nullptr) continue;
-    plain.erase(plain.begin(), plain.begin() + static_cast<std::ptrdiff_t>(count));
+    plain.erase(plain.begin(), plain.begin() + count);
     return command;
   }
+  return nullptr;
+}
+
+Result<const Command*> take_command(std::vector<std::string>& plain) {
+  if (plain.empty()) return failure("No command is given. Run 'tandemqctl --help' for a list.");
+  if (const Command* command = take_name(plain)) return command;
   std::string choices;
   for (const Command& command : commands())
     if (command.name.starts_with(plain.front() + " "))
       choices.append(choices.empty() ? "" : ", ").append(command.name);
   const std::string nearest = nearest_command(plain);
   const std::string guess = nearest.empty() ? "" : " Did you mean '" + nearest + "'?";
-  if (!choices.empty() && plain.size() == 1)
-    return failure("'" + plain.front() + "' needs one more word: " + choices + ".");
+  if (choices.find(joined(plain) + " ") != std::string::npos)
+    return failure("'" + joined(plain) + "' needs one more word: " + choices + ".");
   if (!choices.empty())
     return failure("Unknown command '" + plain[0] + " " + plain[1] + "'." + guess +
                    " These exist: " + choices + ".");
@@ -242,8 +246,9 @@ Result<Request> parse_words(const std::vector<std::string>& words) {
   if (asks_help || (!plain.empty() && plain.front() == "help")) {
     if (!asks_help) plain.erase(plain.begin());
     request.action = Request::Action::help;
+    const Command* command = take_name(plain);
     if (plain.size() > 2) plain.resize(2);
-    request.topic = joined(plain);
+    request.topic = command != nullptr ? std::string(command->name) : joined(plain);
     return request;
   }
   const Result<const Command*> command = take_command(plain);

@@ -1,5 +1,6 @@
 #include "ctl/command_line.hpp"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -75,6 +76,13 @@ TEST_CASE("help and version ask for no command") {
   CHECK(parsed({"clients", "--help"}).topic == "clients");
   CHECK(parsed({"help", "clients", "show"}).topic == "clients show");
   CHECK(parsed({"clients", "show", "x", "-h"}).topic == "clients show");
+}
+
+TEST_CASE("each command is found by its name, also if the name has three words") {
+  CHECK(parsed({"pair", "set", "gateway", "192.0.2.254"}).command->name == "pair set gateway");
+  CHECK(parsed({"pair", "set", "address", "b", "--help"}).topic == "pair set address");
+  CHECK(problem({"pair", "set"}).starts_with("'pair set' needs one more word: "));
+  for (const Command& command : commands()) CHECK(std::ranges::count(command.name, ' ') <= 2);
 }
 
 TEST_CASE("what is wrong is said, with the usage") {

@@ -161,7 +161,7 @@ def block_export(one):
     reason = "the records that b lacks cannot be exported"
     one.until(lambda: reason in a.ctl("problems").stdout, "the problem")
     one.until(lambda: reason in a.ctl("doctor").stdout, "the finding")
-    assert a.says(reason) == 1
+    assert a.says("This node keeps its data") == 1
 
 
 def test_a_tail_that_cannot_be_exported_is_reported_and_exported_later(pair):

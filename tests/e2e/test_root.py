@@ -274,7 +274,7 @@ def test_root_writes_a_certificate_only_below_etc_tandemq(site):
     (site.etc / "ssl").symlink_to(site.private)
 
     def pull(path, status):
-        site.configure(f"listener = mqtts://127.0.0.1:8883?cert={path}&key={path}.key")
+        site.configure(f"listener = mqtts://0.0.0.0:8883?cert={path}&key={path}.key")
         with offering(site, "8883.cert", path):
             return site.ctl("config", "pull", status=status)
 

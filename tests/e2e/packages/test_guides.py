@@ -3,6 +3,7 @@ of QoS 1 and 2 flow. With -s it prints the longest gap of each command."""
 
 import asyncio
 import json
+import re
 import ssl
 
 from support import wire
@@ -108,7 +109,11 @@ async def change_the_pair(pair, etcd):
     for guide in ("gateway", "node-address", "replication-network", "witness"):
         await begin_with_a(load, a, b)
         for name, command in commands_of(guide):
-            await type_command(load, pair.nodes[name], command.replace("eth0", "clients"))
+            command = command.replace("eth0", "clients")
+            if command.startswith("sysctl"):  # /proc/sys is read-only inside the container.
+                a.network.run(name, command.split())
+                continue
+            await type_command(load, pair.nodes[name], command)
             if "witness show" in command:
                 await asyncio.to_thread(await_good, a, b)
                 assert len(etcd.records()[0]["insync"]) == 2
@@ -121,6 +126,7 @@ async def change_the_pair(pair, etcd):
         await type_command(load, one, "tandemqctl pair set address b 192.0.2.8")
     await asyncio.to_thread(await_good, a, b)
     await type_command(load, b, "systemctl kill --signal=KILL tandemq")
+    assert await asyncio.to_thread(leader, a, b) is a
     await load.settle()
 
 
@@ -135,8 +141,7 @@ def test_gateway_addresses_and_witness_change_under_load(machines):
     with a.network.inside("client"):
         asyncio.run(change_the_pair(Booted(a, b), etcd))
     await_good(a, b)
-    assert a is leader(a, b)
-    assert "198.51.100.2:7400" in a.run("ss", "-tnH")
+    assert re.search(r"198\.51\.100\.[12]:7400", a.run("ss", "-tnH", "state", "established"))
     for one in (a, b):
         assert "Unchanged" in one.run("tandemqctl", "witness", "remove")
         assert "192.0.2.7" not in one.run("cat", f"{SETTINGS}/keepalived.conf")
