@@ -261,9 +261,7 @@ Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config
     if (!password) return failure("witness.etcd_password_file: " + password.error().text);
     etcd.password = std::move(*password);
   }
-  auto made = make_etcd_witness(io, etcd);
-  if (!made) return failure("witness.etcd: " + made.error().text);
-  return made;
+  return make_etcd_witness(io, etcd);
 }
 
 }  // namespace tandemq

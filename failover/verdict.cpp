@@ -26,6 +26,10 @@ constexpr std::string_view kUnlistedBlocker =
 constexpr std::string_view kRulesBlocker =
     "the nodes have different failover rules (witness, policy or timeouts). Make the same change "
     "on the other node; 'tandemqctl doctor' names the settings";
+constexpr std::string_view kVipBlocker =
+    "its vip.address lacks an address of the primary. Run the same 'tandemqctl vip' command on "
+    "both "
+    "nodes";
 
 std::string with_remedy(const std::string& reason, std::string_view remedy) {
   return reason + std::string(kBeforeRemedy) + std::string(remedy);
@@ -64,8 +68,9 @@ Verdict of_connected(const VerdictFacts& facts, const std::string& standby,
     Verdict verdict = blocked_by(standby);
     // Clients that do not reach the primary either have nothing to lose.
     const bool is_unreachable = !primary.empty() && !is_gateway_blocker(primary);
-    verdict.may_switch = facts.in_sync && (is_gateway_down || is_unreachable ||
-                                           standby == kUnlistedBlocker || standby == kRulesBlocker);
+    verdict.may_switch =
+        facts.in_sync && (is_gateway_down || is_unreachable || standby == kUnlistedBlocker ||
+                          standby == kRulesBlocker || standby == kVipBlocker);
     return verdict;
   }
   if (!facts.in_sync)
@@ -96,6 +101,7 @@ std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
     return std::string(kGatewayBlocker);
   if (role != Role::insync || !facts.standing.follows) return {};
   if (facts.rules_differ) return std::string(kRulesBlocker);
+  if (faults.lacks_vip) return std::string(kVipBlocker);
   if (settings.witness) return facts.witness.may_claim ? "" : std::string(kUnlistedBlocker);
   if (settings.policy == FailoverPolicy::manual) return {};
   const Forecast forecast = forecast_of(role, facts, settings, now);

@@ -17,6 +17,7 @@ struct LocalFaults {
   std::string listeners;    // See ListenerTrial.
   std::string keepalived;   // See KeepalivedWatch.
   bool take_fails = false;  // See VirtualIp.
+  bool lacks_vip = false;   // The peer's vip.address has an address that this node's has not.
 };
 
 // Returns the fault that keeps this node from serving clients, as "reason. Remedy"; empty if there

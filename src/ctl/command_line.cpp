@@ -109,17 +109,22 @@ const Command* take_name(std::vector<std::string>& plain) {
   return nullptr;
 }
 
+std::string commands_beginning(const std::string& words) {
+  std::string names;
+  for (const Command& command : commands())
+    if (command.name.starts_with(words + " "))
+      names.append(names.empty() ? "" : ", ").append(command.name);
+  return names;
+}
+
 Result<const Command*> take_command(std::vector<std::string>& plain) {
   if (plain.empty()) return failure("No command is given. Run 'tandemqctl --help' for a list.");
   if (const Command* command = take_name(plain)) return command;
-  std::string choices;
-  for (const Command& command : commands())
-    if (command.name.starts_with(plain.front() + " "))
-      choices.append(choices.empty() ? "" : ", ").append(command.name);
+  if (const std::string longer = commands_beginning(joined(plain)); !longer.empty())
+    return failure("'" + joined(plain) + "' needs one more word: " + longer + ".");
+  const std::string choices = commands_beginning(plain.front());
   const std::string nearest = nearest_command(plain);
   const std::string guess = nearest.empty() ? "" : " Did you mean '" + nearest + "'?";
-  if (choices.find(joined(plain) + " ") != std::string::npos)
-    return failure("'" + joined(plain) + "' needs one more word: " + choices + ".");
   if (!choices.empty())
     return failure("Unknown command '" + plain[0] + " " + plain[1] + "'." + guess +
                    " These exist: " + choices + ".");

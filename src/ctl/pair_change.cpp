@@ -73,6 +73,12 @@ Result<unsigned> check_new_address(const Config& config, bool is_own, const std:
   return failure(address + " is in no network of this machine.");
 }
 
+bool is_one_remote_host(const std::string& host) {
+  asio::error_code is_name;
+  const asio::ip::address ip = asio::ip::make_address(host, is_name);
+  return is_name || !(ip.is_loopback() || ip.is_unspecified() || ip.is_multicast());
+}
+
 // The addresses that this node has listened on, as far as the machine still has them.
 void keep_old_listeners(const Config& config, const std::vector<NetworkAddress>& here,
                         SettingValues& settings) {
@@ -164,13 +170,15 @@ Result<SettingValues> plan_network(const Config& config, const std::string& netw
   hosts = {host_in(old.peer), host_in(config.failover.heartbeat_peer)};
   for (const std::string& one : old.fallback_peer) hosts.push_back(host_in(one));
   const std::string other = peer.empty() ? first_inside(hosts) : peer;
-  if (!is_inside(other) || is_among(here, other))
+  if (!is_inside(other) || is_among(here, other) || !is_one_remote_host(other))
     return failure("Name the address of the other node in " + network + " with --peer=ADDRESS.");
   SettingValues values = {{"replication.listen", {with_host(old.listen, own)}},
                           {"replication.peer", {with_host(old.peer, other)}}};
   if (is_inside(host_in(old.listen))) return values;
-  values["replication.fallback_listen"] = {old.listen};
-  values["replication.fallback_peer"] = {old.peer};
+  keep_old_listeners(config, here, values);
+  std::vector<std::string>& peers = values["replication.fallback_peer"] = old.fallback_peer;
+  std::erase_if(peers, [&](const auto& one) { return one == old.peer || is_inside(host_in(one)); });
+  peers.push_back(old.peer);
   const std::string& second_path = config.failover.heartbeat_listen;
   if (!second_path.empty() && !is_inside(host_in(second_path))) return values;
   values["heartbeat.listen"] = {old.listen};
@@ -180,9 +188,7 @@ Result<SettingValues> plan_network(const Config& config, const std::string& netw
 
 bool is_third_machine(const std::string& address, const Config& config,
                       const std::string& keepalived_conf, const std::vector<NetworkAddress>& here) {
-  asio::error_code invalid;
-  const asio::ip::address ip = asio::ip::make_address(address, invalid);
-  if (!invalid && (ip.is_loopback() || ip.is_unspecified() || ip.is_multicast())) return false;
+  if (!is_one_remote_host(address)) return false;
   std::vector<std::string> taken;
   for (const NetworkAddress& own : here) taken.push_back(own.address);
   for (const char* key : {"replication.peer", "replication.fallback_peer", "heartbeat.peer"})

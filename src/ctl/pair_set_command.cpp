@@ -10,6 +10,7 @@
 #include "failover/witness_dialogue.hpp"
 #include "replication/peer_link.hpp"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <functional>
@@ -191,10 +192,22 @@ Result<void> release_primary(const AdminClient& client) {
       "doctor' there, then run this command again.");
 }
 
+// A primary cannot hand over to a standby that needs a witness which is down.
+Result<void> check_removal(const NodeBefore& before) {
+  const Json status = before.status.value_or(Json::object());
+  const Json peer = peer_status(before);
+  const Json differences = peer.value("different_settings", Json::array());
+  if (text_of(status, "role") == "primary" && peer.value("connected", false) &&
+      !part_of(status, "witness").value("answers", true) &&
+      std::ranges::count(differences, Json("witness.etcd")) == 0)
+    return failure("The witness does not answer. Run this command on the standby first.");
+  return check_same_version(before);
+}
+
 Result<NodeChange> remove_witness(const AdminClient& client, const NodeBefore& before) {
   NodeChange change{"this node has no witness", {{"witness.etcd", {}}}};
   for (const auto& option : kWitnessOptions) change.settings[option.second] = {};
-  change.check = [&before] { return check_same_version(before); };
+  change.check = [&before] { return check_removal(before); };
   const Json peer = peer_status(before);
   if (peer.value("connected", false) && text_of(peer, "role") == "primary")
     change.before_restart = [&client] { return release_primary(client); };

@@ -4,6 +4,7 @@
 #include "config/settings_file.hpp"
 #include "config/text_files.hpp"
 #include "ctl/config_files.hpp"
+#include "ctl/pair_plan.hpp"
 #include "ctl/remote_probes.hpp"
 #include "ctl/restart_command.hpp"
 #include "ctl/service.hpp"
@@ -133,7 +134,9 @@ Result<void> check_home(const Config& config, const Json& status) {
   if (config.witness.etcd.empty()) return {};
   const auto entry = probe_witness(config);
   if (!entry)
-    return failure(entry.error().text + " Start etcd, or remove witness.etcd on both nodes.");
+    return failure(entry.error().text +
+                   "\nStart etcd. If it is lost, delete the witness lines in " + kPairConf +
+                   " on both nodes.");
   if (entry->record && entry->record->term.counter > status.value("term", std::uint64_t{0}))
     return failure(
         "The witness has a newer term than the other site: a node of the pair has led since, or "

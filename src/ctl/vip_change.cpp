@@ -73,12 +73,6 @@ Result<std::string> with_own_prefix(const std::string& address, const std::strin
 
 }  // namespace
 
-bool lists_vip(const std::string& vip_address, const std::string& address) {
-  return std::ranges::any_of(vip_addresses(vip_address), [&](const std::string& one) {
-    return same_address(without_prefix(one), without_prefix(address));
-  });
-}
-
 Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
                            const std::vector<NetworkAddress>& here) {
   if (!parse_ip_address(without_prefix(address)))

@@ -11,9 +11,6 @@
 
 namespace tandemq {
 
-// Returns whether vip.address lists the address. Prefixes are not compared.
-bool lists_vip(const std::string& vip_address, const std::string& address);
-
 // Both return the files unchanged if there is nothing to do, and complete a change that reached
 // only one file. `here`: the addresses of this machine, which give the default prefix.
 Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,

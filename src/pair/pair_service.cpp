@@ -39,7 +39,10 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
       controller_(controller_config_of(node_), node_.file, [this] { return see(); }),
       about_({[this] { return virtual_ip_ ? virtual_ip_->is_here() : std::nullopt; },
               [this] { return readiness(); },
-              [this](Readiness& ours) { add_rules(controller_.rules(), ours); },
+              [this](Readiness& ours) {
+                add_rules(controller_.rules(), ours);
+                ours.settings.emplace_back(kVipEntry, node_.config().failover.vip_address);
+              },
               [this](const Readiness& theirs) {
                 if (!node_.is_follower()) controller_.take_rules(theirs);
               },
@@ -224,9 +227,10 @@ void PairService::watch_blocker() {
   // In a cloud the address needs no keepalived, and may never appear on an interface.
   if (!node_.config().failover.vip_command.empty()) facts.address_gone_at = Instant::never();
   const bool leads = links_.leads();
-  const failover::LocalFaults faults{leads ? "" : listeners_.obstacle(),
-                                     keepalived_ ? keepalived_->fault() : "",
-                                     virtual_ip_->take_fails()};
+  const failover::LocalFaults faults{
+      leads ? "" : listeners_.obstacle(), keepalived_ ? keepalived_->fault() : "",
+      virtual_ip_->take_fails(),
+      !node_.is_follower() && about_.has_other_vip(node_.config().failover.vip_address)};
   std::string found = failover::blocker_of(controller_.machine().role(), facts, faults,
                                            controller_.settings(), now);
   const bool at_once = !faults.listeners.empty() || facts.rules_differ;

@@ -1,6 +1,7 @@
 #include "pair/peer_about.hpp"
 
 #include "base/version.hpp"
+#include "config/vip_addresses.hpp"
 #include "core/clock.hpp"
 #include "pair/node_settings.hpp"
 
@@ -83,6 +84,15 @@ void PeerAbout::take_readiness(const Readiness& readiness, const std::string& no
 
 std::vector<std::string> PeerAbout::differences() const {
   return differing(callbacks_.readiness().settings, readiness_.settings);
+}
+
+bool PeerAbout::has_other_vip(const std::string& vip_address) const {
+  const auto entry = std::ranges::find_if(readiness_.settings,
+                                          [](const auto& one) { return one.first == kVipEntry; });
+  return entry != readiness_.settings.end() &&
+         !std::ranges::all_of(vip_addresses(entry->second), [&](const std::string& address) {
+           return lists_vip(vip_address, address);
+         });
 }
 
 void PeerAbout::look_at_clock(const std::string& node) {

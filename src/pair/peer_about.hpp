@@ -20,6 +20,9 @@ namespace tandemq {
 // Milliseconds: the clock of the primary decides what expires.
 inline constexpr std::int64_t kClocksApart_ms = 1'000;
 
+// An entry of Readiness::settings with the text of vip.address. Older versions ignore it.
+inline constexpr const char* kVipEntry = "virtual addresses";
+
 class PeerAbout {
  public:
   struct Callbacks {
@@ -59,6 +62,8 @@ class PeerAbout {
   [[nodiscard]] const std::string& obstacle() const { return readiness_.obstacle; }
   // The keys of settings that are not alike on both nodes.
   [[nodiscard]] std::vector<std::string> differences() const;
+  // Whether the peer has reported a virtual address that is not in this vip.address.
+  [[nodiscard]] bool has_other_vip(const std::string& vip_address) const;
 
  private:
   void look_at_clock(const std::string& node);

@@ -96,6 +96,13 @@ TEST_CASE("the old replication network becomes the fallback and the second path"
                       {"heartbeat.peer", {"192.0.2.2:7400"}}});
   CHECK(plan_network(node_a(), "192.0.2.0/24", "", kAddresses)->size() == 2);
 
+  Config moved = node_a();  // The peer may still use the network before the last one.
+  moved.replication.fallback_listen = {"192.0.2.7:7400"};
+  moved.replication.fallback_peer = {"203.0.113.2:7400"};
+  const auto again = plan_network(moved, "10.9.0.0/24", "", kAddresses).value();
+  CHECK(again.at("replication.fallback_listen") == Values{"192.0.2.1:7400", "192.0.2.7:7400"});
+  CHECK(again.at("replication.fallback_peer") == Values{"203.0.113.2:7400", "192.0.2.2:7400"});
+
   Config third = node_a();
   third.failover.heartbeat_listen = "203.0.113.1:7400";
   third.failover.heartbeat_peer = "203.0.113.2:7400";

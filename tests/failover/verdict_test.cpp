@@ -54,6 +54,9 @@ TEST_CASE("a blocker names the fault, and only one that counts in the role") {
   CHECK(blocker(Role::insync, facts, {"port in use", "", false}).starts_with("port in use. "));
   CHECK(blocker(Role::insync, facts, {"", "it hangs", false}).starts_with("it hangs. "));
   CHECK(blocker(Role::solo, facts, {"", "", true}).starts_with("'vip.command take' fails"));
+  const std::string lacks_vip = blocker(Role::insync, facts, {"", "", false, true});
+  CHECK((lacks_vip.starts_with("its vip.address lacks") && judged(lacks_vip).may_switch));
+  CHECK(blocker(Role::solo, facts, {"", "", false, true}).empty());
   CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not answer"));
   CHECK(blocker(Role::paired, facts, {}, kWitness).empty());
   facts.witness.answers = true;

@@ -15,6 +15,11 @@ bool both_report_sync(const PairStage& stage) {
   return stage.are_in_sync() && standby.controller().machine().role() == failover::Role::insync;
 }
 
+void await_both_in_sync(PairStage& stage) {
+  stage.within(30'000, "both report that they are in sync",
+               [&] { return both_report_sync(stage); });
+}
+
 // Does what `tandemqctl witness add`, `witness remove` and `pair set gateway` do: first on the
 // standby, then on the primary. Like them it looks at the pair before each step, so it can go on
 // after any interruption.
@@ -124,6 +129,7 @@ void interrupt_change(PairStage& stage, RuleOperator& admin) {
 void change_rules(PairStage& stage, const failover::Settings& rules) {
   RuleOperator admin(stage, rules);
   admin.work(1 + stage.below(6));
+  if (stage.once_in(2)) await_both_in_sync(stage);  // The operator pauses between the commands.
   stage.pass(stage.below(stage.once_in(4) ? 1'500 : 120));
   interrupt_change(stage, admin);
   stage.pass(stage.below(6'000));
@@ -133,8 +139,7 @@ void change_rules(PairStage& stage, const failover::Settings& rules) {
     if (stage.has_ended(node)) admin.start(node);
   stage.in_sync_within(30'000);
   admin.work(UINT32_MAX);
-  stage.within(30'000, "both report that they are in sync",
-               [&] { return both_report_sync(stage); });
+  await_both_in_sync(stage);
   stage.pass(1'000);
   const NodeIndex primary = stage.leads(kA) ? kA : kB;
   stage.crash(primary);

@@ -118,6 +118,8 @@ async def change_the_pair(pair, etcd):
                 await asyncio.to_thread(await_good, a, b)
                 assert len(etcd.records()[0]["insync"]) == 2
                 await asyncio.to_thread(etcd.kill)  # The removal must work without it.
+                await asyncio.to_thread(wait_until, lambda: "standby first" in b.call(
+                    "tandemqctl", "witness", "remove", "--dry-run").stderr, "the refusal", b.text)
 
     await begin_with_a(load, a, b)
     await type_command(load, b, "ip address add 192.0.2.8/24 dev clients")
@@ -156,6 +158,10 @@ def test_a_new_machine_gets_all_virtual_addresses(machines):
     assert "already" in a.call("tandemqctl", "vip", "add", "192.0.2.2").stderr
     for one in (a, b):  # The primary first, which costs a second switchover.
         said = one.run("tandemqctl", "vip", "add", NEW_VIP)
+        if one is a:
+            assert b.call("tandemqctl", "switchover").returncode == 0
+            wait_until(lambda: "lacks an address" in a.call("tandemqctl", "status").stdout,
+                       "the verdict", a.text)
     assert "Both nodes have the change" in said
     b.power_off()
     [new] = machines("b")
