@@ -42,7 +42,8 @@ void PairController::follow_peer_rules() {
     static_cast<void>(set_suspended(standby_suspends(rules(), *peer_.rules)));
   } else if (traits_of(role).may_hold_vip && primary_suspends(rules(), *peer_.rules)) {
     static_cast<void>(set_suspended(true));
-  } else if (role == Role::solo && dialogue_ && !uses_witness() && peer_.rules->has_witness) {
+  } else if (role == Role::solo && rules().has_witness && !uses_witness() &&
+             peer_.rules->has_witness) {
     adopt_witness();
   }
 }

@@ -51,15 +51,14 @@ Result<SiteStep> next_site_step(const Json& status, PeerPort peer, bool alone) {
         "Both sites lead. Run 'tandemqctl site follow HOST' on both nodes of the old site first.");
   if (!runs_as_follower(status)) return SiteStep::none;
   if (text_of(status, "role") == "primary") return SiteStep::lead;
+  if (peer == PeerPort::has_taken_over) return SiteStep::join;
   const Json site = part_of(status, "peer");
-  if (text_of(site, "role") != "primary") {
-    if (peer == PeerPort::has_taken_over) return SiteStep::join;
+  if (text_of(site, "role") != "primary")
     return failure(
         "This node is not connected to the site that it follows, and the other node of the pair "
         "has not taken over. Check 'tandemqctl status' on all machines. If none leads, run "
         "'tandemqctl promote --force' at the other site.");
-  }
-  if (peer == PeerPort::open || peer == PeerPort::has_taken_over)
+  if (peer == PeerPort::open)
     return failure(
         "The other node of the pair does not follow the other site, and could lead beside this "
         "one. Run 'tandemqctl site follow HOST' there first.");

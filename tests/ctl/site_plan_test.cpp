@@ -77,6 +77,8 @@ TEST_CASE("a site switchover continues from the state that it finds") {
   CHECK(refuses(next_site_step(promoted, PeerPort::closed, false), "Both sites lead"));
   const Json orphan = follower_status("standby", "unknown", true);
   CHECK(next_site_step(orphan, PeerPort::has_taken_over, false).value() == SiteStep::join);
+  const Json unaware = follower_status("standby", "primary", true);  // It has not noticed yet.
+  CHECK(next_site_step(unaware, PeerPort::has_taken_over, false).value() == SiteStep::join);
   CHECK(refuses(next_site_step(orphan, PeerPort::open, false), "has not taken over"));
   CHECK(refuses(next_site_step(orphan, PeerPort::closed, false), "promote --force"));
   CHECK(next_site_step({{"role", "primary"}}, PeerPort::open, false).value() == SiteStep::none);

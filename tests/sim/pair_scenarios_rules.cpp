@@ -134,7 +134,7 @@ void change_rules(PairStage& stage, const failover::Settings& rules) {
   interrupt_change(stage, admin);
   stage.pass(stage.below(6'000));
   stage.heal();
-  stage.pass(2'000);  // A fence that is under way ends its node.
+  stage.pass(3'000);  // A fence that is due or under way ends its node.
   for (const NodeIndex node : {kA, kB})
     if (stage.has_ended(node)) admin.start(node);
   stage.in_sync_within(30'000);
