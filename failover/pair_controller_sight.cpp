@@ -183,7 +183,8 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
   // Input proves nothing after a pause, because it may have waited in the socket.
   facts.paused = status.promised_at < paused_until_;
   facts.switchover = feed.switchover_phase();
-  facts.adopts_witness = dialogue_ && !uses_witness() && (!peer_.rules || peer_.rules->has_witness);
+  facts.adopts_witness =
+      rules().has_witness && !uses_witness() && (!peer_.rules || peer_.rules->has_witness);
 }
 
 void PairController::add_paths(const PairView& view, Facts& facts) const {

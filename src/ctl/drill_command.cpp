@@ -50,8 +50,8 @@ class DrillRun {
   Result<DrillLook> move(const WantedState& wanted, DrillMove& made);
   void end_probing(bool served, DrillMove& made);
   [[nodiscard]] AdminClient client_until(Steady::time_point deadline) const;
-  [[nodiscard]] std::optional<DrillLook> glance(const WantedState& wanted,
-                                                Steady::time_point deadline) const;
+  [[nodiscard]] std::optional<DrillLook> observe(const WantedState& wanted,
+                                                 Steady::time_point deadline) const;
   Result<void> compare(DrillLook& look);
   Result<std::uint64_t> tail_records() const;
   Result<bool> begin_probing();
@@ -179,7 +179,7 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
       if (Steady::now() - moved_at >= (served ? kSettling : std::min(kServedPatience, timeout_)))
         end_probing(served, made);
     }
-    if (!look && (look = glance(wanted, deadline))) made.sync_ms = ms_of(Steady::now() - moved_at);
+    if (!look && (look = observe(wanted, deadline))) made.sync_ms = ms_of(Steady::now() - moved_at);
     if (!look && Steady::now() >= deadline)
       return failure("the pair was not in sync again within " + std::to_string(timeout_.count()) +
                      " ms.");
@@ -201,8 +201,8 @@ AdminClient DrillRun::client_until(Steady::time_point deadline) const {
                      std::max(milliseconds(ms_of(deadline - Steady::now())), kGlanceEvery));
 }
 
-std::optional<DrillLook> DrillRun::glance(const WantedState& wanted,
-                                          Steady::time_point deadline) const {
+std::optional<DrillLook> DrillRun::observe(const WantedState& wanted,
+                                           Steady::time_point deadline) const {
   const auto status = client_until(deadline).ask("status", Json::object());
   if (!status || !meets(*status, wanted)) return std::nullopt;
   return drill_look_of(*status);
@@ -212,10 +212,10 @@ std::optional<DrillLook> DrillRun::glance(const WantedState& wanted,
 Result<bool> DrillRun::begin_probing() {
   prober_.emplace();
   if (auto started = prober_->start(targets_); !started) return tl::unexpected(started.error());
-  const milliseconds patience = std::min(kServedPatience / 5, timeout_);
+  const milliseconds limit = std::min(kServedPatience / 5, timeout_);
   const Steady::time_point begin = Steady::now();
   Steady::time_point asked{};
-  while (asked < begin && Steady::now() - begin < patience) {
+  while (asked < begin && Steady::now() - begin < limit) {
     std::this_thread::sleep_for(kAnswerEvery);
     asked = std::max(asked, take_answers(begin));
   }
