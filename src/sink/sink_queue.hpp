@@ -1,6 +1,6 @@
 // SinkQueue: the rows that the broker has sent and that are not in the database yet. One batch at a
 // time is being written; what comes meanwhile is the next one, so that a slow database gets larger
-// batches and a fast one gets each message at once.
+// batches.
 //
 // What is lost with the connection the broker sends again, but for messages of QoS 0: they stay.
 // Pure. Owned by a SinkService.
@@ -18,6 +18,8 @@ namespace tandemq {
 class SinkQueue {
  public:
   static constexpr std::size_t kBatchBytes = 16U << 20U;  // But for a single row.
+  // Far below limits.outbox_bytes, at which the broker stops sending to the sink.
+  static constexpr std::size_t kFullBytes = 64U << 10U;
 
   explicit SinkQueue(std::size_t batch) : batch_(batch) {}
 
@@ -30,6 +32,10 @@ class SinkQueue {
   void connection_lost();
 
   [[nodiscard]] bool writing() const { return writing_; }
+  // Whether the waiting rows are worth a transaction without delay.
+  [[nodiscard]] bool has_full_batch() const {
+    return rows_.size() >= batch_ || bytes_ >= kFullBytes;
+  }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }  // Without those being written.
 
  private:

@@ -16,6 +16,8 @@ constexpr std::int64_t kPauseMax_ms = 10'000;
 constexpr std::int64_t kLook_ms = 30'000;  // Also on the standby: it finds a wrong password early.
 constexpr std::int64_t kRefusedPoll_ms = 3'000;  // So that the problem ends soon after a replay.
 constexpr std::int64_t kSlowWrite_s = 15;        // Longer than the timeout of a connection.
+// Each transaction syncs the disk of the database. Meanwhile the rows are safe in the broker.
+constexpr std::chrono::milliseconds kBatchInterval{100};
 
 }  // namespace
 
@@ -33,17 +35,25 @@ SinkService::SinkService(asio::io_context& io, const SinkSettings& settings, Cal
              [this] { return queue_.bytes() < kHeldBytes; }, [this] { queue_.connection_lost(); },
              [this] { tell_broker_state(); }, callbacks_.warn}),
       timer_(io),
-      slow_timer_(io) {}
+      slow_timer_(io),
+      pace_timer_(io) {}
 
 void SinkService::start() {
   link_.start();
   write({});
 }
 
-// One batch at a time: the next one is what has come while this one was written.
+// One batch at a time. The first row after a pause is written at once.
 void SinkService::feed() {
   if (writing_ || database_why_ != "") return;
-  if (std::vector<SinkRow> batch = queue_.begin(); !batch.empty()) write(std::move(batch));
+  if (std::chrono::steady_clock::now() < pace_timer_.expiry() && !queue_.has_full_batch()) return;
+  std::vector<SinkRow> batch = queue_.begin();
+  if (batch.empty()) return;
+  pace_timer_.expires_after(kBatchInterval);
+  pace_timer_.async_wait([this](const asio::error_code& error) {
+    if (!error) feed();
+  });
+  write(std::move(batch));
 }
 
 void SinkService::write(std::vector<SinkRow>&& batch) {

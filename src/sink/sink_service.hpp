@@ -52,6 +52,7 @@ class SinkService {
   SinkLink link_;
   asio::steady_timer timer_;                 // Of the next look at the database.
   asio::steady_timer slow_timer_;            // Expires when a write takes too long.
+  asio::steady_timer pace_timer_;            // Until it expires, only a full batch begins.
   bool writing_ = false;                     // The thread is busy.
   std::optional<std::string> database_why_;  // It takes nothing; empty: it does. None: not known.
   std::int64_t pause_ms_ = 0;                // Before the next try.

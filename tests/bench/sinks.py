@@ -1,8 +1,10 @@
-"""How fast messages get into PostgreSQL: those that have waited in the broker, while the sink was
-away. Used by `run`."""
+"""How fast a backlog gets into PostgreSQL, and what a steady flow costs. Used by `run`."""
 
+import contextlib
 import pathlib
+import random
 import statistics
+import subprocess
 import sys
 import tempfile
 import time
@@ -32,6 +34,12 @@ PostgreSQL with its default settings share the machine, so the database gets wha
 threads and processes.
 
 """
+STEADY_RATE, STEADY_S = 500, 6
+STEADY_METHOD = f"""
+A steady flow of {STEADY_RATE} messages a second, 200 bytes each, at random times. CPU is that of the sink and of all processes of
+PostgreSQL. It is compared with one `COPY` of {MESSAGES:,} such rows into the same table.
+
+"""
 
 
 def fill(port, payload):
@@ -44,27 +52,85 @@ def fill(port, payload):
                 client.expect(wire.PUBACK, reason=0)
 
 
-def measure(postgres, payload):
-    """Rows a second; CPU of broker and sink, µs a row; bytes of table and indexes, a row."""
+@contextlib.contextmanager
+def running_sink(postgres):
+    """Yields a broker and its sink, which has a new table."""
     postgres.sql("DROP TABLE IF EXISTS mqtt")
     one = Daemon(["--limits.max_queued_messages=1000000", "--auth.trust=sink address 127.0.0.1"])
     try:
         with tempfile.TemporaryDirectory(prefix="bench-") as folder:
             sink = Sink(pathlib.Path(folder), one.port, postgres)
-            sink.await_text("Connected to the broker")
-            sink.stop()
-            fill(one.port, payload)
-            broker_us, began = cpu_us(one.process.pid), time.monotonic()
-            sink.start()
-            wait_until(lambda: postgres.count() == MESSAGES, "the rows", sink.text)
-            took_s = time.monotonic() - began
-            figures = (MESSAGES / took_s, (cpu_us(one.process.pid) - broker_us) / MESSAGES,
-                       cpu_us(sink.process.pid) / MESSAGES)
-            sink.stop()
+            try:
+                sink.await_text("Connected to the broker")
+                yield one, sink
+            finally:
+                sink.stop()
         one.stop()
     finally:
         one.remove()
+
+
+def measure(postgres, payload):
+    """Rows a second; CPU of broker and sink, µs a row; bytes of table and indexes, a row."""
+    with running_sink(postgres) as (one, sink):
+        sink.stop()
+        fill(one.port, payload)
+        broker_us, began = cpu_us(one.process.pid), time.monotonic()
+        sink.start()
+        wait_until(lambda: postgres.count() == MESSAGES, "the rows", sink.text)
+        took_s = time.monotonic() - began
+        figures = (MESSAGES / took_s, (cpu_us(one.process.pid) - broker_us) / MESSAGES,
+                   cpu_us(sink.process.pid) / MESSAGES)
     return (*figures, int(postgres.sql("SELECT pg_total_relation_size('mqtt')")[0][0]) / MESSAGES)
+
+
+def cpu_during(pids, work):
+    before = [cpu_us(pid) for pid in pids]
+    work()
+    return sum(cpu_us(pid) - us for pid, us in zip(pids, before))
+
+
+def copy_us(postgres):
+    """Returns the CPU of PostgreSQL for a row of one COPY."""
+    with subprocess.Popen(postgres.psql(), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                          text=True) as psql:
+        def ask(statement):
+            print(f"{statement}; SELECT 1;", file=psql.stdin, flush=True)
+            assert psql.stdout.readline() == "1\n"
+
+        ask("COPY (SELECT time + n * interval '1 minute', topic, value, json, payload, cluster, id"
+            f" FROM mqtt, generate_series(1, 100) n ORDER BY 1 LIMIT {MESSAGES})"
+            " TO PROGRAM 'cat > rows'")
+        return cpu_during(postgres.pids(), lambda: ask(
+            "COPY mqtt (time, topic, value, json, payload, cluster, id) FROM 'rows'")) / MESSAGES
+
+
+def measure_steady(postgres):
+    """Returns the rows in a transaction, the CPU for a row in µs, and the same for COPY."""
+    count = STEADY_RATE * STEADY_S
+    with running_sink(postgres) as (one, sink), Client(one.port) as client:
+        def publish():
+            began = time.monotonic()
+            for number, at in enumerate(sorted(random.uniform(0, STEADY_S) for _ in range(count))):
+                time.sleep(max(0, began + at - time.monotonic()))
+                client.publish(f"hall/{number % TOPICS}/sensor", b"x" * 200, 1)
+            wait_until(lambda: not one.ask("sessions show", client="$sink/postgresql")["inflight"],
+                       "the last rows", sink.text)
+
+        client.connect()
+        sink.await_text("The database takes rows")
+        sink_us = cpu_during([sink.process.pid, *postgres.pids()], publish) / count
+    assert postgres.count() == count
+    [[transactions]] = postgres.sql("SELECT count(DISTINCT xmin::text) FROM mqtt")
+    return count / int(transactions), sink_us, copy_us(postgres)
+
+
+def steady_table(run, postgres, rounds):
+    found = [measure_steady(postgres) for _ in range(rounds)]
+    rows, sink, copy = (statistics.median(one) for one in zip(*found))
+    ratio = statistics.median(one[1] / one[2] for one in found)
+    return run.table(["rows in a transaction", "CPU, µs a row", "COPY, µs a row", "ratio", "target"],
+                     [[f"{rows:.1f}", f"{sink:.0f}", f"{copy:.1f}", f"{ratio:.1f}", "10"]])
 
 
 def text(run, rounds):
@@ -76,7 +142,8 @@ def text(run, rounds):
             found = [measure(postgres, payload) for _ in range(rounds)]
             rate, broker, sink, size = (statistics.median(one) for one in zip(*found))
             rows.append([name, f"{rate:,.0f}", f"{broker:.1f}", f"{sink:.1f}", f"{size:.0f}"])
+        steady = steady_table(run, postgres, rounds)
     finally:
         postgres.remove()
     head = ["payload", "rows a second", "broker, µs a row", "sink, µs a row", "bytes a row, with indexes"]
-    return METHOD + run.table(head, rows)
+    return METHOD + run.table(head, rows) + STEADY_METHOD + steady

@@ -6,6 +6,7 @@ import random
 import re
 import subprocess
 import threading
+import time
 
 import pytest
 
@@ -188,6 +189,19 @@ def test_each_message_is_in_the_table_once_whatever_dies(pair, postgres, tmp_pat
         assert again <= (publisher.repeated if publisher.qos == 1 else set()), again
     for each in sinks.values():
         each.stop()
+
+
+def test_messages_that_come_one_by_one_share_their_transactions(daemon, postgres, sink):
+    one = daemon()
+    sink(one)
+    wait_until(lambda: subscribed(one), "the subscription")
+    began = time.monotonic()
+    with one.connected() as client:
+        for number in range(300):
+            client.publish("hall", b"%d" % number, 1)
+    wait_until(lambda: postgres.count() == 300, "the rows")
+    [[transactions]] = postgres.sql("SELECT count(DISTINCT xmin::text) FROM mqtt")
+    assert int(transactions) <= 2 + (time.monotonic() - began) * 10
 
 
 def test_any_payload_is_in_the_table_and_stops_none_behind_it(daemon, postgres, sink):

@@ -25,6 +25,18 @@ Ids ids(const std::vector<SinkRow>& all) {
 
 }  // namespace
 
+TEST_CASE("a batch is full by its rows or by its bytes") {
+  SinkQueue queue(2);
+  queue.add(rows({1}));
+  CHECK_FALSE(queue.has_full_batch());
+  queue.add(rows({2}));
+  CHECK(queue.has_full_batch());
+  CHECK(queue.begin().size() == 2);
+  CHECK_FALSE(queue.has_full_batch());
+  queue.add(rows({3}, SinkQueue::kFullBytes));
+  CHECK(queue.has_full_batch());
+}
+
 TEST_CASE("what comes while a batch is written is the next one") {
   SinkQueue queue(2);
   CHECK(queue.begin().empty());

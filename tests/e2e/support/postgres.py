@@ -110,10 +110,16 @@ class Postgres:
         self.process.wait()
         wait_until(lambda: all(map(_has_ended, backends)), "the end of the backends")
 
+    def pids(self):
+        return [self.process.pid, *_children_of(self.process.pid)]
+
+    def psql(self, database="plant"):
+        return ["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p", str(self.port),
+                "-U", "boss", database]
+
     def try_sql(self, text, database="plant"):
-        return subprocess.run(["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p",
-                               str(self.port), "-U", "boss", database, "-c", text],
-                              capture_output=True, text=True, timeout=TIMEOUT_S)
+        return subprocess.run([*self.psql(database), "-c", text], capture_output=True, text=True,
+                              timeout=TIMEOUT_S)
 
     def sql(self, text, database="plant"):
         """The rows, as lists of texts."""
