@@ -33,7 +33,7 @@ struct FeedRequest {
 
 struct LogPiece {
   Lsn from = 0;
-  std::vector<std::string> records;  // Without any: the log begins later.
+  std::vector<SharedText> records;  // Without any: the log begins later.
 };
 struct ReadFailed {
   std::string why;

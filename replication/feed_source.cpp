@@ -29,7 +29,7 @@ FeedAnswer::What FeedSource::read(const ReadLog& wanted) const {
     gap = lsn != wanted.from + piece.records.size();
     if (gap) return false;
     bytes += record.size();
-    piece.records.emplace_back(record);
+    piece.records.emplace_back(std::string(record));
     return bytes < wanted.bytes_max;
   });
   if (!read) return ReadFailed{read.error().text};

@@ -13,13 +13,13 @@ Result<void> Follower::receive(Records&& records) {
     return failure("record " + std::to_string(records.first) + " came where " +
                    std::to_string(end_.lsn + 1) + " is the next one");
   wants_flush_ = records.flush;
-  for (std::string& bytes : records.records)
+  for (SharedText& bytes : records.records)
     if (auto applied = apply(std::move(bytes)); !applied) return applied;
   committed_ = std::max(committed_, records.committed);
   return {};
 }
 
-Result<void> Follower::apply(std::string&& bytes) {
+Result<void> Follower::apply(SharedText&& bytes) {
   const auto record = open_record(bytes, end_);
   if (!record) return tl::unexpected(record.error());
   const std::string where = "record " + std::to_string(record->position.lsn);

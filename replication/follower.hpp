@@ -40,7 +40,7 @@ class Follower {
   [[nodiscard]] bool wants_flush() const { return wants_flush_; }
 
  private:
-  Result<void> apply(std::string&& bytes);
+  Result<void> apply(SharedText&& bytes);
 
   State& state_;
   Position end_;

@@ -88,7 +88,7 @@ std::vector<Frame> LogRescue::frames_for(const Hello& hello, Term term_seen) con
       frames.emplace_back(Records{lsn, 0, false, {}});
       frame_ends_at = bytes + kRescueFrameBytes;
     }
-    std::get<Records>(frames.back()).records.emplace_back(record);
+    std::get<Records>(frames.back()).records.emplace_back(std::string(record));
     bytes += record.size();
     return bytes < kRescueCallBytes;
   });

@@ -41,13 +41,13 @@ void LogStream::begin(const Hello& hello, Lsn first_lsn, Instant now) {
   if (catch_up.lsn <= unreadable_at_) return begin_snapshot(catch_up.lsn - 1, now);
   next_ = catch_up.lsn;
   if (next_ > log_.end().lsn) return stream_or_replace(log_.end().chain == chain_, now);
-  const std::vector<std::string> records = log_.read(next_, 1);
+  const std::vector<SharedText> records = log_.read(next_, 1);
   if (!records.empty()) return compare_chain(records.front(), now);
   request(ReadLog{next_, 1});
 }
 
 // The record behind the end of the standby's log says what must stand before it.
-void LogStream::compare_chain(const std::string& next_record, Instant now) {
+void LogStream::compare_chain(ByteView next_record, Instant now) {
   const auto opened = open_record(next_record);
   stream_or_replace(opened && opened->previous_chain == chain_, now);
 }
@@ -90,7 +90,7 @@ void LogStream::end(Instant now) {
 void LogStream::send_records() {
   if (!sends_log()) return;
   while (next_ <= log_.end().lsn && unreceived_bytes_ < kWindowBytes) {
-    std::vector<std::string> records = log_.read(next_, kPieceBytes);
+    std::vector<SharedText> records = log_.read(next_, kPieceBytes);
     if (records.empty()) {
       phase_ = Phase::catching_up;
       // What the disk has not taken yet cannot be read back.
@@ -104,9 +104,9 @@ void LogStream::send_records() {
   snapshot_.caught_up();
 }
 
-void LogStream::send(std::vector<std::string>&& records) {
+void LogStream::send(std::vector<SharedText>&& records) {
   std::uint64_t bytes = 0;
-  for (const std::string& record : records) bytes += record.size();
+  for (const SharedText& record : records) bytes += record.size();
   const Lsn first = next_;
   next_ += records.size();
   sent_.push_back({next_ - 1, bytes});

@@ -81,12 +81,12 @@ class LogStream {
     std::uint64_t bytes = 0;
   };
 
-  void compare_chain(const std::string& next_record, Instant now);
+  void compare_chain(ByteView next_record, Instant now);
   void stream_or_replace(bool is_same_log, Instant now);
   void begin_snapshot(Lsn fork, Instant now);
   void welcome(Welcome::Way way, Lsn lsn);
   Result<void> receive_piece(LogPiece&& piece, Instant now);
-  void send(std::vector<std::string>&& records);
+  void send(std::vector<SharedText>&& records);
   void request(FeedRequest::What what);
   void forget_requests();
 

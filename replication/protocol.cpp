@@ -62,7 +62,7 @@ class Out {
   }
   void progress(const char* field, const std::optional<SnapshotProgress>& value);
   void history(const char* field, const TermHistory& value);
-  void records(const char* field, const std::vector<std::string>& value);
+  void records(const char* field, const std::vector<SharedText>& value);
   void rows(const char* field, const std::vector<std::pair<std::string, std::string>>& value);
   void opened(const char* field, const std::vector<std::pair<std::uint64_t, FourTuple>>& value);
   void closed(const char* field, const std::vector<std::uint64_t>& value);
@@ -120,7 +120,7 @@ class In {
   }
   void progress(const char* field, std::optional<SnapshotProgress>& value);
   void history(const char* field, TermHistory& value);
-  void records(const char* field, std::vector<std::string>& value);
+  void records(const char* field, std::vector<SharedText>& value);
   void rows(const char* field, std::vector<std::pair<std::string, std::string>>& value);
   void opened(const char* field, std::vector<std::pair<std::uint64_t, FourTuple>>& value);
   void closed(const char* field, std::vector<std::uint64_t>& value);
@@ -184,17 +184,17 @@ void In::history(const char* field, TermHistory& value) {
   note(field);
 }
 
-void Out::records(const char*, const std::vector<std::string>& value) {
+void Out::records(const char*, const std::vector<SharedText>& value) {
   writer_.varint(value.size());
-  for (const std::string& record : value) writer_.varint_bytes(record);
+  for (const SharedText& record : value) writer_.varint_bytes(record);
 }
 
-void In::records(const char* field, std::vector<std::string>& value) {
+void In::records(const char* field, std::vector<SharedText>& value) {
   const std::uint64_t count = reader_.varint();
   if (count > reader_.size()) reader_.fail();  // Each takes a byte at least.
   if (reader_.ok()) value.reserve(static_cast<std::size_t>(std::min(count, kReservedMax)));
   for (std::uint64_t i = 0; reader_.ok() && i < count; ++i)
-    value.emplace_back(reader_.varint_bytes());
+    value.emplace_back(std::string(reader_.varint_bytes()));
   note(field);
 }
 

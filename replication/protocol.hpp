@@ -86,7 +86,7 @@ struct Records {
   Lsn first = 0;
   Lsn committed = 0;   // Everything up to it is settled: the tables may hold it.
   bool flush = false;  // An output waits until they are on the standby's disk.
-  std::vector<std::string> records;
+  std::vector<SharedText> records;
   bool operator==(const Records&) const = default;
 };
 

@@ -24,8 +24,8 @@ void RecentLog::append(const Record& record, Instant now) {
   }
 }
 
-std::vector<std::string> RecentLog::read(Lsn from, std::uint64_t bytes_max) const {
-  std::vector<std::string> records;
+std::vector<SharedText> RecentLog::read(Lsn from, std::uint64_t bytes_max) const {
+  std::vector<SharedText> records;
   if (from < first()) return records;
   std::uint64_t bytes = 0;
   for (Lsn lsn = from; lsn <= end_.lsn && bytes < bytes_max; ++lsn) {

@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <string>
 #include <vector>
 
 namespace tandemq {
@@ -24,7 +23,7 @@ class RecentLog {
   [[nodiscard]] Lsn first() const { return end_.lsn + 1 - records_.size(); }
   // The records from `from` on until they have `bytes_max`, at least one. None: `from` is not in
   // memory.
-  [[nodiscard]] std::vector<std::string> read(Lsn from, std::uint64_t bytes_max) const;
+  [[nodiscard]] std::vector<SharedText> read(Lsn from, std::uint64_t bytes_max) const;
   // Of a record in memory.
   [[nodiscard]] Instant appended_at(Lsn lsn) const { return records_[lsn - first()].at; }
   // Of those from `from` on that are in memory.
@@ -35,7 +34,7 @@ class RecentLog {
 
  private:
   struct Recent {
-    std::string bytes;
+    SharedText bytes;
     Instant at;
     std::uint64_t bytes_before = 0;  // Of all records that were appended before.
   };

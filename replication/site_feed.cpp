@@ -173,7 +173,7 @@ void SiteFeed::send_records() {
     Records records{next_, committed_, false, piece->records};
     records.records.resize(std::min<std::size_t>(records.records.size(), committed_ - next_ + 1));
     std::uint64_t bytes = 0;
-    for (const std::string& record : records.records) bytes += record.size();
+    for (const SharedText& record : records.records) bytes += record.size();
     next_ += records.records.size();
     sent_.push_back({next_ - 1, bytes});
     unreceived_bytes_ += bytes;

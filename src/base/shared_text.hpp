@@ -1,9 +1,12 @@
 // SharedText: a text that many objects have in common, such as the URL of a listener in each of its
-// connections. It has the size of one pointer. Never changes. Any thread.
+// connections, or the bytes of a record on their way to the disk and to the standby. It has the
+// size of one pointer. Never changes. Any thread.
 #pragma once
 
 #include <compare>
+#include <cstddef>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include <boost/smart_ptr/intrusive_ptr.hpp>
@@ -32,6 +35,8 @@ class SharedText {
     if (text_) return *text_;
     return kEmpty;
   }
+  operator std::string_view() const { return text(); }  // NOLINT(google-explicit-constructor)
+  [[nodiscard]] std::size_t size() const { return text_ ? text_->size() : 0; }
   friend auto operator<=>(const SharedText& a, const SharedText& b) {
     return a.text() <=> b.text();
   }

@@ -26,8 +26,9 @@ void RecordDraft::add(const Mutation& mutation) {
 Record RecordDraft::seal(const Position& previous, Term term, Instant at) {
   Record record;
   record.position = {term, previous.lsn + 1, 0};
-  record.bytes.reserve(mutations_.size() + 64);
-  Writer writer(record.bytes);
+  std::string bytes;
+  bytes.reserve(mutations_.size() + 64);
+  Writer writer(bytes);
   writer.u8(kRecordFormat);
   writer.u64(term.counter);
   writer.u64(term.node);
@@ -36,8 +37,9 @@ Record RecordDraft::seal(const Position& previous, Term term, Instant at) {
   writer.u64(static_cast<std::uint64_t>(at.ms));
   writer.varint(count_);
   writer.bytes(mutations_);
-  record.position.chain = checksum(record.bytes, previous.chain);
+  record.position.chain = checksum(bytes, previous.chain);
   writer.u64(record.position.chain);
+  record.bytes = std::move(bytes);
   mutations_.clear();
   count_ = 0;
   return record;

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/shared_text.hpp"
 #include "journal/mutation.hpp"
 #include "journal/term.hpp"
 
@@ -32,7 +33,7 @@ struct Position {
 
 struct Record {
   Position position;
-  std::string bytes;
+  SharedText bytes;
 };
 
 // Collects the mutations of a batch as bytes; keeps its capacity from batch to batch.

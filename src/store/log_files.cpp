@@ -26,8 +26,8 @@ constexpr std::size_t kPartsMax = 1'024;  // That one pwritev() takes.
 constexpr std::size_t kClosingMax = 4;    // Deleted files that are still open.
 constexpr mode_t kLogFileMode = 0600;
 constexpr std::size_t kZeroedBytes = 64U << 10U;  // Ahead of the end, at a time.
-constexpr std::size_t kSmallGroupBytes =
-    4'096;  // For larger ones the zeros cost more than they save.
+// For larger syncs, such as the periodic ones of a pair, the zeros cost more than they save.
+constexpr std::uint64_t kSmallSyncBytes = 8'192;
 
 void ensure_done(bool done) {
   if (!done) end_for_disk(std::strerror(errno));
@@ -125,11 +125,11 @@ void LogFiles::append(std::span<const Record> records) {
     const std::size_t begin = headers_.size();
     put_record_header(headers_, salt, offset + bytes, next, record.bytes);
     add_part(headers_.data() + begin, headers_.size() - begin);
-    add_part(record.bytes.data(), record.bytes.size());
+    add_part(record.bytes.text().data(), record.bytes.size());
     sizes_.add(++next, record.bytes.size());
   }
   write_all(std::move(parts), offset);
-  if (bytes <= kSmallGroupBytes) zero_ahead(offset + bytes);
+  if (std::max(bytes, last_sync_bytes_.load()) <= kSmallSyncBytes) zero_ahead(offset + bytes);
   {
     const std::scoped_lock lock(mutex_);
     File& newest = files_.back();
@@ -169,7 +169,11 @@ void LogFiles::write_all(std::vector<iovec> parts, std::uint64_t offset) {
   }
 }
 
+// One at a time: the kernel reports a failed write to only one of two concurrent calls.
 void LogFiles::sync() {
+  const std::scoped_lock only_one(sync_mutex_);
+  const std::uint64_t appended = appended_bytes_;
+  last_sync_bytes_ = appended - std::exchange(appended_at_sync_, appended);
   std::shared_ptr<const int> newest;
   Lsn last = 0;
   {

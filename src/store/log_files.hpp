@@ -131,6 +131,10 @@ class LogFiles {
   std::shared_ptr<const int> end_file_;  // The descriptor of log-end.
   std::uint64_t newest_salt_ = kNoSalt;
 
+  std::mutex sync_mutex_;  // Held during a sync; guards the next one.
+  std::uint64_t appended_at_sync_ = 0;
+  std::atomic<std::uint64_t> last_sync_bytes_{0};  // What the last sync had to write.
+
   std::atomic<Lsn> first_lsn_{1};
   std::atomic<Lsn> last_lsn_{0};
   std::atomic<Lsn> synced_lsn_{0};

@@ -200,7 +200,7 @@ Result<void> RocksStore::take_old_log() {
     has_gap = next != 0 && record.position.lsn != next;
     if (has_gap) return false;
     next = record.position.lsn + 1;
-    record.bytes = value;
+    record.bytes = std::string(value);
     bytes += value.size();
     records.push_back(std::move(record));
     if (bytes >= kStepBytes) append();

@@ -57,18 +57,18 @@ TEST_CASE("a record does not open in another place of the log, or behind another
 TEST_CASE("any byte changed, left out or added is found") {
   const Record record = record_of({}, "topic");
   for (std::size_t i = 0; i < record.bytes.size(); ++i) {
-    std::string damaged = record.bytes;
+    std::string damaged = record.bytes.text();
     damaged[i] = static_cast<char>(damaged[i] ^ 0x10);
     const auto opened = open_record(damaged, {});
     INFO("byte ", i);
     CHECK_FALSE(opened.has_value());
-    CHECK_FALSE(open_record(record.bytes.substr(0, i), {}).has_value());
+    CHECK_FALSE(open_record(record.bytes.text().substr(0, i), {}).has_value());
   }
-  CHECK_FALSE(open_record(record.bytes + "x", {}).has_value());
+  CHECK_FALSE(open_record(record.bytes.text() + "x", {}).has_value());
 }
 
 TEST_CASE("the error says which record and what is wrong with it") {
-  std::string unknown = record_of({}, "t").bytes;
+  std::string unknown = record_of({}, "t").bytes.text();
   unknown[0] = 9;
   CHECK(open_record(unknown, {}).error().text ==
         "record 1: format 9 is not known, only those up to 2");

@@ -224,14 +224,16 @@ TEST_CASE("a record of a newer format is distinguished from damage") {
   RecordDraft draft;
   draft.add(WillCleared{"x"});
   Record record = draft.seal(sample.history.position, Term{1, 0}, Instant{1'000});
+  std::string bytes = record.bytes.text();
   SUBCASE("another format") {
-    record.bytes[0] = kRecordFormat + 1;
+    bytes[0] = kRecordFormat + 1;
   }
   SUBCASE("a mutation that was added later") {
-    record.bytes.resize(record.bytes.size() - sizeof(std::uint64_t));
-    record.bytes.end()[-3] = std::variant_size_v<Mutation> + 1;
-    Writer(record.bytes).u64(checksum(record.bytes, sample.history.position.chain));
+    bytes.resize(bytes.size() - sizeof(std::uint64_t));
+    bytes.end()[-3] = std::variant_size_v<Mutation> + 1;
+    Writer(bytes).u64(checksum(bytes, sample.history.position.chain));
   }
+  record.bytes = bytes;
   sample.store.append({&record, 1});
   const Result<void> known = check_repairable(Recovered(sample.store).result);
   REQUIRE_FALSE(known.has_value());

@@ -71,7 +71,7 @@ TEST_CASE("two nodes with certificates of one authority open a link") {
   nodes.dialler.secret = nodes.acceptor.secret = "secret";
   nodes.open();
   Records large;
-  large.records.emplace_back(5'000'000, 'z');
+  large.records.emplace_back(std::string(5'000'000, 'z'));
   nodes.dialler.link->send(large);
   nodes.dialler.link->send(Ping{7, true});
   nodes.acceptor.link->send(Ping{8, false});

@@ -34,7 +34,9 @@ void PairNode::apply_twice(const Record& record) {
 
 // It stands where it should, and is no record.
 void PairNode::tamper_record(Record& record) {
-  record.bytes.back() = static_cast<char>(record.bytes.back() ^ 1);
+  std::string bytes = record.bytes.text();
+  bytes.back() = static_cast<char>(bytes.back() ^ 1);
+  record.bytes = std::move(bytes);
 }
 
 void PairNode::tamper(Frame& frame) {
@@ -56,7 +58,7 @@ void PairNode::tamper_answer(FeedAnswer& answer) {
   if (piece == nullptr) return tamper_snapshot(answer);
   if (!has(PairFault::trims_too_early) || !piece->records.empty()) return;
   static_cast<void>(store_->read(store_->first_lsn(), [piece](Lsn, ByteView record) {
-    piece->records.emplace_back(record);
+    piece->records.emplace_back(std::string(record));
     return false;
   }));
 }

@@ -55,13 +55,14 @@ void MemoryStore::append(std::span<const Record> records) {
   if (last_lsn_ == 0) last_lsn_ = records.front().position.lsn - 1;
   for (const Record& record : records) {
     ENSURE(record.position.lsn == last_lsn_ + 1, "the log has no gap");
-    records_.push_back(record.bytes);
+    records_.push_back(record.bytes.text());
     bytes_ += record.bytes.size();
     last_lsn_ = record.position.lsn;
   }
 }
 
 void MemoryStore::sync() {
+  if (before_sync) before_sync();
   const Lock lock(mutex_);
   unsynced_.clear();
 }

@@ -24,6 +24,8 @@ namespace tandemq {
 
 class MemoryStore final : public Store {
  public:
+  std::function<void()> before_sync;  // Optional; set it before any thread uses the store.
+
   void append(std::span<const Record> records) override;
   void sync() override;
   Result<void> read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const override;
