@@ -4,7 +4,6 @@
 #include "base/ensure.hpp"
 #include "replication/peer_address.hpp"
 #include "replication/peer_link_tls.hpp"
-#include "replication/secret_tls.hpp"
 
 #include <algorithm>
 #include <array>
@@ -16,8 +15,6 @@
 #include <asio/buffer.hpp>
 #include <asio/error.hpp>
 #include <asio/post.hpp>
-#include <asio/ssl/error.hpp>
-#include <asio/ssl/stream.hpp>
 #include <asio/steady_timer.hpp>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -29,7 +26,9 @@ namespace {
 using asio::ip::tcp;
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kReadBytes = 65'536;
+constexpr std::size_t kReadBytes = 262'144;
+constexpr std::size_t kEncryptBytes = 262'144;  // For one write; they stay in the CPU's cache.
+constexpr std::size_t kTlsRecordBytes = 16'384;
 constexpr std::chrono::seconds kLastWords{1};  // For what was sent before the end.
 // A peer that writes a snapshot may not read for a while, and whether that is too long is not
 // decided here: this only ends connections to a machine that is gone.
@@ -37,13 +36,14 @@ constexpr std::uint64_t kUserTimeoutFactor = 10;
 
 // Asio says a thing of its own for each way in which a peer may hang up.
 bool is_hang_up(const asio::error_code& error) {
-  return error == asio::error::eof || error == asio::ssl::error::stream_truncated ||
-         error == asio::error::connection_reset || error == asio::error::broken_pipe;
+  return error == asio::error::eof || error == asio::error::connection_reset ||
+         error == asio::error::broken_pipe;
 }
 
 void set_options(tcp::socket& socket, std::uint32_t timeout_ms) {
   // A socket that is closed already takes none; then reading fails.
   asio::error_code ignored;
+  socket.non_blocking(true, ignored);
   socket.set_option(tcp::no_delay(true), ignored);
   const int user_timeout_ms = static_cast<int>(
       std::min<std::uint64_t>(timeout_ms * kUserTimeoutFactor, std::numeric_limits<int>::max()));
@@ -78,21 +78,22 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   void send(const Frame& frame);
 
   void secure();
-  void speak();
   void wait(std::chrono::milliseconds time, void (Wire::*then)());
   void time_out();
 
   void read();
   void on_read(const asio::error_code& error, std::size_t size);
+  void decrypt(ByteView bytes);
   void take(ByteView bytes);
   void report_open();
 
   void flush_later();
   void flush();
+  void fill_sending();
   void on_written(const asio::error_code& error, std::size_t size);
 
   [[nodiscard]] std::string the_peer() const;
-  [[nodiscard]] std::string what_happened(const asio::error_code& error);
+  [[nodiscard]] std::string what_happened(const asio::error_code& error) const;
   void end(const std::string& why, Phase next);
   void flush_and_end();
   void linger();
@@ -100,7 +101,8 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
 
   tcp::socket socket;
   std::shared_ptr<asio::ssl::context> tls_context;
-  std::optional<asio::ssl::stream<tcp::socket&>> tls;
+  std::string encrypted;  // By `tls`, and not in `sending` yet.
+  std::optional<PeerTls> tls;
   const Channel::Side side;
   Channel channel;
   const std::uint32_t timeout_ms;
@@ -112,8 +114,11 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   bool flush_posted = false;
   std::string write_error;             // Reading goes on: the peer may have said why.
   std::shared_ptr<Handlers> handlers;  // Null: no listener any more.
-  std::string outgoing;                // On its way to the kernel; more gathers in the channel.
-  std::size_t written = 0;             // Of it.
+  std::string outgoing;                // Taken from the channel, where more gathers.
+  std::size_t taken = 0;               // The bytes of it that have gone to `sending`,
+  std::size_t written = 0;             // and to the kernel.
+  std::string sending_encrypted;
+  ByteView sending;  // On its way to the kernel: the rest of `outgoing`, or of the one above.
   std::uint64_t sent_bytes = 0;
   std::uint64_t received_bytes = 0;
   Clock::time_point read_at = Clock::now();
@@ -131,16 +136,17 @@ PeerLink::Wire::Wire(tcp::socket connected, std::shared_ptr<asio::ssl::context> 
       timer(socket.get_executor()) {
   set_options(socket, timeout_ms);
   if (tls_context == nullptr) return;
-  tls.emplace(socket, *tls_context);
-  set_tls_secrets(tls->native_handle(), {us.secret, us.other_secret});
+  tls.emplace(tls_context->native_handle(), side == Channel::Side::dialler,
+              std::vector{us.secret, us.other_secret}, encrypted);
 }
 
 void PeerLink::Wire::start(Handlers to) {
   ENSURE(phase == Phase::created, "a link is started once");
   handlers = std::make_shared<Handlers>(std::move(to));
   wait(std::chrono::milliseconds(timeout_ms), &Wire::time_out);
-  if (tls) return secure();
-  speak();
+  phase = tls ? Phase::securing : Phase::speaking;
+  tls ? secure() : flush();
+  read();
 }
 
 void PeerLink::Wire::close() {
@@ -167,25 +173,14 @@ void PeerLink::Wire::send(const Frame& frame) {
 // ---------------------------------------------------------------- beginning
 
 void PeerLink::Wire::secure() {
-  phase = Phase::securing;
-  const auto type = side == Channel::Side::dialler ? asio::ssl::stream_base::client
-                                                   : asio::ssl::stream_base::server;
-  tls->async_handshake(type, [self = shared_from_this()](const asio::error_code& error) {
-    if (self->phase != Phase::securing) return;
-    if (!error) {
-      self->channel.bind(tls_binding(self->tls->native_handle()));
-      return self->speak();
-    }
-    // What is left of TLS is of no use, but an alert for the peer may be on its way.
-    self->end(self->what_happened(error), Phase::lingering);
-    if (self->phase == Phase::lingering) self->read();
-  });
-}
-
-void PeerLink::Wire::speak() {
-  phase = Phase::speaking;
+  const Result<bool> done = tls->shake_hands();
+  // An alert for the peer may have to be sent.
+  if (!done) return end(the_peer() + " " + done.error().text, Phase::flushing);
+  if (*done) {
+    channel.bind(tls->binding());
+    phase = Phase::speaking;
+  }
   flush();
-  read();
 }
 
 // `then` is called unless the timer is set again.
@@ -210,40 +205,50 @@ void PeerLink::Wire::time_out() {
 // ---------------------------------------------------------------- input
 
 void PeerLink::Wire::read() {
-  const auto done = [self = shared_from_this()](const asio::error_code& error, std::size_t size) {
-    self->on_read(error, size);
-  };
-  // What is thrown away need not be decrypted.
-  if (tls && phase != Phase::lingering) {
-    tls->async_read_some(asio::buffer(incoming), done);
-  } else {
-    socket.async_read_some(asio::buffer(incoming), done);
-  }
+  socket.async_read_some(
+      asio::buffer(incoming),
+      [self = shared_from_this()](const asio::error_code& error, std::size_t size) {
+        self->on_read(error, size);
+      });
 }
 
 void PeerLink::Wire::on_read(const asio::error_code& error, std::size_t size) {
   if (phase == Phase::ended) return;
-  if (phase == Phase::speaking && !error) {
-    received_bytes += size;
-    take({incoming.data(), size});
+  const bool listens = phase == Phase::securing || phase == Phase::speaking;
+  if (listens && !error) {
+    const ByteView bytes(incoming.data(), size);
+    tls ? decrypt(bytes) : take(bytes);
     read_at = Clock::now();  // The time that the frames took is not silence of the peer.
-  } else if (phase == Phase::speaking) {
-    end(what_happened(error), is_tls_error(error) ? Phase::lingering : Phase::ended);
+  } else if (listens) {
+    end(what_happened(error), Phase::ended);
   } else if (error) {
     finish();
   }
   if (phase != Phase::ended) read();
 }
 
+void PeerLink::Wire::decrypt(ByteView bytes) {
+  tls->give(bytes);
+  if (phase == Phase::securing) secure();
+  std::array<char, kTlsRecordBytes> plain;
+  while (phase == Phase::speaking) {
+    const Result<std::size_t> size = tls->read(plain);
+    if (!size) return end(the_peer() + " " + size.error().text, Phase::flushing);
+    if (*size == 0) return;
+    take({plain.data(), *size});
+  }
+}
+
 void PeerLink::Wire::take(ByteView bytes) {
-  const Result<void> taken = channel.receive(bytes, [this](Frame&& frame) {
+  received_bytes += bytes.size();
+  const Result<void> valid = channel.receive(bytes, [this](Frame&& frame) {
     report_open();
     // They may close the link, drop it, or give it other ones.
     if (const auto to = handlers; to && !is_retired(frame)) to->frame(std::move(frame));
   });
   if (channel.is_open()) report_open();
   if (handlers == nullptr) return;
-  if (!taken) return end(taken.error().text, Phase::flushing);
+  if (!valid) return end(valid.error().text, Phase::flushing);
   flush_later();
 }
 
@@ -259,7 +264,9 @@ void PeerLink::Wire::report_open() {
 
 // Runs behind everything that the loop has found ready, so that it gathers a whole turn.
 void PeerLink::Wire::flush_later() {
-  if (flush_posted || writing || channel.output_size() == 0) return;
+  const bool has_output = !sending.empty() || !encrypted.empty() || taken < outgoing.size() ||
+                          channel.output_size() > 0;
+  if (flush_posted || writing || !(has_output || phase == Phase::flushing)) return;
   flush_posted = true;
   asio::post(socket.get_executor(), [self = shared_from_this()] {
     self->flush_posted = false;
@@ -268,31 +275,46 @@ void PeerLink::Wire::flush_later() {
 }
 
 void PeerLink::Wire::flush() {
-  if (writing || (phase != Phase::speaking && phase != Phase::flushing)) return;
+  if (writing || phase == Phase::created || phase > Phase::flushing) return;
   if (!write_error.empty()) return;
-  if (written == outgoing.size()) {
-    outgoing.clear();
-    written = 0;
-    channel.take_output(outgoing);
-  }
-  if (outgoing.empty()) {
+  if (sending.empty()) fill_sending();
+  if (sending.empty()) {
     if (phase == Phase::flushing) linger();
     return;
   }
+  // The socket nearly always has room, and a handler would cost a turn of the loop.
+  asio::error_code error;
+  const std::size_t size = socket.write_some(asio::buffer(sending), error);
+  if (error != asio::error::would_block) return on_written(error, size);
   writing = true;
-  const auto rest = asio::buffer(outgoing) + written;
-  const auto done = [self = shared_from_this()](const asio::error_code& error, std::size_t size) {
-    self->on_written(error, size);
-  };
-  if (tls) {
-    tls->async_write_some(rest, done);
-  } else {
-    socket.async_write_some(rest, done);
+  socket.async_write_some(
+      asio::buffer(sending),
+      [self = shared_from_this()](const asio::error_code& failed, std::size_t sent) {
+        self->writing = false;
+        self->on_written(failed, sent);
+      });
+}
+
+void PeerLink::Wire::fill_sending() {
+  const bool may_speak = !tls || tls->is_open();
+  if (may_speak && taken == outgoing.size()) {
+    outgoing.clear();
+    taken = written = 0;
+    channel.take_output(outgoing);
   }
+  const ByteView piece = ByteView(outgoing).substr(taken, tls ? kEncryptBytes : ByteView::npos);
+  if (may_speak) taken += piece.size();
+  if (!tls) {
+    sending = piece;
+    return;
+  }
+  if (may_speak && !piece.empty()) tls->write(piece);
+  sending_encrypted.swap(encrypted);
+  encrypted.clear();
+  sending = sending_encrypted;
 }
 
 void PeerLink::Wire::on_written(const asio::error_code& error, std::size_t size) {
-  writing = false;
   if (phase == Phase::ended) return;
   if (error) {
     write_error = what_happened(error);
@@ -300,9 +322,11 @@ void PeerLink::Wire::on_written(const asio::error_code& error, std::size_t size)
     socket.shutdown(tcp::socket::shutdown_both, ignored);
     return;
   }
-  written += size;
-  sent_bytes += size;
-  flush();
+  sending.remove_prefix(size);
+  const std::size_t plain = std::min(size, taken - written);  // TLS adds a little.
+  written += plain;
+  sent_bytes += plain;
+  flush_later();
 }
 
 // ---------------------------------------------------------------- end
@@ -312,8 +336,7 @@ std::string PeerLink::Wire::the_peer() const {
   return opened ? "the peer " + tandemq::quoted(channel.peer()) : "the peer";
 }
 
-std::string PeerLink::Wire::what_happened(const asio::error_code& error) {
-  if (is_tls_error(error)) return the_peer() + " " + tls_failure(tls->native_handle(), error);
+std::string PeerLink::Wire::what_happened(const asio::error_code& error) const {
   if (is_hang_up(error) && !write_error.empty()) return write_error;
   if (!is_hang_up(error)) return the_peer() + " is lost: " + error.message();
   if (opened) return the_peer() + " closed the connection";
@@ -326,16 +349,7 @@ std::string PeerLink::Wire::what_happened(const asio::error_code& error) {
 // `next` is how much is still done for what was sent.
 void PeerLink::Wire::end(const std::string& why, Phase next) {
   const auto to = std::exchange(handlers, nullptr);
-  switch (next) {
-    case Phase::flushing:
-      flush_and_end();
-      break;
-    case Phase::lingering:
-      linger();
-      break;
-    default:
-      finish();
-  }
+  next == Phase::flushing ? flush_and_end() : finish();
   if (to != nullptr) to->closed(address + ": " + why, !opened);
 }
 
@@ -346,7 +360,6 @@ void PeerLink::Wire::flush_and_end() {
 }
 
 void PeerLink::Wire::linger() {
-  if (phase != Phase::flushing) wait(kLastWords, &Wire::finish);
   phase = Phase::lingering;
   asio::error_code ignored;  // A peer that is gone is found by reading.
   socket.shutdown(tcp::socket::shutdown_send, ignored);

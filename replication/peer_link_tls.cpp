@@ -11,7 +11,6 @@
 #include <utility>
 
 #include <asio/ssl/context.hpp>
-#include <asio/ssl/error.hpp>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
@@ -80,6 +79,30 @@ std::string secret_failure(int reason, const std::string& text) {
   }
 }
 
+std::string tls_failure(SSL* connection, unsigned long error) {
+  const int reason = ERR_GET_REASON(error);
+  const char* const name = ERR_reason_error_string(error);
+  const std::string text = name != nullptr ? name : "error " + std::to_string(error);
+  if (SSL_get_certificate(connection) == nullptr) return secret_failure(reason, text);
+  if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED)
+    return certificate_failure(SSL_get_verify_result(connection));
+  if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE)
+    return "showed no certificate: has it replication.tls.cert?";
+  switch (reason - SSL_AD_REASON_OFFSET) {  // An alert that the peer has sent.
+    case SSL_AD_BAD_CERTIFICATE:
+    case SSL_AD_UNSUPPORTED_CERTIFICATE:
+    case SSL_AD_CERTIFICATE_REVOKED:
+    case SSL_AD_CERTIFICATE_EXPIRED:
+    case SSL_AD_CERTIFICATE_UNKNOWN:
+    case SSL_AD_UNKNOWN_CA:
+    case SSL_AD_CERTIFICATE_REQUIRED:
+      return "refused our certificate, " + std::string(kCert) + ": " + text;
+    default:
+      return "does not agree on TLS 1.3 with this node: " + text +
+             "; has it replication.tls.* too?";
+  }
+}
+
 }  // namespace
 
 Result<std::shared_ptr<asio::ssl::context>> make_peer_context(const ReplicationConfig& config) {
@@ -107,41 +130,93 @@ Result<std::shared_ptr<asio::ssl::context>> make_peer_context(const ReplicationC
   return context;
 }
 
-bool is_tls_error(const asio::error_code& error) {
-  return error.category() == asio::error::get_ssl_category();
-}
-
-std::string tls_binding(SSL* connection) {
-  constexpr std::string_view kLabel = "EXPORTER-Channel-Binding";
-  std::string binding(32, '\0');
-  const int done =
-      SSL_export_keying_material(connection, reinterpret_cast<unsigned char*>(binding.data()),
-                                 binding.size(), kLabel.data(), kLabel.size(), nullptr, 0, 0);
-  ENSURE(done == 1, "a connection of TLS 1.3 exports keys after its handshake");
-  return binding;
-}
-
-std::string tls_failure(SSL* connection, const asio::error_code& error) {
-  const int reason = ERR_GET_REASON(static_cast<unsigned long>(error.value()));
-  const std::string text = error.message();
-  if (SSL_get_certificate(connection) == nullptr) return secret_failure(reason, text);
-  if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED)
-    return certificate_failure(SSL_get_verify_result(connection));
-  if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE)
-    return "showed no certificate: has it replication.tls.cert?";
-  switch (reason - SSL_AD_REASON_OFFSET) {  // An alert that the peer has sent.
-    case SSL_AD_BAD_CERTIFICATE:
-    case SSL_AD_UNSUPPORTED_CERTIFICATE:
-    case SSL_AD_CERTIFICATE_REVOKED:
-    case SSL_AD_CERTIFICATE_EXPIRED:
-    case SSL_AD_CERTIFICATE_UNKNOWN:
-    case SSL_AD_UNKNOWN_CA:
-    case SSL_AD_CERTIFICATE_REQUIRED:
-      return "refused our certificate, " + std::string(kCert) + ": " + text;
-    default:
-      return "does not agree on TLS 1.3 with this node: " + text +
-             "; has it replication.tls.* too?";
+struct PeerTls::Buffers {
+  static int read(BIO* bio, char* to, int size) {
+    ByteView& input = static_cast<PeerTls*>(BIO_get_data(bio))->input_;
+    BIO_clear_retry_flags(bio);
+    if (input.empty()) {
+      BIO_set_retry_read(bio);
+      return -1;
+    }
+    const std::size_t copied = input.copy(to, static_cast<std::size_t>(size));
+    input.remove_prefix(copied);
+    return static_cast<int>(copied);
   }
+  static int write(BIO* bio, const char* from, int size) {
+    static_cast<PeerTls*>(BIO_get_data(bio))->output_.append(from, static_cast<std::size_t>(size));
+    return size;
+  }
+  static long control(BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1 : 0; }
+
+  static BIO* make(PeerTls& owner) {
+    static const std::unique_ptr<BIO_METHOD, void (*)(BIO_METHOD*)> method(
+        [] {
+          BIO_METHOD* const made = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "peer link");
+          BIO_meth_set_read(made, read);
+          BIO_meth_set_write(made, write);
+          BIO_meth_set_ctrl(made, control);
+          return made;
+        }(),
+        BIO_meth_free);
+    BIO* const bio = BIO_new(method.get());
+    ENSURE(bio != nullptr, "there is memory for a TLS connection");
+    BIO_set_data(bio, &owner);
+    BIO_set_init(bio, 1);
+    return bio;
+  }
+};
+
+PeerTls::PeerTls(SSL_CTX* context, bool is_client, const std::vector<std::string>& secrets,
+                 std::string& output)
+    : connection_(SSL_new(context), SSL_free), output_(output) {
+  ENSURE(connection_, "there is memory for a TLS connection");
+  BIO* const bio = Buffers::make(*this);
+  SSL_set_bio(connection_.get(), bio, bio);
+  (is_client ? SSL_set_connect_state : SSL_set_accept_state)(connection_.get());
+  set_tls_secrets(connection_.get(), secrets);
+}
+
+Result<void> PeerTls::check(int result) {
+  const int error = SSL_get_error(connection_.get(), result);
+  if (error == SSL_ERROR_WANT_READ) return {};
+  is_open_ = false;
+  if (error == SSL_ERROR_ZERO_RETURN) return failure("closed the connection");
+  const unsigned long first = ERR_get_error();
+  ERR_clear_error();
+  return failure(tls_failure(connection_.get(), first));
+}
+
+Result<bool> PeerTls::shake_hands() {
+  ERR_clear_error();
+  const int result = SSL_do_handshake(connection_.get());
+  is_open_ = result == 1;
+  if (is_open_) return true;
+  return check(result).map([] { return false; });
+}
+
+Result<std::size_t> PeerTls::read(std::span<char> to) {
+  if (input_.empty() && SSL_has_pending(connection_.get()) == 0) return 0;
+  if (ERR_peek_error() != 0) ERR_clear_error();
+  std::size_t size = 0;
+  const int result = SSL_read_ex(connection_.get(), to.data(), to.size(), &size);
+  if (result == 1) return size;
+  return check(result).map([] { return std::size_t{0}; });
+}
+
+void PeerTls::write(ByteView bytes) {
+  std::size_t written = 0;
+  const int done = SSL_write_ex(connection_.get(), bytes.data(), bytes.size(), &written);
+  ENSURE(done == 1 && written == bytes.size(), "an open TLS connection writes to memory");
+}
+
+std::string PeerTls::binding() const {
+  constexpr std::string_view kLabel = "EXPORTER-Channel-Binding";
+  std::string secret(32, '\0');
+  const int done =
+      SSL_export_keying_material(connection_.get(), reinterpret_cast<unsigned char*>(secret.data()),
+                                 secret.size(), kLabel.data(), kLabel.size(), nullptr, 0, 0);
+  ENSURE(done == 1, "a connection of TLS 1.3 exports keys after its handshake");
+  return secret;
 }
 
 }  // namespace tandemq
