@@ -29,6 +29,7 @@ struct Config {
   std::string cluster_id = "tandemq";  // The same on both nodes, and on no others.
   std::string log_level = "info";      // trace | debug | info | warn | error
   std::string threads_net = "auto";    // See parse_net_threads().
+  bool threads_net_always = false;
   std::string admin_socket = "/run/tandemq/admin.sock";
   std::string admin_http = "127.0.0.1:9883";  // HOST:PORT; empty: none.
   std::string admin_http_token_file;          // Its first line; empty: no token is needed.

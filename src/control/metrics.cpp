@@ -160,6 +160,9 @@ void add_peer(MetricsPage& page, const PeerFigures& peer) {
 }
 
 void add_net(MetricsPage& page, const NetFigures& net) {
+  page.gauge("net_threads_in_use",
+             "Network threads that serve connections now. At a low load the core thread does.",
+             net.threads_in_use);
   for (std::size_t i = 0; i < kNetEvents; ++i) {
     const NetMetric& metric = net_metrics()[i];
     if (net.has[static_cast<std::size_t>(metric.part)])

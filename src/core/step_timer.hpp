@@ -26,10 +26,10 @@ class StepTimer {
       long_step_ns_.observe(static_cast<std::uint64_t>((used_ - before).count()));
   }
 
-  // Returns the CPU time that the calling thread has used.
-  static std::chrono::nanoseconds cpu_time() {
+  // Returns the CPU time that a thread has used; by default the calling one.
+  static std::chrono::nanoseconds cpu_time(clockid_t thread = CLOCK_THREAD_CPUTIME_ID) {
     timespec used{};
-    ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    ::clock_gettime(thread, &used);
     return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
   }
 

@@ -70,6 +70,7 @@ class ConnectionSetup {
   // Takes the bytes of an upgrade to WebSocket and returns those behind it.
   std::span<char> take_upgrade(ClientSocket& socket, std::span<char> bytes);
   [[nodiscard]] bool wants_input(const ClientSocket& socket) const;
+  [[nodiscard]] bool has_newcomers() const { return !newcomers_.empty(); }
   void check(ClientSocket& socket, TimePoint now);  // Refuses what takes too long.
   void forget_queued();                             // Those that are gone.
   // The socket is closed. False: it serves, so the core knows it.

@@ -43,8 +43,8 @@ PlainPublish read_plain(FastPath::Publisher& publisher, ByteView frame, std::siz
 
 }  // namespace
 
-FastPath::FastPath(asio::io_context& io, std::uint8_t sink, Callbacks callbacks)
-    : sink_(sink), callbacks_(std::move(callbacks)), timer_(io) {}
+FastPath::FastPath(HubLoop& loop, std::uint8_t sink, Callbacks callbacks)
+    : sink_(sink), callbacks_(std::move(callbacks)), loop_(loop) {}
 
 FastPath::Publisher& FastPath::add(ConnectionId id, RouteRef route, std::string_view mount_point) {
   const auto known = publishers_.find(id);
@@ -150,9 +150,7 @@ bool FastPath::congested() const {
 
 void FastPath::sweep_later() {
   if (publishers_.empty() || std::exchange(sweeps_, true)) return;
-  timer_.expires_after(kReportInterval);
-  timer_.async_wait([this](const asio::error_code& error) {
-    if (error) return;
+  loop_.after(kReportInterval, [this] {
     sweeps_ = false;
     for (auto& [id, publisher] : publishers_) report(publisher);
     std::erase_if(publishers_, [](const auto& one) { return one.second.lease->revoked.load(); });

@@ -10,6 +10,7 @@
 #include "broker/event.hpp"
 #include "broker/fast_route.hpp"
 #include "mqtt/encode.hpp"
+#include "net/hub_loop.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -21,9 +22,6 @@
 #include <string_view>
 #include <unordered_map>
 #include <vector>
-
-#include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 
 namespace tandemq {
 
@@ -66,7 +64,7 @@ class FastPath {
     [[nodiscard]] bool forwards() const { return lease->qos == mqtt::QoS::at_most_once; }
   };
 
-  FastPath(asio::io_context& io, std::uint8_t sink, Callbacks callbacks);
+  FastPath(HubLoop& loop, std::uint8_t sink, Callbacks callbacks);
 
   // `mount_point` is that of the client's listener.
   Publisher& add(ConnectionId id, RouteRef route, std::string_view mount_point);
@@ -104,7 +102,7 @@ class FastPath {
   std::map<std::uint8_t, OtherHub> others_;  // By sink.
   std::size_t unconfirmed_ = 0;              // Work.
   std::uint64_t work_ = 0;
-  asio::steady_timer timer_;
+  HubLoop& loop_;
   bool sweeps_ = false;  // The timer is set.
 };
 

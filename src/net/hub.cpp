@@ -6,7 +6,6 @@
 
 #include <utility>
 
-#include <asio/post.hpp>
 #include <unistd.h>
 
 namespace tandemq {
@@ -34,21 +33,21 @@ class OfferedSocket {
 
 Hub::Hub(asio::io_context& io, std::uint8_t sink, const ListenerLimits& limits,
          HubCallbacks callbacks)
-    : io_(io),
+    : own_io_(io),
+      loop_(io, callbacks.core),
       limits_by_listener_(limits),
       limits_(limits.of(0)),
       callbacks_(std::move(callbacks)),
       counters_(limits.size()),
-      poller_(io, callbacks_.on_core_thread,
+      poller_(loop_,
               [this](std::uint64_t tag, Interest ready_for) {
                 ready(static_cast<ConnectionId>(tag), ready_for);
               }),
       slots_(sink),
       setup_(limits_, setup_callbacks()),
-      throttle_(io, [this](ConnectionId id) { return resume(id); }),
-      fast_path_(io, sink, fast_path_callbacks()),
-      buffer_(std::make_unique<char[]>(kBufferBytes)),
-      sweep_timer_(io) {}
+      throttle_(loop_, [this](ConnectionId id) { return resume(id); }),
+      fast_path_(loop_, sink, fast_path_callbacks()),
+      buffer_(std::make_unique<char[]>(kBufferBytes)) {}
 
 Hub::~Hub() = default;
 
@@ -99,9 +98,11 @@ void Hub::set_limits(const ListenerLimits& limits) {
 void Hub::offer(int socket, std::unique_ptr<Origin> origin, Transport transport) {
   counters_.connections.fetch_add(1, std::memory_order_relaxed);
   count_of(origin->listener_number).fetch_add(1, std::memory_order_relaxed);
-  asio::post(io_, [this, offered = OfferedSocket(socket), from = std::move(origin),
-                   below = std::move(transport)]() mutable {
+  loop_.post([this, offered = OfferedSocket(socket), from = std::move(origin),
+              below = std::move(transport)]() mutable {
+    const bool shakes_hands = below.tls != nullptr;
     add_socket(offered.release(), std::move(from), std::move(below));
+    if (shakes_hands) move_to(own_io_);
   });
 }
 
@@ -159,11 +160,24 @@ void Hub::add_to(std::atomic<std::uint64_t>& counter, std::uint64_t count) {
 
 // ---------------------------------------------------------------- turns and time
 
+void Hub::share_core_thread(bool shares) {
+  loop_.post([this, shares] {
+    if (!shares) return move_to(own_io_);
+    if (!setup_.has_newcomers()) move_to(*callbacks_.core);
+  });
+}
+
+void Hub::move_to(asio::io_context& io) {
+  if (&io == &loop_.io()) return;
+  poller_.leave_loop();
+  loop_.move_to(io);
+}
+
 void Hub::schedule_turn() {
   if (turn_scheduled_) return;
   turn_scheduled_ = true;
   // Runs behind everything that the loop has found ready, so that it gathers a whole turn.
-  asio::post(io_, [this] { end_turn(); });
+  loop_.post([this] { end_turn(); });
 }
 
 void Hub::end_turn() {
@@ -187,7 +201,7 @@ void Hub::flush_dirty() {
   const std::vector<ConnectionId> dirty = std::exchange(dirty_, {});
   const TimeSlice slice;
   for (auto id = dirty.begin(); id != dirty.end(); ++id) {
-    if (callbacks_.on_core_thread && id != dirty.begin() && slice.is_over()) {
+    if (loop_.is_on_core() && id != dirty.begin() && slice.is_over()) {
       dirty_.insert(dirty_.begin(), id, dirty.end());
       return schedule_turn();
     }
@@ -210,10 +224,7 @@ void Hub::watch(ClientSocket& socket) {
   socket.watched = true;
   watched_.push_back(socket.id);
   if (watched_.size() > 1) return;
-  sweep_timer_.expires_after(kSweepInterval);
-  sweep_timer_.async_wait([this](const asio::error_code& error) {
-    if (!error) sweep();
-  });
+  loop_.after(kSweepInterval, [this] { sweep(); });
 }
 
 void Hub::sweep() {

@@ -1,8 +1,8 @@
-// Hub: the connections of one net thread. It reads packets and hands them to the core as events,
+// Hub: a share of the connections. It reads packets and hands them to the core as events,
 // carries out the core's outputs, and bounds both: it does not read while the core is behind or the
 // client does not take its answers. Everything that is to be sent to a connection in one turn of
 // the loop leaves in one system call. It knows no rule of MQTT beyond cutting and encoding packets.
-// Owned by node; its io_context's thread, but for offer() and counters().
+// Owned by node. The thread of its HubLoop calls it, except where a method says otherwise.
 #pragma once
 
 #include "base/four_tuple.hpp"
@@ -13,6 +13,7 @@
 #include "net/connection_setup.hpp"
 #include "net/connection_slots.hpp"
 #include "net/fast_path.hpp"
+#include "net/hub_loop.hpp"
 #include "net/net_event.hpp"
 #include "net/poller.hpp"
 #include "net/publish_throttle.hpp"
@@ -33,7 +34,6 @@
 #include <vector>
 
 #include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 
 namespace tandemq {
 
@@ -49,8 +49,8 @@ struct HubCallbacks {
   std::function<void(const std::string&)> handshake_failed = nullptr;
   // To Hub::take() of the hub with this sink, on its thread. Not needed if there is only one hub.
   std::function<void(std::uint8_t, ForwardBatch&&)> pass_on = nullptr;
-  // The hub shares the core thread, so it works in time slices (threads.net = 0).
-  bool on_core_thread = false;
+  // The loop of the core thread, where the hub works in time slices. Null: it never runs there.
+  asio::io_context* core = nullptr;
 };
 
 // Written by the hub's thread alone; any thread may look.
@@ -89,7 +89,11 @@ class Hub {
   // Any thread: newcomers wait for a place, at this listener (0: at all). Closes connections that
   // only wait for their peer to close, and those that have had a second for their CONNECT.
   void make_room(std::uint16_t listener);
-  [[nodiscard]] const HubCounters& counters() const { return counters_; }
+  // Any thread: moves the hub to the core thread, or back to the loop that it was made with. A hub
+  // goes back by itself for a TLS handshake, and stays there while it sets up connections.
+  void share_core_thread(bool shares);
+  [[nodiscard]] HubLoop& loop() { return loop_; }                          // Any thread.
+  [[nodiscard]] const HubCounters& counters() const { return counters_; }  // Any thread.
 
   void carry_out(Outputs&& outputs);
   // The core has processed `count` events, and each hub has got the outputs that need not wait.
@@ -176,6 +180,7 @@ class Hub {
   void note_newcomer(const ClientSocket& socket);
 
   // Turns and time.
+  void move_to(asio::io_context& io);  // As the last thing that a handler does.
   void schedule_turn();
   void end_turn();
   void flush_dirty();
@@ -183,7 +188,8 @@ class Hub {
   void watch(ClientSocket& socket);
   void sweep();
 
-  asio::io_context& io_;
+  asio::io_context& own_io_;
+  HubLoop loop_;
   ListenerLimits limits_by_listener_;
   LimitsConfig limits_;  // Of the node.
   HubCallbacks callbacks_;
@@ -213,7 +219,6 @@ class Hub {
   std::deque<std::pair<ConnectionId, Clock::time_point>> newcomers_;
   std::atomic<bool> makes_room_{false};                // It was asked to, and has not begun.
   std::unordered_map<ConnectionId, Dropped> dropped_;  // QoS 0 of this turn.
-  asio::steady_timer sweep_timer_;
 };
 
 }  // namespace tandemq

@@ -264,8 +264,7 @@ void Hub::cut_packets(ClientSocket& socket, ByteView bytes) {
                              std::ref(build));
   }
   const std::size_t count = events_.size();
-  const std::uint64_t work_max =
-      callbacks_.on_core_thread ? fast_path_.work() + kReadWorkMax : UINT64_MAX;
+  const std::uint64_t work_max = loop_.is_on_core() ? fast_path_.work() + kReadWorkMax : UINT64_MAX;
   const auto forward = [&](ByteView frame, std::size_t header_size) {
     const bool is_next = events_.size() == count && publisher->last_event <= events_taken_;
     if (is_next && fast_path_.work() < work_max &&

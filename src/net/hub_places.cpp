@@ -4,8 +4,6 @@
 #include <string>
 #include <utility>
 
-#include <asio/post.hpp>
-
 namespace tandemq {
 namespace {
 
@@ -16,7 +14,7 @@ constexpr std::chrono::seconds kSilentMax{1};            // Of a connection with
 
 void Hub::make_room(std::uint16_t listener) {
   if (makes_room_.exchange(true)) return;
-  asio::post(io_, [this, listener] {
+  loop_.post([this, listener] {
     makes_room_ = false;
     close_waiting(listener);
   });

@@ -61,6 +61,24 @@ Result<void> MqttServer::start() {
   return {};
 }
 
+HubPlacement::Sample MqttServer::sample_load() const {
+  HubPlacement::Sample sample{std::chrono::steady_clock::now(), StepTimer::cpu_time(), {}};
+  for (const auto& thread : net_threads_) sample.net_cpu += thread->cpu_time();
+  return sample;
+}
+
+void MqttServer::place_hubs(HubPlacement placement) {
+  const bool shares = placement.shares_core_thread();
+  for (const auto& thread : net_threads_)
+    if (thread->hub().loop().is_on_core() != shares) thread->hub().share_core_thread(shares);
+  placement_timer_.expires_after(HubPlacement::kInterval);
+  placement_timer_.async_wait([this, placement](const asio::error_code& error) mutable {
+    if (error) return;
+    placement.add(sample_load());
+    place_hubs(placement);
+  });
+}
+
 void MqttServer::build_hubs() {
   std::vector<Hub*> hubs;
   const ListenerLimits limits(with_clients_max(config_));
@@ -68,8 +86,7 @@ void MqttServer::build_hubs() {
   ENSURE(threads, "the settings were checked");
   for (std::uint32_t i = 0; i < *threads; ++i) {
     const auto number = static_cast<std::uint8_t>(i);
-    net_threads_.push_back(
-        std::make_unique<NetThread>(number, limits, hub_callbacks(number, true)));
+    net_threads_.push_back(std::make_unique<NetThread>(number, limits, hub_callbacks(number)));
     NetThread& thread = *net_threads_.back();
     const std::uint8_t sink = parts_.runner.add_sink(
         {[&thread](Outputs&& outputs) { thread.carry_out(std::move(outputs)); },
@@ -78,7 +95,7 @@ void MqttServer::build_hubs() {
     hubs.push_back(&thread.hub());
   }
   if (hubs.empty()) {
-    core_hub_ = std::make_unique<Hub>(parts_.io, std::uint8_t{0}, limits, hub_callbacks(0, false));
+    core_hub_ = std::make_unique<Hub>(parts_.io, std::uint8_t{0}, limits, hub_callbacks(0));
     Hub& hub = *core_hub_;
     const std::uint8_t sink =
         parts_.runner.add_sink({[&hub](Outputs&& outputs) { hub.carry_out(std::move(outputs)); },
@@ -91,22 +108,17 @@ void MqttServer::build_hubs() {
       [log = parts_.log](const std::string& text) { log->warn("{}", text); });
 }
 
-HubCallbacks MqttServer::hub_callbacks(std::uint8_t sink, bool own_thread) {
+HubCallbacks MqttServer::hub_callbacks(std::uint8_t sink) {
   HubCallbacks callbacks;
   Runner& runner = parts_.runner;
-  if (own_thread) {
-    callbacks.put_events = [&runner, sink](std::vector<Event>& events) {
-      runner.put_events(sink, events);
-    };
-    callbacks.pass_on = [this](std::uint8_t to, ForwardBatch&& batch) {
-      net_threads_[to]->pass_on(std::move(batch));
-    };
-  } else {
-    callbacks.on_core_thread = true;
-    callbacks.put_events = [&runner, sink](std::vector<Event>& events) {
-      runner.run_events(sink, events);
-    };
-  }
+  callbacks.core = &parts_.io;
+  callbacks.put_events = [&runner, &core = parts_.io, sink](std::vector<Event>& events) {
+    if (core.get_executor().running_in_this_thread()) return runner.run_events(sink, events);
+    runner.put_events(sink, events);
+  };
+  callbacks.pass_on = [this](std::uint8_t to, ForwardBatch&& batch) {
+    net_threads_[to]->pass_on(std::move(batch));
+  };
   if (ClientRoll* const clients = parts_.clients) {
     callbacks.opened = [clients](ConnectionId id, const FourTuple& ends) {
       clients->opened(id, ends);
@@ -158,6 +170,7 @@ void MqttServer::serve() {
   });
   for (const std::string& url : bound_urls()) parts_.log->info("listening on {}", url);
   serves_ = true;
+  if (!net_threads_.empty() && !config_.threads_net_always) place_hubs(HubPlacement(sample_load()));
 }
 
 std::string MqttServer::try_to_open() {
@@ -235,6 +248,8 @@ NetFigures MqttServer::figures() const {
     has(NetPart::proxy) = has(NetPart::proxy) || !one.proxies.empty();
   }
   has(NetPart::tls) = parts_.certificates.any();
+  for (const auto& thread : net_threads_)
+    if (!thread->hub().loop().is_on_core()) ++figures.threads_in_use;
   figures.counts = acceptor_->events();
   if (parts_.certificates.any())
     figures.certificates = parts_.certificates.figures(parts_.clock.wall());

@@ -1,5 +1,5 @@
 // MqttServer: connects MQTT clients to the core: listeners, hubs with their threads, and slow login
-// checks. If threads.net is 0, the core thread runs the sockets; only this class knows that.
+// checks. The core thread runs the sockets if threads.net is 0, or while the load is low.
 // Owned by node; core thread.
 #pragma once
 
@@ -14,6 +14,7 @@
 #include "net/client_roll.hpp"
 #include "net/http_logins.hpp"
 #include "net/hub.hpp"
+#include "net/hub_placement.hpp"
 #include "net/listener.hpp"
 #include "net/net_figures.hpp"
 #include "net/net_thread.hpp"
@@ -26,6 +27,7 @@
 #include <vector>
 
 #include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
 
 namespace tandemq {
 
@@ -71,8 +73,10 @@ class MqttServer {
 
  private:
   void build_hubs();
-  Result<int> connect_bridge();  // The other end of the socket. Any thread.
-  HubCallbacks hub_callbacks(std::uint8_t sink, bool own_thread);
+  [[nodiscard]] HubPlacement::Sample sample_load() const;
+  void place_hubs(HubPlacement placement);  // Again after each interval.
+  Result<int> connect_bridge();             // The other end of the socket. Any thread.
+  HubCallbacks hub_callbacks(std::uint8_t sink);
   // Listeners and Acceptor belong to the thread that accepts. Waits until it has done `work`.
   void at_listeners(const std::function<void()>& work);
   Result<void> open_all();
@@ -87,6 +91,7 @@ class MqttServer {
   std::unique_ptr<Acceptor> acceptor_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   Bridges bridges_;
+  asio::steady_timer placement_timer_{parts_.io};
   bool serves_ = false;
 };
 

@@ -20,6 +20,7 @@ struct NetFigures {
   std::array<bool, 3> has{};  // By NetPart: a listener has it.
   NetCounts counts{};
   std::vector<CertificateFigures> certificates{};
+  std::uint32_t threads_in_use = 0;  // Net threads that serve their connections now.
 };
 
 }  // namespace tandemq

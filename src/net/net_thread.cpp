@@ -1,11 +1,13 @@
 #include "net/net_thread.hpp"
 
 #include "base/thread_name.hpp"
+#include "core/step_timer.hpp"
 
 #include <cstdint>
+#include <ctime>
 #include <utility>
 
-#include <asio/post.hpp>
+#include <pthread.h>
 
 namespace tandemq {
 namespace {
@@ -18,7 +20,7 @@ constexpr std::size_t kReportEvents = Hub::kEventsMax / 4;
 
 NetThread::NetThread(std::uint8_t sink, const ListenerLimits& limits, HubCallbacks callbacks)
     : hub_(io_, sink, limits, std::move(callbacks)),
-      work_(kNoBound, [this] { asio::post(io_, [this] { drain(); }); }),
+      work_(kNoBound, [this] { hub_.loop().post([this] { drain(); }); }),
       guard_(io_.get_executor()) {}
 
 NetThread::~NetThread() {
@@ -38,13 +40,20 @@ void NetThread::start() {
 }
 
 void NetThread::carry_out(Outputs&& outputs) {
-  put(std::move(outputs));
+  if (!hub_.loop().is_on_core()) return put(std::move(outputs));
+  drain();  // Earlier outputs, and messages that other hubs have forwarded, go first.
+  hub_.carry_out(std::move(outputs));
 }
 
 void NetThread::events_taken(std::size_t count) {
   events_taken_ += count;
-  if (events_taken_ - reported_ >= kReportEvents || reported_ < hub_.counters().events_awaited)
+  if (hub_.loop().is_on_core()) {
+    drain();
+    hub_.events_taken(events_taken_ - std::exchange(reported_, events_taken_));
+  } else if (events_taken_ - reported_ >= kReportEvents ||
+             reported_ < hub_.counters().events_awaited) {
     put({});
+  }
 }
 
 void NetThread::put(Outputs&& outputs) {
@@ -56,7 +65,13 @@ void NetThread::pass_on(ForwardBatch&& batch) {
 }
 
 void NetThread::set_limits(const ListenerLimits& limits) {
-  asio::post(io_, [this, limits] { hub_.set_limits(limits); });
+  work_.put({{}, 0, std::nullopt, std::make_shared<const ListenerLimits>(limits)});
+}
+
+std::chrono::nanoseconds NetThread::cpu_time() {
+  clockid_t clock{};
+  if (::pthread_getcpuclockid(thread_.native_handle(), &clock) != 0) return {};
+  return StepTimer::cpu_time(clock);
 }
 
 void NetThread::drain() {
@@ -65,6 +80,7 @@ void NetThread::drain() {
     hub_.carry_out(std::move(work.outputs));
     if (work.events_taken > 0) hub_.events_taken(work.events_taken);
     if (work.forwarded) hub_.take(*work.forwarded);
+    if (work.limits) hub_.set_limits(*work.limits);
   }
   drained_.clear();
 }

@@ -1,12 +1,15 @@
 // NetThread: a hub with a thread and a loop of its own, and the mailboxes between it and the core.
+// While the hub shares the core thread (Hub::share_core_thread()), the core calls it directly.
 // Owned by MqttServer; the methods are for the core thread.
 #pragma once
 
 #include "base/mailbox.hpp"
 #include "net/hub.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <thread>
 #include <vector>
@@ -33,6 +36,8 @@ class NetThread {
   void events_taken(std::size_t count);
   void set_limits(const ListenerLimits& limits);
 
+  [[nodiscard]] std::chrono::nanoseconds cpu_time();  // Since start().
+
   void pass_on(ForwardBatch&& batch);  // From the thread of another hub.
 
   [[nodiscard]] Hub& hub() { return hub_; }  // For what any thread may call.
@@ -43,6 +48,7 @@ class NetThread {
     Outputs outputs;
     std::size_t events_taken = 0;
     std::optional<ForwardBatch> forwarded{};
+    std::shared_ptr<const ListenerLimits> limits{};
   };
   void put(Outputs&& outputs);
   void drain();  // The hub's thread.

@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <utility>
 
-#include <asio/post.hpp>
+#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -20,9 +20,19 @@ int new_epoll() {
 
 }  // namespace
 
-Poller::Poller(asio::io_context& io, bool yields, Ready ready)
-    : set_(io.get_executor(), new_epoll()), yields_(yields), ready_(std::move(ready)) {
+Poller::Poller(HubLoop& loop, Ready ready)
+    : loop_(loop), set_(new_epoll()), ready_(std::move(ready)) {
   wait();
+}
+
+Poller::~Poller() {
+  leave_loop();
+  ::close(set_);
+}
+
+void Poller::leave_loop() {
+  if (watch_) watch_->release();
+  watch_.reset();
 }
 
 bool Poller::set(int socket, std::uint64_t tag, Interest now, Interest wanted) {
@@ -32,25 +42,25 @@ bool Poller::set(int socket, std::uint64_t tag, Interest now, Interest wanted) {
   event.events = (wanted.input ? EPOLLIN : 0U) | (wanted.output ? EPOLLOUT : 0U) |
                  (wanted.input || wanted.end ? EPOLLRDHUP : 0U);
   const int operation = !now.any() ? EPOLL_CTL_ADD : wanted.any() ? EPOLL_CTL_MOD : EPOLL_CTL_DEL;
-  const int result = ::epoll_ctl(set_.native_handle(), operation, socket, &event);
+  const int result = ::epoll_ctl(set_, operation, socket, &event);
   const bool full = result != 0 && (errno == ENOSPC || errno == ENOMEM);
   ENSURE(result == 0 || full, "a socket of ours can be watched");
   return !full;
 }
 
 void Poller::wait() {
-  set_.async_wait(decltype(set_)::wait_read, [this](const asio::error_code& error) {
-    if (error) return;  // The hub is going.
-    const int count = ::epoll_wait(set_.native_handle(), found_.data(), kReadyMax, 0);
+  if (!watch_) watch_.emplace(loop_.io().get_executor(), set_);
+  watch_->async_wait(asio::posix::descriptor_base::wait_read, loop_.handler([this] {
+    const int count = ::epoll_wait(set_, found_.data(), kReadyMax, 0);
     report(0, static_cast<std::size_t>(std::max(count, 0)));
-  });
+  }));
 }
 
 void Poller::report(std::size_t first, std::size_t count) {
   const TimeSlice slice;
   for (std::size_t i = first; i < count; ++i) {
-    if (yields_ && i > first && slice.is_over())
-      return asio::post(set_.get_executor(), [this, i, count] { report(i, count); });
+    if (loop_.is_on_core() && i > first && slice.is_over())
+      return loop_.post([this, i, count] { report(i, count); });
     const epoll_event& event = found_[i];
     const bool failed = (event.events & (EPOLLERR | EPOLLHUP)) != 0;
     ready_(event.data.u64,

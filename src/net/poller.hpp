@@ -6,10 +6,13 @@
 // Owned by a Hub; its thread.
 #pragma once
 
+#include "net/hub_loop.hpp"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 #include <asio/io_context.hpp>
 #include <asio/posix/basic_stream_descriptor.hpp>
@@ -30,9 +33,14 @@ class Poller {
   // Called with the tag of each socket that is ready; for one that has failed all hold.
   using Ready = std::function<void(std::uint64_t tag, Interest ready)>;
 
-  // `yields`: other handlers of the loop run after each TimeSlice, so a socket may be reported that
+  // On the core thread other handlers run after each TimeSlice, so a socket may be reported that
   // is no longer ready or has been closed.
-  Poller(asio::io_context& io, bool yields, Ready ready);
+  Poller(HubLoop& loop, Ready ready);
+  ~Poller();
+  Poller(const Poller&) = delete;
+  Poller& operator=(const Poller&) = delete;
+
+  void leave_loop();  // Before the hub moves. The poller goes on by itself on the next loop.
 
   // `now` is what the socket was last set to. Closing a socket takes it out of the set. False: the
   // kernel has no room to watch one more (fs.epoll.max_user_watches).
@@ -44,8 +52,10 @@ class Poller {
   void wait();
   void report(std::size_t first, std::size_t count);  // Reports a range of found_, then waits.
 
-  asio::posix::basic_stream_descriptor<asio::io_context::executor_type> set_;
-  const bool yields_;
+  HubLoop& loop_;
+  const int set_;
+  // The set, as the loop watches it. Unset from a move until the next wait.
+  std::optional<asio::posix::basic_stream_descriptor<asio::io_context::executor_type>> watch_;
   Ready ready_;
   std::array<epoll_event, kReadyMax> found_{};
 };

@@ -11,8 +11,8 @@ constexpr std::int64_t kLookAgainMs = 100;  // At one that cannot be read from f
 
 }  // namespace
 
-PublishThrottle::PublishThrottle(asio::io_context& io, std::function<bool(ConnectionId)> resume)
-    : resume_(std::move(resume)), timer_(io) {}
+PublishThrottle::PublishThrottle(HubLoop& loop, std::function<bool(ConnectionId)> resume)
+    : resume_(std::move(resume)), loop_(loop) {}
 
 Instant PublishThrottle::now() {
   const auto since = std::chrono::steady_clock::now().time_since_epoch();
@@ -40,9 +40,8 @@ void PublishThrottle::set_timer(Instant now) {
   const Instant next = pauses_.next();
   if (next >= timer_at_) return;  // It is set already, or there is no pause.
   timer_at_ = next;
-  timer_.expires_after(std::chrono::milliseconds(std::max<std::int64_t>(0, ms_between(now, next))));
-  timer_.async_wait([this](const asio::error_code& error) {
-    if (!error) end_pauses();
+  loop_.after(std::chrono::milliseconds(ms_between(now, next)), [this, next] {
+    if (timer_at_ == next) end_pauses();  // Otherwise an earlier timer has replaced this one.
   });
 }
 

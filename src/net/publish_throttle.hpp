@@ -7,13 +7,11 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "base/timers.hpp"
+#include "net/hub_loop.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
-
-#include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 
 namespace tandemq {
 
@@ -21,7 +19,7 @@ class PublishThrottle {
  public:
   // `resume` is called at the end of a pause. It returns false if the client cannot be read from
   // yet for another reason, and is then called again.
-  PublishThrottle(asio::io_context& io, std::function<bool(ConnectionId)> resume);
+  PublishThrottle(HubLoop& loop, std::function<bool(ConnectionId)> resume);
 
   // Until its PublishGate opens, but 100 ms at least: less would be work without effect. Returns
   // the length in milliseconds.
@@ -38,7 +36,7 @@ class PublishThrottle {
   const std::function<bool(ConnectionId)> resume_;
   Timers<ConnectionId> pauses_;  // When they end.
   Instant timer_at_ = Instant::never();
-  asio::steady_timer timer_;
+  HubLoop& loop_;
 };
 
 }  // namespace tandemq

@@ -9,10 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from support import wire
-from support.client import unique
+from support.client import Client, unique
+from support.monitoring import ANY_PORT, metrics, value
 from support.rule import ALL, rule
 from support.scale import scaled, seed
 from support.sessions import keep
+from support.tls_client import Door
 from support.wait import wait_until
 
 CLIENTS = 200
@@ -183,3 +185,33 @@ def test_a_stop_in_full_traffic_is_clean(daemon):
     for client in clients:
         client.drop()
     one.start()  # The fixture stops a running daemon.
+
+
+def test_connections_move_to_the_network_threads_and_back(daemon, tmp_path):
+    """A TLS handshake moves a hub. Its other clients go on, and their messages stay in order."""
+    door = Door(tmp_path)
+    one = daemon(ANY_PORT, door.option(), "--threads.net=2", "--threads.net_always=false")
+
+    def await_threads(count):
+        wait_until(lambda: value(metrics(one), "tandemq_net_threads_in_use") == count,
+                   f"{count} network threads in use")
+
+    with one.connected() as sender, door.connected() as receiver:
+        receiver.subscribe(("moving", 1))
+
+        def exchange(qos):
+            sender.send(b"".join(wire.publish("moving", str(n), qos, n + 1) for n in range(300)))
+            assert [int(receiver.take(qos=qos).payload) for _ in range(300)] == list(range(300))
+            for n in range(300 * qos):
+                sender.expect(wire.PUBACK, packet_id=n + 1)
+
+        for qos in (0, 1):
+            await_threads(0)
+            exchange(qos)
+            silent = [Client(door.port) for _ in range(2)]  # One unfinished handshake for each hub.
+            exchange(qos)
+            await_threads(2)
+            exchange(qos)
+            for client in silent:
+                client.drop()
+            exchange(qos)

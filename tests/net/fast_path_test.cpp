@@ -66,7 +66,7 @@ struct Pair {
 // The FastPath of a hub, with what it delivers and passes on.
 struct Path {
   explicit Path(std::uint8_t sink)
-      : path(io, sink,
+      : path(loop, sink,
              {[this](ConnectionId id, mqtt::PublishParts& parts) {
                 delivered.emplace_back(id, parts.payload);
               },
@@ -74,6 +74,7 @@ struct Path {
               [](Forwarded&&) {}}) {}
 
   asio::io_context io;
+  HubLoop loop{io};
   std::vector<std::pair<ConnectionId, std::string>> delivered;
   std::vector<ForwardBatch> passed;
   FastPath path;

@@ -68,7 +68,8 @@ Loopback::Loopback(const LimitsConfig& limits, bool answers_at_once, bool on_cor
              if (answers_at_once) hub.events_taken(count);
            },
            [this](ConnectionId id, const FourTuple& two) { ends[id] = two; },
-           [this](ConnectionId id) { ends.erase(id); }, nullptr, nullptr, on_core_thread}) {}
+           [this](ConnectionId id) { ends.erase(id); }, nullptr, nullptr,
+           on_core_thread ? &io : nullptr}) {}
 
 std::unique_ptr<Peer> Loopback::connect() {
   const auto [accepted, client] = make_connection();

@@ -42,6 +42,8 @@ def strict_options(folder, options):
     if not wire.logs_in:
         return [] if own.intersection(ACCESS_SETTINGS) else [OPEN], None
     added = [] if "threads.net" in own else [f"--threads.net={net_threads}"]
+    if "threads.net_always" not in own:
+        added.append("--threads.net_always=true")
     if "store.floor_bytes" not in own:
         added.append(SMALL_RESERVE)
     if own.intersection(ACCESS_SETTINGS):

@@ -1,0 +1,33 @@
+// HubPlacement: decides by the load whether the hubs share the core thread or use their own. A
+// message that crosses threads costs several wake-ups, which is most of the CPU time of a quiet
+// broker. Only a busy core thread gains from help. Owned by MqttServer; core thread.
+#pragma once
+
+#include <chrono>
+
+namespace tandemq {
+
+class HubPlacement {
+ public:
+  static constexpr std::chrono::milliseconds kInterval{100};  // Between two samples.
+
+  // Totals since any fixed moment.
+  struct Sample {
+    std::chrono::steady_clock::time_point time{};
+    std::chrono::nanoseconds core_cpu{};
+    std::chrono::nanoseconds net_cpu{};  // Of all net threads together.
+  };
+
+  explicit HubPlacement(const Sample& first) : last_(first) {}
+
+  void add(const Sample& sample);
+  [[nodiscard]] bool shares_core_thread() const { return quiet_samples_ >= kQuietSamples; }
+
+ private:
+  static constexpr int kQuietSamples = 10;
+
+  Sample last_;
+  int quiet_samples_ = kQuietSamples;
+};
+
+}  // namespace tandemq
