@@ -104,7 +104,14 @@ bool CommitQuorum::is_settled() const {
 
 bool CommitQuorum::needs_flush() const {
   const bool is_awaited = std::min(awaited_.local, awaited_.flushed) != UINT64_MAX;
-  return change_ == QuorumChange::alone || is_awaited || point_.needs_flush();
+  if (change_ == QuorumChange::alone || is_awaited) return true;
+  const bool is_solo = phase() == CommitPoint::Phase::solo;
+  return point_.needs_flush() && (!is_solo || awaited_.last > point_.local().flushed);
+}
+
+Lsn CommitQuorum::write_awaited() const {
+  const bool waits_for_standby = in_sync() && config_.mode != ReplicationMode::async;
+  return waits_for_standby ? point_.standby().received : UINT64_MAX;
 }
 
 bool CommitQuorum::needs_standby_flush() const {

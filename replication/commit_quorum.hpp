@@ -59,6 +59,10 @@ class CommitQuorum {
   [[nodiscard]] bool relies_on_lost_standby() const;
   // All of the log is committed, and no output waits for another level.
   [[nodiscard]] bool is_settled() const;
+  // A commit at the node's level takes a sync of this node's disk.
+  [[nodiscard]] bool syncs_commits() const { return point_.needs_flush(); }
+  // A write of a later record on this node commits nothing before the standby's next answer.
+  [[nodiscard]] Lsn write_awaited() const;
   // Something waits for the disk of this node, or of the standby.
   [[nodiscard]] bool needs_flush() const;
   [[nodiscard]] bool needs_standby_flush() const;

@@ -27,7 +27,9 @@ std::string_view why_of(const mqtt::Ack& packet) {
 }
 
 void send_pubrel(Step& step, Connection& connection, std::uint16_t packet_id) {
+  step.gathers = connection.is_gathered;  // As the PUBLISH.
   step.send(connection, mqtt::Ack{PacketType::pubrel, packet_id, {}, {}});
+  step.gathers = false;
 }
 
 void finish(Step& step, Connection& connection, std::size_t i, std::uint16_t packet_id) {

@@ -29,7 +29,8 @@ bool is_much_parked(const Connection& connection) {
 // Stops reading from the connection while much is parked.
 void bound_parked(Step& step, Connection& connection) {
   const bool unread = is_much_parked(connection);
-  if (std::exchange(connection.unread, unread) == unread) return;
+  if (connection.unread == unread) return;
+  connection.unread = unread;
   if (!unread) connection.received_at = step.now;  // It may have sent something meanwhile.
   if (!connection.held) step.send(connection, ReadFrom{!unread});
 }
@@ -73,7 +74,8 @@ void park(Step& step, Connection& connection, mqtt::Packet packet) {
 void block(Step& step, Connection& connection, mqtt::Packet packet) {
   if (!connection.parked) connection.parked = std::make_unique<std::deque<mqtt::Packet>>();
   connection.parked->push_front(std::move(packet));
-  if (std::exchange(connection.blocked, true)) return;
+  if (connection.blocked) return;
+  connection.blocked = true;
   step.context.backpressure.blocked.push_back(connection.id);
   bound_parked(step, connection);
   const bool waits_already = !connection.waits_since.is_never();  // It has just been tried again.
@@ -115,7 +117,8 @@ void retry_blocked(Step& step) {
 
 void forget_parked(Step& step, Connection& connection) {
   const auto parked = std::move(connection.parked);
-  if (!std::exchange(connection.blocked, false)) return;
+  if (!connection.blocked) return;
+  connection.blocked = false;
   std::erase(step.context.backpressure.blocked, connection.id);
   for (mqtt::Packet& packet : *parked) {
     auto* publish = std::get_if<mqtt::Publish>(&packet);

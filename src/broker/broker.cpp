@@ -46,12 +46,12 @@ struct OnEvent {
 
   void operator()(Received& event) {
     ++step.context.telemetry.counters.packets_received;
-    connection.received_at = step.now;
+    step.pause_ms = ms_between(std::exchange(connection.received_at, step.now), step.now);
     handle(step, connection, std::move(event.packet));
   }
   void operator()(ReceivedOnRoute& event) {
     ++step.context.telemetry.counters.packets_received;
-    connection.received_at = step.now;
+    step.pause_ms = ms_between(std::exchange(connection.received_at, step.now), step.now);
     publish(step, connection, std::move(event));
   }
   void operator()(Malformed& event) {

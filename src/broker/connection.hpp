@@ -100,20 +100,23 @@ struct Connection {
   // A bridge of a tandemq was refused for lack of room. It sends that message again on its next
   // connection, so later ones must not overtake it.
   bool is_put_off : 1 = false;
-  bool blocked = false;       // Its publisher waits for room in a queue,
-  bool unread = false;        // and nothing is read from it: too much is parked.
-  bool will_set : 1 = false;  // State holds a will of this connection.
-  bool page_sent : 1 = true;  // The last page of retained messages is with the kernel.
-  bool held : 1 = false;      // Not read from for lack of memory.
-  bool hung_up : 1 = false;   // Its client, before its CONNECT was answered.
-  bool refused : 1 = false;   // Its refusal waits; further packets are ignored.
-  bool fetching : 1 = false;  // It is in OngoingWork::fetching or fetch_retry.
+  std::uint8_t close_follows : 2 = 0;  // Packets in a row that have followed an answer closely.
+  bool is_gathered : 1 = false;  // Its last output that waited for a record, see Step::gathers.
+  bool blocked : 1 = false;      // Its publisher waits for room in a queue,
+  bool unread : 1 = false;       // and nothing is read from it: too much is parked.
+  bool will_set : 1 = false;     // State holds a will of this connection.
+  bool page_sent : 1 = true;     // The last page of retained messages is with the kernel.
+  bool held : 1 = false;         // Not read from for lack of memory.
+  bool hung_up : 1 = false;      // Its client, before its CONNECT was answered.
+  bool refused : 1 = false;      // Its refusal waits; further packets are ignored.
+  bool fetching : 1 = false;     // It is in OngoingWork::fetching or fetch_retry.
   mqtt::QoS plain_qos : 2 = mqtt::QoS::at_most_once;  // See plain_count.
   CommitLevel held_level{};                           // Of held_until.
   CommitLevel ack{};               // Of its PUBACKs and PUBRECs, unless its topic has a rule.
   Admittance welcome{};            // See Admission.
   std::uint8_t plain_count = 0;    // Plain messages of one QoS in a row, see FastRoutes,
   std::uint8_t plain_second = 0;   // and the low bits of their second.
+  std::uint8_t answer_lsn = 0;     // The low bits of the record of its last PUBACK or PUBREC.
   std::uint16_t keep_alive_s = 0;  // In force: that of the broker if it has set one.
   std::uint16_t receive_maximum = 65'535;      // Of the client.
   std::uint32_t packet_size_max = UINT32_MAX;  // Maximum Packet Size of the client, bytes.

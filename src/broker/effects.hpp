@@ -23,6 +23,8 @@ struct Effects {
   RecordDraft record;
   // By the level at which the record must be committed before they leave; memory: at once.
   std::array<Outputs, kCommitLevels> outputs;
+  // The outputs that wait for the record, and may wait for the commit window too.
+  std::size_t gathered_count = 0;
   std::vector<MessageId> wanted;  // Bodies to be read back, see broker/fetch.hpp.
   std::vector<LoginToCheck> checks;
   Lsn next_lsn = 1;    // The record of this batch, if it gets one.

@@ -9,9 +9,11 @@
 #include "config/ack_rule.hpp"
 #include "config/config.hpp"
 #include "config/listener_limits.hpp"
+#include "config/sync_policy.hpp"
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -64,6 +66,10 @@ class AckPolicy {
   [[nodiscard]] CommitLevel of_topic(std::string_view topic, CommitLevel of_client) const {
     return of_topics_.find(topic, of_client);
   }
+  // Whether a rule exempts the message from the commit window.
+  [[nodiscard]] bool is_immediate(std::string_view topic, std::string_view user) const {
+    return immediate_topics_.find(topic, false) || immediate_users_.contains(user);
+  }
 
  private:
   using Levels = std::unordered_map<std::string, CommitLevel, TextHash, std::equal_to<>>;
@@ -72,6 +78,8 @@ class AckPolicy {
   Levels of_listeners_;
   Levels of_users_;
   TopicChoice<CommitLevel> of_topics_;
+  std::set<std::string, std::less<>> immediate_users_;
+  TopicChoice<bool> immediate_topics_;
 };
 
 // What to do with a message when the queue of a receiver is full: a rule for its topic (queue_full)
@@ -95,6 +103,7 @@ struct BrokerPolicy {
       : access(std::move(access_)),
         level(node_level(config_)),
         ack(config_),
+        window(parse_commit_window(config_.store.commit_window_ms).value()),
         queue_full(config_),
         limits(config_),
         config(config_) {}
@@ -103,6 +112,7 @@ struct BrokerPolicy {
   DeniedSubscriptions denied;  // By `access`.
   CommitLevel level;           // Of everything without a rule of its own.
   AckPolicy ack;
+  CommitWindow window;
   QueueFullPolicy queue_full;
   ListenerLimits limits;  // A connection refers to those of its listener.
   Config config;

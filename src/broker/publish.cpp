@@ -4,6 +4,7 @@
 #include "broker/audit.hpp"
 #include "broker/block.hpp"
 #include "broker/deliver.hpp"
+#include "broker/gathering.hpp"
 #include "broker/handle.hpp"
 #include "broker/leave.hpp"
 #include "broker/retain.hpp"
@@ -232,8 +233,10 @@ void route_and_answer(Step& step, Connection& connection, mqtt::Publish& packet,
   const std::uint32_t digest = qos2 ? publish_digest(message.topic, message.payload) : kNoDigest;
   message.awaits_commit = qos2 && step.state.session(connection.session)->durable;
   publication.sender = &connection;
+  step.gathers = may_gather(step, connection, message);
   const Routed routed = route(step, publication);
   if (routed == Routed::queue_full || routed == Routed::disk_full) {
+    step.gathers = false;
     take_back(packet, message);
     packet.retried = true;
     return refuse_or_block(step, connection, std::move(packet), routed);
@@ -244,6 +247,7 @@ void route_and_answer(Step& step, Connection& connection, mqtt::Publish& packet,
       routed == Routed::no_subscribers && connection.is_v5() && packet.qos == QoS::at_least_once;
   answer(step, connection, packet, level,
          is_unmatched ? ReasonCode::no_matching_subscribers : ReasonCode::success, {});
+  step.gathers = false;
 }
 
 }  // namespace
@@ -321,8 +325,10 @@ void pubrel(Step& step, Connection& connection, const mqtt::Ack& packet) {
   step.wait_for_log(connection);
   // The id is free from now on. A node without this record would mistake the next message with this
   // id for a repetition.
+  step.gathers = connection.is_gathered;  // As the PUBREC.
   step.send_at(std::max(connection.ack, step.context.policy.level), connection,
                mqtt::Ack{mqtt::PacketType::pubcomp, packet.packet_id, {}, {}});
+  step.gathers = false;
 }
 
 }  // namespace tandemq

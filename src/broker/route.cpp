@@ -248,6 +248,8 @@ void keep_retained(Step& step, const Message& message) {
     step.watch(message.expires_at, {Due::Kind::retained, 0, message.topic});
   } else if (step.state.retained_topics().find(message.topic)) {
     step.apply(RetainedCleared{message.topic});
+  } else if (message.qos != mqtt::QoS::at_most_once) {
+    step.wait_for_log();  // A message of QoS 0 may have removed it, in a record that is not synced.
   }
 }
 

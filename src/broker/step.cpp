@@ -65,12 +65,21 @@ void Step::apply(const Mutation& mutation) {
 
 // An output that waits, waits for the record of its whole batch. So later outputs of the connection
 // wait for that record, too, at the same level or a higher one.
-Outputs& Step::outputs_for(Connection& connection, CommitLevel level) {
+CommitLevel Step::hold(Connection& connection, CommitLevel level) {
   const bool waits = connection.held_until > effects.released.at(connection.held_level);
   if (waits && level < connection.held_level) level = connection.held_level;
   if (level != CommitLevel::memory) {
     connection.held_until = effects.next_lsn;
     connection.held_level = level;
+  }
+  return level;
+}
+
+Outputs& Step::outputs_for(Connection& connection, CommitLevel level) {
+  level = hold(connection, level);
+  if (level != CommitLevel::memory) {
+    connection.is_gathered = gathers;
+    if (gathers) ++effects.gathered_count;
   }
   return effects.at(level);
 }

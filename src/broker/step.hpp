@@ -23,6 +23,8 @@ class Step {
   Effects& effects;
   const State& state;
   std::size_t members_asked = 0;  // By pass_on(), see broker/share.cpp.
+  bool gathers = false;       // Its next outputs may wait for the commit window, see gathering.hpp.
+  std::int64_t pause_ms = 0;  // Since the previous packet of the client whose packet it handles.
 
   // Whether a loop over costly work has to stop, so that heartbeats are served.
   [[nodiscard]] bool must_yield() const {
@@ -99,9 +101,10 @@ class Step {
   void wait_for_log() { recorded_ = true; }
   // Makes the connection's next outputs, including QoS 0, wait for the record of this batch. The
   // caller must record a mutation in this step.
-  void hold_outputs(Connection& connection) { outputs_for(connection, context.policy.level); }
+  void hold_outputs(Connection& connection) { hold(connection, context.policy.level); }
 
  private:
+  CommitLevel hold(Connection& connection, CommitLevel level);  // Returns the level that counts.
   // Where the connection's next output belongs.
   Outputs& outputs_for(Connection& connection, CommitLevel level);
   [[nodiscard]] std::uint32_t lsn() const { return static_cast<std::uint32_t>(effects.next_lsn); }

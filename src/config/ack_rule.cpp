@@ -13,6 +13,7 @@ constexpr std::array<std::string_view, kCommitLevels> kNames = {
     "memory", "async", "local", "received", "standby", "standby_flushed"};
 constexpr std::array kOffered = {CommitLevel::memory, CommitLevel::local, CommitLevel::written,
                                  CommitLevel::flushed};
+constexpr std::string_view kImmediate = "immediate";
 
 }  // namespace
 
@@ -32,10 +33,12 @@ Result<AckRule> parse_ack_rule(std::string_view text) {
     return failure("'" + std::string(text) + "': " + why);
   };
   const RuleText parts = split_rule(text);
-  const auto level = parse_ack_level(parts.word);
-  if (!level) return refused(level.error().text);
   AckRule rule;
-  rule.level = *level;
+  if (parts.word != kImmediate) {
+    const auto level = parse_ack_level(parts.word);
+    if (!level) return refused(level.error().text + ", or immediate");
+    rule.level = *level;
+  }
   rule.name = parts.name;
   if (parts.about == "user") {
     rule.about = AckRule::About::user;
@@ -51,7 +54,7 @@ Result<AckRule> parse_ack_rule(std::string_view text) {
 }
 
 std::string text_of(const AckRule& rule) {
-  return std::string(name(rule.level)) +
+  return std::string(rule.level ? name(*rule.level) : kImmediate) +
          (rule.about == AckRule::About::user ? " user " : " topic ") + rule.name;
 }
 

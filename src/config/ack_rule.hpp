@@ -19,7 +19,8 @@ std::string_view name(CommitLevel level);
 // One of the four that an operator may ask for.
 Result<CommitLevel> parse_ack_level(std::string_view text);
 
-// "LEVEL topic FILTER" or "LEVEL user NAME"; the error says what is wrong with it.
+// "LEVEL topic FILTER" or "LEVEL user NAME", or either with "immediate" in place of LEVEL. The
+// error says what is wrong with it.
 Result<AckRule> parse_ack_rule(std::string_view text);
 std::string text_of(const AckRule& rule);
 

@@ -182,6 +182,8 @@ class Checker {
   void check_store() {
     const StoreConfig& store = config_.store;
     if (const auto sync = parse_sync_policy(store.sync); !sync) error(sync.error().text);
+    if (const auto window = parse_commit_window(store.commit_window_ms); !window)
+      error(window.error().text);
     if (store.floor_bytes > store.low_bytes)
       error("store.floor_bytes (" + shown("store.floor_bytes") +
             ") is more than store.low_bytes (" + shown("store.low_bytes") +

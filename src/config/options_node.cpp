@@ -51,9 +51,14 @@ constexpr ConfigOption kNodeOptions[] = {
      "The group whose members may use admin.socket, besides its owner. The user of the broker "
      "must be a member. Empty: the group of the process."},
     {"threads.net", [](Config& c) -> ConfigField { return &c.threads_net; }, any(), kAfterRestart,
-     "Threads for the connections of clients, 0 to 128. 0: the core thread does this work, "
-     "too. auto: 0 on a machine with one or two processors, otherwise the number of processors "
-     "minus 2, at most 6."},
+     "Threads for the connections of clients, 0 to 128. They do the TLS handshakes, and serve the "
+     "connections while the core thread would be more than half busy. 0: the core thread does "
+     "all this work. auto: 0 on a machine with one or two processors, otherwise the number of "
+     "processors minus 2, at most 6."},
+    {"threads.net_always", [](Config& c) -> ConfigField { return &c.threads_net_always; }, any(),
+     kAfterRestart,
+     "Whether the threads of threads.net serve the connections at any load. A quiet broker then "
+     "takes more CPU time."},
     {"log.level", [](Config& c) -> ConfigField { return &c.log_level; }, words(kLogLevels), kLive,
      "The lowest severity that is logged."},
 
@@ -139,6 +144,13 @@ constexpr ConfigOption kNodeOptions[] = {
      "milliseconds, 1 to 60000; a crash of the broker loses nothing, a power loss what was "
      "acknowledged in that time. never: the operating system decides; a crash of the broker loses "
      "nothing, a power loss up to half a minute. With a standby in sync replication.mode decides."},
+    {"store.commit_window_ms", [](Config& c) -> ConfigField { return &c.store.commit_window_ms; },
+     any(), kLive,
+     "For how long after a commit further messages are gathered for the next one, 0 to 1000 "
+     "milliseconds. It saves syncs and CPU time, and delays acknowledgements and deliveries by up "
+     "to this time. The first message after a pause does not wait, nor does a publisher that "
+     "waits for each acknowledgement, or a message with an 'immediate' rule (see ack). 0: no "
+     "gathering. auto: 10 while each commit syncs the disk, otherwise 2."},
     {"store.on_damage", [](Config& c) -> ConfigField { return &c.store.on_damage; },
      words(kOnDamage), kAfterRestart,
      "What happens if data on the disk are damaged. stop: the node does not start and says "

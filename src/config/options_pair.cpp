@@ -46,7 +46,8 @@ constexpr ConfigOption kPairOptions[] = {
      "before one for the user, and that before the listener (?ack=LEVEL in its URL); the first "
      "filter that matches counts. Without a standby in sync, the last three wait for the disk "
      "of this node. Acknowledgements to one client stay in order, so one that waits longer "
-     "delays the next ones."},
+     "delays the next ones. A rule with 'immediate' in place of LEVEL keeps the level, and exempts "
+     "its messages from store.commit_window_ms."},
     {"replication.secret_file", [](Config& c) -> ConfigField { return &c.replication.secret_file; },
      any(), kAfterRestart,
      "A file whose first line, 16 bytes or more, is the secret by which the two nodes "

@@ -15,7 +15,7 @@ namespace tandemq {
 // What the acknowledgements of a user, or of messages to some topics, wait for.
 struct AckRule {
   enum class About : std::uint8_t { topic, user };
-  CommitLevel level{};
+  std::optional<CommitLevel> level;  // Unset: "immediate", the commit window does not apply.
   About about{};
   std::string name;  // A topic filter, or a user.
 };

@@ -8,6 +8,7 @@ namespace tandemq {
 
 struct StoreConfig {
   std::string sync = "commit";               // See config/sync_policy.hpp.
+  std::string commit_window_ms = "auto";     // See parse_commit_window().
   std::string on_damage = "stop";            // stop | quarantine
   std::uint64_t log_bytes_max = 67'108'864;  // Of the log that the tables hold already.
   std::uint64_t low_bytes = 536'870'912;     // Free on the disk: below it nothing new is taken.

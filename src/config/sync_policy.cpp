@@ -28,4 +28,16 @@ Result<SyncPolicy> parse_sync_policy(std::string_view text) {
   return SyncPolicy{SyncPolicy::Mode::interval, ms};
 }
 
+Result<CommitWindow> parse_commit_window(std::string_view text) {
+  if (text == "auto") return CommitWindow{};
+  constexpr std::uint32_t kWindowMaxMs = 1'000;
+  std::uint32_t ms = 0;
+  const char* const end = text.data() + text.size();
+  const auto parsed = std::from_chars(text.data(), end, ms);
+  if (parsed.ec != std::errc() || parsed.ptr != end || ms > kWindowMaxMs)
+    return failure("store.commit_window_ms = '" + std::string(text) +
+                   "': expected auto, or a number from 0 to 1000");
+  return CommitWindow{ms, ms};
+}
+
 }  // namespace tandemq

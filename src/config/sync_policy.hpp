@@ -1,5 +1,5 @@
 // SyncPolicy: the value of store.sync, which says when a commit is on the disk and what is lost
-// with the power.
+// with the power. CommitWindow: the value of store.commit_window_ms.
 #pragma once
 
 #include "base/result.hpp"
@@ -21,5 +21,14 @@ struct SyncPolicy {
 
 // "commit", "interval:MS" with 1 to 60000, or "never".
 Result<SyncPolicy> parse_sync_policy(std::string_view text);
+
+// For how long after a commit further messages are gathered for the next one, in milliseconds.
+struct CommitWindow {
+  std::uint32_t with_sync_ms = 10;    // While each commit syncs the disk: it spares the disk.
+  std::uint32_t without_sync_ms = 2;  // Otherwise it only saves CPU time.
+};
+
+// "auto", or 0 to 1000.
+Result<CommitWindow> parse_commit_window(std::string_view text);
 
 }  // namespace tandemq

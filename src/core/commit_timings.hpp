@@ -23,6 +23,7 @@ struct CommitTimings {
   Histogram group_records;    // That one fsync forced to the disk.
   Histogram long_step_ns;     // CPU time of the long steps of the core thread.
   DiskOperation log_write;    // The running write or sync of the log.
+  DiskOperation log_sync;     // The running periodic sync of the log.
   DiskOperation table_write;  // The running write of the tables.
 };
 

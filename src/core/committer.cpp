@@ -3,6 +3,7 @@
 #include "base/ensure.hpp"
 #include "base/thread_name.hpp"
 #include "config/config.hpp"
+#include "config/sync_policy.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -11,135 +12,157 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint32_t kRelaxedMs = 100;
+constexpr std::chrono::milliseconds kPairInterval{100};
+constexpr std::chrono::milliseconds kUnawaitedInterval{1'000};  // With store.sync = commit.
 
-SyncPolicy relaxed_of(const Config& config) {
-  if (is_linked(config)) return {SyncPolicy::Mode::interval, kRelaxedMs};
+std::optional<std::chrono::milliseconds> sync_interval_of(const Config& config) {
+  if (is_linked(config)) return kPairInterval;
   const auto policy = parse_sync_policy(config.store.sync);
   ENSURE(policy, "the settings were checked");
-  return *policy;
+  if (policy->mode == SyncPolicy::Mode::never) return std::nullopt;
+  if (policy->mode == SyncPolicy::Mode::commit) return kUnawaitedInterval;
+  return std::chrono::milliseconds(policy->interval_ms);
 }
 
 }  // namespace
 
 Committer::Committer(Store& store, const Config& config, Callbacks callbacks)
     : store_(store),
-      relaxed_(relaxed_of(config)),
-      policy_(relaxed_),
+      sync_interval_(sync_interval_of(config)),
       log_bytes_max_(config.store.log_bytes_max),
       log_bytes_followed_max_(config.replication.log_bytes_max),
       callbacks_(std::move(callbacks)),
-      log_write_(callbacks_.timings != nullptr ? callbacks_.timings->log_write : unwatched_log_),
+      timings_(callbacks_.timings != nullptr ? *callbacks_.timings : unreported_),
       appended_(store.last_lsn()),
       flushed_(appended_),
       work_(SIZE_MAX, [this] { wake_.release(); }),
-      tables_(store,
-              callbacks_.timings != nullptr ? callbacks_.timings->table_write : unwatched_tables_,
+      tables_(store, timings_.table_write,
               [this] {
                 work_.put(Trim{});
                 callbacks_.tables_written();
               }),
-      thread_([this] {
+      writer_([this] {
         name_thread("log-writer");
         run();
+      }),
+      syncer_([this] {
+        name_thread("log-sync");
+        run_syncer();
       }) {}
 
 Committer::~Committer() {
   stop();
 }
 
-void Committer::append(Record&& record) {
+void Committer::append(Record&& record, bool flush) {
   backlog_bytes_ += record.bytes.size();
+  flushes_ = flush;
   work_.put(std::move(record));
 }
 
 void Committer::set_flush(bool each_batch) {
-  work_.put(SetFlush{each_batch});
+  if (flushes_ == each_batch) return;
+  flushes_ = each_batch;
+  if (each_batch) wake_.release();
 }
 
 void Committer::stop() {
-  if (!thread_.joinable()) return;
+  if (!writer_.joinable()) return;
   tables_.stop();
   work_.put(Stop{});
-  thread_.join();
+  writer_.join();
+  {
+    const std::scoped_lock lock(mutex_);
+    syncer_stops_ = true;
+  }
+  syncer_wake_.notify_one();
+  syncer_.join();
+}
+
+// ---------------------------------------------------------------- syncs
+
+void Committer::run_syncer() {
+  for (std::unique_lock lock(mutex_); !syncer_stops_;) {
+    syncer_is_idle_ = !sync_at_;
+    if (!sync_at_) {
+      syncer_wake_.wait(lock);
+    } else if (const auto at = *sync_at_; std::chrono::steady_clock::now() < at) {
+      syncer_wake_.wait_until(lock, at);
+    } else {
+      lock.unlock();
+      sync(timings_.log_sync);
+      lock.lock();
+    }
+  }
+}
+
+// Either thread.
+void Committer::sync(DiskOperation& operation) {
+  std::unique_lock lock(mutex_);
+  sync_at_.reset();
+  if (flushed_ == appended_) return;
+  const Lsn last = appended_;
+  const std::size_t records = std::exchange(unsynced_, 0);
+  lock.unlock();
+  const auto began = std::chrono::steady_clock::now();
+  {
+    const DiskOperation::Scope watched(operation);
+    store_.sync();
+  }
+  lock.lock();
+  if (records > 0) {
+    timings_.fsync_ns.observe(ns_since(began));
+    timings_.group_records.observe(records);
+  }
+  if (flushed_ >= last) return;
+  flushed_ = last;
+  callbacks_.progress(appended_, flushed_);
 }
 
 // ---------------------------------------------------------------- the writer thread
 
 void Committer::run() {
   while (!stopping_) {
-    await_work();
+    wake_.acquire();
     drain();
   }
   store_.sync();
 }
 
-void Committer::await_work() {
-  if (!sync_at_) return wake_.acquire();
-  if (wake_.try_acquire_until(*sync_at_)) return;
-  sync();
-  tell();
-}
-
 void Committer::drain() {
   work_.drain(drained_);
-  if (drained_.empty()) return;
-  const Lsn before = appended_;
-  const Lsn flushed_before = flushed_;
   std::uint64_t bytes = 0;
+  bool trims = false;
   for (Work& work : drained_) {
     if (auto* record = std::get_if<Record>(&work)) {
       bytes += record->bytes.size();
       pending_.push_back(std::move(*record));
-    } else {
-      take(work);
     }
+    trims = trims || std::holds_alternative<Trim>(work);
+    stopping_ = stopping_ || std::holds_alternative<Stop>(work);
   }
-  append_pending();
-  if (appended_ != before || policy_.mode == SyncPolicy::Mode::commit) {
-    if (policy_.mode == SyncPolicy::Mode::commit && flushed_ != appended_) sync();
-    if (policy_.mode == SyncPolicy::Mode::interval && !sync_at_)
-      sync_at_ = std::chrono::steady_clock::now() + std::chrono::milliseconds(policy_.interval_ms);
+  if (!pending_.empty()) {
+    const DiskOperation::Scope watched(timings_.log_write);
+    store_.append(pending_);
   }
-  if (appended_ != before || flushed_ != flushed_before) tell();
-  backlog_bytes_ -= bytes;
-  if (std::exchange(trims_, false)) trim();
-}
-
-void Committer::take(Work& work) {
-  if (std::holds_alternative<Stop>(work)) {
-    stopping_ = true;
-  } else if (const auto* flush = std::get_if<SetFlush>(&work)) {
-    policy_ = flush->each_batch ? SyncPolicy{} : relaxed_;
-  } else {
-    trims_ = true;
-  }
-}
-
-void Committer::sync() {
-  const DiskOperation::Scope watched(log_write_);
-  const auto began = std::chrono::steady_clock::now();
-  store_.sync();
-  if (callbacks_.timings != nullptr && unforced_ > 0) {
-    callbacks_.timings->fsync_ns.observe(ns_since(began));
-    callbacks_.timings->group_records.observe(unforced_);
-  }
-  unforced_ = 0;
-  sync_at_.reset();
-  flushed_ = appended_;
-}
-
-void Committer::tell() {
-  callbacks_.progress(appended_, flushed_);
-}
-
-void Committer::append_pending() {
-  if (pending_.empty()) return;
-  const DiskOperation::Scope watched(log_write_);
-  store_.append(pending_);
-  appended_ = pending_.back().position.lsn;
-  unforced_ += pending_.size();
+  backlog_bytes_ -= bytes;  // Before the report, which makes the core look at it.
+  const bool flushes = flushes_;
+  if (!pending_.empty()) note_written(flushes);
   pending_.clear();
+  if (flushes) sync(timings_.log_write);
+  if (trims) trim();
+}
+
+// If a sync follows at once, its report covers the write too.
+void Committer::note_written(bool sync_follows) {
+  const std::scoped_lock lock(mutex_);
+  appended_ = pending_.back().position.lsn;
+  unsynced_ += pending_.size();
+  if (sync_follows) return;
+  callbacks_.progress(appended_, flushed_);
+  if (sync_at_ || !sync_interval_) return;
+  sync_at_ = std::chrono::steady_clock::now() + *sync_interval_;
+  if (syncer_is_idle_) syncer_wake_.notify_one();
 }
 
 // Keeps log_bytes_max of what the tables hold already; records are taken to be of one size.
@@ -162,7 +185,7 @@ void Committer::trim() {
     const std::uint64_t most = log_bytes_followed_max_ + std::min(more, UINT64_MAX / 2);
     before = std::min(before, std::max(followed, keeping(most)));
   }
-  const DiskOperation::Scope watched(log_write_);
+  const DiskOperation::Scope watched(timings_.log_write);
   if (before > first) store_.trim(before);
 }
 

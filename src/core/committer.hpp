@@ -1,12 +1,12 @@
 // Committer: the only thread that writes the log. It writes all pending records in order, syncs
 // once for all of them (group commit), and reports the committed position. The core then releases
-// the outputs that waited. The tables have their own thread.
-// Owned by Runner or LogReceiver. The core thread calls the methods. The callbacks run on the
-// writer thread.
+// the outputs that waited. A sync that nothing waits for is left to a second thread, so that it
+// holds up no write. The tables have their own thread too.
+// Owned by Runner or LogReceiver. The core thread calls the methods. The callbacks run on these
+// threads.
 #pragma once
 
 #include "base/mailbox.hpp"
-#include "config/sync_policy.hpp"
 #include "core/commit_timings.hpp"
 #include "core/semaphore.hpp"
 #include "core/table_writer.hpp"
@@ -15,9 +15,11 @@
 
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -48,62 +50,62 @@ class Committer {
   Committer(const Committer&) = delete;
   Committer& operator=(const Committer&) = delete;
 
-  void append(Record&& record);
+  // `flush`: see set_flush().
+  void append(Record&& record, bool flush);
   // The log is committed up to where the tables stand with them.
   void write_tables(TableChanges&& changes) { tables_.write(std::move(changes)); }
-  // Whether each batch is forced to the disk, whatever store.sync says. If not: as it says, or with
-  // a peer, ten times a second.
+  // Whether something waits for the disk, so that each batch is synced at once. If not, a batch is
+  // synced within 100 ms with a peer, within a second with store.sync = commit, or as that says.
   void set_flush(bool each_batch);
   void reclaim() { tables_.reclaim(); }
   // Writes and syncs the pending records, and ends the threads.
   void stop();
 
-  // Bytes submitted but not yet committed. Above a limit, the core stops taking events.
+  // Bytes submitted but not yet written. Above a limit, the core stops taking events.
   [[nodiscard]] std::uint64_t backlog_bytes() const { return backlog_bytes_.load(); }
 
  private:
   struct Trim {};
-  struct SetFlush {
-    bool each_batch = false;
-  };
   struct Stop {};
-  using Work = std::variant<Record, Trim, SetFlush, Stop>;
+  using Work = std::variant<Record, Trim, Stop>;
 
   void run();
-  void await_work();
   void drain();
-  void take(Work& work);
-  void append_pending();
-  void sync();
-  void tell();
+  void note_written(bool sync_follows);
   void trim();
+  void run_syncer();
+  void sync(DiskOperation& operation);
 
   Store& store_;
-  const SyncPolicy relaxed_;
-  SyncPolicy policy_;
+  const std::optional<std::chrono::milliseconds> sync_interval_;  // Unset: never.
   const std::uint64_t log_bytes_max_;
   const std::uint64_t log_bytes_followed_max_;
   Callbacks callbacks_;
-  DiskOperation unwatched_log_;  // Used without Callbacks::timings, like the next one.
-  DiskOperation unwatched_tables_;
-  DiskOperation& log_write_;
+  CommitTimings unreported_;  // Used without Callbacks::timings.
+  CommitTimings& timings_;
   std::atomic<std::uint64_t> backlog_bytes_{0};
+  std::atomic<bool> flushes_{false};
 
   // The writer thread's.
   std::vector<Work> drained_;  // Kept for its capacity.
   std::vector<Record> pending_;
-  std::size_t unforced_ = 0;  // Records that were written since the last sync.
+  bool stopping_ = false;
+
+  std::mutex mutex_;  // Guards this group, and keeps the calls of `progress` in order.
   Lsn appended_;
   Lsn flushed_;
-  bool trims_ = false;
-  std::optional<std::chrono::steady_clock::time_point> sync_at_;  // Of interval: the next sync.
-  bool stopping_ = false;
+  std::size_t unsynced_ = 0;  // Records that were written since the last sync began.
+  std::optional<std::chrono::steady_clock::time_point> sync_at_;  // Their deadline.
+  bool syncer_is_idle_ = false;                                   // It waits without a deadline.
+  bool syncer_stops_ = false;
+  std::condition_variable syncer_wake_;
 
   // Not a loop of Asio: a thread that only waits for work wakes up faster without one.
   Semaphore wake_;
   Mailbox<Work> work_;
   TableWriter tables_;
-  std::thread thread_;
+  std::thread writer_;
+  std::thread syncer_;
 };
 
 }  // namespace tandemq

@@ -93,6 +93,7 @@ void DiskGuard::Wait::poll(std::uint64_t running) {
 
 void DiskGuard::poll() {
   log_.poll(writes_.log_write.running());
+  sync_.poll(writes_.log_sync.running());
   tables_.poll(writes_.table_write.running());
   job_.poll(running_job_.running());
   failure_.poll(fails_ ? 1 : 0);
@@ -129,7 +130,7 @@ void DiskGuard::set_free_bytes(std::uint64_t bytes) {
 
 std::int64_t DiskGuard::waited_ms() const {
   const bool tables_hang = tables_.ms >= kTablesFactor * stall_ms_;
-  return std::max({log_.ms, job_.ms, failure_.ms, tables_hang ? tables_.ms : 0});
+  return std::max({log_.ms, sync_.ms, job_.ms, failure_.ms, tables_hang ? tables_.ms : 0});
 }
 
 bool DiskGuard::is_late() const {

@@ -103,7 +103,7 @@ class DiskGuard {
   bool stalled_ = false;  // As last reported.
   Instant proof_wanted_at_;
   Instant proved_at_;
-  Wait log_, tables_, job_, failure_;
+  Wait log_, sync_, tables_, job_, failure_;
 
   int probe_ = -1;  // The descriptor of the probe; the guard's thread.
   DiskOperation running_job_;

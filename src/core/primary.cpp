@@ -9,7 +9,8 @@ namespace tandemq {
 namespace {
 
 constexpr std::int64_t kRideMs = 10;
-constexpr std::size_t kRideBytes = 65'536;  // A draft of this size is worth a record of its own.
+constexpr std::size_t kRideBytes = 65'536;   // A draft of this size is worth a record of its own.
+constexpr std::size_t kRideOutputs = 1'000;  // So is one with this many outputs.
 
 // The next batch will want about as much room as this one had.
 Outputs take_all(Outputs& outputs) {
@@ -57,7 +58,11 @@ void Primary::tick(Instant now) {
 
 Instant Primary::next_due() const {
   if (rests_) return Instant::never();
-  return std::min({broker_.next_due(), draft_until_, materialiser_.next_due(position_.lsn)});
+  return std::min({broker_.next_due(), draft_due(), materialiser_.next_due(position_.lsn)});
+}
+
+Instant Primary::draft_due() const {
+  return effects_.gathered_count > 0 ? window_end_ : draft_since_.plus_ms(kRideMs);
 }
 
 std::optional<Record> Primary::seal(Instant now, bool at_once) {
@@ -71,19 +76,25 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
     return std::nullopt;
   }
   const bool round = materialiser_.due(position_.lsn, now);
-  if (!effects_.record.empty() && draft_until_.is_never()) draft_until_ = now.plus_ms(kRideMs);
-  const bool rides = !at_once && !round && effects_.output_count() == 0 && now < draft_until_ &&
-                     effects_.record.size() < kRideBytes;
+  const std::size_t held = effects_.output_count();
   std::optional<Record> record;
-  if (!effects_.record.empty() && !rides) {
+  if (effects_.record.empty()) {
+    for (const Outputs& outputs : effects_.outputs)
+      wait_only_for(position_.lsn, outputs, broker_.context().clients.connections);
+  } else {
+    draft_since_ = std::min(draft_since_, now);
+    const bool rides = !at_once && !round && held <= effects_.gathered_count &&
+                       held < kRideOutputs && effects_.record.size() < kRideBytes &&
+                       now < draft_due();
+    if (rides) return std::nullopt;
     record = effects_.record.seal(position_, term_, now);
     position_ = record->position;
     effects_.next_lsn = position_.lsn + 1;
-    draft_until_ = Instant::never();
-  } else {
-    for (const Outputs& outputs : effects_.outputs)
-      wait_only_for(position_.lsn, outputs, broker_.context().clients.connections);
+    draft_since_ = Instant::never();
+    const CommitWindow& window = broker_.context().policy.window;
+    if (held > 0) window_end_ = now.plus_ms(syncs_ ? window.with_sync_ms : window.without_sync_ms);
   }
+  if (held > 0 || round || at_once) last_awaited_ = position_.lsn;
   hold_outputs();
   if (round) materialiser_.collect(position_, now);
   return record;
@@ -91,6 +102,7 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
 
 // Without a record of its own a held output waits for those before it.
 void Primary::hold_outputs() {
+  effects_.gathered_count = 0;
   for (std::size_t i = 0; i < kCommitLevels; ++i) {
     const auto level = static_cast<CommitLevel>(i);
     Outputs& outputs = effects_.at(level);
@@ -114,8 +126,8 @@ Awaited Primary::awaited() const {
   const auto awaited = [this](CommitLevel level) {
     return level == broker_.context().policy.level ? UINT64_MAX : gate_.awaited(level);
   };
-  return {awaited(CommitLevel::local), awaited(CommitLevel::written),
-          awaited(CommitLevel::flushed)};
+  return {awaited(CommitLevel::local), awaited(CommitLevel::written), awaited(CommitLevel::flushed),
+          last_awaited_};
 }
 
 Lsn Primary::settled() const {

@@ -39,8 +39,11 @@ class Primary {
 
   // Ends the batch. The record, if there is one, must be appended to the log; its outputs wait.
   // Unless `at_once` is set, changes that no output waits for, such as acknowledgements from
-  // receivers, may be deferred to a later record for up to 10 ms.
+  // receivers, may be deferred to a later record for up to 10 ms. Messages may be deferred too,
+  // with their outputs, until the end of the commit window (broker/gathering.hpp).
   std::optional<Record> seal(Instant now, bool at_once = true);
+  // Whether each commit syncs the disk now. The default of the commit window depends on it.
+  void set_syncing(bool syncs) { syncs_ = syncs; }
   // While set, no timer runs and nothing is sealed, so the peer can lead from this position.
   // Outputs are still released.
   void rest(bool rests) { rests_ = rests; }
@@ -72,6 +75,7 @@ class Primary {
   [[nodiscard]] Lsn settled() const;  // Committed at the level of the node: it is never undone.
 
  private:
+  [[nodiscard]] Instant draft_due() const;  // When the deferred changes have to be sealed.
   void hold_outputs();
 
   Broker broker_;
@@ -80,7 +84,10 @@ class Primary {
   Materialiser materialiser_;
   Term term_;
   Position position_;
-  Instant draft_until_ = Instant::never();  // Deadline for sealing deferred changes.
+  Instant draft_since_ = Instant::never();  // The time of the oldest deferred change.
+  Instant window_end_;    // Of the commit window behind the last record with outputs.
+  Lsn last_awaited_ = 0;  // See Awaited::last.
+  bool syncs_ = true;
   bool rests_ = false;
   std::vector<Outputs> ready_;
 };

@@ -58,19 +58,15 @@ void Runner::lead(const Config& config, Role role) {
   ENSURE(!role_, "a node leads once");
   role_.emplace(std::move(role));
   role_->primary.broker().context().ongoing.slice_is_over = [this] { return slice_.is_over(); };
-  flushing_ = role_->feed.quorum().needs_flush();
   committer_.emplace(
       role_->store, config,
       Committer::Callbacks{
           [this](Lsn written, Lsn flushed) {
-            post([this, written, flushed](Primary&, Instant) {
-              role_->feed.local(written, flushed);
-            });
+            if (progress_.report(written, flushed)) post([](Primary&, Instant) {});
           },
           [this] { post([](Primary& p, Instant) { p.tables_written(); }); }, role_->archived,
           [this] { return std::min(followed_.load(), site_followed_.load()); },
           [this] { return std::max(allowance_.load(), site_allowance_.load()); }, &timings_});
-  committer_->set_flush(flushing_);
   body_reader_.emplace(role_->store, [this](const BodiesRead& read) {
     post([this, read](Primary& p, Instant now) {
       report_absent(read.absent, p.broker().state(), role_->store.damage());
@@ -145,7 +141,7 @@ bool Runner::has_work() const {
   return tick_is_due_ || (batches_.has_any() && !switchover.is_under_way());
 }
 
-// One round of the io_context would not do: under TLS the link moves 16 KB in a round, and a
+// One round of the io_context would not do: the link moves 256 KB in a round, and a
 // request to the witness takes several. The limit keeps the handlers from starving the slices in
 // turn.
 void Runner::serve_others(StepTimer& timer) {
@@ -262,7 +258,10 @@ void Runner::finish_batch(Instant now) {
   if (retired_) return;
   Primary& primary = role_->primary;
   Feed& feed = role_->feed;
+  const auto [written, flushed] = progress_.take(feed.quorum().write_awaited());
+  feed.local(written, flushed);
   primary.rest(feed.switchover().has_offered_lead());
+  primary.set_syncing(feed.quorum().syncs_commits());
   log_accepted(now);
   const std::size_t held_before = primary.gate().held_count();
   auto record =
@@ -271,7 +270,7 @@ void Runner::finish_batch(Instant now) {
   feed.await(primary.awaited());
   if (record) {
     feed.append(*record, now);
-    committer_->append(std::move(*record));
+    committer_->append(std::move(*record), feed.quorum().needs_flush());
   }
   feed.send_comparison();  // What is to be sealed is, so that the State stands where the log does.
   if (feed.next_due() <= now) feed.tick(now);
@@ -293,10 +292,7 @@ void Runner::commit() {
     commit_timer_.released(first_held(role_->primary.gate()));
     feed.await(role_->primary.awaited());
   }
-  if (feed.quorum().needs_flush() != flushing_) {
-    flushing_ = !flushing_;
-    committer_->set_flush(flushing_);
-  }
+  committer_->set_flush(feed.quorum().needs_flush());
   allowance_ = feed.log_allowance();  // Before what it belongs to.
   followed_ = feed.needed_from();
 }
@@ -324,7 +320,7 @@ void Runner::finish() {
   }
   if (auto record = role_->primary.seal(now, true)) {
     role_->feed.append(*record, now);
-    committer_->append(std::move(*record));
+    committer_->append(std::move(*record), true);
   }
   role_->replicate(now);
   committer_->stop();
@@ -344,10 +340,10 @@ void Runner::carry_out(Outputs&& outputs) {
 
 void Runner::set_timer(Instant now) {
   // A timer that is set too early costs a tick that finds nothing; one for each change of the next
-  // deadline would cost a system call a batch.
+  // deadline would cost a system call a batch. One that this batch has overtaken is set again.
   const Instant tick_at = tick_is_due_ ? Instant::never() : role_->primary.next_due();
   const Instant due = std::min(tick_at, role_->feed.next_due());
-  if (due >= timer_at_) return;
+  if (due.is_never() || (due >= timer_at_ && (timer_at_ > now || due <= now))) return;
   timer_at_ = due;
   timer_.expires_after(std::chrono::milliseconds(std::max<std::int64_t>(0, ms_between(now, due))));
   timer_.async_wait([this](const asio::error_code& error) {

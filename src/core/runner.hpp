@@ -15,6 +15,7 @@
 #include "core/commit_timings.hpp"
 #include "core/committer.hpp"
 #include "core/connection_log.hpp"
+#include "core/log_progress.hpp"
 #include "core/primary.hpp"
 #include "core/step_timer.hpp"
 #include "core/time_slice.hpp"
@@ -141,7 +142,7 @@ class Runner {
   ConnectionLog& log_;
   std::optional<Role> role_;
   bool retired_ = false;
-  bool flushing_ = false;                  // What was passed to the committer.
+  LogProgress progress_;
   std::atomic<Lsn> followed_{UINT64_MAX};  // The feed needs the log from here on.
   std::atomic<std::uint64_t> allowance_{0};
   std::atomic<Lsn> site_followed_{UINT64_MAX};  // The same of followers at other sites.

@@ -32,11 +32,13 @@ class Committed {
   std::array<Lsn, kCommitLevels> up_to_;
 };
 
-// The first record on which an output waits at a level other than the node's; UINT64_MAX: none.
+// The records for which the primary waits.
 struct Awaited {
+  // The first on which an output waits at a level other than the node's; UINT64_MAX: none.
   Lsn local = UINT64_MAX;
   Lsn written = UINT64_MAX;
   Lsn flushed = UINT64_MAX;
+  Lsn last = UINT64_MAX;  // Nothing waits for a later one, at any level.
 };
 
 }  // namespace tandemq

@@ -54,10 +54,7 @@ LogReceiver::LogReceiver(asio::io_context& io, const Clock& clock, const Config&
                     post([this, written, flushed] { standby_.local(written, flushed); });
                   },
                   [this] { post([this] { standby_.tables_written(); }); }, callbacks_.archived,
-                  nullptr, nullptr, &callbacks_.timings}) {
-  flushing_ = config.replication.mode == ReplicationMode::flushed;
-  committer_.set_flush(flushing_);
-}
+                  nullptr, nullptr, &callbacks_.timings}) {}
 
 LogReceiver::~LogReceiver() {
   stop();
@@ -179,11 +176,9 @@ bool LogReceiver::outdate() {
 // ---------------------------------------------------------------- carry out
 
 void LogReceiver::drain() {
-  for (Record& record : standby_.take_records()) committer_.append(std::move(record));
-  if (standby_.wants_flush() != flushing_) {
-    flushing_ = !flushing_;
-    committer_.set_flush(flushing_);
-  }
+  for (Record& record : standby_.take_records())
+    committer_.append(std::move(record), standby_.wants_flush());
+  committer_.set_flush(standby_.wants_flush());
   if (auto changes = standby_.take_tables()) committer_.write_tables(std::move(*changes));
   for (Demand& demand : standby_.take_demands()) {
     if (stopped_) return;

@@ -136,7 +136,6 @@ class LogReceiver {
   bool disk_late_ = false;
   bool owes_outdated_ = false;  // To node.state, when the disk responds again.
   bool offered_ = false;        // On this link, that this node leads.
-  bool flushing_ = false;
   std::optional<Snapshot> snapshot_;
   asio::steady_timer timer_;
   Instant timer_at_ = Instant::never();

@@ -10,7 +10,8 @@ using namespace tandemq;
 
 TEST_CASE("a rule has a level and says whom it is about, and is written as it was read") {
   for (const char* text : {"memory topic telemetry/#", "local topic +/state", "standby user plc 7",
-                           "standby_flushed user meter", "memory topic $x/+"}) {
+                           "standby_flushed user meter", "memory topic $x/+",
+                           "immediate topic commands/#", "immediate user hmi"}) {
     const auto rule = parse_ack_rule(text);
     REQUIRE_MESSAGE(rule.has_value(), text);
     CHECK(text_of(*rule) == text);

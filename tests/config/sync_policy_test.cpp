@@ -31,3 +31,13 @@ TEST_CASE("anything else is an error that says what it is and what may be there"
     CHECK(policy.error().text.find("interval:MS") != std::string::npos);
   }
 }
+
+TEST_CASE("the commit window is auto or a number of milliseconds") {
+  CHECK(parse_commit_window("auto")->with_sync_ms == 10);
+  CHECK(parse_commit_window("auto")->without_sync_ms == 2);
+  CHECK(parse_commit_window("0")->with_sync_ms == 0);
+  CHECK(parse_commit_window("1000")->without_sync_ms == 1'000);
+  for (const std::string wrong : {"", "-1", "1001", "5ms", "off"})
+    CHECK(parse_commit_window(wrong).error().text ==
+          "store.commit_window_ms = '" + wrong + "': expected auto, or a number from 0 to 1000");
+}

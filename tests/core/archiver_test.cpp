@@ -42,7 +42,7 @@ TEST_CASE("the log keeps what is not archived, however long it gets") {
   Committer committer(
       store, config,
       {[](Lsn, Lsn) {}, [&written] { written.release(); }, [] { return archived; }, nullptr});
-  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn, std::string(90, 'x')));
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn, std::string(90, 'x')), true);
   TableChanges changes;
   changes.at.lsn = 100;
   committer.write_tables(TableChanges(changes));

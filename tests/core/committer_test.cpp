@@ -3,7 +3,9 @@
 #include "config/config.hpp"
 #include "tests/store/memory_store.hpp"
 
+#include <atomic>
 #include <condition_variable>
+#include <future>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -76,12 +78,12 @@ TEST_CASE("a record is told to be flushed when it is on the disk, not before") {
   MemoryStore store;
   Told told(store);
   Committer committer(store, Config{}, told.callbacks());
-  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn));
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
   told.await(100);
   CHECK_FALSE(told.told_too_early);
   CHECK_FALSE(told.fell);
   CHECK(store.last_lsn() == 100);
-  committer.append(record_of(101));
+  committer.append(record_of(101), true);
   told.await(101);
   committer.stop();
   CHECK(committer.backlog_bytes() == 0);
@@ -93,7 +95,7 @@ TEST_CASE("what was appended is on the disk after stop(), whatever store.sync sa
   Config config;
   config.store.sync = "never";
   Committer committer(store, config, told.callbacks());
-  committer.append(record_of(1));
+  committer.append(record_of(1), false);
   committer.stop();
   CHECK(store.last_lsn() == 1);
   CHECK(store.unsynced() == 0);
@@ -106,7 +108,7 @@ TEST_CASE("each fsync is measured, with the records that it forced to the disk")
   auto callbacks = told.callbacks();
   callbacks.timings = &timings;
   Committer committer(store, Config{}, std::move(callbacks));
-  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn));
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
   told.await(100);
   committer.write_tables({});
   committer.stop();
@@ -122,12 +124,50 @@ TEST_CASE("with store.sync = interval the log is forced to the disk a little lat
   Config config;
   config.store.sync = "interval:1";
   Committer committer(store, config, told.callbacks());
-  committer.append(record_of(1));
+  committer.append(record_of(1), false);
   told.await_written(1);
   told.await(1);
   CHECK(store.unsynced() == 0);
   CHECK(store.last_lsn() == 1);
   CHECK_FALSE(told.told_too_early);
+}
+
+TEST_CASE("with store.sync = commit a record that nothing waits for is synced later") {
+  MemoryStore store;
+  Told told(store);
+  Committer committer(store, Config{}, told.callbacks());
+  const auto began = std::chrono::steady_clock::now();
+  committer.append(record_of(1), false);
+  told.await(1);
+  CHECK(std::chrono::steady_clock::now() - began >= std::chrono::seconds(1));
+  CHECK(store.unsynced() == 0);
+}
+
+TEST_CASE("records are written while the periodic sync hangs, and that sync does not cover them") {
+  MemoryStore store;
+  std::promise<void> began;
+  std::promise<void> may_end;
+  std::atomic<int> syncs{0};
+  store.before_sync = [&] {
+    if (syncs++ > 0) return;
+    began.set_value();
+    may_end.get_future().wait();
+  };
+  Told told(store);
+  CommitTimings timings;
+  auto callbacks = told.callbacks();
+  callbacks.timings = &timings;
+  Config config;
+  config.store.sync = "interval:1";
+  Committer committer(store, config, std::move(callbacks));
+  committer.append(record_of(1), false);
+  began.get_future().wait();
+  committer.append(record_of(2), false);
+  told.await_written(2);
+  CHECK(timings.log_sync.running() != 0);  // The DiskGuard sees it.
+  may_end.set_value();
+  told.await(2);
+  CHECK(syncs == 2);
 }
 
 TEST_CASE("set_flush() outdoes store.sync, and what waited is forced to the disk then") {
@@ -140,15 +180,15 @@ TEST_CASE("set_flush() outdoes store.sync, and what waited is forced to the disk
     config.replication.peer = "127.0.0.1:1";
   }
   Committer committer(store, config, told.callbacks());
-  committer.append(record_of(1));
+  committer.append(record_of(1), false);
   told.await_written(1);
   if (config.replication.peer.empty()) CHECK(store.unsynced() > 0);
   committer.set_flush(true);
   told.await(1);
-  committer.append(record_of(2));
+  committer.append(record_of(2), true);
   told.await(2);
   committer.set_flush(false);
-  committer.append(record_of(3));
+  committer.append(record_of(3), false);
   told.await_written(3);
   if (config.replication.peer.empty()) {
     CHECK(store.unsynced() > 0);
@@ -185,7 +225,7 @@ TEST_CASE("the log keeps what a standby needs, as far as replication.log_bytes_m
   callbacks.followed = [needed] { return needed; };
   callbacks.allowance = [allowance] { return allowance; };
   Committer committer(store, config, std::move(callbacks));
-  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn));
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
   TableChanges changes;
   changes.at.lsn = 100;
   committer.write_tables(TableChanges(changes));
@@ -212,7 +252,7 @@ TEST_CASE("the log is trimmed to its bound, but never beyond what a crash leaves
   Config config;
   config.store.log_bytes_max = 1'000;
   Committer committer(store, config, told.callbacks());
-  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn));
+  for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
   told.await(100);
   int rounds = 0;
   const auto write_tables_at = [&](Lsn lsn) {
@@ -226,7 +266,7 @@ TEST_CASE("the log is trimmed to its bound, but never beyond what a crash leaves
   write_tables_at(99);  // It is not on the disk yet.
   // A batch is trimmed after its records were reported: before those of the next one.
   for (Lsn lsn = 101; lsn <= 102; ++lsn) {
-    committer.append(record_of(lsn));
+    committer.append(record_of(lsn), true);
     told.await(lsn);
   }
   CHECK(store.first_lsn() == 50);

@@ -134,6 +134,10 @@ TEST_CASE("what waits for a standby that was lost waits until this node may go o
   CHECK(lab.feed.committed() == 6);
   CHECK(commit_phase(lab) == Commit::solo);
   CHECK(lab.feed.quorum().needs_flush());
+  lab.feed.await({.last = 6});  // Alone, the disk is needed only for a record that is awaited.
+  CHECK_FALSE(lab.feed.quorum().needs_flush());
+  lab.feed.await({.last = 7});
+  CHECK(lab.feed.quorum().needs_flush());
 }
 
 TEST_CASE("this node goes on alone only when all that was committed is on its own disk") {

@@ -1,0 +1,56 @@
+"""store.commit_window_ms: messages share a commit, and only awaited records are synced at once."""
+
+from support import wire
+from support.monitoring import ANY_PORT, metrics, value
+from support.wait import wait_until
+
+WINDOW = "--store.commit_window_ms=1000"
+
+
+def syncs(one):
+    return value(metrics(one), "tandemq_fsync_duration_seconds", "_count")
+
+
+def uptime_s(one):
+    return value(metrics(one), "tandemq_uptime_seconds")
+
+
+def publish(client, topic, qos=1):
+    """Retained, so that it is in the log whoever subscribes."""
+    client.send(wire.publish(topic, b"x", qos, 1, retain=True))
+
+
+def test_messages_of_many_devices_share_a_sync_and_survive_a_crash(daemon):
+    one = daemon(ANY_PORT, "--store.commit_window_ms=200")
+    devices = [one.connected() for _ in range(100)]
+    # A client that publishes right after its CONNACK counts as one that waits for each answer.
+    connected_at = uptime_s(one)
+    wait_until(lambda: uptime_s(one) > connected_at + 0.5, "a pause of the devices")
+    before = syncs(one)
+    for n, device in enumerate(devices):
+        publish(device, f"plant/{n}")
+        metrics(one)  # The next message comes in a batch of its own.
+    for device in devices:
+        device.expect(wire.PUBACK)
+    assert syncs(one) - before < 50
+    one.kill()
+    one.start()
+    assert one.ask("status")["retained"]["count"] == len(devices)
+
+
+def test_a_publisher_that_waits_for_each_puback_does_not_wait_for_the_window(daemon):
+    """With a window for each message the test would run into its timeout."""
+    with daemon(WINDOW).connected() as client:
+        for n in range(1, 1001):
+            assert client.publish("t", b"x", 1, n, retain=True).reason < 0x80
+
+
+def test_retained_qos_0_is_synced_about_once_a_second(daemon):
+    one = daemon(ANY_PORT)
+    with one.connected() as client:
+        before, first = syncs(one), one.ask("status")["lsn"]
+        for n in range(50):
+            publish(client, f"home/{n}", qos=0)
+            wait_until(lambda: one.ask("status")["lsn"] > first + n, "its record")
+        assert syncs(one) - before < 25
+        wait_until(lambda: syncs(one) > before, "a sync")
