@@ -1,9 +1,11 @@
 #include "topic/topic_tree.hpp"
 
+#include "base/checksum.hpp"
 #include "base/ensure.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -24,6 +26,8 @@ constexpr std::size_t kInlineName = 15;
 constexpr std::size_t kMapNodeSize = 32;
 // A longer topic counts as several visits, because a search compares it with many others.
 constexpr std::size_t kVisitBytes = 512;
+// The list of entries shrinks when its capacity is this many times its size.
+constexpr std::size_t kSpareFactor = 8;
 
 std::size_t text_cost(std::string_view topic) {
   return topic.size() > kInlineName ? topic.size() + 1 : 0;
@@ -102,16 +106,29 @@ bool LevelOrder::operator()(std::string_view left, std::string_view right) const
 
 std::optional<std::uint32_t> TopicTree::set(std::string_view topic, std::uint32_t value) {
   ENSURE(!topic.empty(), "a topic name has at least one byte");
-  const auto place = topics_.lower_bound(topic);
-  if (place != topics_.end() && place->first == topic) return std::exchange(place->second, value);
-  topics_.emplace_hint(place, topic, value);
+  const std::uint32_t hash = table_hash(topic);
+  if (const std::uint32_t number = number_of(topic, hash); number != 0)
+    return std::exchange(entries_[number - 1]->second, value);
+  entries_.push_back(topics_.emplace(topic, value).first);
+  index_.insert(hash, static_cast<std::uint32_t>(entries_.size()));
   text_size_ += text_cost(topic);
   return std::nullopt;
 }
 
 std::optional<std::uint32_t> TopicTree::erase(std::string_view topic) {
-  const auto place = topics_.find(topic);
-  if (place == topics_.end()) return std::nullopt;
+  const std::uint32_t hash = table_hash(topic);
+  const std::uint32_t number = number_of(topic, hash);
+  if (number == 0) return std::nullopt;
+  const Topics::iterator place = entries_[number - 1];
+  index_.erase(hash, number);
+  if (number != entries_.size()) {  // The last entry fills the gap.
+    const std::uint32_t moved = table_hash(entries_.back()->first);
+    index_.erase(moved, static_cast<std::uint32_t>(entries_.size()));
+    index_.insert(moved, number);
+    entries_[number - 1] = entries_.back();
+  }
+  entries_.pop_back();
+  if (entries_.size() <= entries_.capacity() / kSpareFactor) entries_.shrink_to_fit();
   const std::uint32_t value = place->second;
   text_size_ -= text_cost(topic);
   topics_.erase(place);
@@ -119,9 +136,25 @@ std::optional<std::uint32_t> TopicTree::erase(std::string_view topic) {
 }
 
 std::optional<std::uint32_t> TopicTree::find(std::string_view topic) const {
-  const auto place = topics_.find(topic);
-  if (place == topics_.end()) return std::nullopt;
-  return place->second;
+  const std::uint32_t number = number_of(topic, table_hash(topic));
+  if (number == 0) return std::nullopt;
+  return entries_[number - 1]->second;
+}
+
+std::uint32_t TopicTree::number_of(std::string_view topic, std::uint32_t hash) const {
+  return index_.find(hash,
+                     [&](std::uint32_t number) { return entries_[number - 1]->first == topic; });
+}
+
+// A search from the root is the last resort: the wanted topic is often the next one, or has exactly
+// this name.
+TopicTree::Topics::const_iterator TopicTree::skip_to(Topics::const_iterator passed,
+                                                     std::string_view name) const {
+  const auto next = std::next(passed);
+  if (next == topics_.end() || !LevelOrder()(next->first, name)) return next;
+  if (const std::uint32_t number = number_of(name, table_hash(name)); number != 0)
+    return entries_[number - 1];
+  return topics_.lower_bound(name);
 }
 
 void TopicTree::match(std::string_view filter, std::vector<std::uint32_t>& out) const {
@@ -149,7 +182,7 @@ void TopicTree::match(std::string_view filter, TopicCursor& cursor, std::size_t 
       out.push_back({at->first, at->second});
       ++at;
     } else {
-      at = topics_.lower_bound(std::string_view(cursor.from));
+      at = skip_to(at, cursor.from);
     }
   }
   cursor.from.clear();
@@ -170,7 +203,8 @@ void TopicTree::for_each(const std::function<void(std::string_view, std::uint32_
 }
 
 std::size_t TopicTree::memory_size() const {
-  return topics_.size() * (kMapNodeSize + sizeof(decltype(topics_)::value_type)) + text_size_;
+  return topics_.size() * (kMapNodeSize + sizeof(Topics::value_type)) + text_size_ +
+         entries_.capacity() * sizeof(Topics::iterator) + index_.memory_size();
 }
 
 }  // namespace tandemq

@@ -1,8 +1,10 @@
 // Topic names in order, each with a 32-bit value of the owner (a slot of its own table): the index
 // of retained messages. Finds by filter, in pages, so that "#" over a million topics does not hold
-// up the thread. Never looks at the values.
+// up the thread. A hash index finds a whole name without a search. Never looks at the values.
 // Owned by State; used by the thread that owns State.
 #pragma once
+
+#include "topic/slot_table.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -36,6 +38,11 @@ class TopicTree {
     std::uint32_t value;
   };
 
+  // Not copied: the index points into the map.
+  TopicTree() = default;
+  TopicTree(TopicTree&&) = default;
+  TopicTree& operator=(TopicTree&&) = default;
+
   // Returns the value that it replaces, if any.
   std::optional<std::uint32_t> set(std::string_view topic, std::uint32_t value);
   // Returns the value that was there, if any.
@@ -60,7 +67,16 @@ class TopicTree {
   std::size_t memory_size() const;
 
  private:
-  std::map<std::string, std::uint32_t, LevelOrder> topics_;
+  using Topics = std::map<std::string, std::uint32_t, LevelOrder>;
+
+  // Returns the topic's number in `index_`, or 0.
+  std::uint32_t number_of(std::string_view topic, std::uint32_t hash) const;
+  // Returns the first topic that is not before `name`. `passed` is before `name`.
+  Topics::const_iterator skip_to(Topics::const_iterator passed, std::string_view name) const;
+
+  Topics topics_;
+  std::vector<Topics::iterator> entries_;  // All of `topics_`, in any order.
+  SlotTable index_;                        // Positions in `entries_` plus 1, by topic.
   std::size_t text_size_ = 0;
 };
 

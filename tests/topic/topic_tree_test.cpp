@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 #include <doctest/doctest.h>
@@ -61,6 +62,28 @@ TEST_CASE("a topic has the value that was set last until it is erased") {
   CHECK(tree.erase("a/b") == 3U);
   CHECK_FALSE(tree.find("a/b"));
   CHECK(tree.size() == 1);
+}
+
+TEST_CASE("topics are found by name while others are set and erased") {
+  RandomTopics random(3);
+  TopicTree tree;
+  std::map<std::string, std::uint32_t> expected;
+  for (std::uint32_t i = 0; i < 4000; ++i) {
+    const std::string name = random.name();
+    const auto found = expected.find(name);
+    const auto value = found == expected.end() ? std::nullopt : std::optional(found->second);
+    REQUIRE(tree.find(name) == value);
+    if (random.below(2) == 0) {
+      REQUIRE(tree.set(name, i) == value);
+      expected[name] = i;
+    } else {
+      REQUIRE(tree.erase(name) == value);
+      expected.erase(name);
+    }
+  }
+  TopicTree moved = std::move(tree);
+  for (const auto& entry : expected) REQUIRE(moved.erase(entry.first) == entry.second);
+  CHECK(moved.size() == 0);
 }
 
 TEST_CASE("the search finds what the naive match finds, in order, with any page size") {
