@@ -19,7 +19,7 @@
 namespace tandemq {
 
 // What a node can follow. A log may hold what belongs to its level only after both can read it.
-inline constexpr std::uint32_t kFeatureLevel = 6;
+inline constexpr std::uint32_t kFeatureLevel = 7;
 inline constexpr std::size_t kFrameBytesMax = 512U << 20U;
 inline constexpr std::size_t kTextBytesMax = 1'024;  // Of a sentence; a longer one is cut.
 

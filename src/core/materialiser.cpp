@@ -20,9 +20,11 @@ constexpr std::size_t kCrowdMax = 8'192;
 constexpr std::size_t kGrowthMin = 2'048;
 constexpr std::size_t kGrowthPerSession = 32;
 // A round that holds up the core for a few milliseconds at most begins when this much stays:
-// subscriptions, wills and retained topics, which have a row each, or messages that wait in queues.
+// subscriptions, wills and blocks of retained ids, which have a row each, retained messages, or
+// messages that wait in queues.
 constexpr std::size_t kSingleRowsMax = 4'096;
 constexpr std::uint64_t kSingleBytesMax = 4'000'000;
+constexpr std::size_t kRetainedMax = 32'768;
 constexpr std::size_t kWaitingMax = 16'384;
 constexpr std::uint64_t kWaitingBytesMax = 4'000'000;
 // What only passes through gets a round of its own when it would make a later one too long.
@@ -36,10 +38,11 @@ constexpr std::size_t kBehindFactor = 8;
 bool Materialiser::due(Lsn last, Instant now) const {
   if (under_way_) return false;
   const TableMarks& marks = state_.marks();
-  const bool much =
-      marks.single_rows() >= kSingleRowsMax || marks.single_bytes >= kSingleBytesMax ||
-      marks.waiting_deliveries >= kWaitingMax || marks.waiting_bytes >= kWaitingBytesMax ||
-      marks.blocks.size() >= kBlocksMax || marks.unwritten_bytes >= kBytesMax;
+  const bool much = marks.single_rows() >= kSingleRowsMax ||
+                    marks.single_bytes >= kSingleBytesMax ||
+                    marks.waiting_deliveries >= kWaitingMax ||
+                    marks.waiting_bytes >= kWaitingBytesMax || marks.blocks.size() >= kBlocksMax ||
+                    marks.unwritten_bytes >= kBytesMax || marks.unwritten_retained >= kRetainedMax;
   return much || has_backlog_grown() || now >= next_due(last);
 }
 
@@ -47,7 +50,8 @@ bool Materialiser::is_behind() const {
   const TableMarks& marks = state_.marks();
   return under_way_ && !changes_ &&
          (marks.single_rows() >= kBehindFactor * kSingleRowsMax ||
-          marks.single_bytes >= kBehindFactor * kSingleBytesMax);
+          marks.single_bytes >= kBehindFactor * kSingleBytesMax ||
+          marks.unwritten_retained >= kBehindFactor * kRetainedMax);
 }
 
 // Only growth counts. Messages that wait briefly for a busy receiver keep the total level.

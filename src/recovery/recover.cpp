@@ -67,7 +67,7 @@ class Recoverer {
     std::vector<TableRow> away;
     state_.expect(table, store_.rows_about(table));
     const auto read = store_.read_table(table, [&](ByteView key, ByteView value) {
-      if (table == Table::retained && is_away(key, value)) {
+      if (table == Table::retained && !evicted_of(key, value).empty()) {
         away.push_back({table, std::string(key), std::string(value)});
       } else {
         restore(table, key, value);
@@ -89,16 +89,19 @@ class Recoverer {
     add({where, restored.error().text, std::string(value), restored.error().cause});
   }
 
-  // Whether the body of this retained message has left memory since its row was read.
-  [[nodiscard]] bool is_away(ByteView topic, ByteView value) const {
-    const auto id = read_retained_row(topic, value);
-    const StoredMessage* stored = id ? state_.stored(*id) : nullptr;
-    return stored != nullptr && !stored->body;
+  // Returns the retained messages of this row whose bodies have left memory since they were read.
+  [[nodiscard]] std::vector<MessageId> evicted_of(ByteView key, ByteView value) const {
+    auto ids = read_retained_row(key, value).value_or(std::vector<MessageId>());
+    std::erase_if(ids, [this](MessageId id) {
+      const StoredMessage* stored = state_.stored(id);
+      return stored == nullptr || stored->body;
+    });
+    return ids;
   }
 
   void restore_away(const TableRow& row) {
-    const MessageId id = *read_retained_row(row.key, row.value);
-    for (const MessageRef& message : read_bodies(store_, {id}).bodies) state_.take_body(message);
+    const BodiesRead read = read_bodies(store_, evicted_of(row.key, row.value));
+    for (const MessageRef& message : read.bodies) state_.take_body(message);
     restore(row.table, row.key, row.value);
   }
 

@@ -50,11 +50,6 @@ void State::for_each_session(const std::function<void(const Session&)>& visit) c
     if (session) visit(*session);
 }
 
-MessageRef State::find_retained(std::string_view topic) const {
-  const auto slot = retained_topics_.find(topic);
-  return slot ? retained_[*slot] : nullptr;
-}
-
 const RetainedWalks* State::retained_walks(SessionId session) const {
   const auto found = retained_walks_.find(session);
   return found == retained_walks_.end() ? nullptr : &found->second;
@@ -351,45 +346,6 @@ void State::apply_to(const IncomingReleased& m) {
          "only what was taken is released");
   incoming.erase(found);
   mark(session);
-}
-
-void State::apply_to(const RetainedSet& m) {
-  StoredMessage& stored = refer(m.message);
-  marks_.add_retained(stored.body->topic);
-  set_retained(stored);
-}
-
-void State::set_retained(StoredMessage& stored) {
-  std::uint32_t slot = static_cast<std::uint32_t>(retained_.size());
-  if (free_retained_.empty()) {
-    retained_.emplace_back();
-  } else {
-    slot = free_retained_.back();
-    free_retained_.pop_back();
-  }
-  retained_bytes_ += stored.size;
-  const auto before = retained_topics_.set(stored.body->topic, slot);
-  retained_[slot] = stored.body;
-  if (before) forget_retained(*before);
-  stored.retained = true;  // Last: it may have been the one before, too.
-}
-
-void State::apply_to(const RetainedCleared& m) {
-  const auto slot = retained_topics_.erase(m.topic);
-  if (!slot) return;
-  marks_.add_retained(m.topic);
-  forget_retained(*slot);
-}
-
-void State::forget_retained(std::uint32_t slot) {
-  StoredMessage& stored = *messages_.find(retained_[slot]->id);
-  retained_bytes_ -= stored.size;
-  retained_[slot].reset();
-  free_retained_.push_back(slot);
-  stored.retained = false;
-  // Others may still wait for it: from now on its body may leave memory.
-  if (stored.tabled && !stored.is_linked()) evictable_.push_back(stored);
-  forget(stored);
 }
 
 void State::apply_to(const RetainedProgress& m) {

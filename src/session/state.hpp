@@ -69,7 +69,9 @@ class State {
 
   [[nodiscard]] const TopicTree& retained_topics() const { return retained_topics_; }
   // The message behind a value of retained_topics().
-  [[nodiscard]] const MessageRef& retained(std::uint32_t slot) const { return retained_[slot]; }
+  [[nodiscard]] const MessageRef& retained(std::uint32_t slot) const {
+    return retained_[slot]->body;
+  }
   [[nodiscard]] MessageRef find_retained(std::string_view topic) const;
   [[nodiscard]] std::uint64_t retained_bytes() const { return retained_bytes_; }
   [[nodiscard]] const RetainedWalks* retained_walks(SessionId session) const;  // Null if empty.
@@ -190,13 +192,15 @@ class State {
   void mark(Session& session);
   void add_filter(Session& session, const std::string& filter);
   void set_retained(StoredMessage& stored);
+  void mark_retained(const StoredMessage& stored);  // After a change of StoredMessage::retained.
 
   Result<void> restore_session(ByteView key, Reader& fields, ByteView value);
   Result<void> restore_subscription(ByteView key, Reader& fields);
   Result<void> restore_messages(ByteView key, ByteView value);
   Result<void> restore_queue(ByteView key, ByteView value);
   Result<void> restore_delivery(Session& session, RowDelivery&& row);
-  Result<void> restore_retained(ByteView topic, MessageId id);
+  Result<void> restore_retained(ByteView key, ByteView value);
+  Result<void> restore_retained(MessageId id);
   Result<void> restore_will(ByteView key, Reader& fields);
   Result<void> restore_site_block(ByteView key, Reader& fields);
   Result<void> restore_bridge(ByteView key, Reader& fields);
@@ -207,6 +211,7 @@ class State {
   void collect_session(SessionId id, TableChanges& changes);
   void collect_blocks(TableChanges& changes);
   void collect_messages(TableChanges& changes);
+  void collect_retained(TableChanges& changes);
   void note_message_row(MessageId first, const std::vector<MessageRef>& messages);
 
   std::vector<std::unique_ptr<Session>> sessions_;  // By id; slot 0 stays empty.
@@ -219,7 +224,7 @@ class State {
   std::size_t filter_bytes_ = 0;  // Of all sessions.
   MessageTable messages_;
   TopicTree retained_topics_;
-  std::vector<MessageRef> retained_;
+  std::vector<StoredMessage*> retained_;  // By slot; null if the slot is free.
   std::vector<std::uint32_t> free_retained_;
   std::uint64_t retained_bytes_ = 0;
   std::map<SessionId, RetainedWalks> retained_walks_;  // No entry is empty.
@@ -236,8 +241,10 @@ class State {
 
   TableMarks marks_;
   std::map<MessageId, MessageRow> message_rows_;  // By their first message.
-  StoredList being_written_;                      // Their rows are in the changes under way.
-  StoredList evictable_;  // Their rows are in the table, their bodies in memory.
+  // The retained messages that have a row, by block of ids.
+  std::map<std::uint64_t, RetainedBits> retained_blocks_;
+  StoredList being_written_;  // Their rows are in the changes under way.
+  StoredList evictable_;      // Their rows are in the table, their bodies in memory.
   std::uint64_t body_bytes_ = 0;
 };
 

@@ -4,8 +4,10 @@
 #include "session/rows.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <iterator>
 #include <map>
+#include <numeric>
 #include <string>
 
 namespace tandemq {
@@ -215,6 +217,15 @@ void check_retained_walks(Broken& broken, const Session* session, const Retained
                   "retained messages are owed without a subscription: ", walk.first);
 }
 
+std::size_t count_bits(const std::map<std::uint64_t, RetainedBits>& blocks) {
+  std::size_t count = 0;
+  for (const auto& block : blocks)
+    count = std::transform_reduce(
+        block.second.begin(), block.second.end(), count, std::plus<>(),
+        [](std::uint8_t byte) { return static_cast<std::size_t>(std::popcount(byte)); });
+  return count;
+}
+
 }  // namespace
 
 std::vector<std::string> State::check() const {
@@ -254,12 +265,12 @@ std::vector<std::string> State::check() const {
     broken.unless(bytes == session.outgoing.queued_bytes(), name, ": queued bytes are miscounted");
   });
   retained_topics_.for_each([&](std::string_view topic, std::uint32_t slot) {
-    const MessageRef& message = retained_[slot];
-    broken.unless(message && message->topic == topic, "retained: ", topic);
-    const StoredMessage* held = message ? stored(message->id) : nullptr;
-    broken.unless(held != nullptr, "retained, but gone: ", topic);
-    if (held != nullptr) ++held->counted;
+    const StoredMessage& held = *retained_[slot];
+    broken.unless(held.retained && held.body && held.body->topic == topic, "retained: ", topic);
+    ++held.counted;
   });
+  broken.unless(count_bits(retained_blocks_) + marks_.unwritten_retained == retained_topics_.size(),
+                "the retained messages of the tables are miscounted");
   for (const auto& [id, walks] : retained_walks_) check_retained_walks(broken, session(id), walks);
   std::uint64_t body_bytes = 0;
   std::size_t tabled = 0;

@@ -82,17 +82,7 @@ TableChanges State::collect_changes(const Position& at) {
   }
   marks_.filters.clear();
   collect_messages(changes);
-  for (const std::string& topic : marks_.retained) {
-    const auto slot = retained_topics_.find(topic);
-    if (slot) {
-      std::string fields;
-      Writer(fields).varint(number(retained_[*slot]->id));
-      changes.puts.push_back(sealed(Table::retained, topic, fields));
-    } else {
-      changes.deletes.push_back({Table::retained, topic});
-    }
-  }
-  marks_.retained.clear();
+  collect_retained(changes);
   for (const std::string& key : marks_.wills) {
     const auto will = wills_.find(key);
     const std::string fields =
@@ -180,6 +170,7 @@ void State::collect_messages(TableChanges& changes) {
   std::uint64_t bytes = 0;
   for (StoredMessage& stored : marks_.unwritten) {
     stored.tabled = true;
+    if (stored.retained) mark_retained(stored);
     bytes += stored.size;
     if (changes.messages.empty() || changes.messages.back().size() == kRowMessagesMax ||
         bytes > kRowBytesMax) {
@@ -191,7 +182,7 @@ void State::collect_messages(TableChanges& changes) {
   for (const std::vector<MessageRef>& messages : changes.messages)
     note_message_row(messages.front()->id, messages);
   being_written_.swap(marks_.unwritten);
-  marks_.unwritten_bytes = 0;
+  marks_.unwritten_bytes = marks_.unwritten_retained = 0;
 }
 
 void State::note_message_row(MessageId first, const std::vector<MessageRef>& messages) {
@@ -227,8 +218,9 @@ void State::mark_all() {
     mark(*session);
     for (const std::string& filter : session->filters) marks_.filters.emplace(session->id, filter);
   }
-  retained_topics_.for_each(
-      [this](std::string_view topic, std::uint32_t) { marks_.retained.emplace(topic); });
+  retained_blocks_.clear();
+  marks_.retained.clear();
+  marks_.unwritten_retained = retained_topics_.size();
   for (const auto& [client_id, will] : wills_) marks_.wills.insert(client_id);
   for (const auto& [topic, note] : sparkplug_notes_) marks_.wills.insert(kSparkplugKey + topic);
   for (const SiteBlock& block : site_messages_.blocks()) marks_.site_blocks.insert(block.number);
@@ -256,10 +248,7 @@ void State::expect(Table table, std::uint64_t rows) {
 Result<void> State::restore(Table table, ByteView key, ByteView value) {
   if (table == Table::messages) return restore_messages(key, value);
   if (table == Table::queue) return restore_queue(key, value);
-  if (table == Table::retained) {
-    const auto id = read_retained_row(key, value);
-    return id ? restore_retained(key, *id) : tl::unexpected(id.error());
-  }
+  if (table == Table::retained) return restore_retained(key, value);
   const auto opened = open_row(table, key, value);
   if (!opened) return tl::unexpected(opened.error());
   Reader fields(*opened);
@@ -390,14 +379,6 @@ Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
   } else {
     ++inflight_count_;
   }
-  return {};
-}
-
-Result<void> State::restore_retained(ByteView topic, MessageId id) {
-  const StoredMessage* const found = stored(id);
-  if (found == nullptr) return failure("its message " + std::to_string(number(id)) + " is missing");
-  if (!found->body || found->body->topic != topic || topic.empty()) return misfit();
-  set_retained(refer(id));
   return {};
 }
 

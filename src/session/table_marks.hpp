@@ -34,22 +34,20 @@ struct TableMarks {
   std::vector<QueueBlock> blocks;   // With a row that is out of date; some of them twice.
   std::vector<MessageId> sparse;    // Rows of messages most of which are gone.
   std::set<std::pair<SessionId, std::string>> filters;
-  std::unordered_set<std::string> retained;  // Topics.
-  std::unordered_set<std::string> wills;     // Client ids.
-  std::set<std::uint64_t> site_blocks;       // Numbers.
-  std::set<std::string> bridges;             // Names, and kSiteKey.
-  std::set<std::string> config;              // Keys of ConfigPut.
-  std::uint64_t single_bytes = 0;  // Rough size of `filters`, `retained`, `wills`, `config`.
-  StoredList unwritten;            // Messages without a row.
+  std::set<std::uint64_t> retained;       // Blocks of message ids.
+  std::unordered_set<std::string> wills;  // Client ids.
+  std::set<std::uint64_t> site_blocks;    // Numbers.
+  std::set<std::string> bridges;          // Names, and kSiteKey.
+  std::set<std::string> config;           // Keys of ConfigPut.
+  std::uint64_t single_bytes = 0;         // Rough size of `filters`, `wills`, `config`.
+  StoredList unwritten;                   // Messages without a row.
   std::uint64_t unwritten_bytes = 0;
+  std::size_t unwritten_retained = 0;  // Retained messages among them.
   std::size_t waiting_deliveries = 0;  // Without a row, and in a queue and not in flight,
   std::uint64_t waiting_bytes = 0;     // and the size of their messages.
 
   void add_filter(SessionId session, const std::string& filter) {
     if (filters.emplace(session, filter).second) single_bytes += filter.size();
-  }
-  void add_retained(const std::string& topic) {
-    if (retained.insert(topic).second) single_bytes += topic.size();
   }
   // `size`: of the will's message; 0 if there is none.
   void add_will(const std::string& client_id, std::size_t size) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <utility>
 
 namespace tandemq {
@@ -13,7 +14,7 @@ constexpr std::size_t kChecksumSize = 4;
 constexpr std::string_view kStateKey = "state";
 
 constexpr std::uint8_t latest_format(Table table) {
-  return table == Table::queue || table == Table::messages ? 2 : 1;
+  return table == Table::queue || table == Table::messages || table == Table::retained ? 2 : 1;
 }
 
 std::uint32_t row_checksum(Table table, ByteView key, ByteView bytes) {
@@ -99,13 +100,37 @@ std::string keep_messages(const KeptMessages& kept, ByteView value) {
   return seal_row(Table::messages, key, fields);
 }
 
-Result<MessageId> read_retained_row(ByteView topic, ByteView value) {
-  const auto fields = open_row(Table::retained, topic, value);
+std::string retained_key(std::uint64_t block) {
+  std::string key;
+  Writer(key).u64(block);
+  return key;
+}
+
+TableRow retained_row(std::uint64_t block, const RetainedBits& bits) {
+  std::string key = retained_key(block);
+  std::string value = seal_row(Table::retained, key, std::string(bits.begin(), bits.end()));
+  return {Table::retained, std::move(key), std::move(value)};
+}
+
+Result<std::vector<MessageId>> read_retained_row(ByteView key, ByteView value) {
+  const auto fields = open_row(Table::retained, key, value);
   if (!fields) return tl::unexpected(fields.error());
   Reader reader(*fields);
-  const auto id = static_cast<MessageId>(reader.varint());
-  if (!reader.done()) return failure("the fields are not those of a retained message");
-  return id;
+  std::vector<MessageId> ids;
+  if (has_latest_format(Table::retained, value)) {
+    Reader of_key(key);
+    const std::uint64_t block = of_key.u64();
+    if (!of_key.done() || block > UINT64_MAX / kRetainedBlockIds) reader.fail();
+    for (std::uint64_t byte = 0; byte < sizeof(RetainedBits); ++byte)
+      for (unsigned bits = reader.u8(); bits != 0; bits &= bits - 1)
+        ids.push_back(static_cast<MessageId>(block * kRetainedBlockIds + byte * 8 +
+                                             static_cast<unsigned>(std::countr_zero(bits))));
+  } else {
+    ids.push_back(static_cast<MessageId>(reader.varint()));
+  }
+  if (!reader.done() || ids.empty())
+    return failure("the fields are not those of retained messages");
+  return ids;
 }
 
 TableRow tables_at_row(const TablesAt& at) {

@@ -8,7 +8,7 @@
 //   subscriptions  u32 session | filter               options, identifier, [next retained topic]
 //   messages       u64 message                        this message and some that came next
 //   queue          u32 session | u64 block            the deliveries of one block
-//   retained       topic                              message
+//   retained       u64 block                          a bit for each of 256 message ids
 //   wills          client id                          the will, when it is due
 //                  zero byte | topic                  its last SparkplugNoted
 //   site_messages  u64 block                          digests of messages that other sites sent
@@ -28,6 +28,7 @@
 #include "journal/message.hpp"
 #include "journal/record.hpp"
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -37,8 +38,9 @@ namespace tandemq {
 
 // Since 2 a row of the queue is a whole block. 3 has added Message::via, site_messages, bridges.
 // 4 has added the row kSiteKey. 5 has added the digests behind the incoming ids of a session.
-// 6 has added the rows of kSparkplugKey, 7 those of kConfigKey.
-inline constexpr std::uint8_t kTableFormat = 7;
+// 6 has added the rows of kSparkplugKey, 7 those of kConfigKey. Since 8 a row of retained is a
+// block of message ids; before, each topic had a row with the id of its message.
+inline constexpr std::uint8_t kTableFormat = 8;
 
 inline constexpr char kSparkplugKey = '\0';  // In Table::wills; no client id contains it.
 inline constexpr char kConfigKey = '\0';     // In Table::bridges; no bridge name contains it.
@@ -100,7 +102,14 @@ Result<std::vector<MessageRef>> read_message_row(ByteView key, ByteView value);
 // What a row's value becomes; as it was, if it cannot be read.
 std::string keep_messages(const KeptMessages& kept, ByteView value);
 
-Result<MessageId> read_retained_row(ByteView topic, ByteView value);
+// A row of Table::retained says which messages of a block of ids are retained; the messages have
+// the topics. Its key begins with a zero byte, so it differs from the keys of earlier formats.
+inline constexpr std::uint64_t kRetainedBlockIds = 256;
+using RetainedBits = std::array<std::uint8_t, kRetainedBlockIds / 8>;  // The lowest bit first.
+std::string retained_key(std::uint64_t block);
+TableRow retained_row(std::uint64_t block, const RetainedBits& bits);
+// Returns the ids of the retained messages, in order. Also reads the earlier formats.
+Result<std::vector<MessageId>> read_retained_row(ByteView key, ByteView value);
 
 // The row of meta, key "state".
 struct TablesAt {

@@ -35,6 +35,14 @@ void queue(State& state, std::uint64_t sequence, std::size_t size) {
   state.apply(queued);
 }
 
+void retain(State& state, int topic) {
+  Message message;
+  const MessageId id = message.id = state.next_message_id();
+  message.topic = std::to_string(topic);
+  state.apply(MessageStored{std::make_shared<const Message>(std::move(message))});
+  state.apply(RetainedSet{id});
+}
+
 void open_more(State& state, std::uint32_t count) {
   for (std::uint32_t i = 0; i < count; ++i) {
     const SessionId id = state.free_session_id();
@@ -130,6 +138,18 @@ TEST_CASE("a backlog that grows is written in short rounds, and one that stays l
     queue(state, sequence++, 1);
     CHECK(materialiser.due(3, kStart));
   }
+}
+
+TEST_CASE("32768 retained topics begin a round early, and further updates of fewer do not") {
+  State state;
+  Materialiser materialiser(state, 0);
+  write_round(materialiser, 1);
+  for (int i = 0; i < 40'000; ++i) retain(state, i % 32'767);
+  CHECK_FALSE(materialiser.due(2, kStart));
+  retain(state, 32'767);
+  CHECK(materialiser.due(2, kStart));
+  write_round(materialiser, 2);
+  CHECK_FALSE(materialiser.due(3, kStart));
 }
 
 TEST_CASE("with 1000 to 8192 busy sessions a round follows after two seconds") {

@@ -120,6 +120,7 @@ TEST_CASE("a damaged row of messages is lost to those who waited for them, and a
   const Recovered recovered(sample.store);
   CHECK(recovered.tells("messages row 0000000000000001: "));
   CHECK(recovered.tells("2 of its 2 messages cannot be delivered: message "));
+  CHECK(recovered.tells("1 of its 1 retained messages are lost: message 1 is missing"));
   CHECK(recovered.result.damage.size() == 4);  // And a queue of each, and the retained one.
   CHECK(recovered.queue("ann") == Payloads{"fourth"});
   CHECK(recovered.queue("bob") == Payloads{"fifth"});
@@ -135,11 +136,11 @@ TEST_CASE("a damaged row of a queue is lost to its session alone") {
   CHECK(recovered.queue("bob") == kBobs);
 }
 
-TEST_CASE("a damaged retained message is named by its topic, and is retained no more") {
+TEST_CASE("a damaged row of retained ids is named, and its messages are retained no more") {
   Sample sample;
-  damage_row(sample.store, Table::retained, "kept");
+  damage_row(sample.store, Table::retained, retained_key(0));
   const Recovered recovered(sample.store);
-  CHECK(recovered.tells("retained row 'kept': "));
+  CHECK(recovered.tells("retained row 0000000000000000: checksum does not match"));
   CHECK(recovered.result.damage.size() == 1);
   CHECK(recovered.state.find_retained("kept") == nullptr);
   CHECK(recovered.queue("ann") == kAnns);

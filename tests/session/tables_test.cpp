@@ -116,13 +116,23 @@ TEST_CASE("the keys of messages sort like their ids") {
   CHECK(message_key(MessageId{0xFFFFFFFF}) < message_key(MessageId{0x100000000}));
 }
 
-TEST_CASE("a retained row names its message") {
-  std::string fields;
-  Writer(fields).varint(300);
-  CHECK(read_retained_row("t", seal_row(Table::retained, "t", fields)) == MessageId{300});
-  CHECK_FALSE(read_retained_row("u", seal_row(Table::retained, "t", fields)).has_value());
-  CHECK_FALSE(read_retained_row("t", seal_row(Table::retained, "t", fields + "x")).has_value());
-  CHECK_FALSE(read_retained_row("t", seal_row(Table::retained, "t", "")).has_value());
+TEST_CASE("a retained row names the messages of its block") {
+  RetainedBits bits{};
+  bits.front() = 0x05;
+  bits.back() = 0x80;
+  const TableRow row = retained_row(2, bits);
+  CHECK(read_retained_row(row.key, row.value) ==
+        std::vector{MessageId{512}, MessageId{514}, MessageId{767}});
+  CHECK_FALSE(read_retained_row(retained_key(3), row.value).has_value());
+  const auto is_read = [](const std::string& key, const std::string& fields) {
+    return read_retained_row(key, seal_row(Table::retained, key, fields)).has_value();
+  };
+  CHECK(is_read(row.key, std::string(32, 'x')));
+  CHECK_FALSE(is_read(row.key, std::string(31, 'x')));
+  CHECK_FALSE(is_read(row.key, std::string(33, 'x')));
+  CHECK_FALSE(is_read(row.key, std::string(32, '\0')));
+  CHECK_FALSE(is_read("t", std::string(32, 'x')));
+  CHECK_FALSE(is_read("8 bytes!", std::string(32, 'x')));
 }
 
 TEST_CASE("where the tables stand comes back from its row") {
