@@ -23,7 +23,8 @@ class Backlog {
   explicit Backlog(const Settings& settings) : settings_(settings), scratch_(kScratch_bytes) {}
 
   Result<BacklogFigures> run() {
-    for (std::uint32_t i = 0; i < settings_.connections; ++i) {
+    const bool fetches = settings_.scenario == "backlog";
+    for (std::uint32_t i = 0; fetches && i < settings_.connections; ++i) {
       auto client = subscriber_client(i);
       if (!client) return tl::unexpected(client.error());
       if (auto done = client->subscribe(settings_, settings_.topic + "/" + std::to_string(i));
@@ -34,9 +35,10 @@ class Backlog {
     if (auto done = publish_all(); !done) return tl::unexpected(done.error());
     const std::int64_t queued_ns = monotonic_ns();
     figures_.rss_queued_max = std::exchange(rss_max_, 0);
+    figures_.publish_s = static_cast<double>(queued_ns - begin_ns) / 1e9;
+    if (!fetches) return figures_;
     if (auto done = fetch_all(); !done) return tl::unexpected(done.error());
     figures_.rss_drained_max = rss_max_;
-    figures_.publish_s = static_cast<double>(queued_ns - begin_ns) / 1e9;
     figures_.fetch_s = static_cast<double>(monotonic_ns() - queued_ns) / 1e9;
     return figures_;
   }

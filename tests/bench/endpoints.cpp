@@ -25,7 +25,7 @@ Publisher::Publisher(Client connected, const Settings& settings, std::uint32_t i
                      std::uint32_t subscribers_count)
     : client(std::move(connected)),
       template_(settings.topic + "/" + std::to_string(index), settings.version, settings.qos,
-                settings.size),
+                settings.size, settings.retained),
       qos_(settings.qos),
       index_(index),
       subscribers_count_(subscribers_count) {}

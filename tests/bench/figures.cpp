@@ -1,6 +1,8 @@
 #include "tests/bench/figures.hpp"
 
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -110,6 +112,23 @@ CpuTime cpu_time_of_load() {
   return {seconds_of(usage.ru_utime), seconds_of(usage.ru_stime)};
 }
 
+Result<DiskUse> disk_use(const Settings& settings) {
+  DiskUse use;
+  if (settings.syncs.empty()) return use;
+  std::ifstream counter(settings.syncs, std::ios::binary);
+  if (!counter.read(reinterpret_cast<char*>(&use.syncs), sizeof use.syncs))
+    return failure("--syncs is '" + settings.syncs + "'; it must be a file of 8 bytes.");
+  struct stat directory = {};
+  ::stat(settings.dir.c_str(), &directory);
+  std::ifstream device("/sys/dev/block/" + std::to_string(major(directory.st_dev)) + ":" +
+                       std::to_string(minor(directory.st_dev)) + "/stat");
+  std::uint64_t sectors = 0;  // The seventh field counts the sectors written.
+  for (int field = 0; field < 7; ++field) device >> sectors;
+  if (!device) return failure("--dir is '" + settings.dir + "'; it must be on a block device.");
+  use.written_bytes = sectors * 512;
+  return use;
+}
+
 Result<Memory> memory_of(std::uint32_t pid) {
   const std::string text = proc_file(pid, "smaps_rollup");
   if (text.empty()) {
@@ -146,6 +165,18 @@ std::string report(const Settings& settings, TrafficFigures figures) {
       {"repeated", static_cast<double>(figures.repeated_count)},
       {"unacknowledged", static_cast<double>(figures.unacknowledged_count)},
   };
+  if (sent > 0) lines.push_back({"broker_cpu_us_per_sent", broker_s * 1e6 / sent});
+  if (sent > 0 && !settings.syncs.empty()) {
+    lines.push_back({"syncs_per_sent", static_cast<double>(figures.disk.syncs) / sent});
+    lines.push_back(
+        {"disk_bytes_per_sent", static_cast<double>(figures.disk.written_bytes) / sent});
+  }
+  if (!figures.pubacks_ns.empty()) {
+    std::sort(figures.pubacks_ns.begin(), figures.pubacks_ns.end());
+    lines.push_back({"puback_p50_us", percentile_us(figures.pubacks_ns, 0.5)});
+    lines.push_back({"puback_p90_us", percentile_us(figures.pubacks_ns, 0.9)});
+    lines.push_back({"puback_p99_us", percentile_us(figures.pubacks_ns, 0.99)});
+  }
   if (!latencies.empty()) {
     lines.push_back({"latency_p50_us", percentile_us(latencies, 0.5)});
     lines.push_back({"latency_p99_us", percentile_us(latencies, 0.99)});

@@ -22,12 +22,20 @@ struct Memory {
   std::int64_t private_dirty_bytes = 0;
 };
 
+struct DiskUse {
+  std::uint64_t syncs = 0;          // The broker's calls of fsync and fdatasync.
+  std::uint64_t written_bytes = 0;  // The writes of all processes to the block device.
+};
+
 struct TrafficFigures {
   std::uint64_t sent_count = 0;  // While measured; so are delivered_count and the CPU times.
   std::uint64_t delivered_count = 0;
   double elapsed_s = 0;
   CpuTime broker;
   CpuTime load;
+  DiskUse disk;
+  std::vector<std::int64_t>
+      pubacks_ns;  // From PUBLISH to PUBACK, at a fixed rate or of one client.
   std::vector<std::int64_t> latencies_ns;  // One for each measured delivery of `latency`.
   // Of the whole run, warm-up included.
   std::uint64_t lost_count = 0;
@@ -85,6 +93,7 @@ struct IdleFigures {
 std::int64_t monotonic_ns();
 Result<CpuTime> cpu_time_of(std::uint32_t pid);  // No pid: zero.
 CpuTime cpu_time_of_load();
+Result<DiskUse> disk_use(const Settings& settings);  // Zero without --syncs.
 Result<Memory> memory_of(std::uint32_t pid);
 CpuTime operator-(const CpuTime& after, const CpuTime& before);
 

@@ -49,7 +49,7 @@ Result<void> run(const Settings& settings) {
   if (settings.scenario == "recovery") return tell(settings, run_recovery(settings));
   if (settings.scenario == "floor") return run_floor(settings);
   if (settings.scenario == "commit") return tell(settings, run_commit(settings));
-  if (settings.scenario == "backlog") return backlog(settings);
+  if (settings.scenario == "backlog" || settings.scenario == "fill") return backlog(settings);
   if (settings.scenario == "crowd") return tell(settings, run_crowd(settings));
   return traffic(settings);
 }

@@ -9,6 +9,7 @@ constexpr std::uint8_t kSubscribeByte = 0x82;
 constexpr std::uint8_t kSessionExpiryInterval = 0x11;  // Property identifier.
 constexpr std::uint32_t kSessionExpiry_s = 3600;       // Longer than any run.
 constexpr std::uint32_t kPacketIds = 65535;            // 1 to 65,535.
+constexpr std::uint64_t kTopicStride = 104729;  // A prime: every topic is used, out of order.
 
 void append_frame(std::string& out, std::uint8_t first_byte, ByteView body) {
   Writer writer(out);
@@ -70,10 +71,12 @@ void append_acknowledgement(std::string& out, PacketType type, std::uint16_t pac
 }
 
 PublishTemplate::PublishTemplate(std::string_view topic, std::uint32_t version, std::uint32_t qos,
-                                 std::uint32_t size) {
+                                 std::uint32_t size, std::uint32_t retained_topics)
+    : retained_topics_(retained_topics) {
   std::string body;
   Writer writer(body);
-  writer.u16_bytes(topic);
+  const std::uint32_t retain_flag = retained_topics > 0 ? 1 : 0;
+  writer.u16_bytes(std::string(topic) + (retained_topics > 0 ? "/0000" : ""));
   const std::size_t packet_id_at = body.size();
   if (qos > 0) {
     writer.u16(0);
@@ -83,13 +86,20 @@ PublishTemplate::PublishTemplate(std::string_view topic, std::uint32_t version, 
   }
   const std::size_t stamp_at = body.size();
   body.append(size, 'x');
-  append_frame(frame_, static_cast<std::uint8_t>(kPublishByte | qos << 1), body);
+  append_frame(frame_, static_cast<std::uint8_t>(kPublishByte | qos << 1 | retain_flag), body);
   const std::size_t header_size = frame_.size() - body.size();
+  topic_end_ = header_size + packet_id_at;
   packet_id_at_ = qos > 0 ? header_size + packet_id_at : 0;
   stamp_at_ = header_size + stamp_at;
 }
 
 void PublishTemplate::append(std::string& out, const Stamp& stamp) {
+  if (retained_topics_ > 0) {
+    const std::uint64_t number = stamp.sequence * kTopicStride % retained_topics_;
+    for (std::size_t digit = 0; digit < 4; ++digit) {
+      frame_[topic_end_ - 1 - digit] = "0123456789abcdef"[number >> 4 * digit & 0xF];
+    }
+  }
   if (packet_id_at_ > 0) {
     store(frame_, packet_id_at_, stamp.sequence % kPacketIds + 1, 2);
   }

@@ -53,15 +53,18 @@ void append_subscribe(std::string& out, std::string_view filter, std::uint32_t v
                       std::uint32_t qos);
 void append_acknowledgement(std::string& out, PacketType type, std::uint16_t packet_id);
 
-// A PUBLISH made once, of which each message changes only the packet id and the stamp.
+// A PUBLISH made once, of which each message changes only packet id, stamp and last topic level.
 class PublishTemplate {
  public:
+  // With `retained_topics`, messages are retained, and go to so many topics below `topic` in turn.
   PublishTemplate(std::string_view topic, std::uint32_t version, std::uint32_t qos,
-                  std::uint32_t size);
+                  std::uint32_t size, std::uint32_t retained_topics = 0);
   void append(std::string& out, const Stamp& stamp);
 
  private:
   std::string frame_;
+  std::uint32_t retained_topics_;
+  std::size_t topic_end_ = 0;
   std::size_t packet_id_at_ = 0;  // 0: QoS 0, there is none.
   std::size_t stamp_at_ = 0;
 };

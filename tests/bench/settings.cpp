@@ -17,11 +17,13 @@ struct Scenario {
 constexpr std::array kScenarios = {
     Scenario{"pairs", "N publishers to N subscribers, each pair on a topic of its own"},
     Scenario{"fan-out", "1 publisher to N subscribers of its topic"},
-    Scenario{"fan-in", "N publishers to 1 subscriber with a wildcard"},
+    Scenario{"fan-in", "N publishers to --subscribers with a wildcard"},
     Scenario{"latency", "pairs at a fixed rate, end-to-end percentiles"},
+    Scenario{"plant", "fan-in at a fixed rate, from random publishers at random times"},
     Scenario{"idle", "N silent connections, broker memory for each"},
     Scenario{"commit", "one message at a time to the disk, beside fdatasync"},
     Scenario{"backlog", "--messages wait for N clients that are away, and are fetched"},
+    Scenario{"fill", "the publishers of 'backlog' alone, for sessions that exist already"},
     Scenario{"floor", "no load: forwards 'pairs' of QoS 0 and 1 with nothing in between"},
     Scenario{"crowd",
              "N clients publish --rate and lose their broker (--pid is killed), or freeze"},
@@ -47,7 +49,11 @@ const std::array kOptions = {
     Option{"--user", &Settings::user, 0, 0, "user name of all clients, except in 'crowd'"},
     Option{"--password", &Settings::password, 0, 0, "password of that user"},
     Option{"--pid", &Settings::pid, 0, 4194304, "broker process to measure (all its threads)"},
+    Option{"--standby-pid", &Settings::standby_pid, 0, 4194304, "add the CPU time of this process"},
     Option{"--connections", &Settings::connections, 1, 1000000, "N of the scenario"},
+    Option{"--subscribers", &Settings::subscribers, 1, 1000, "of 'fan-in' and 'plant': 1"},
+    Option{"--retained", &Settings::retained, 0, 65536,
+           "each publisher updates so many retained topics"},
     Option{"--messages", &Settings::messages, 1, 1000000000, "publish so many, not for a time"},
     Option{"--seconds", &Settings::seconds, 1, 3600, "publish for so long"},
     Option{"--warmup-ms", &Settings::warmup_ms, 0, 60000, "traffic before the measurement"},
@@ -58,15 +64,18 @@ const std::array kOptions = {
     Option{"--window", &Settings::window, 1, 10000,
            "messages of one publisher under way, neither delivered nor acknowledged"},
     Option{"--rate", &Settings::rate, 1, 1000000,
-           "messages a second in all: of 'latency' and 'crowd' 1000, of 'backlog' what it takes"},
+           "messages a second in all: 1000; 'backlog' and 'fill' have no limit"},
     Option{"--filters", &Settings::filters, 0, 100000,
            "of 'pairs': further filters with a wildcard, of each subscriber"},
     Option{"--peer-port", &Settings::peer_connector, 1, 65535,
-           "of 'crowd': the node that takes over; without, clients freeze and come back"},
+           "the subscribers' broker; of 'crowd': the node that takes over, or else clients freeze"},
     Option{"--harmed", &Settings::harmed, 0, 1000000,
            "of 'crowd': clients that do not come back, or that freeze"},
     Option{"--topic", &Settings::topic, 0, 0, "the first level of each topic: 'bench'"},
-    Option{"--dir", &Settings::dir, 0, 0, "of 'commit': a folder on the broker's disk"},
+    Option{"--dir", &Settings::dir, 0, 0,
+           "of 'commit' and --syncs: a directory on the broker's disk"},
+    Option{"--syncs", &Settings::syncs, 0, 0,
+           "a file with the broker's count of syncs (64 bits); also measures bytes written"},
     Option{"--make", &Settings::make, 0, 0,
            "of 'recovery': make the store in this new folder, and no more"},
     Option{"--tls", &Settings::tls, 0, 0, "speak TLS; a file: who signs the broker's certificate"},
@@ -106,7 +115,9 @@ Result<void> check(Settings& settings) {
   if (!known) {
     return failure("The first argument must name a scenario, not '" + settings.scenario + "'.");
   }
-  if (settings.rate == 0 && settings.scenario != "backlog") settings.rate = 1000;
+  const bool fills = settings.scenario == "backlog" || settings.scenario == "fill";
+  if (settings.rate == 0 && !fills) settings.rate = 1000;
+  if (settings.scenario == "plant") settings.sleep = true;
   if (settings.window == 0) {
     settings.window = settings.batch;
   }

@@ -17,8 +17,11 @@ struct Settings {
   std::uint32_t port = 1883;
   std::string user;  // Empty: the clients are anonymous.
   std::string password;
-  std::uint32_t pid = 0;  // The broker's process; 0: its CPU and memory are not measured.
+  std::uint32_t pid = 0;          // The broker's process; 0: its CPU and memory are not measured.
+  std::uint32_t standby_pid = 0;  // A second process, whose CPU time is added to the broker's.
   std::uint32_t connections = 100;
+  std::uint32_t subscribers = 1;  // The number of subscribers in 'fan-in' and 'plant'.
+  std::uint32_t retained = 0;     // The topics of each publisher; 0: one, which is not retained.
   std::uint32_t messages = 0;  // To publish after the warm-up, all publishers together; 0: seconds.
   std::uint32_t seconds = 5;
   std::uint32_t warmup_ms = 500;
@@ -29,12 +32,13 @@ struct Settings {
   std::uint32_t window = 0;          // 0: as many as batch.
   std::uint32_t rate = 0;            // Messages a second; 0: the scenario's own.
   std::uint32_t filters = 0;         // Further ones with a wildcard, of each subscriber.
-  std::uint32_t peer_connector = 0;  // Of 'crowd': the other node; 0: there is none.
+  std::uint32_t peer_connector = 0;  // The port of a second broker; 0: there is none.
   std::uint32_t harmed = 500;        // Of 'crowd': clients that die, or freeze.
   std::string topic = "bench";       // The first level of each topic.
-  std::string dir = ".";             // Of 'commit': a folder on the broker's disk.
-  std::string make;                  // Of 'recovery': no more than the store, in this folder.
-  std::string tls;  // A file with who signs the broker's certificate; empty: plain TCP.
+  std::string dir = ".";             // A directory on the broker's disk.
+  std::string syncs;  // A file with the broker's count of syncs; empty: the disk is not measured.
+  std::string make;   // Of 'recovery': no more than the store, in this folder.
+  std::string tls;    // A file with who signs the broker's certificate; empty: plain TCP.
   bool persistent = false;
   bool sleep = false;  // Of 'latency': it does not spin between messages.
   bool json = false;

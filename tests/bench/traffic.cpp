@@ -8,7 +8,9 @@
 #include <array>
 #include <cerrno>
 #include <cstdint>
+#include <deque>
 #include <optional>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,7 +31,20 @@ struct Snapshot {
   std::uint64_t delivered_count = 0;
   CpuTime broker;
   CpuTime load;
+  DiskUse disk;
 };
+
+// Returns the times within each second at which the open loop publishes.
+std::vector<std::int64_t> schedule_ns(const Settings& settings, std::mt19937& random) {
+  std::uniform_int_distribution<std::int64_t> any_time(0, kSecond_ns - 1);
+  std::vector<std::int64_t> times;
+  for (std::int64_t index = 0; index < settings.rate; ++index) {
+    times.push_back(settings.scenario == "plant" ? any_time(random)
+                                                 : index * kSecond_ns / settings.rate);
+  }
+  std::sort(times.begin(), times.end());
+  return times;
+}
 
 enum class Phase {
   kWarmup,   // Messages flow and are not measured.
@@ -41,7 +56,11 @@ class Traffic {
  public:
   explicit Traffic(const Settings& settings)
       : settings_(settings),
-        open_loop_(settings.scenario == "latency"),
+        plant_(settings.scenario == "plant"),
+        open_loop_(plant_ || settings.scenario == "latency"),
+        times_pubacks_(settings.qos == 1 && (open_loop_ || settings.connections == 1)),
+        random_(std::random_device()()),
+        schedule_ns_(schedule_ns(settings, random_)),
         scratch_(kScratch_bytes),
         epoll_(::epoll_create1(EPOLL_CLOEXEC)) {}
   Traffic(const Traffic&) = delete;
@@ -70,13 +89,18 @@ class Traffic {
   [[nodiscard]] bool measured_enough(std::int64_t now_ns) const;
   [[nodiscard]] bool stalled(std::int64_t now_ns) const;
   [[nodiscard]] std::int64_t next_due_ns() const {  // Of the open loop.
-    return start_ns_ + static_cast<std::int64_t>(sent_count_) * kSecond_ns / settings_.rate;
+    return start_ns_ + static_cast<std::int64_t>(sent_count_ / settings_.rate) * kSecond_ns +
+           schedule_ns_[sent_count_ % settings_.rate];
   }
   [[nodiscard]] bool idle() const;  // Nothing is under way.
   [[nodiscard]] TrafficFigures figures() const;
 
   const Settings& settings_;
+  const bool plant_;
   const bool open_loop_;
+  const bool times_pubacks_;
+  std::mt19937 random_;
+  const std::vector<std::int64_t> schedule_ns_;
   std::vector<char> scratch_;
   int epoll_;
   std::vector<Publisher> publishers_;
@@ -90,21 +114,25 @@ class Traffic {
   Snapshot measure_start_;
   Snapshot measure_end_;
   std::vector<std::int64_t> latencies_ns_;
+  std::vector<std::deque<std::int64_t>> unacknowledged_ns_;  // Each publisher's times of sending.
+  std::vector<std::int64_t> pubacks_ns_;
 };
 
 Result<void> Traffic::connect() {
   const std::uint32_t count = settings_.connections;
   const std::uint32_t publishers = settings_.scenario == "fan-out" ? 1 : count;
-  const std::uint32_t subscribers = settings_.scenario == "fan-in" ? 1 : count;
-  const std::uint32_t publishers_each = settings_.scenario == "fan-in" ? count : 1;
-  const std::uint32_t subscribers_each = settings_.scenario == "fan-out" ? count : 1;
+  const bool all = plant_ || settings_.scenario == "fan-in";
+  const std::uint32_t subscribers = all ? settings_.subscribers : count;
+  const std::uint32_t publishers_each = all ? count : 1;
+  const std::uint32_t subscribers_each = all || settings_.scenario == "fan-out" ? subscribers : 1;
+  const std::string wildcard = plant_ || settings_.retained > 0 ? "/#" : "/+";
+  if (times_pubacks_) unacknowledged_ns_.resize(publishers);
   publishers_.reserve(publishers);
   subscribers_.reserve(subscribers);
   for (std::uint32_t index = 0; index < subscribers; ++index) {
-    const std::uint32_t publisher = settings_.scenario == "fan-out" ? 0 : index;
-    const bool all = settings_.scenario == "fan-in";
+    const std::uint32_t publisher = all || settings_.scenario == "fan-out" ? 0 : index;
     const std::string first = settings_.filters > 0 ? "+" : settings_.topic;
-    const std::string filter = first + (all ? "/+" : "/" + std::to_string(publisher));
+    const std::string filter = first + (all ? wildcard : "/" + std::to_string(publisher));
     const Result<void> added = add_subscriber(publisher, filter, publishers_each);
     if (!added) {
       return added;
@@ -123,7 +151,9 @@ Result<void> Traffic::add_subscriber(std::uint32_t first_publisher, const std::s
                                      std::uint32_t publishers_count) {
   const std::size_t index = subscribers_.size();
   const std::string id = "s" + std::to_string(index) + "-" + std::to_string(::getpid());
-  Result<Client> client = Client::connect(settings_, id, settings_.persistent, 0);
+  Settings broker = settings_;
+  if (settings_.peer_connector != 0) broker.port = settings_.peer_connector;
+  Result<Client> client = Client::connect(broker, id, settings_.persistent, 0);
   if (!client) {
     return tl::unexpected(client.error());
   }
@@ -263,6 +293,11 @@ Result<void> Traffic::accept_answers(Publisher& publisher, ByteView& input) {
     if (!accepted) {
       return accepted;
     }
+    if (times_pubacks_) {
+      std::deque<std::int64_t>& sent_ns = unacknowledged_ns_[publisher.index()];
+      if (phase_ != Phase::kWarmup) pubacks_ns_.push_back(progress_ns_ - sent_ns.front());
+      sent_ns.pop_front();
+    }
   }
   credit(publisher);
   return {};
@@ -299,6 +334,7 @@ Result<void> Traffic::publish_window(Publisher& publisher) {
     const std::int64_t now_ns = monotonic_ns();
     for (std::uint32_t count = 0; count < settings_.batch; ++count) {
       publisher.append(now_ns);
+      if (times_pubacks_) unacknowledged_ns_[publisher.index()].push_back(now_ns);
     }
     sent_count_ += settings_.batch;
     const Result<void> flushed = publisher.client.flush();
@@ -315,8 +351,9 @@ Result<void> Traffic::publish_due(std::int64_t now_ns) {
     if (due_ns > now_ns || published_enough()) {
       return {};
     }
-    Publisher& publisher = publishers_[sent_count_ % publishers_.size()];
+    Publisher& publisher = publishers_[(plant_ ? random_() : sent_count_) % publishers_.size()];
     publisher.append(due_ns);
+    if (times_pubacks_) unacknowledged_ns_[publisher.index()].push_back(monotonic_ns());
     ++sent_count_;
     const Result<void> flushed = publisher.client.flush();
     if (!flushed) {
@@ -330,7 +367,12 @@ Result<Snapshot> Traffic::snapshot(std::int64_t now_ns) const {
   if (!broker) {
     return tl::unexpected(broker.error());
   }
-  return Snapshot{now_ns, sent_count_, delivered_count_, *broker, cpu_time_of_load()};
+  const Result<CpuTime> standby = cpu_time_of(settings_.standby_pid);
+  if (!standby) return tl::unexpected(standby.error());
+  const Result<DiskUse> disk = disk_use(settings_);
+  if (!disk) return tl::unexpected(disk.error());
+  const CpuTime both{broker->user_s + standby->user_s, broker->system_s + standby->system_s};
+  return Snapshot{now_ns, sent_count_, delivered_count_, both, cpu_time_of_load(), *disk};
 }
 
 bool Traffic::has_room(const Publisher& publisher) const {
@@ -365,6 +407,9 @@ TrafficFigures Traffic::figures() const {
   figures.elapsed_s = static_cast<double>(measure_end_.at_ns - measure_start_.at_ns) / 1e9;
   figures.broker = measure_end_.broker - measure_start_.broker;
   figures.load = measure_end_.load - measure_start_.load;
+  figures.disk = {measure_end_.disk.syncs - measure_start_.disk.syncs,
+                  measure_end_.disk.written_bytes - measure_start_.disk.written_bytes};
+  figures.pubacks_ns = pubacks_ns_;
   figures.latencies_ns = latencies_ns_;
   for (const Subscriber& subscriber : subscribers_) {
     figures.lost_count += subscriber.lost_count(publishers_);

@@ -1,7 +1,7 @@
 // Traffic: publishers and subscribers in one thread, so that a publisher knows what was delivered:
 // a closed loop that never has more than a window of messages under way and gives no broker a
-// reason to drop one. `latency` is an open loop: message k leaves at its own time, whatever became
-// of the others, and its stamp is that time. Owner: main; one thread, one epoll.
+// reason to drop one. `latency` and `plant` are open loops: message k leaves at its own time,
+// whatever became of the others, and its stamp is that time. Owner: main; one thread, one epoll.
 #pragma once
 
 #include "base/result.hpp"
