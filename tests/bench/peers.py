@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 import replicated
 
 FLASHMQ_SETTINGS = """\
-thread_count 2
+thread_count 1
 allow_anonymous true
 log_file {folder}/flashmq.log
 log_level none
@@ -24,13 +24,14 @@ max_qos_bytes_pending_per_client 1000000000
 listen {{
     protocol mqtt
     port {port}
+    tcp_nodelay true
 }}
 """
 METHOD = """\
 ## Beside FlashMQ
 
-Written by `tests/bench/run --flashmq=PATH --rounds {rounds} --seconds {seconds}`. FlashMQ keeps everything in memory, with its limits
-lifted. tandemq writes to the disk (`store.sync=commit`). The queues and the latency of others were measured on a disk whose
+Written by `tests/bench/run --flashmq=PATH --rounds {rounds} --seconds {seconds}`. FlashMQ has one thread and keeps everything in memory,
+with its limits lifted. tandemq writes to the disk (`store.sync=commit`). The queues and the latency of others were measured on a disk whose
 every sync takes 0.15 ms. The figures of each thread include the start of the load, such as subscribing to 100,000 filters.
 
 """
@@ -67,12 +68,11 @@ GROWING = [("not at all", "--messages 10", ""),  # What the machine adds.
 # As FlashMQ is set: room in the queues, and no limit to what a client has not acknowledged.
 ROOM = ["--limits.max_queued_messages=1000000", "--limits.max_queued_bytes=2G",
         "--limits.max_inflight=65535"]
-# What a shared disk adds to each commit hides what the broker does. Here each sync takes 0.15 ms, as
-# on the disk of a machine that does nothing else.
+# What a shared disk adds to each commit hides what the broker does. So each sync takes a fixed time.
 SLOW_SYNC = """\
 #include <time.h>
 static int wait_for_disk(void) {
-  const struct timespec sync = {0, 150000};
+  const struct timespec sync = {0, SYNC_NS};
   return nanosleep(&sync, 0);
 }
 int fdatasync(int file) { (void)file; return wait_for_disk(); }
@@ -107,11 +107,8 @@ def loads(run, seconds, rounds):
         what, arguments, _ = LOADS[0]
         note(f"{what}: a pair")
         with replicated.Pair(run, [*ROOM, "--replication.mode=written"]) as pair:
-            before = [replicated.cpu_s(node.process.pid) for node in pair.nodes]
-            one = run.run_load(pair.primary, arguments, seconds)
-            spent = [replicated.cpu_s(node.process.pid) - since
-                     for node, since in zip(pair.nodes, before)]
-            one[CPU] *= sum(spent) / spent[0]
+            one = run.run_load(pair.primary, f"{arguments} --standby-pid {pair.standby.process.pid}",
+                               seconds)
             found.setdefault(("pair", "tandemq"), []).append(one)
     rows = []
     for what, _, budget in [*LOADS[:1], ("pair", "", PAIR_BUDGET), *LOADS[1:]]:
@@ -147,13 +144,19 @@ def table_rows(run):
 
 
 @contextlib.contextmanager
-def steady_disk():
-    """The words before a command whose syncs all take the same time."""
+def preloaded(source, *flags):
+    """Yields the words before a command that loads this C source as a library."""
     with tempfile.TemporaryDirectory(prefix="bench-") as folder:
-        shim = pathlib.Path(folder) / "slow_sync.so"
-        subprocess.run(["cc", "-shared", "-fPIC", "-O1", "-x", "c", "-", "-o", shim],
-                       input=SLOW_SYNC, text=True, check=True)
+        shim = pathlib.Path(folder) / "preloaded.so"
+        subprocess.run(["cc", "-shared", "-fPIC", "-O1", *flags, "-x", "c", "-", "-o", shim],
+                       input=source, text=True, check=True)
         yield ["env", f"LD_PRELOAD={shim}"]
+
+
+def steady_disk(sync_ms=0.15):
+    """Yields the words before a command whose syncs all take this time. The default is that of the
+    disk of an idle machine."""
+    return preloaded(SLOW_SYNC, f"-DSYNC_NS={round(sync_ms * 1e6)}")
 
 
 def backlogs(run, rounds, disk):

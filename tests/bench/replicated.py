@@ -37,11 +37,13 @@ class Node:
 
     name = "tandemq"
 
-    def __init__(self, run, name, folder, ports, cpus, options=()):
-        self.run, self.folder, self.port = run, os.path.join(folder, name), run.free_port()
+    def __init__(self, run, name, folder, ports, cpus, options, wrapper, programs):
+        self.folder, self.port = os.path.join(folder, name), run.free_port()
+        self.programs = programs or run.BUILD
         os.makedirs(self.folder, exist_ok=True)
         own, peer = ports if name == "a" else reversed(ports)
-        command = [str(run.BUILD / "tandemqd"), f"--node.id={name}", f"--data.dir={self.folder}",
+        command = [*wrapper, str(self.programs / "tandemqd"), f"--node.id={name}",
+                   f"--data.dir={self.folder}",
                    f"--listener=mqtt://127.0.0.1:{self.port}", "--auth.anonymous=true",
                    f"--admin.socket={self.folder}/admin.sock", "--admin.http=",
                    "--limits.max_connections=100000",
@@ -54,7 +56,7 @@ class Node:
                                             preexec_fn=lambda: os.sched_setaffinity(0, cpus))
 
     def ctl(self, *words):
-        done = subprocess.run([str(self.run.BUILD / "tandemqctl"), "--json",
+        done = subprocess.run([str(self.programs / "tandemqctl"), "--json",
                                f"--socket={self.folder}/admin.sock", *words],
                               capture_output=True, text=True)
         return json.loads(done.stdout) if done.returncode == 0 else None
@@ -76,7 +78,7 @@ class Node:
 
 
 class Pair:
-    def __init__(self, run, options=(), cpus=None, prepare=None):
+    def __init__(self, run, options=(), cpus=None, prepare=None, wrapper=(), programs=None):
         self.home = tempfile.TemporaryDirectory(prefix="bench-")
         folder = self.home.name
         with open(os.path.join(folder, "secret"), "w") as file:
@@ -85,8 +87,8 @@ class Pair:
         if prepare:
             prepare(folder)
         ports = [run.free_port(), run.free_port()]
-        self.nodes = [Node(run, name, folder, ports, cpus or run.broker_cpus(), options)
-                      for name in "ab"]
+        self.nodes = [Node(run, name, folder, ports, cpus or run.broker_cpus(), options, wrapper,
+                           programs) for name in "ab"]
         self.primary, self.standby = self.nodes
         try:
             status = self.primary.wait(lambda one: True, "start")

@@ -99,19 +99,19 @@ def copy_us(postgres):
             assert psql.stdout.readline() == "1\n"
 
         ask("COPY (SELECT time + n * interval '1 minute', topic, value, json, payload, cluster, id"
-            f" FROM mqtt, generate_series(1, 100) n ORDER BY 1 LIMIT {MESSAGES})"
+            f" FROM mqtt, generate_series(1, 200) n ORDER BY 1 LIMIT {MESSAGES})"
             " TO PROGRAM 'cat > rows'")
         return cpu_during(postgres.pids(), lambda: ask(
             "COPY mqtt (time, topic, value, json, payload, cluster, id) FROM 'rows'")) / MESSAGES
 
 
-def measure_steady(postgres):
+def measure_steady(postgres, seconds=STEADY_S):
     """Returns the rows in a transaction, the CPU for a row in µs, and the same for COPY."""
-    count = STEADY_RATE * STEADY_S
+    count = STEADY_RATE * seconds
     with running_sink(postgres) as (one, sink), Client(one.port) as client:
         def publish():
             began = time.monotonic()
-            for number, at in enumerate(sorted(random.uniform(0, STEADY_S) for _ in range(count))):
+            for number, at in enumerate(sorted(random.uniform(0, seconds) for _ in range(count))):
                 time.sleep(max(0, began + at - time.monotonic()))
                 client.publish(f"hall/{number % TOPICS}/sensor", b"x" * 200, 1)
             wait_until(lambda: not one.ask("sessions show", client="$sink/postgresql")["inflight"],
