@@ -14,14 +14,14 @@ from plant_loads import LONG_QUEUE, SLOW_SYNC_MS, Loads, Subject
 METHOD = """\
 ## The loads of a plant: results
 
-Medians of {rounds} rounds, written by `tests/bench/run --plant`. The previous section defines the loads.
+Medians of {rounds} rounds, written by `tests/bench/run --plant`. The result is the figure of tandemq, divided by the other figure if there is one. Lower is better.
 
 """
 DISK_METHOD = """
 Bytes that reach the block device, for each node, extrapolated to a day.
 
 """
-HEAD = ["row", "load", "tandemq", "compared with", "result", "target", "verdict"]
+HEAD = ["load", "tandemq", "compared with", "result", "target", "verdict", "row"]
 DISK_HEAD = ["load", "syncs a second", "payload, GB a day", "written, GB a day"]
 GB_A_DAY = 86_400 / 1e9  # For one byte a second.
 TOLERANCE = 1.05  # Beside the earlier programs.
@@ -50,7 +50,8 @@ HOME_NODE = (Loads.counted_traffic, NODE, HOME, 4)
 
 
 def number(value):
-    return f"{value:,.0f}" if abs(value) >= 100 else f"{value:#.3g}" if abs(value) >= 1 else f"{value:.2g}"
+    decimals = sum(abs(value) < limit for limit in (100, 10, 0.1))
+    return f"{value:,.{decimals}f}"
 
 
 @dataclasses.dataclass
@@ -117,9 +118,9 @@ ROWS = {
                   "syncs_per_sent", "", 0.08)],
     "plant-pair": [plant_pair("the plant on a pair", 2.0),
                    Line("the same, p50 to PUBACK", PLANT_PAIR, P50, "ms", 2, scale=1e-3)],
-    "plant-window": [plant_pair("the same with a window of 10 ms", 1.3,
+    "plant-window": [plant_pair("the plant on a pair, window of 10 ms", 1.3,
                                 "--store.commit_window_ms=10")],
-    "plant-threads": [plant_pair("the same with the default window and `threads.net=6`", 2.3,
+    "plant-threads": [plant_pair("the plant on a pair, `threads.net=6`", 2.3,
                                  "--threads.net=6")],
     "slow-disk": [Line(f"a pair whose syncs take {SLOW_SYNC_MS} ms, p90 to PUBACK",
                        (Loads.slow_traffic, PAIR, SLOW_DISK), "puback_p90_us", "of a sync", 0.1,
@@ -154,6 +155,9 @@ WRITES = [
      200),
     ("home, one node", HOME_NODE, 20, 100),
 ]
+# The figures that are printed after each measurement.
+PROGRESS = {"disk_bytes_per_sent", "sent_per_s", "copy_us",
+            *(line.figure for lines in ROWS.values() for line in lines)}
 
 
 def measure(run, options, measurements):
@@ -179,10 +183,6 @@ def measure(run, options, measurements):
     return found, failed
 
 
-PROGRESS = {"disk_bytes_per_sent", "sent_per_s", "copy_us",
-            *(line.figure for lines in ROWS.values() for line in lines)}
-
-
 def disk_cells(median, what, measurement, rate, size):
     nodes = 2 if measurement[1].kind == "pair" else 1
     syncs, written = (median(measurement, figure) * rate / nodes
@@ -205,17 +205,15 @@ def text(run, options):
     def median(measurement, figure):
         return statistics.median(one[figure] for one in found[measurement])
 
-    def failure(head, *cells):
-        return [*cells, *[""] * (len(head) - len(cells) - 1), "**failed**"]
-
     result = METHOD.format(rounds=options.rounds)
     if lines:
         result += run.table(HEAD, [
-            failure(HEAD, name, line.what) if failed.intersection(line.measurements(has_before))
-            else [name, *line.cells(median, has_before)] for name, line in lines])
+            [line.what, "", "", "", "", "**failed**", name]
+            if failed.intersection(line.measurements(has_before))
+            else [*line.cells(median, has_before), name] for name, line in lines])
     if writes:
         result += DISK_METHOD + run.table(DISK_HEAD, [
-            failure(DISK_HEAD, write[0]) if write[1] in failed else disk_cells(median, *write)
+            [write[0], "", "", "**failed**"] if write[1] in failed else disk_cells(median, *write)
             for write in writes])
     if failed:
         print(result)

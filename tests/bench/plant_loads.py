@@ -104,6 +104,9 @@ class Loads:
         self.count_file = f"/proc/{os.getpid()}/fd/{counter.fileno()}"
         self.counted_disk = stack.enter_context(
             peers.preloaded(COUNTED_SYNC, f'-DCOUNT_FILE="{self.count_file}"'))
+        # The brokers would leave their files of verified logins in /dev/shm.
+        os.environ["TANDEMQ_LOGIN_CACHE_DIR"] = stack.enter_context(
+            tempfile.TemporaryDirectory(prefix="bench-", dir="/dev/shm"))
         self.postgres = None
         self.long_queue = None
 
