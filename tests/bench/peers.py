@@ -14,6 +14,18 @@ from concurrent.futures import ThreadPoolExecutor
 
 import replicated
 
+MOSQUITTO_SETTINGS = """\
+listener {port} 127.0.0.1
+user root
+allow_anonymous true
+persistence false
+max_connections -1
+max_queued_messages 0
+max_inflight_messages 0
+set_tcp_nodelay true
+sys_interval 0
+log_type none
+"""
 FLASHMQ_SETTINGS = """\
 thread_count 1
 allow_anonymous true

@@ -3,6 +3,7 @@ beside its target. Used by `run`, with --plant."""
 
 import contextlib
 import dataclasses
+import pathlib
 import statistics
 import subprocess
 import sys
@@ -14,7 +15,8 @@ from plant_loads import LONG_QUEUE, SLOW_SYNC_MS, Loads, Subject
 METHOD = """\
 ## The loads of a plant: results
 
-Medians of {rounds} rounds, written by `tests/bench/run --plant`. The result is the figure of tandemq, divided by the other figure if there is one. Lower is better.
+Medians of {rounds} rounds, written by `tests/bench/run --plant`. The result is the figure of tandemq,
+divided by the other figure if there is one. Lower is better.
 
 """
 DISK_METHOD = """
@@ -158,6 +160,15 @@ WRITES = [
 # The figures that are printed after each measurement.
 PROGRESS = {"disk_bytes_per_sent", "sent_per_s", "copy_us",
             *(line.figure for lines in ROWS.values() for line in lines)}
+
+
+def add_options(parser):
+    parser.add_argument("--plant", action="store_true",
+                        help="only the loads of a plant, beside --mosquitto and --flashmq")
+    parser.add_argument("--rows", nargs="+", metavar="ROW", choices=list(ROWS),
+                        help="with --plant, only these rows: %(choices)s")
+    parser.add_argument("--before", metavar="DIR", type=pathlib.Path,
+                        help="with --plant, earlier programs for the rows that must not get worse")
 
 
 def measure(run, options, measurements):
