@@ -127,6 +127,11 @@ Lsn CommitQuorum::first_awaited() const {
   return lsn;
 }
 
+Lsn CommitQuorum::first_unconfirmed() const {
+  if (phase() == CommitPoint::Phase::solo) return UINT64_MAX;
+  return std::min(first_awaited(), point_.standby().received + 1);
+}
+
 Instant CommitQuorum::waiting_since() const {
   if (phase() == CommitPoint::Phase::solo || change_ == QuorumChange::alone)
     return Instant::never();

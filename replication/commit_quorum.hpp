@@ -68,6 +68,8 @@ class CommitQuorum {
   [[nodiscard]] bool needs_standby_flush() const;
   // Since when commits wait for the standby, but not before it was admitted. Never: none does.
   [[nodiscard]] Instant waiting_since() const;
+  // Returns the first record whose age or size may still decide about the standby.
+  [[nodiscard]] Lsn first_unconfirmed() const;
   // When a standby that stays near can be admitted.
   [[nodiscard]] Instant admission_at() const;
 

@@ -38,6 +38,7 @@ Feed::Feed(const State& state, const ReplicationConfig& config, Term term, const
 void Feed::append(const Record& record, Instant now) {
   ENSURE(record.position.lsn == log_.end().lsn + 1, "the log has no gaps");
   log_.append(record, now);
+  log_.shrink(recent_bytes_, quorum_.first_unconfirmed());
   if (!stream_.sends_log()) return;
   quorum_.limit_lag(stream_.acknowledged());
   stream_.send_records();
@@ -250,8 +251,9 @@ void Feed::confirm_change(Instant now) {
 
 bool Feed::is_lagging() const {
   const bool is_async = config_.mode == ReplicationMode::async;
-  return quorum_.phase() != CommitPoint::Phase::solo &&
-         stream_.lag_bytes() > (is_async ? config_.max_lag_bytes : kLagBytesMax);
+  const std::uint64_t lag_max =
+      is_async ? config_.max_lag_bytes : std::min(kLagBytesMax, recent_bytes_);
+  return quorum_.phase() != CommitPoint::Phase::solo && stream_.lag_bytes() > lag_max;
 }
 
 Feed::Status Feed::status(Instant now) const {

@@ -32,6 +32,9 @@ class Feed {
        bool relaxed, std::uint64_t seed);
   Feed& operator=(Feed&&) = delete;  // Its parts refer to each other: no copies, no moves.
 
+  // Sets how much of the log stays in memory once the standby has confirmed it.
+  void set_recent_bytes(std::uint64_t bytes) { recent_bytes_ = bytes; }
+
   // ---- This node's log. The State stands right behind the record.
   void append(const Record& record, Instant now);
   void local(Lsn written, Lsn flushed) { quorum_.local(written, flushed); }
@@ -119,6 +122,7 @@ class Feed {
   const ReplicationConfig config_;
   const Term term_;
   RecentLog log_;
+  std::uint64_t recent_bytes_ = UINT64_MAX;
   CommitQuorum quorum_;
   FeedOutput output_;
   LogStream stream_;

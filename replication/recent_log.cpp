@@ -18,7 +18,11 @@ void RecentLog::append(const Record& record, Instant now) {
   records_.push_back({record.bytes, now, appended_bytes_});
   bytes_ += record.bytes.size();
   appended_bytes_ += record.bytes.size();
-  while (bytes_ > kRecentBytes && records_.size() > 1) {
+  shrink(kRecentBytes, end_.lsn);
+}
+
+void RecentLog::shrink(std::uint64_t bytes_max, Lsn needed_from) {
+  while (bytes_ > bytes_max && first() < std::min(needed_from, end_.lsn)) {
     bytes_ -= records_.front().bytes.size();
     records_.pop_front();
   }

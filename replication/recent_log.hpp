@@ -1,5 +1,5 @@
 // RecentLog: where this node's log ends, and its last records in memory. A standby that keeps up
-// gets its records from here, not from the disk. Holds about 32 MB, and always the last record.
+// gets its records from here, not from the disk. Holds up to 32 MB, and always the last record.
 // Pure; owned by Feed, core thread.
 #pragma once
 
@@ -17,6 +17,8 @@ class RecentLog {
   RecentLog(const Position& end, bool keeps_records);
 
   void append(const Record& record, Instant now);
+  // Drops records before `needed_from` until no more than `bytes_max` are left.
+  void shrink(std::uint64_t bytes_max, Lsn needed_from);
 
   [[nodiscard]] const Position& end() const { return end_; }
   // The oldest record in memory. If there is none: the next one of the log.

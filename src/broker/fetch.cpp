@@ -2,6 +2,7 @@
 
 #include "broker/deliver.hpp"
 #include "broker/retain.hpp"
+#include "config/buffer_sizes.hpp"
 
 #include <algorithm>
 #include <set>
@@ -16,6 +17,10 @@ constexpr std::size_t kLookedAtMax = 256;       // Deliveries looked at for one 
 constexpr std::uint64_t kAskedBytes = 512'000;  // Of one connection's request.
 constexpr std::int64_t kFetchRetryMin_ms = 100;
 constexpr std::int64_t kFetchRetryMax_ms = 2'000;
+
+std::uint64_t bodies_bytes_max(const Step& step) {
+  return buffer_sizes(step.context.policy.config.memory).bodies_bytes;
+}
 
 // Whether the next request of the connection could include one of these messages.
 bool needs_any(const Outgoing& outgoing, std::size_t next, const std::set<MessageId>& ids) {
@@ -55,7 +60,7 @@ void fetch_ahead(Step& step, Connection& connection, bool window_has_room) {
   if (here && !outgoing[std::min(next + kAhead, outgoing.size() - 1)].on_disk()) return;
   // Bodies that must leave memory again before they are sent would be requested without end.
   const std::uint64_t in_memory = step.state.body_bytes() + kAskedBytes;
-  if (!window_has_room && in_memory > step.context.policy.config.memory.bodies_max_bytes) return;
+  if (!window_has_room && in_memory > bodies_bytes_max(step)) return;
   std::uint64_t bytes = 0;
   const std::size_t end = std::min(next + kLookedAtMax, outgoing.size());
   for (std::size_t i = next; i < end && bytes < kAskedBytes; ++i) {
@@ -86,7 +91,7 @@ void receive_bodies(Step& step, std::uint64_t request, const std::vector<Message
     pump(step, *connection);
     continue_retained(step, *connection);
   }
-  step.context.state.keep_bodies_within(step.context.policy.config.memory.bodies_max_bytes);
+  step.context.state.keep_bodies_within(bodies_bytes_max(step));
 }
 
 void retry_fetches(Step& step) {

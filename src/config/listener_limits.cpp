@@ -5,7 +5,8 @@
 
 namespace tandemq {
 
-ListenerLimits::ListenerLimits(const Config& config) : limits_{config.limits} {
+ListenerLimits::ListenerLimits(const Config& config)
+    : limits_{config.limits}, buffers_(buffer_sizes(config.memory)) {
   for (const ListenerConfig& listener : config.listeners) {
     Config own;
     own.limits = config.limits;

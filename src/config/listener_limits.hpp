@@ -2,6 +2,7 @@
 // number of a connection's listener finds them without a search. Plain values.
 #pragma once
 
+#include "config/buffer_sizes.hpp"
 #include "config/limits_config.hpp"
 
 #include <cstddef>
@@ -23,9 +24,11 @@ class ListenerLimits {
     return limits_[listener < limits_.size() ? listener : 0];
   }
   [[nodiscard]] std::size_t size() const { return limits_.size(); }  // With that of the node.
+  [[nodiscard]] const BufferSizes& buffers() const { return buffers_; }
 
  private:
   std::vector<LimitsConfig> limits_;
+  BufferSizes buffers_ = buffer_sizes({});
 };
 
 }  // namespace tandemq

@@ -18,14 +18,16 @@ constexpr ConfigOption kLimitOptions[] = {
     {"memory.bodies_max_bytes", [](Config& c) -> ConfigField { return &c.memory.bodies_max_bytes; },
      size(kMega, kKilo* kGiga), kLive,
      "Memory for messages, in bytes. Beyond that, messages that wait for clients that are away "
-     "stay only on the disk, and are read when the client returns."},
+     "stay only on the disk, and are read when the client returns. The broker uses at most a "
+     "quarter of memory.max_bytes for this."},
 
     {"memory.max_bytes", [](Config& c) -> ConfigField { return &c.memory.max_bytes; },
      size(0, kKilo* kGiga), kLive,
      "Memory that this process may use, in bytes. Above 80 % the broker stops reading from the "
      "clients that publish most, above 90 % it closes new connections. Both end when "
-     "memory is free again. Acknowledged messages are never dropped for this. 0: the limit of "
-     "the cgroup, or the memory of the machine."},
+     "memory is free again. Acknowledged messages are never dropped for this. Buffers and caches "
+     "are sized to fit this limit; some of them follow a new value only after a restart. 0: the "
+     "limit of the cgroup, or the memory of the machine."},
 
     {"limits.max_connections", [](Config& c) -> ConfigField { return &c.limits.max_connections; },
      number(0, 10 * kMillion), kLive,

@@ -1,7 +1,9 @@
 #include "core/data.hpp"
 
 #include "access/lines.hpp"
+#include "config/buffer_sizes.hpp"
 #include "config/files.hpp"
+#include "core/memory_guard.hpp"
 #include "recovery/files.hpp"
 #include "recovery/quarantine.hpp"
 #include "recovery/recover.hpp"
@@ -87,7 +89,7 @@ class Opener {
     data.state = std::make_unique<State>();
     const auto begin = std::chrono::steady_clock::now();
     RecoverOptions how;
-    how.bodies_max_bytes = tolerant ? UINT64_MAX : config_.memory.bodies_max_bytes;
+    how.bodies_max_bytes = tolerant ? UINT64_MAX : buffers_.bodies_bytes;
     how.progress = [this](const std::string& text) { tell(text); };
     Recovery recovery = recover(*data.store, *data.state, how);
     if (auto checked = check_repairable(recovery); !checked) return tl::unexpected(checked.error());
@@ -128,6 +130,8 @@ class Opener {
   [[nodiscard]] RocksOptions options_of(const std::string& name) const {
     RocksOptions options;
     options.folder = folder(name);
+    options.cache_bytes = buffers_.cache_bytes;
+    options.memtable_bytes = buffers_.memtable_bytes;
     options.log_file_bytes = std::min(config_.store.log_bytes_max, options.log_file_bytes);
     return options;
   }
@@ -165,7 +169,7 @@ class Opener {
     if (!opened) return tl::unexpected(std::move(opened.error()));
     take(data, std::move(*opened));
     data.tables_at = recovery.position.lsn;
-    data.state->keep_bodies_within(config_.memory.bodies_max_bytes);
+    data.state->keep_bodies_within(buffers_.bodies_bytes);
     return {};
   }
 
@@ -185,6 +189,7 @@ class Opener {
   }
 
   const Config& config_;
+  const BufferSizes buffers_ = buffer_sizes(with_memory_limit(config_).memory);
   spdlog::logger& log_;
   const std::function<void(const std::string&)>& progress_;
   std::vector<Damage> skipped_;

@@ -42,11 +42,17 @@ bool Materialiser::due(Lsn last, Instant now) const {
                     marks.single_bytes >= kSingleBytesMax ||
                     marks.waiting_deliveries >= kWaitingMax ||
                     marks.waiting_bytes >= kWaitingBytesMax || marks.blocks.size() >= kBlocksMax ||
-                    marks.unwritten_bytes >= kBytesMax || marks.unwritten_retained >= kRetainedMax;
+                    marks.unwritten_bytes >= std::min(kBytesMax, unwritten_bytes_max_) ||
+                    marks.unwritten_retained >= kRetainedMax;
   return much || has_backlog_grown() || now >= next_due(last);
 }
 
+bool Materialiser::is_out_of_memory() const {
+  return under_way_ && !changes_ && state_.marks().unwritten_bytes >= unwritten_bytes_max_;
+}
+
 bool Materialiser::is_behind() const {
+  if (is_out_of_memory()) return true;
   const TableMarks& marks = state_.marks();
   return under_way_ && !changes_ &&
          (marks.single_rows() >= kBehindFactor * kSingleRowsMax ||

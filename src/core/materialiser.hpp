@@ -15,6 +15,9 @@ class Materialiser {
  public:
   Materialiser(State& state, Lsn tables_at) : state_(state), collected_at_(tables_at) {}
 
+  // Sets the bound for messages that have no row, and therefore cannot leave memory.
+  void set_unwritten_max(std::uint64_t bytes) { unwritten_bytes_max_ = bytes; }
+
   // Whether a round should begin, the log standing at `last`.
   [[nodiscard]] bool due(Lsn last, Instant now) const;
   [[nodiscard]] Instant next_due(Lsn last) const;
@@ -28,6 +31,8 @@ class Materialiser {
   [[nodiscard]] bool under_way() const { return under_way_; }
   // Whether the store is still writing a round while the next one has grown as large as it may be.
   [[nodiscard]] bool is_behind() const;
+  // The same, but only for the bound of set_unwritten_max().
+  [[nodiscard]] bool is_out_of_memory() const;
 
  private:
   [[nodiscard]] bool has_backlog_grown() const;
@@ -36,6 +41,7 @@ class Materialiser {
   Lsn collected_at_;
   Instant next_round_;        // Not before, unless there is much to write.
   std::uint64_t queued_ = 0;  // Messages in all queues at the last round.
+  std::uint64_t unwritten_bytes_max_ = UINT64_MAX;
   std::optional<TableChanges> changes_;
   bool under_way_ = false;
 };

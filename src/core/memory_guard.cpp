@@ -37,6 +37,21 @@ std::uint64_t bytes_in(const std::string& path) {
   return bytes;
 }
 
+// jemalloc keeps free pages for ten seconds, in each thread's arena. Under a small limit they would
+// take a fifth of it.
+void set_allocator_decay(std::uint64_t max_bytes) {
+  constexpr std::uint64_t kSmallLimit = 512U << 20U;
+  if (mallctl == nullptr || max_bytes == 0 || max_bytes > kSmallLimit) return;
+  ssize_t decay_ms = 100;
+  mallctl("arenas.dirty_decay_ms", nullptr, nullptr, &decay_ms, sizeof decay_ms);  // Of new arenas.
+  unsigned count = 0;
+  std::size_t size = sizeof count;
+  mallctl("arenas.narenas", &count, &size, nullptr, 0);
+  for (unsigned arena = 0; arena < count; ++arena)
+    mallctl(("arena." + std::to_string(arena) + ".dirty_decay_ms").c_str(), nullptr, nullptr,
+            &decay_ms, sizeof decay_ms);
+}
+
 }  // namespace
 
 std::uint64_t cgroup_memory_max(const std::string& folder, const std::string& membership) {
@@ -61,6 +76,11 @@ std::uint64_t memory_available() {
   return group == 0 || (machine > 0 && machine < group) ? machine : group;
 }
 
+Config with_memory_limit(Config config) {
+  if (config.memory.max_bytes == 0) config.memory.max_bytes = memory_available();
+  return config;
+}
+
 MemoryGuard::MemoryGuard(asio::io_context& io, std::uint64_t max_bytes, Tell tell)
     : tell_(std::move(tell)), timer_(io) {
   set_max(max_bytes);
@@ -72,14 +92,13 @@ void MemoryGuard::start() {
 
 void MemoryGuard::set_max(std::uint64_t max_bytes) {
   max_bytes_ = max_bytes > 0 ? max_bytes : memory_available();
-}
-
-void MemoryGuard::give_back() {
-  // MALLCTL_ARENAS_ALL.
-  if (mallctl != nullptr) mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
+  set_allocator_decay(max_bytes_);
 }
 
 void MemoryGuard::look() {
+  // 4096 is MALLCTL_ARENAS_ALL.
+  if (mallctl != nullptr && max_bytes_ > 0 && resident_bytes() > max_bytes_ / 2)
+    mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
   tell_(resident_bytes(), max_bytes_);
   timer_.expires_after(kMemoryLookInterval);
   timer_.async_wait([this](const asio::error_code& error) {

@@ -1,7 +1,9 @@
 // MemoryGuard: measures the memory of the process and its limit twice a second, and reports both.
-// It decides nothing: that is broker/memory_pressure. On request it makes the allocator return free
-// memory to the system. Owned by node; core thread.
+// Above half of the limit it first makes the allocator return free memory to the system. The rules
+// for clients are in broker/memory_pressure. Owned by node; core thread.
 #pragma once
+
+#include "config/config.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -14,6 +16,8 @@ namespace tandemq {
 
 // What the cgroup of this process allows, or what the machine has, if that is less; 0: not known.
 std::uint64_t memory_available();
+// Returns a copy in which a memory.max_bytes of 0 is replaced by memory_available().
+Config with_memory_limit(Config config);
 // The least `memory.max` on the way from a cgroup to the root of `folder`, where cgroups of version
 // 2 are mounted; 0: there is none. `membership` is the text of /proc/self/cgroup.
 std::uint64_t cgroup_memory_max(const std::string& folder, const std::string& membership);
@@ -27,7 +31,6 @@ class MemoryGuard {
   void start();
   // memory.max_bytes; 0: what is available.
   void set_max(std::uint64_t max_bytes);
-  void give_back();  // Memory that the allocator holds and that is not in use.
 
  private:
   void look();

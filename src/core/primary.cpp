@@ -35,6 +35,7 @@ Primary::Primary(State& state, const Config& config, std::shared_ptr<const Acces
       term_(term),
       position_(last) {
   ENSURE(last.term < term, "a term has one primary, once");
+  materialiser_.set_unwritten_max(buffers().unwritten_bytes);
   effects_.next_lsn = position_.lsn + 1;
   gate_.release(position_.lsn, ready_);  // What stands behind it was committed before.
   effects_.released = gate_.released();
@@ -150,8 +151,13 @@ std::optional<TableChanges> Primary::take_tables() {
 
 void Primary::tables_written() {
   materialiser_.written();
-  broker_.context().state.keep_bodies_within(
-      broker_.context().policy.config.memory.bodies_max_bytes);
+  const BufferSizes sizes = buffers();  // A reload may have changed the limit.
+  materialiser_.set_unwritten_max(sizes.unwritten_bytes);
+  broker_.context().state.keep_bodies_within(sizes.bodies_bytes);
+}
+
+BufferSizes Primary::buffers() const {
+  return buffer_sizes(broker_.context().policy.config.memory);
 }
 
 std::vector<LoginToCheck> Primary::take_login_checks() {

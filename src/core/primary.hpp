@@ -10,6 +10,7 @@
 #pragma once
 
 #include "broker/broker.hpp"
+#include "config/buffer_sizes.hpp"
 #include "core/gate.hpp"
 #include "core/materialiser.hpp"
 
@@ -60,6 +61,7 @@ class Primary {
   // Events and ticks have to wait for tables_written(), or collecting the next round takes too
   // long.
   [[nodiscard]] bool waits_for_tables() const { return materialiser_.is_behind(); }
+  [[nodiscard]] BufferSizes buffers() const;
   std::vector<LoginToCheck> take_login_checks();
   // To be answered by bodies_read().
   std::optional<BodyRequest> take_body_request();

@@ -18,8 +18,6 @@ namespace {
 constexpr std::size_t kOutputsMax = 16'384;  // Of a batch, about 2 MB.
 // Of its record. With the largest packet on top it still fits into a frame to the standby.
 constexpr std::size_t kRecordBytes = 16U << 20U;
-// What the disk has not taken yet, at the most: then no more events are taken.
-constexpr std::uint64_t kBacklogBytes = 32U << 20U;
 constexpr std::chrono::milliseconds kPauseMin{1};  // See Runner::pause_.
 
 // The first record that an output waits for; UINT64_MAX: none does.
@@ -299,7 +297,8 @@ void Runner::commit() {
 
 // A disk that is slower than the clients slows them down, and so may a standby.
 void Runner::pay_events() {
-  if (committer_->backlog_bytes() > kBacklogBytes || role_->feed.is_lagging()) return;
+  const std::uint64_t backlog_max = role_->primary.buffers().backlog_bytes;
+  if (committer_->backlog_bytes() > backlog_max || role_->feed.is_lagging()) return;
   owes_ = false;
   for (std::size_t sink = 0; sink < owed_.size(); ++sink) {
     const std::size_t count = std::exchange(owed_[sink], 0);

@@ -9,13 +9,15 @@ namespace tandemq {
 Standby::Standby(State& state, const Config& config, const Position& end, Lsn tables_at,
                  Term term_seen)
     : state_(state),
-      bodies_max_bytes_(config.memory.bodies_max_bytes),
+      buffers_(buffer_sizes(config.memory)),
       timeout_ms_(config.replication.timeout_ms),
       answers_at_once_(config.replication.mode < ReplicationMode::written),
       follower_(state, end),
       materialiser_(state, tables_at),
       tables_at_(tables_at),
-      term_seen_(std::max(term_seen, end.term)) {}
+      term_seen_(std::max(term_seen, end.term)) {
+  materialiser_.set_unwritten_max(buffers_.unwritten_bytes);
+}
 
 // ---------------------------------------------------------------- the link
 
@@ -215,7 +217,7 @@ void Standby::local(Lsn written, Lsn flushed) {
 
 void Standby::tables_written() {
   materialiser_.written();
-  state_.keep_bodies_within(bodies_max_bytes_);
+  state_.keep_bodies_within(buffers_.bodies_bytes);
 }
 
 void Standby::snapshot_taken(std::uint64_t rows) {
@@ -253,7 +255,10 @@ std::optional<TableChanges> Standby::finish_tables() {
 }
 
 std::vector<Frame> Standby::take_frames() {
-  if (std::exchange(answers_, false) && phase_ == Phase::following) answer();
+  // While the tables are behind, the primary gets no acknowledgement and slows its clients down.
+  if (!materialiser_.is_out_of_memory() && std::exchange(answers_, false) &&
+      phase_ == Phase::following)
+    answer();
   return std::exchange(frames_, {});
 }
 

@@ -5,6 +5,7 @@
 // Never serves a client, never leads. Pure; core thread.
 #pragma once
 
+#include "config/buffer_sizes.hpp"
 #include "core/materialiser.hpp"
 #include "replication/follower.hpp"
 #include "replication/standby_status.hpp"
@@ -120,7 +121,7 @@ class Standby {
   void answer();
 
   State& state_;
-  const std::uint64_t bodies_max_bytes_;
+  const BufferSizes buffers_;
   const std::uint32_t timeout_ms_;
   const bool answers_at_once_;  // The primary waits for less than a write.
   Follower follower_;

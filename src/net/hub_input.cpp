@@ -17,7 +17,6 @@ namespace {
 
 constexpr int kLastReadsMax = 16;  // Of a client that has hung up, before it is served.
 // Before the login and after it.
-constexpr std::array<std::size_t, 2> kHeldBytesMax{32U << 20U, 256U << 20U};
 constexpr std::array<std::uint32_t, 2> kHeldBytesFree{4'096, 65'536};  // Of one client.
 // FastPath::work() for one read on the core thread, about 20 ms. The remaining messages of the read
 // go through the core, which works in time slices.
@@ -168,7 +167,8 @@ void Hub::take_packets(ClientSocket& socket, ByteView bytes) {
   const bool is_busy = events_.size() == count && socket.logged_in && socket.inbox.is_in_packet();
   if (is_busy) events_.emplace_back(Receiving{socket.id});
   if (events_.size() > count) {
-    if (window_bytes_ >= kWindowBytes) end_window();
+    const std::uint64_t share = limits_by_listener_.buffers().backlog_bytes / 4;
+    if (window_bytes_ >= std::min<std::uint64_t>(kWindowBytes, share)) end_window();
     schedule_turn();
   }
   const std::size_t decoded = (events_.size() - count) * sizeof(mqtt::Packet);
@@ -189,7 +189,9 @@ void Hub::hold(ClientSocket& socket, std::size_t bytes) {
 
 bool Hub::holds_too_much(const ClientSocket& socket) const {
   const std::size_t of = socket.logged_in ? 1 : 0;
-  return held_bytes_[of] > kHeldBytesMax[of] && socket.held_bytes > kHeldBytesFree[of];
+  const BufferSizes& buffers = limits_by_listener_.buffers();
+  const std::uint64_t bytes_max = of == 1 ? buffers.input_bytes : buffers.connect_input_bytes;
+  return held_bytes_[of] > bytes_max && socket.held_bytes > kHeldBytesFree[of];
 }
 
 void Hub::end_window() {

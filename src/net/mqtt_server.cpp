@@ -22,11 +22,9 @@
 namespace tandemq {
 
 Config with_clients_max(const Config& config) {
-  Config known = config;
-  const std::uint64_t memory =
-      config.memory.max_bytes > 0 ? config.memory.max_bytes : memory_available();
+  Config known = with_memory_limit(config);
   known.limits.max_connections =
-      clients_max(config.limits.max_connections, open_files_max(), memory);
+      clients_max(config.limits.max_connections, open_files_max(), known.memory.max_bytes);
   return known;
 }
 
@@ -34,6 +32,7 @@ MqttServer::MqttServer(Parts parts)
     : parts_(std::move(parts)),
       config_(parts_.config),
       password_workers_(
+          buffer_sizes(with_memory_limit(config_).memory).hashes_bytes,
           [this](PasswordChecked answer) { parts_.runner.put_answer(std::move(answer)); }),
       bridges_(parts_.runner, parts_.clock, parts_.log, config_.limits.max_packet_size,
                [this] { return connect_bridge(); }) {}

@@ -95,7 +95,8 @@ class MqttServer {
   bool serves_ = false;
 };
 
-// The settings with what limits.max_connections comes to in this process.
+// Returns the settings with the values of limits.max_connections and memory.max_bytes that apply to
+// this process.
 Config with_clients_max(const Config& config);
 
 }  // namespace tandemq

@@ -1,5 +1,6 @@
 #include "net/password_workers.hpp"
 
+#include "access/argon2.hpp"
 #include "base/thread_name.hpp"
 
 #include <algorithm>
@@ -21,11 +22,16 @@ void prepare_password_worker() {
   static_cast<void>(::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), kNice));
 }
 
+std::size_t hash_threads(std::uint64_t memory_bytes) {
+  const std::uint64_t fit = memory_bytes / 1'024 / Argon2Cost().memory_kib;
+  return std::clamp<std::uint64_t>(fit, 1, std::max(1U, std::thread::hardware_concurrency()));
+}
+
 }  // namespace
 
-PasswordWorkers::PasswordWorkers(std::function<void(PasswordChecked)> answer)
-    : answer_(std::move(answer)),
-      pool_(std::max(1U, std::thread::hardware_concurrency()), prepare_password_worker) {}
+PasswordWorkers::PasswordWorkers(std::uint64_t memory_bytes,
+                                 std::function<void(PasswordChecked)> answer)
+    : answer_(std::move(answer)), pool_(hash_threads(memory_bytes), prepare_password_worker) {}
 
 void PasswordWorkers::check(LoginToCheck&& login) {
   const auto job = [this, shared = std::make_shared<LoginToCheck>(std::move(login))] {

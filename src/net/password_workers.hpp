@@ -14,8 +14,9 @@ namespace tandemq {
 
 class PasswordWorkers {
  public:
-  // `answer` is called by any thread.
-  explicit PasswordWorkers(std::function<void(PasswordChecked)> answer);
+  // Uses as many threads as hashes of the default cost fit into `memory_bytes`, at least one and at
+  // most one for each processor. `answer` is called by any thread.
+  PasswordWorkers(std::uint64_t memory_bytes, std::function<void(PasswordChecked)> answer);
 
   void check(LoginToCheck&& login);
   [[nodiscard]] std::size_t threads() const { return pool_.threads_max(); }

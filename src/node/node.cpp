@@ -212,7 +212,6 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
     problem_log_.look(broker.context(), runner_.timings(), now);
     take_sample(broker.context(), resident_bytes, now);
     note_served(broker.context(), now);
-    if (pressure != Pressure::none) memory_guard_.give_back();
     if (!changed) return;
     const std::string has = std::to_string(resident_bytes >> 20U) + " MB of " +
                             std::to_string(max_bytes >> 20U) + " MB (memory.max_bytes)";

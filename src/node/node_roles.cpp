@@ -144,6 +144,7 @@ Result<void> Node::lead() {
                                        term, begun->end, begun->tables_at);
   feed_ = std::make_unique<Feed>(*data_.state, config_.replication, term, begun->end,
                                  is_relaxed(config_), incarnation_);
+  feed_->set_recent_bytes(primary_->buffers().recent_log_bytes);
   BrokerContext& context = primary_->broker().context();
   set_up_broker(context);
   primary_->start(now);

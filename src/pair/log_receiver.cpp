@@ -1,6 +1,7 @@
 #include "pair/log_receiver.hpp"
 
 #include "core/disk_guard.hpp"
+#include "core/memory_guard.hpp"
 #include "recovery/diverged.hpp"
 
 #include <algorithm>
@@ -14,7 +15,6 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint64_t kReceivedBacklogBytes = 32U << 20U;  // Received, and not taken by the disk.
 constexpr std::int64_t kSyncAgain_ms = 10'000;
 
 bool is_incomplete(const NodeFile& file) {
@@ -41,13 +41,13 @@ LogReceiver::LogReceiver(asio::io_context& io, const Clock& clock, const Config&
                          std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
     : io_(io),
       clock_(clock),
-      config_(config),
+      config_(with_memory_limit(config)),
       data_(data),
       file_(file),
       controller_(controller),
       log_(std::move(log)),
       callbacks_(std::move(callbacks)),
-      standby_(*data.state, config, data.position, data.tables_at, file.state().term_seen),
+      standby_(*data.state, config_, data.position, data.tables_at, file.state().term_seen),
       timer_(io),
       committer_(*data.store, config,
                  {[this](Lsn written, Lsn flushed) {
@@ -186,7 +186,7 @@ void LogReceiver::drain() {
   }
   set_timer();
   // What the disk does not keep up with is not acknowledged, so no more of it comes.
-  if (committer_.backlog_bytes() > kReceivedBacklogBytes) return;
+  if (committer_.backlog_bytes() > buffer_sizes(config_.memory).backlog_bytes) return;
   send_frames();
 }
 
@@ -365,7 +365,7 @@ void LogReceiver::obey(const StartSnapshot& start) {
   }
   if (!receiver_) {
     receiver_.emplace(
-        config_.data_dir + "/store.image",
+        config_.data_dir + "/store.image", buffer_sizes(config_.memory),
         SnapshotReceiver::Callbacks{
             [this](const SnapshotProgress& progress) {
               post([this, progress] {

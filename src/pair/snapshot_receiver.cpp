@@ -11,8 +11,10 @@
 
 namespace tandemq {
 
-SnapshotReceiver::SnapshotReceiver(std::string folder, Callbacks callbacks)
+SnapshotReceiver::SnapshotReceiver(std::string folder, const BufferSizes& buffers,
+                                   Callbacks callbacks)
     : folder_(std::move(folder)),
+      buffers_(buffers),
       callbacks_(std::move(callbacks)),
       work_(io_.get_executor()),
       thread_([this] {
@@ -40,6 +42,8 @@ void SnapshotReceiver::open(const SnapshotBegin& begin) {
   if (error) return fail(folder_ + " cannot be removed: " + error.message());
   RocksOptions options;
   options.folder = folder_;
+  options.cache_bytes = buffers_.cache_bytes;
+  options.memtable_bytes = buffers_.memtable_bytes;
   auto opened = RocksStore::open(std::move(options));
   if (!opened) return fail(opened.error().text);
   store_ = std::move(*opened);

@@ -4,6 +4,7 @@
 // pair/log_receiver; the methods are for the core thread, the callbacks run on its thread.
 #pragma once
 
+#include "config/buffer_sizes.hpp"
 #include "replication/snapshot.hpp"
 #include "store/rocks_store.hpp"
 
@@ -26,7 +27,7 @@ class SnapshotReceiver {
     std::function<void(const std::string& why)> failed;
   };
 
-  SnapshotReceiver(std::string folder, Callbacks callbacks);
+  SnapshotReceiver(std::string folder, const BufferSizes& buffers, Callbacks callbacks);
   ~SnapshotReceiver();
   SnapshotReceiver(const SnapshotReceiver&) = delete;
   SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
@@ -43,6 +44,7 @@ class SnapshotReceiver {
   void fail(const std::string& why);
 
   const std::string folder_;
+  const BufferSizes buffers_;
   Callbacks callbacks_;
 
   // The thread's.

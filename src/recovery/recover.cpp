@@ -9,7 +9,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint64_t kProgressEvery = 100'000;  // Rows or records.
-constexpr std::uint64_t kEvictEvery = 1'024;       // Rows between two looks at the memory.
+constexpr std::uint64_t kEvictEvery = 16;          // Rows between two looks at the memory.
 constexpr std::size_t kReportedMax = 10;
 
 // A key as the operator may find it in the quarantine file: text if it is that, else digits.

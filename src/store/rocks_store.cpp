@@ -88,7 +88,7 @@ void RocksStore::write_tables(const TableChanges& changes) {
   ensure_written(db_->Write(writing, batch_.get()));
   batch_->Clear();
   written_at_ = changes.at.lsn;
-  const bool much = unfiled_bytes_ >= kMemtableBytes ||
+  const bool much = unfiled_bytes_ >= options_.memtable_bytes ||
                     log_->appended_bytes() - filed_bytes_ >= 2 * options_.log_file_bytes ||
                     written_at_ - kept_at_ >= kReplayRecords;
   if (much) settle();

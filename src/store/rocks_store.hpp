@@ -42,6 +42,7 @@ struct RocksOptions {
   bool may_rebuild = true;
   bool create_if_missing = true;
   std::uint64_t cache_bytes = 32ULL << 20;
+  std::uint64_t memtable_bytes = 64ULL << 20;  // Rows in memory, before they are written to files.
   // Of a file of the log. The tables are written to files after twice as much.
   std::uint64_t log_file_bytes = LogFiles::kFileBytes;
 };
@@ -61,8 +62,6 @@ struct StoreInfo {
 
 class RocksStore final : public Store {
  public:
-  // Of rows in memory, before they are written to files.
-  static constexpr std::uint64_t kMemtableBytes = 64ULL << 20;
   // Of the log since the tables were last written to files. Replaying it takes half a second.
   static constexpr std::uint64_t kReplayBytes = 2 * LogFiles::kFileBytes;
   static constexpr std::uint64_t kReplayRecords = 150'000;

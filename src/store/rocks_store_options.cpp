@@ -34,9 +34,9 @@ rocksdb::BlockBasedTableOptions file_options(const std::shared_ptr<rocksdb::Cach
   return files;
 }
 
-rocksdb::ColumnFamilyOptions family_options() {
+rocksdb::ColumnFamilyOptions family_options(const RocksOptions& options) {
   rocksdb::ColumnFamilyOptions family;
-  family.write_buffer_size = RocksStore::kMemtableBytes;
+  family.write_buffer_size = options.memtable_bytes;
   family.max_write_buffer_number = 2;  // One grows while one is written to a file.
   family.compaction_style = rocksdb::kCompactionStyleLevel;
   family.level_compaction_dynamic_level_bytes = true;
@@ -45,8 +45,9 @@ rocksdb::ColumnFamilyOptions family_options() {
   return family;
 }
 
-rocksdb::ColumnFamilyOptions table_options(const std::shared_ptr<rocksdb::Cache>& cache) {
-  rocksdb::ColumnFamilyOptions family = family_options();
+rocksdb::ColumnFamilyOptions table_options(const RocksOptions& options,
+                                           const std::shared_ptr<rocksdb::Cache>& cache) {
+  rocksdb::ColumnFamilyOptions family = family_options(options);
   family.compression = rocksdb::kLZ4Compression;
   rocksdb::BlockBasedTableOptions files = file_options(cache);
   family.table_properties_collector_factories = {
@@ -73,7 +74,7 @@ rocksdb::DBOptions database_options(const RocksOptions& options) {
   db.enable_pipelined_write = false;
   db.allow_concurrent_memtable_write = false;
   db.enable_write_thread_adaptive_yield = false;
-  db.db_write_buffer_size = 192 * kMiB;
+  db.db_write_buffer_size = 3 * options.memtable_bytes;
 
   // Without a bound a large store would take the files that clients leave.
   db.max_open_files = table_files_max();
@@ -96,9 +97,9 @@ std::vector<rocksdb::ColumnFamilyDescriptor> column_families(const RocksOptions&
   // One shard: the index of a file has to fit in, and few threads ask.
   const std::shared_ptr<rocksdb::Cache> cache = rocksdb::NewLRUCache(options.cache_bytes, 0);
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
-  families.emplace_back(rocksdb::kDefaultColumnFamilyName, table_options(cache));
+  families.emplace_back(rocksdb::kDefaultColumnFamilyName, table_options(options, cache));
   for (std::size_t i = 0; i < kTableCount; ++i) {
-    families.emplace_back(std::string(name(static_cast<Table>(i))), table_options(cache));
+    families.emplace_back(std::string(name(static_cast<Table>(i))), table_options(options, cache));
   }
   return families;
 }

@@ -246,3 +246,23 @@ TEST_CASE("long filters begin a round early, and make clients wait while the sto
   materialiser.written();
   CHECK_FALSE(materialiser.is_behind());
 }
+
+TEST_CASE("the bound for messages without a row begins a round, and then holds up clients") {
+  State state;
+  open(state);
+  Materialiser materialiser(state, 0);
+  materialiser.set_unwritten_max(100'000);
+  write_round(materialiser, 1);
+  queue(state, 1, 60'000);
+  CHECK_FALSE(materialiser.due(2, kStart));
+  queue(state, 2, 60'000);
+  REQUIRE(materialiser.due(2, kStart));
+  materialiser.collect(at(2), kStart);
+  queue(state, 3, 120'000);
+  CHECK_FALSE(materialiser.is_behind());  // The round still needs a commit.
+  REQUIRE(materialiser.take(2).has_value());
+  CHECK(materialiser.is_out_of_memory());
+  CHECK(materialiser.is_behind());
+  materialiser.written();
+  CHECK_FALSE(materialiser.is_behind());
+}

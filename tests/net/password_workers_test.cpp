@@ -15,7 +15,7 @@ bool granted(const std::string& password) {
   const std::string line = make_entry("anna", "right", "0123456789abcdef", 4'096).value();
   const PasswordFile file = PasswordFile::parse(line + "\n").value();
   std::promise<PasswordChecked> answer;
-  PasswordWorkers workers([&](PasswordChecked checked) { answer.set_value(checked); });
+  PasswordWorkers workers(0, [&](PasswordChecked checked) { answer.set_value(checked); });
   const ConnectionId connection = make_connection_id(3, 1, 4);
   workers.check({connection, std::make_unique<PasswordCheck>(*file.find("anna"), password)});
   const PasswordChecked checked = answer.get_future().get();

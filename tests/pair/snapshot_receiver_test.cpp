@@ -22,9 +22,10 @@ TEST_CASE("a snapshot that is whole stays when the primary goes on with it over 
 
   std::promise<Position> installed;
   {
-    SnapshotReceiver receiver(path, {[](const SnapshotProgress&) {},
-                                     [&](const Position& end) { installed.set_value(end); },
-                                     [](const std::string& why) { FAIL_CHECK(why); }});
+    SnapshotReceiver receiver(
+        path, buffer_sizes({}),
+        {[](const SnapshotProgress&) {}, [&](const Position& end) { installed.set_value(end); },
+         [](const std::string& why) { FAIL_CHECK(why); }});
     receiver.begin(source->begin());
     while (auto piece = *source->next(1'000)) receiver.take(std::move(*piece));
     receiver.finish(source->end(), nullptr);

@@ -66,3 +66,14 @@ TEST_CASE("a node without a peer keeps no records in memory") {
   CHECK(log.read(5, 1).empty());
   CHECK(log.bytes_from(1) == 0);
 }
+
+TEST_CASE("shrinking keeps the records that are needed, and always the last one") {
+  RecentLog log = four();
+  const Lsn first = log.first();
+  log.shrink(UINT64_MAX, UINT64_MAX);
+  CHECK(log.first() == first);
+  log.shrink(0, first + 1);
+  CHECK(log.first() == first + 1);
+  log.shrink(0, UINT64_MAX);
+  CHECK(log.first() == log.end().lsn);
+}

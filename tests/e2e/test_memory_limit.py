@@ -1,0 +1,106 @@
+"""Buffers follow memory.max_bytes, so a backlog may be many times larger than the memory."""
+
+import concurrent.futures
+import random
+import re
+import shutil
+
+import pytest
+
+from support import wire
+from support.ctl import dropped
+from support.scale import scaled, seed
+
+pytestmark = [pytest.mark.scaled, pytest.mark.on_disk]
+
+LIMIT = "--memory.max_bytes=128M"
+SESSIONS = 8  # The backlog of each one stays below limits.max_queued_bytes.
+WINDOW = 50
+PERSISTENT = {"clean": False, "props": {"session_expiry": 3600}}
+
+
+def payload(number, size):
+    """Returns bytes that cannot be compressed."""
+    return random.Random(number).randbytes(size)
+
+
+def fill_queues(one):
+    """Publishes for absent clients. Returns the sizes of the messages in each queue."""
+    luck = random.Random(seed())
+    sizes, left = [], scaled(160 << 20, 1 << 30) // SESSIONS
+    while left > 0:
+        sizes.append(luck.randint(4 << 10, 64 << 10))
+        left -= sizes[-1]
+
+    def fill(session):
+        away = one.connected(client_id=f"away-{session}", **PERSISTENT)
+        away.subscribe((f"backlog/{session}", 1))
+        away.disconnect()
+        with one.connected() as client:
+            for number in range(len(sizes) + WINDOW):
+                if number < len(sizes):
+                    client.send(wire.publish(f"backlog/{session}", payload(number, sizes[number]),
+                                             1, number + 1))
+                if number >= WINDOW:
+                    client.expect(wire.PUBACK, packet_id=number - WINDOW + 1, reason=0)
+
+    in_parallel(fill)
+    return sizes
+
+
+def empty_queues(one, sizes):
+    def empty(session):
+        with one.connected(client_id=f"away-{session}", **PERSISTENT) as client:
+            for number, size in enumerate(sizes):
+                assert client.take().payload == payload(number, size), number
+            client.ping()
+
+    in_parallel(empty)
+
+
+def in_parallel(work):
+    with concurrent.futures.ThreadPoolExecutor(SESSIONS) as pool:
+        list(pool.map(work, range(SESSIONS)))
+
+
+def assert_no_refusal(one):
+    assert "new clients are refused" not in one.text()
+    assert not dropped(one)
+
+
+def print_peak(what, one):
+    with open(f"/proc/{one.process.pid}/status", encoding="ascii") as status:
+        peak = int(re.search(r"VmHWM:\s+(\d+)", status.read())[1])
+    print(f"{what}: at most {peak >> 10} MB resident")
+
+
+def test_a_backlog_beyond_the_limit_waits_on_one_node(daemon):
+    one = daemon(LIMIT)
+    sizes = fill_queues(one)
+    assert_no_refusal(one)
+    print_peak("filling", one)
+    one.restart()
+    empty_queues(one, sizes)
+    assert_no_refusal(one)
+    print_peak("start and delivery", one)
+
+
+def test_a_backlog_beyond_the_limit_waits_on_a_pair(pair):
+    nodes = pair(LIMIT)
+    nodes.await_sync()
+    sizes = fill_queues(nodes.primary)
+    assert_no_refusal(nodes.primary)
+    assert nodes.in_sync(), nodes.text()
+    print_peak("filling, primary", nodes.primary)
+    print_peak("filling, standby", nodes.standby)
+    if scaled(False, True):  # A full sync copies the whole backlog.
+        nodes.standby.kill()
+        shutil.rmtree(nodes.standby.data(""))
+        nodes.standby.launch()
+        nodes.until(nodes.in_sync, "the full sync", timeout_s=300)
+    nodes.await_equal()
+    nodes.switch_over(nodes.primary)
+    empty_queues(nodes.primary, sizes)
+    assert_no_refusal(nodes.primary)
+    for node in nodes.nodes:
+        print_peak(f"whole run, node {node.name}", node)
