@@ -60,7 +60,32 @@ bool LoginMemory::put(const LoginDigest& digest, bool right) {
   (right ? wrong_ : right_).erase(digest);
   const bool is_new = (right ? right_ : wrong_).put(digest);
   if (is_new && right && shares_ && unshared_.size() < kRightMax) unshared_.push_back(digest);
+  if (is_new && right) save({digest.data(), digest.size()});
   return is_new;
+}
+
+void LoginMemory::restore(std::string_view saved, Saver saver) {
+  if (saved.size() >= kSaltSize) {
+    set_salt(std::string(saved.substr(0, kSaltSize)));
+    learn(saved.substr(kSaltSize));
+    // Digests behind an incomplete one could not be read again.
+    if ((saved.size() - kSaltSize) % sizeof(LoginDigest) == 0) saved_bytes_ = saved.size();
+  }
+  saver_ = std::move(saver);
+}
+
+void LoginMemory::save(std::string_view digests) {
+  if (!saver_ || digests.empty()) return;
+  if (saved_bytes_ > 0 && saved_bytes_ + digests.size() <= kSavedBytesMax) {
+    saved_bytes_ += digests.size();
+    return saver_(digests, false);
+  }
+  std::vector<LoginDigest> all;
+  right_.append_to(all);
+  std::string bytes = salt_;
+  for (const LoginDigest& digest : all) bytes.append(digest.data(), digest.size());
+  saved_bytes_ = bytes.size();
+  saver_(bytes, true);
 }
 
 void LoginMemory::begin_sharing() {
@@ -83,15 +108,19 @@ std::string LoginMemory::take_unshared(std::size_t count_max) {
 
 void LoginMemory::set_salt(std::string salt) {
   if (salt == salt_) return;
+  Saver saver = std::move(saver_);
   *this = LoginMemory(std::move(secret_), std::move(salt));
+  saver_ = std::move(saver);
 }
 
 void LoginMemory::learn(std::string_view digests) {
+  std::string added;
   LoginDigest digest;
   for (; digests.size() >= digest.size(); digests.remove_prefix(digest.size())) {
     std::copy_n(digests.begin(), digest.size(), digest.begin());
-    right_.put(digest);
+    if (right_.put(digest)) added.append(digest.data(), digest.size());
   }
+  save(added);
 }
 
 }  // namespace tandemq

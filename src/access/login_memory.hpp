@@ -1,8 +1,8 @@
 // LoginMemory: a cache of verified logins, so that none is hashed twice. It keeps a digest of each:
 // HMAC-SHA256 under a random key over user, password and stored hash, truncated to 128 bits.
-// Passwords and keys are never written to disk or logged. A password change alters the digest, so
-// old entries no longer match. Successful and failed logins have separate tables, so failures never
-// evict a successful login.
+// A password change alters the digest, so old entries no longer match. Successful and failed logins
+// have separate tables, so failures never evict a successful login. The successful ones outlive the
+// process in node/login_cache, which is never on a disk.
 // The standby receives the digests of successful logins over the replication link. Both nodes
 // derive the key from the pair's secret and a random salt. Only the salt is sent.
 // Pure: the caller supplies the salt. Owned by node, after promotion by BrokerContext; core thread.
@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <functional>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -29,6 +30,7 @@ class LoginMemory {
   static constexpr std::size_t kRightMax = 262'144;  // About 15 MB.
   static constexpr std::size_t kWrongMax = 32'768;
   static constexpr std::size_t kSaltSize = 32;
+  static constexpr std::size_t kSavedBytesMax = 2 * kRightMax * sizeof(LoginDigest);
 
   enum class Verdict : std::uint8_t { unknown, right, wrong };
 
@@ -40,6 +42,13 @@ class LoginMemory {
   // True: it was not known, or something else was.
   bool put(const LoginDigest& digest, bool right);
   [[nodiscard]] std::size_t right_count() const { return right_.count(); }
+
+  // Receives the salt and the digests of successful logins. With `replaces`, the bytes are the salt
+  // and all digests; otherwise they are further digests.
+  using Saver = std::function<void(std::string_view bytes, bool replaces)>;
+  // Continues from the bytes that an earlier saver received, and sends changes to `saver`. Bytes
+  // that are too short for a salt are ignored.
+  void restore(std::string_view saved, Saver saver);
 
   // ---- Of the primary: what a standby is sent.
   [[nodiscard]] const std::string& salt() const { return salt_; }
@@ -76,6 +85,8 @@ class LoginMemory {
     std::unordered_set<LoginDigest, Hash> old_;
   };
 
+  void save(std::string_view digests);
+
   std::string secret_;
   std::string salt_;
   HmacSha256 hmac_;
@@ -83,6 +94,8 @@ class LoginMemory {
   Recent wrong_{kWrongMax};
   bool shares_ = false;
   std::vector<LoginDigest> unshared_;
+  Saver saver_;
+  std::size_t saved_bytes_ = 0;  // Including the salt; 0: the saver does not have this salt.
 };
 
 }  // namespace tandemq

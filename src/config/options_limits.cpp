@@ -21,6 +21,14 @@ constexpr ConfigOption kLimitOptions[] = {
      "stay only on the disk, and are read when the client returns. The broker uses at most a "
      "quarter of memory.max_bytes for this."},
 
+    {"memory.login_cache_dir", [](Config& c) -> ConfigField { return &c.memory.login_cache_dir; },
+     any(), kAfterRestart,
+     "A directory on a tmpfs, where the digests of verified logins survive a restart of the "
+     "broker, so that clients return without a slow hash. A reader of the file can guess passwords "
+     "quickly, so only the broker's user may read it. auto: the directory in the environment "
+     "variable TANDEMQ_LOGIN_CACHE_DIR, which the systemd unit sets, or else /dev/shm. Empty: the "
+     "digests end with the process."},
+
     {"memory.max_bytes", [](Config& c) -> ConfigField { return &c.memory.max_bytes; },
      size(0, kKilo* kGiga), kLive,
      "Memory that this process may use, in bytes. Above 80 % the broker stops reading from the "

@@ -20,6 +20,7 @@ struct StoreConfig {
 struct MemoryConfig {
   std::uint64_t max_bytes = 0;                     // 0: what the cgroup or the machine has.
   std::uint64_t bodies_max_bytes = 1'073'741'824;  // Of messages that the tables hold too.
+  std::string login_cache_dir = "auto";            // Empty: verified logins end with the process.
 };
 
 }  // namespace tandemq

@@ -4,6 +4,7 @@
 #include "failover/vip.hpp"
 #include "net/bridge_session.hpp"
 #include "net/entropy.hpp"
+#include "node/login_cache.hpp"
 
 #include <array>
 #include <chrono>
@@ -83,6 +84,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
                       config_callbacks()) {
   log_->set_level(spdlog::level::from_str(config_.log_level));
   set_log_ahead(clock_.ahead_ms());
+  keep_logins(known_logins_, config_, log_);
   if (is_linked(config_)) make_pair();
   server_.emplace(MqttServer::Parts{io_, clock_, config_, certificates_, runner_,
                                     pair_ ? &pair_->clients() : nullptr, log_});

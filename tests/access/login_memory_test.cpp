@@ -94,3 +94,58 @@ TEST_CASE("a standby with the same secret knows the right logins of the primary,
   standby.learn("too short");
   CHECK(standby.right_count() == 0);
 }
+
+TEST_CASE("saved logins are restored with their salt, and wrong ones are not saved") {
+  std::string saved;
+  const auto saver = [&saved](std::string_view bytes, bool replaces) {
+    if (replaces) saved.clear();
+    saved.append(bytes);
+  };
+  const auto restored = [&] {
+    LoginMemory memory("secret", std::string(LoginMemory::kSaltSize, 'n'));
+    memory.restore(std::string(saved), saver);
+    return memory;
+  };
+  LoginMemory first("secret", std::string(LoginMemory::kSaltSize, 'a'));
+  first.restore({}, saver);
+  first.put(first.digest_of({"wrong"}), false);
+  CHECK(saved.empty());
+  first.put(first.digest_of({"ann"}), true);
+  first.put(first.digest_of({"bob"}), true);
+
+  SUBCASE("whole") {
+    LoginMemory second = restored();
+    CHECK(second.find(second.digest_of({"bob"})) == Known::right);
+    CHECK(second.find(second.digest_of({"wrong"})) == Known::unknown);
+    second.put(second.digest_of({"carl"}), true);
+    CHECK(restored().right_count() == 3);
+  }
+  SUBCASE("cut within a digest") {
+    saved.pop_back();
+    LoginMemory second = restored();
+    second.put(second.digest_of({"carl"}), true);
+    LoginMemory third = restored();
+    CHECK(third.right_count() == 2);
+    CHECK(third.find(third.digest_of({"carl"})) == Known::right);
+  }
+  SUBCASE("a standby saves the salt and the digests of its primary") {
+    LoginMemory primary("secret", std::string(LoginMemory::kSaltSize, 'p'));
+    const LoginDigest digest = primary.digest_of({"dora"});
+    first.set_salt(primary.salt());
+    first.learn({digest.data(), digest.size()});
+    LoginMemory second = restored();
+    CHECK(second.right_count() == 1);
+    CHECK(second.find(second.digest_of({"dora"})) == Known::right);
+  }
+}
+
+TEST_CASE("the saved logins are replaced when they reach their bound") {
+  std::string saved(LoginMemory::kSavedBytesMax, 'x');
+  LoginMemory memory;
+  memory.restore(std::string(saved), [&saved](std::string_view bytes, bool replaces) {
+    CHECK(replaces);
+    saved = bytes;
+  });
+  memory.put(memory.digest_of({"ann"}), true);
+  CHECK(saved.size() == LoginMemory::kSaltSize + 2 * sizeof(LoginDigest));
+}

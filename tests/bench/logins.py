@@ -13,6 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 from support import profile  # noqa: E402
 from support.fleet import WRONG, Fleet, password_file  # noqa: E402
 from support.pair import Pair, as_shipped  # noqa: E402
+from support.paths import LOGIN_CACHE  # noqa: E402
 
 
 def report(what, fleet, is_whole):
@@ -50,6 +51,8 @@ def main():
                 for node in pair.nodes:
                     if not node.is_away:
                         node.kill()
+                for cache in pathlib.Path(LOGIN_CACHE.name).iterdir():
+                    cache.unlink()  # As a power cut does.
                 fleet.play(1)
                 fleet.restart_clock()
                 for node in pair.nodes:

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import sysconfig
+import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 SUPPORT = ROOT / "tests/e2e/support"
@@ -14,3 +15,10 @@ LIBRARIES = f"usr/lib/{sysconfig.get_config_var('MULTIARCH')}"  # Below UNPACKED
 TOOLS = ROOT / "build/tools/bin"  # The servers that `make dev-deps` has unpacked.
 
 os.environ["PATH"] = os.pathsep.join([str(TOOLS), os.environ["PATH"], "/usr/sbin", "/sbin"])
+
+# Daemons keep their verified logins here, in a file for each data.dir. The directory is removed when
+# this process ends. Some daemons run as other users.
+LOGIN_CACHE = tempfile.TemporaryDirectory(
+    prefix="tandemq-caches-", dir="/dev/shm" if os.access("/dev/shm", os.W_OK) else None)
+os.chmod(LOGIN_CACHE.name, 0o1777)
+os.environ["TANDEMQ_LOGIN_CACHE_DIR"] = LOGIN_CACHE.name
