@@ -31,8 +31,9 @@ Result<Anonymous> parse_anonymous(std::string_view text) {
   return failure("auth.anonymous is " + quoted(text) + ", allowed are loopback, true and false.");
 }
 
-PasswordCheck::PasswordCheck(PasswordEntry entry, std::string password)
-    : by_(std::move(entry)), password_(std::move(password)) {}
+PasswordCheck::PasswordCheck(PasswordEntry entry, std::string password,
+                             std::optional<PasswordEntry> decoy)
+    : by_(std::move(entry)), password_(std::move(password)), decoy_(std::move(decoy)) {}
 
 PasswordCheck::PasswordCheck(std::shared_ptr<const TokenRules> rules, std::string_view user_name,
                              std::string token, Instant now)
@@ -49,7 +50,8 @@ CheckResult PasswordCheck::run() const {
   }
   if (const auto* token = std::get_if<Token>(&by_)) return verify_token(*token);
   const auto& entry = std::get<PasswordEntry>(by_);
-  const std::optional<bool> right = verify(entry, password_);
+  std::optional<bool> right = verify(entry, password_);
+  if (decoy_ && right == false && !verify(*decoy_, password_).has_value()) right.reset();
   CheckResult result;
   result.unavailable = !right;
   result.granted = right.value_or(false);
@@ -133,9 +135,13 @@ Login Access::decide_login(const LoginRequestView& request) const {
 
   const std::string_view user = *request.user_name;
   const PasswordEntry* entry = file->find(user);
-  return must_verify(
-      PasswordCheck(entry != nullptr ? *entry : file->decoy(user, file->kind_of_decoy(user)),
-                    std::string(*request.password)));
+  std::string password(*request.password);
+  if (entry != nullptr && entry->kind != PasswordKind::sha512)
+    return must_verify(PasswordCheck(*entry, std::move(password)));
+  // With a fast hash, a wrong password takes as long as for an unknown user of that name.
+  PasswordEntry decoy = file->decoy(user, file->kind_of_decoy(user));
+  if (entry == nullptr) return must_verify(PasswordCheck(std::move(decoy), std::move(password)));
+  return must_verify(PasswordCheck(*entry, std::move(password), std::move(decoy)));
 }
 
 Login Access::decide_certified(const LoginRequestView& request) {

@@ -89,7 +89,9 @@ inline constexpr const char* kWrongPassword = "user name or password is wrong";
 // One password to be checked, with all that is needed for it.
 class PasswordCheck {
  public:
-  PasswordCheck(PasswordEntry entry, std::string password);
+  // A wrong password is also checked against `decoy`, only to take its time.
+  PasswordCheck(PasswordEntry entry, std::string password, std::optional<PasswordEntry> decoy = {});
+  [[nodiscard]] const std::optional<PasswordEntry>& decoy() const { return decoy_; }
   // The password is a token. Without a user name, the token may name any user.
   PasswordCheck(std::shared_ptr<const TokenRules> rules, std::string_view user_name,
                 std::string token, Instant now);
@@ -117,6 +119,7 @@ class PasswordCheck {
 
   std::variant<PasswordEntry, Token, RemoteLogin> by_;
   std::string password_;
+  std::optional<PasswordEntry> decoy_;
 };
 
 struct Login {

@@ -24,22 +24,20 @@ std::string_view take_line(std::string_view& rest) {
   return line;
 }
 
-struct Replaced {
-  std::string file;
-  bool found = false;
-};
-
-// `line` takes the place of the user's; empty: nothing does.
-Replaced replace(std::string_view file, std::string_view user, std::string_view line) {
-  Replaced out;
+// Puts each of `lines` in the place of its user's line, and removes it from `lines`. An empty line
+// deletes the user.
+std::string replace_lines(std::string_view file, UserLines& lines) {
+  std::string out;
   for (std::string_view rest = file; !rest.empty();) {
-    std::string_view each = take_line(rest);
-    if (user_of_line(each) == user) {
-      out.found = true;
-      each = line;
-      if (line.empty()) continue;
+    const std::string_view each = take_line(rest);
+    const std::string_view user = user_of_line(each);
+    const auto found = user.empty() ? lines.end() : lines.find(user);
+    if (found == lines.end()) {
+      out.append(each).append("\n");
+      continue;
     }
-    out.file.append(each).append("\n");
+    if (!found->second.empty()) out.append(found->second).append("\n");
+    lines.erase(found);
   }
   return out;
 }
@@ -67,11 +65,23 @@ Result<std::vector<PasswordUser>> password_users(std::string_view file) {
 Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
                                  std::string_view line) {
   if (auto good = check_file(file); !good) return tl::unexpected(good.error());
-  Replaced replaced = replace(file, user, line);
-  if (replaced.found)
-    return PasswordEdit{std::move(replaced.file), line.empty() ? "deleted" : "replaced"};
+  UserLines lines{{std::string(user), std::string(line)}};
+  std::string edited = replace_lines(file, lines);
+  if (lines.empty()) return PasswordEdit{std::move(edited), line.empty() ? "deleted" : "replaced"};
   if (line.empty()) return failure("'" + std::string(user) + "' is not in the password file.");
-  return PasswordEdit{std::move(replaced.file.append(line).append("\n")), "added"};
+  return PasswordEdit{std::move(edited.append(line).append("\n")), "added"};
+}
+
+Result<std::string> add_users(std::string_view file, UserLines lines, bool replaces) {
+  const auto users = password_users(file);
+  if (!users) return tl::unexpected(users.error());
+  for (const PasswordUser& user : *users)
+    if (!replaces && lines.contains(user.name))
+      return failure("The user " + tandemq::quoted(user.name) +
+                     " exists; nothing is changed. To replace its password, add --replace.");
+  std::string edited = replace_lines(file, lines);
+  for (const auto& [user, line] : lines) edited.append(line).append("\n");
+  return edited;
 }
 
 }  // namespace tandemq

@@ -1,9 +1,11 @@
-// password_edit: adds, changes or removes one user in the text of a password file. All other lines
+// password_edit: adds, changes or removes users in the text of a password file. All other lines
 // are preserved, including comments. Does no file I/O.
 #pragma once
 
 #include "base/result.hpp"
 
+#include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,5 +29,9 @@ struct PasswordEdit {
 // error says what is wrong with the file as it is, or that there is no such user to delete.
 Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
                                  std::string_view line);
+
+using UserLines = std::map<std::string, std::string, std::less<>>;  // By user.
+// Returns the file with these lines. Unless `replaces` is set, an existing user is an error.
+Result<std::string> add_users(std::string_view file, UserLines lines, bool replaces);
 
 }  // namespace tandemq

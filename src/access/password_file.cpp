@@ -176,7 +176,7 @@ Result<PasswordFile> PasswordFile::parse(std::string_view text) {
 }
 
 Result<void> PasswordFile::add(PasswordEntry entry) {
-  kinds_.push_back(entry.kind);
+  if (entry.kind != PasswordKind::sha512) kinds_.push_back(entry.kind);
   shapes_.try_emplace(entry.kind,
                       Shape{entry.iterations, entry.salt.size(), entry.cost, entry.hash.size()});
   std::string user = entry.user;
@@ -192,7 +192,7 @@ const PasswordEntry* PasswordFile::find(std::string_view user) const {
 }
 
 PasswordKind PasswordFile::kind_of_decoy(std::string_view user) const {
-  if (kinds_.empty()) return PasswordKind::scram_sha_256;
+  if (kinds_.empty()) return entries_.empty() ? PasswordKind::scram_sha_256 : PasswordKind::sha512;
   const std::string digest = hmac_sha256(secret_, std::string("kind").append(user));
   Reader reader(digest);
   return kinds_[reader.u64() % kinds_.size()];
@@ -254,6 +254,13 @@ Result<std::string> make_argon2id_entry(std::string_view user, std::string_view 
     line.append("$").append(text);
   }
   return line;
+}
+
+Result<std::string> make_sha512_entry(std::string_view user, std::string_view password,
+                                      std::string_view salt) {
+  if (auto checked = check_new(user, salt, 1); !checked) return tl::unexpected(checked.error());
+  return std::string(user) + ":$6$" + encode_base64(salt) + "$" +
+         encode_base64(sha512(std::string(password).append(salt)));
 }
 
 Result<std::string> make_entry(std::string_view user, std::string_view password,

@@ -1,6 +1,8 @@
 // Users and the hashes of their passwords: the password file, parsed. A line is "USER:HASH"; empty
 // lines and lines that begin with '#' are skipped. HASH is one of
-//   $6$SALT$HASH                              Mosquitto 1.x: SHA-512 of password and salt; read
+//   $6$SALT$HASH                              SHA-512 of password and salt, as Mosquitto 1.x has
+//   it;
+//                                             read, and written for generated passwords
 //   $7$ITERATIONS$SALT$HASH                   Mosquitto 2.x: PBKDF2 with HMAC-SHA-512; read
 //   $argon2id$v=19$m=KIB,t=PASSES,p=LANES$SALT$HASH     RFC 9106; read and written
 //   $scram-sha-256$ITERATIONS$SALT$STOREDKEY$SERVERKEY   RFC 5803's values; read and written
@@ -54,8 +56,8 @@ class PasswordFile {
   PasswordEntry decoy(std::string_view user, PasswordKind kind) const;
   // Should outlive changes of the file, as the salts of real users do.
   void set_decoy_key(std::string key) { secret_ = std::move(key); }
-  // The kind that a decoy of the user has: that of some entry, always the same one; scram_sha_256
-  // in an empty file.
+  // Returns the kind of the user's decoy: that of some entry with a slow hash, always the same one.
+  // Without slow hashes it is sha512, and in an empty file scram_sha_256.
   [[nodiscard]] PasswordKind kind_of_decoy(std::string_view user) const;
 
   std::size_t count() const { return entries_.size(); }
@@ -73,7 +75,7 @@ class PasswordFile {
 
   std::map<std::string, PasswordEntry, std::less<>> entries_;
   std::map<PasswordKind, Shape> shapes_;  // Of each kind's first entry.
-  std::vector<PasswordKind> kinds_;       // Of all entries.
+  std::vector<PasswordKind> kinds_;       // Of all entries with a slow hash.
   std::string secret_;                    // The seed of decoys.
 };
 
@@ -89,5 +91,8 @@ Result<std::string> make_argon2id_entry(std::string_view user, std::string_view 
                                         std::string_view salt);
 Result<std::string> make_entry(std::string_view user, std::string_view password,
                                std::string_view salt, std::uint32_t iterations);
+// Returns a line "USER:$6$...". The hash is fast, so the password must be too random to be guessed.
+Result<std::string> make_sha512_entry(std::string_view user, std::string_view password,
+                                      std::string_view salt);
 
 }  // namespace tandemq

@@ -399,6 +399,12 @@ constexpr Command kCommands[] = {
      "Adds a user or changes a password. It reads the password from the terminal, or from the "
      "first line of the standard input, and says on which nodes it is in force.",
      Place::assisted},
+    {"passwd generate", Answer::rows, Effect::changes, kPasswdGenerateArguments,
+     kPasswdGenerateColumns,
+     "Adds users with random passwords, and prints the passwords once. Use it for devices: these "
+     "passwords cannot be guessed, so they need no slow hash, and thousands of devices can log in "
+     "within seconds.",
+     Place::assisted},
     {"passwd delete", Answer::record, Effect::changes, kPasswdDeleteArguments, kPasswdColumns,
      "Deletes a user on both nodes, and disconnects its clients.", Place::assisted},
     {"passwd change", Answer::rows, Effect::admits, kPasswdChangeArguments, kReloadColumns,
@@ -436,11 +442,12 @@ constexpr Command kCommands[] = {
      "first. Run it as root. The package does this by itself for files that were not edited.",
      Place::assisted},
     {"config items", Answer::rows, Effect::admits, kItemsArguments, kItemColumns,
-     "Used by 'config export' and 'passwd list' to read a version."},
+     "Used by 'config export' and 'passwd' to read a version."},
     {"config outdated", Answer::rows, Effect::admits, kOutdatedArguments, kItemColumns,
      "Used by 'config pull' to get the files that it has to write."},
     {"config commit", Answer::rows, Effect::admits, kCommitArguments, kReloadColumns,
-     "Used by 'config apply', 'tls set' and the reload of a standby to send their changes."},
+     "Used by 'config apply', 'tls set', 'passwd generate' and the reload of a standby to send "
+     "their changes."},
     {"tls list",
      Answer::rows,
      Effect::shows,

@@ -1,6 +1,7 @@
 // What the commands take and show that edit a password file.
 #pragma once
 
+#include "admin/arguments.hpp"
 #include "admin/command.hpp"
 
 #include <array>
@@ -25,11 +26,23 @@ inline constexpr CommandArgument kPasswdSetArguments[] = {
     kPasswordPath,
     {"kind", CommandArgument::Kind::option, CommandArgument::Type::text, false, 0, kPasswordKinds,
      "argon2id, unless the client logs in with SCRAM-SHA-256 (MQTT 5, AUTH): that takes scram."}};
+inline constexpr CommandArgument kPasswdGenerateArguments[] = {
+    {"user",
+     CommandArgument::Kind::words,
+     CommandArgument::Type::text,
+     false,
+     0,
+     {},
+     "The user names. Without any, each line of the standard input is one."},
+    kPasswordPath,
+    arguments::flag("replace", "Give existing users a new password too.")};
 inline constexpr CommandArgument kPasswdDeleteArguments[] = {kPasswordUser, kPasswordPath};
 inline constexpr CommandArgument kPasswdListArguments[] = {kPasswordPath};
 
 inline constexpr CommandColumn kPasswdColumns[] = {
     {"user", "user"}, {"kind", "hash"}, {"done", "done"}};
+inline constexpr CommandColumn kPasswdGenerateColumns[] = {{"user", "user"},
+                                                           {"password", "password"}};
 inline constexpr CommandColumn kPasswdListColumns[] = {{"user", "user"}, {"kind", "hash"}};
 
 }  // namespace tandemq

@@ -1,5 +1,6 @@
 #include "ctl/passwd_command.hpp"
 
+#include "access/lines.hpp"
 #include "access/password_edit.hpp"
 #include "access/password_file.hpp"
 #include "config/listener_auth.hpp"
@@ -11,6 +12,7 @@
 #include "ctl/settings_source.hpp"
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
+#include "settings/config_history.hpp"
 #include "settings/config_items.hpp"
 
 #include <algorithm>
@@ -21,6 +23,7 @@
 #include <span>
 #include <string>
 
+#include <fmt/format.h>
 #include <openssl/rand.h>
 #include <termios.h>
 #include <unistd.h>
@@ -29,6 +32,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kNewSaltSize = 16;
+constexpr std::size_t kGeneratedBytes = 16;  // Of a password, which has them as hex digits.
 constexpr std::uint32_t kNewScramIterations = 15'000;  // RFC 7677 wants 4,096 at least.
 
 // The terminal shows nothing of what is typed meanwhile.
@@ -82,6 +86,41 @@ Result<std::string> read_password_file(const std::string& path, bool may_be_miss
   return failure("'" + path + "' cannot be read: " + std::strerror(ENOENT) + ".");
 }
 
+Result<std::string> secret_bytes(std::size_t count) {
+  std::string bytes(count, '\0');
+  if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(count)) != 1)
+    return failure("OpenSSL has no random bytes.");
+  return bytes;
+}
+
+struct GeneratedUsers {
+  UserLines lines;
+  std::vector<Json> rows;  // With the passwords.
+};
+
+Result<GeneratedUsers> generate_users(const Request& request) {
+  auto users = request.arguments.value("user", std::vector<std::string>());
+  if (users.empty() && ::isatty(STDIN_FILENO) != 1)
+    for (std::string line; std::getline(std::cin, line);)
+      if (!trimmed(line).empty()) users.emplace_back(trimmed(line));
+  if (users.empty())
+    return failure("No user is named. Give the names as arguments, or on the standard input.");
+  GeneratedUsers generated;
+  for (const std::string& user : users) {
+    const auto random = secret_bytes(kGeneratedBytes + kNewSaltSize);
+    if (!random) return tl::unexpected(random.error());
+    std::string password;
+    for (const char byte : random->substr(0, kGeneratedBytes))
+      password += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+    auto line = make_sha512_entry(user, password, random->substr(kGeneratedBytes));
+    if (!line) return tl::unexpected(std::move(line.error()));
+    if (!generated.lines.emplace(user, std::move(*line)).second)
+      return failure("The user " + tandemq::quoted(user) + " is named twice; nothing is changed.");
+    generated.rows.push_back({{"user", user}, {"password", password}});
+  }
+  return generated;
+}
+
 // What a command does to a password file.
 struct UserChange {
   std::string user;
@@ -99,12 +138,11 @@ Result<UserChange> change_of(const Request& request) {
   if (request.command->name != "passwd set") return UserChange{user, {}, {}};
   const auto password = read_password();
   if (!password) return tl::unexpected(password.error());
-  std::string salt(kNewSaltSize, '\0');
-  if (RAND_bytes(reinterpret_cast<unsigned char*>(salt.data()), kNewSaltSize) != 1)
-    return failure("OpenSSL has no random bytes.");
+  const auto salt = secret_bytes(kNewSaltSize);
+  if (!salt) return tl::unexpected(salt.error());
   const bool scram = text_of(request.arguments, "kind") == "scram";
-  auto line = scram ? make_entry(user, *password, salt, kNewScramIterations)
-                    : make_argon2id_entry(user, *password, salt);
+  auto line = scram ? make_entry(user, *password, *salt, kNewScramIterations)
+                    : make_argon2id_entry(user, *password, *salt);
   if (!line) return tl::unexpected(std::move(line.error()));
   return UserChange{user, scram ? "scram-sha-256" : "argon2id", std::move(*line)};
 }
@@ -117,7 +155,19 @@ Result<std::vector<Json>> user_rows(const std::string& file) {
   });
 }
 
+Result<std::vector<Json>> generate_in_file(const Request& request, const std::string& path) {
+  auto users = generate_users(request);
+  if (!users) return tl::unexpected(users.error());
+  return read_password_file(path, true)
+      .and_then([&](const std::string& text) {
+        return add_users(text, std::move(users->lines), request.arguments.value("replace", false));
+      })
+      .and_then([&](const std::string& text) { return replace_broker_file(path, text, path); })
+      .map([&] { return std::move(users->rows); });
+}
+
 Result<std::vector<Json>> rows_of(const Request& request, const std::string& path) {
+  if (request.command->name == "passwd generate") return generate_in_file(request, path);
   const auto text = read_password_file(path, request.command->name == "passwd set");
   if (!text) return tl::unexpected(text.error());
   if (request.command->name == "passwd list") return user_rows(*text);
@@ -179,14 +229,41 @@ Result<std::string> put_in_force(const AdminClient& client) {
   return failure("The file is changed, but not in force: " + reloaded.error().text);
 }
 
+Result<Json> ask_password_item(const AdminClient& client, const std::string& item) {
+  auto rows = ask_rows(client, "config items", Json{{"name", item}});
+  if (!rows || rows->empty())
+    return failure(rows ? "No password file is in force." : rows.error().text);
+  return std::move(rows->front());
+}
+
+// All users are added in one version, which is refused if another one has been committed meanwhile.
+Result<std::vector<Json>> generate_in_item(const AdminClient& client, const Request& request,
+                                           const std::string& item, const std::string& author) {
+  auto users = generate_users(request);
+  if (!users) return tl::unexpected(users.error());
+  const auto in_force = ask_password_item(client, item);
+  if (!in_force) return tl::unexpected(in_force.error());
+  auto file = take_payload(*in_force, "payload").and_then([&](const std::string& text) {
+    return add_users(text, std::move(users->lines), request.arguments.value("replace", false));
+  });
+  if (!file) return tl::unexpected(file.error());
+  Json arguments{{"author", author}, {"if_version", in_force->value("version", std::uint64_t{0})}};
+  put_payload(arguments, "payload", encode_edits({{item, make_content(std::move(*file))}}));
+  const auto rows = ask_rows(client, "config commit", arguments);
+  if (!rows) return failure(rows.error().text);
+  pull_after_change(client);
+  if (!request.json && !rows->empty()) inform(text_of(rows->back(), "change"));
+  return std::move(users->rows);
+}
+
 Result<std::vector<Json>> edit_item(const AdminClient& client, const Request& request,
                                     const std::string& item, const std::string& author) {
-  if (request.command->name == "passwd list") {
-    const auto rows = ask_rows(client, "config items", Json{{"name", item}});
-    if (!rows || rows->empty())
-      return failure(rows ? "No password file is in force." : rows.error().text);
-    return take_payload(rows->front(), "payload").and_then(user_rows);
-  }
+  if (request.command->name == "passwd generate")
+    return generate_in_item(client, request, item, author);
+  if (request.command->name == "passwd list")
+    return ask_password_item(client, item)
+        .and_then([](const Json& row) { return take_payload(row, "payload"); })
+        .and_then(user_rows);
   const auto change = change_of(request);
   if (!change) return tl::unexpected(change.error());
   const auto rows = ask_rows(

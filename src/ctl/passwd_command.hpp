@@ -1,6 +1,6 @@
-// passwd_command: 'tandemqctl passwd set|delete|list', which edit a password file. The file changes
-// whole or not at all. Unless --password-file names one, it is the file in force, and the broker
-// and the other node of a pair get the change. Called by main, its thread.
+// passwd_command: 'tandemqctl passwd set|generate|delete|list', which edit a password file. The
+// file changes whole or not at all. Unless --password-file names one, it is the file in force, and
+// the broker and the other node of a pair get the change. Called by main, its thread.
 #pragma once
 
 #include "base/time.hpp"

@@ -296,3 +296,24 @@ TEST_CASE("a listener may have users, rules and anonymous clients of its own") {
   CHECK_FALSE(Access(policy).may_while_away({"c", "bob"}, Action::receive, "other"));
   CHECK(Access(policy).may_while_away({"c", "bob"}, Action::receive, "some"));
 }
+
+TEST_CASE("a wrong password of a user with a fast hash takes as long as that of an unknown user") {
+  const auto access_with = [](const std::string& text) {
+    Policy policy;
+    policy.passwords = std::make_shared<const PasswordFile>(PasswordFile::parse(text).value());
+    return Access(policy);
+  };
+  std::string devices;
+  for (int i = 0; i < 100; ++i)
+    devices += make_sha512_entry("device" + std::to_string(i), "random", "salt").value() + "\n";
+  const Access mixed = access_with(devices + std::string(kBob));
+  for (int i = 0; i < 20; ++i) {
+    CHECK(mixed.passwords(0)->kind_of_decoy(std::to_string(i)) == PasswordKind::pbkdf2_sha512);
+    const Login wrong = login(mixed, "device" + std::to_string(i), "guess");
+    CHECK(wrong.check->decoy().value().kind == PasswordKind::pbkdf2_sha512);
+    CHECK_FALSE(wrong.check->run().granted);
+    CHECK_FALSE(wrong.check->run().unavailable);
+  }
+  CHECK(login(mixed, "device1", "random").check->run().granted);
+  CHECK(access_with(devices).passwords(0)->kind_of_decoy("eve") == PasswordKind::sha512);
+}

@@ -61,3 +61,11 @@ TEST_CASE("a file that is no good is not touched") {
                             change_user(bad, "anna", "").error(), password_users(bad).error()})
     CHECK(error.text.starts_with("password file, line 1: user 'anna'"));
 }
+
+TEST_CASE("many users are added at once, and an existing one is replaced only on request") {
+  const std::string before = "# ours\n" + line_for("bob", "old") + "\n";
+  const UserLines lines{{"anna", line_for("anna", "a")}, {"bob", line_for("bob", "b")}};
+  CHECK(add_users(before, lines, false).error().text.starts_with("The user 'bob' exists"));
+  CHECK(add_users(before, lines, true).value() ==
+        "# ours\n" + lines.at("bob") + "\n" + lines.at("anna") + "\n");
+}

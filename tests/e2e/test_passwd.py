@@ -1,12 +1,14 @@
 """`tandemqctl passwd`: the users of a password file, and that the broker lets them in."""
 
 import json
+import re
 import subprocess
 
 import pytest
 
 from support import wire
 from support.client import TIMEOUT_S
+from support.ctl import ctl_of
 from support.logins import lets_in, mosquitto_lines, reload, scram_line
 from support.paths import CTL
 from support.real_clients import Sub, pub
@@ -74,3 +76,32 @@ def test_a_real_client_logs_in_with_argon2id(daemon, users):
     sub = Sub(one, wire.V311, "-t", "t", "-C", 1, *who)
     pub(one, wire.V5, "-t", "t", "-q", 1, "-m", "in", *who)
     assert sub.lines() == ["in"]
+
+
+def test_generated_passwords_are_random_and_replace_others_only_on_request(daemon, users):
+    passwd, path = users
+    first = {row["user"]: row["password"] for row in passwd("generate", "pump", "valve")}
+    assert all(re.fullmatch("[0-9a-f]{32}", password) for password in first.values())
+    assert first["pump"] != first["valve"] and first["pump"] not in path.read_text()
+    before = path.read_text()
+    assert "--replace" in passwd("generate", "new", "pump", status=1)
+    assert "twice" in passwd("generate", "new", "new", status=1)
+    assert "No user" in passwd("generate", status=1)
+    assert path.read_text() == before
+    (second,) = passwd("generate", "pump", "--replace")
+    one = daemon(f"--auth.password_file={path}")
+    assert lets_in(one, "pump", second["password"]) and lets_in(one, "valve", first["valve"])
+    assert not lets_in(one, "pump", first["pump"])
+
+
+def test_thousands_of_devices_get_their_passwords_in_one_version(pair):
+    nodes = pair()
+    nodes.await_sync()
+    ctl = ctl_of(nodes.standby)
+    versions = len(ctl.rows("config", "history"))
+    names = [f"device-{i}" for i in range(3000)]
+    printed = ctl.text("--json", "passwd", "generate", input="\n".join(names).encode())
+    rows = [json.loads(line) for line in printed.splitlines()]
+    assert [row["user"] for row in rows] == names
+    assert len(ctl.rows("config", "history")) == versions + 1
+    assert lets_in(nodes.primary, **rows[-1]) and lets_in(nodes.primary, *wire.LOGIN)
