@@ -5,6 +5,7 @@
 #include "topic/sparkplug_topic.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace tandemq {
@@ -149,6 +150,18 @@ Login Access::decide_certified(const LoginRequestView& request) {
   if (user.empty())
     return refused(Login::Kind::not_authorized, "the client's certificate names no user");
   return granted(user);
+}
+
+PasswordWork Access::password_work() const {
+  PasswordWork sum;
+  std::set<const PasswordFile*> counted;
+  for (const Rules& rules : rules_) {
+    if (!rules.passwords || !counted.insert(rules.passwords.get()).second) continue;
+    sum.users += rules.passwords->work().users;
+    sum.argon2_kib += rules.passwords->work().argon2_kib;
+    sum.pbkdf2_iterations += rules.passwords->work().pbkdf2_iterations;
+  }
+  return sum;
 }
 
 // Returns "line/1" for "dead/queue_full/line/1", and nothing for any other topic.

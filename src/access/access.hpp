@@ -159,6 +159,8 @@ class Access {
     return of(listener).passwords.get();
   }
 
+  [[nodiscard]] PasswordWork password_work() const;  // Of all password files together.
+
   // False: every client may do everything, so no check is needed.
   [[nodiscard]] bool has_rules() const { return rules_differ() || away_rules_.front() != nullptr; }
   // True: what a client may do depends on the listener of its connection.

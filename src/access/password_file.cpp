@@ -177,6 +177,10 @@ Result<PasswordFile> PasswordFile::parse(std::string_view text) {
 
 Result<void> PasswordFile::add(PasswordEntry entry) {
   if (entry.kind != PasswordKind::sha512) kinds_.push_back(entry.kind);
+  ++work_.users;
+  work_.pbkdf2_iterations += entry.iterations;
+  if (entry.kind == PasswordKind::argon2id)
+    work_.argon2_kib += std::uint64_t{entry.cost.memory_kib} * entry.cost.passes;
   shapes_.try_emplace(entry.kind,
                       Shape{entry.iterations, entry.salt.size(), entry.cost, entry.hash.size()});
   std::string user = entry.user;

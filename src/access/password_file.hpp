@@ -42,6 +42,13 @@ constexpr std::uint32_t kPasswordIterationsMax = 10'000'000;
 constexpr std::uint32_t kScramIterationsMin = 4'096;  // RFC 7677 section 4.
 constexpr std::size_t kPasswordSaltSizeMax = 64;
 
+// The work of checking each user's password once.
+struct PasswordWork {
+  std::uint64_t users = 0;
+  std::uint64_t argon2_kib = 0;  // Memory times passes.
+  std::uint64_t pbkdf2_iterations = 0;
+};
+
 class PasswordFile {
  public:
   // The error names the first line that is wrong, and says why. It does not quote hashes.
@@ -61,6 +68,7 @@ class PasswordFile {
   [[nodiscard]] PasswordKind kind_of_decoy(std::string_view user) const;
 
   std::size_t count() const { return entries_.size(); }
+  [[nodiscard]] const PasswordWork& work() const { return work_; }
 
  private:
   // What an onlooker sees of an entry, or could measure.
@@ -77,6 +85,7 @@ class PasswordFile {
   std::map<PasswordKind, Shape> shapes_;  // Of each kind's first entry.
   std::vector<PasswordKind> kinds_;       // Of all entries with a slow hash.
   std::string secret_;                    // The seed of decoys.
+  PasswordWork work_;
 };
 
 // Whether the password is the entry's; none if there was no memory to find out. Slow on purpose, up

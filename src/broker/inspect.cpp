@@ -148,6 +148,8 @@ StatusReport inspect_status(const BrokerContext& context, Instant now) {
   report.logins_waiting = context.logins.waiting();
   report.login_wait_ms = context.logins.wait_ms(now);
   report.logins_known = context.logins.known.right_count();
+  report.password_work = context.policy.access->password_work();
+  report.hash_threads = context.logins.hashes.checks_max - 1;  // One check waits for a thread.
   if (const RepeatedLogin* worst = context.logins.repeated.worst(now))
     report.repeated_login = *worst;
   report.limit_hits = context.telemetry.limit_hits.counts();

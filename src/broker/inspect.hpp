@@ -3,6 +3,7 @@
 // bounded number of items, so that a million sessions do not hold up the core thread.
 #pragma once
 
+#include "access/password_file.hpp"
 #include "broker/context.hpp"
 #include "broker/counters.hpp"
 #include "broker/drops.hpp"
@@ -55,6 +56,8 @@ struct StatusReport {
   std::size_t logins_waiting = 0;  // For a check,
   std::int64_t login_wait_ms = 0;  // and how long one of them does by now.
   std::size_t logins_known = 0;    // Right ones that need no hash.
+  PasswordWork password_work;
+  std::size_t hash_threads = 0;
   std::optional<RepeatedLogin> repeated_login;
   std::array<std::uint64_t, kLimits> limit_hits{};
   Pressure pressure{};  // Of the memory.

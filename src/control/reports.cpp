@@ -51,6 +51,28 @@ Json traffic(const std::array<std::uint64_t, 3>& messages, std::uint64_t bytes) 
   return {{"qos0", messages[0]}, {"qos1", messages[1]}, {"qos2", messages[2]}, {"bytes", bytes}};
 }
 
+Json logins_json(const StatusReport& report) {
+  const Counters& counters = report.counters;
+  Json logins{{"waiting", report.logins_waiting},
+              {"wait_ms", report.login_wait_ms},
+              {"known", report.logins_known},
+              {"checked", counters.logins_checked},
+              {"remembered", counters.logins_remembered},
+              {"repeated", counters.logins_repeated},
+              {"busy", counters.logins_busy}};
+  logins["cold_start"] = {{"users", report.password_work.users},
+                          {"argon2_kib", report.password_work.argon2_kib},
+                          {"pbkdf2_iterations", report.password_work.pbkdf2_iterations},
+                          {"threads", report.hash_threads}};
+  if (report.repeated_login) {
+    logins["wrong_again"] = {{"client", report.repeated_login->client_id},
+                             {"user", report.repeated_login->user_name},
+                             {"address", report.repeated_login->address},
+                             {"count", report.repeated_login->count}};
+  }
+  return logins;
+}
+
 }  // namespace
 
 Json to_json(const StatusReport& report) {
@@ -74,19 +96,6 @@ Json to_json(const StatusReport& report) {
     queues["fullest"].push_back({{"client", queue.client_id},
                                  {"percent", queue.percent},
                                  {"finding", sentence_of(queue, show_log_time)}});
-  Json logins{{"waiting", report.logins_waiting},
-              {"wait_ms", report.login_wait_ms},
-              {"known", report.logins_known},
-              {"checked", counters.logins_checked},
-              {"remembered", counters.logins_remembered},
-              {"repeated", counters.logins_repeated},
-              {"busy", counters.logins_busy}};
-  if (report.repeated_login) {
-    logins["wrong_again"] = {{"client", report.repeated_login->client_id},
-                             {"user", report.repeated_login->user_name},
-                             {"address", report.repeated_login->address},
-                             {"count", report.repeated_login->count}};
-  }
   return {{"node", report.node_id},
           {"uptime_ms", report.uptime_ms},
           {"connections", report.connections},
@@ -113,7 +122,7 @@ Json to_json(const StatusReport& report) {
           {"refused", counters.connections_refused},
           {"logins_failed", counters.logins_failed},
           {"logins_paused", counters.logins_paused},
-          {"logins", std::move(logins)},
+          {"logins", logins_json(report)},
           {"takeovers", counters.takeovers},
           {"sessions_expired", counters.sessions_expired},
           {"protocol_errors", counters.protocol_errors},

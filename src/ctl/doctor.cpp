@@ -1,6 +1,8 @@
 #include "ctl/doctor.hpp"
 #include "ctl/config_command.hpp"
 
+#include "access/argon2.hpp"
+#include "access/digest.hpp"
 #include "base/version.hpp"
 #include "bridge/bridge_files.hpp"
 #include "broker/problems.hpp"
@@ -19,6 +21,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -109,6 +112,36 @@ std::string running_one(std::initializer_list<std::string_view> names) {
   return {};
 }
 
+// Returns the processor time of `work`, in milliseconds.
+template <class Work>
+double cpu_ms_of(const Work& work) {
+  const std::clock_t began = std::clock();
+  work();
+  return static_cast<double>(std::clock() - began) * kMsPerSecond / CLOCKS_PER_SEC;
+}
+
+// Times one hash of each slow kind on this machine, and scales it to the work that the broker
+// reports.
+doctor::ColdStartFacts estimate_cold_start(const Json& work) {
+  constexpr double kLoginMs = 0.2;  // Without its hash.
+  constexpr std::uint32_t kIterations = 2'000;
+  constexpr std::string_view kSample = "sixteen bytes...";
+  const auto users = work.value("users", std::uint64_t{0});
+  double ms = static_cast<double>(users) * kLoginMs;
+  if (const double kib = work.value("argon2_kib", 0.0); kib > 0) {
+    const Argon2Cost cost;
+    const auto hash = [&] { argon2id(kSample, kSample, cost, kSha256Size); };
+    hash();  // The first hash of a thread also pays for its memory.
+    ms += cpu_ms_of(hash) * kib / (cost.memory_kib * cost.passes);
+  }
+  if (const double iterations = work.value("pbkdf2_iterations", 0.0); iterations > 0) {
+    const auto hash = [&] { pbkdf2_sha256(kSample, kSample, kIterations); };
+    hash();  // The first hash also loads OpenSSL's algorithms.
+    ms += cpu_ms_of(hash) * iterations / kIterations;
+  }
+  return {users, static_cast<std::uint64_t>(ms), work.value("threads", std::uint64_t{1})};
+}
+
 void take_status(const Json& status, doctor::Facts& facts) {
   facts.version = text_of(status, "version");
   facts.leads = text_of(status, "role") == "primary";
@@ -139,6 +172,7 @@ void take_status(const Json& status, doctor::Facts& facts) {
     facts.full_queues.push_back(text_of(queue, "finding"));
   const Json logins = part_of(status, "logins");
   facts.login_wait_ms = maybe<std::int64_t>(logins, "wait_ms");
+  facts.cold_start = estimate_cold_start(part_of(logins, "cold_start"));
   const Json repeated = part_of(logins, "wrong_again");
   facts.repeated_logins = repeated.value("count", std::uint64_t{0});
   facts.repeated_client = text_of(repeated, "client");

@@ -380,9 +380,25 @@ void check_logins(const Facts& facts, Report& report) {
   if (*facts.login_wait_ms >= kLongWaitMs)
     return report.warning(
         "logins wait " + std::to_string(*facts.login_wait_ms) +
-        " ms for a password check: after a start of both nodes this is normal for a while; "
+        " ms for a password check: after a reboot of both nodes this is normal for a while; "
         "otherwise look for wrong logins in the log, or add processors");
   report.ok("logins are checked without delay");
+}
+
+void check_cold_start(const Facts& facts, Report& report) {
+  constexpr std::uint64_t kLoginWaitS = 25;  // Then a waiting client is disconnected.
+  const ColdStartFacts& cold = facts.cold_start;
+  if (cold.users == 0) return;
+  const std::uint64_t threads = std::max<std::uint64_t>(cold.threads, 1);
+  const std::uint64_t seconds = cold.cpu_ms / threads / 1'000;
+  const std::string takes =
+      "after a power cut, checking the passwords of all users (" + std::to_string(cold.users) +
+      ") takes " +
+      (seconds == 0 ? "less than a second" : "about " + std::to_string(seconds) + " s");
+  if (seconds < kLoginWaitS) return report.ok(takes);
+  report.warning(takes +
+                 ", so some clients have to try again: give devices passwords that need no "
+                 "slow hash, with 'tandemqctl passwd generate --replace'");
 }
 
 // Behind a proxy on this machine every client looks local.
@@ -432,6 +448,7 @@ constexpr Check kChecks[] = {
     {"queues", check_queues},
     {"sessions", check_sessions},
     {"logins", check_logins},
+    {"passwords", check_cold_start},
     {"problems", check_problems},
 };
 

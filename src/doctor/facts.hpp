@@ -56,6 +56,13 @@ struct TakeoverFacts {
   std::string remedy;
 };
 
+// The time for checking each password of the files in force once, on this machine.
+struct ColdStartFacts {
+  std::uint64_t users = 0;
+  std::uint64_t cpu_ms = 0;
+  std::uint64_t threads = 1;
+};
+
 struct Facts {
   // The settings of the broker, or of a file if none answers.
   std::optional<Config> config;
@@ -90,6 +97,7 @@ struct Facts {
   std::string repeated_client;                // this client,
   std::string repeated_user;                  // with this user name
   std::string repeated_address;               // and address.
+  ColdStartFacts cold_start;
 
   // The witness, if there is one.
   std::optional<bool> witness_answers;

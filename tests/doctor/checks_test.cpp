@@ -288,3 +288,13 @@ TEST_CASE("a witness that does not answer, or has no record, is an error") {
   facts.witness_trouble = "connection refused";
   CHECK(found(facts, "witness", Verdict::Level::error, "connection refused"));
 }
+
+TEST_CASE("a cold start that outlasts the wait of a login is a warning") {
+  Facts facts = sound_facts();
+  facts.cold_start = {5'000, 900, 2};
+  CHECK(found(facts, "passwords", Verdict::Level::ok, "(5000) takes less than a second"));
+  facts.cold_start = {5'000, 170'000, 8};
+  CHECK(found(facts, "passwords", Verdict::Level::ok, "about 21 s"));
+  facts.cold_start.threads = 2;
+  CHECK(found(facts, "passwords", Verdict::Level::warning, "about 85 s"));
+}

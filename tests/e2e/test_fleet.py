@@ -1,8 +1,11 @@
 """Many devices with passwords: one that has an old one, a failover, a cold start. The broker hashes
 at a low priority, so only the test that is about slow hashes uses Argon2id."""
 
+import json
+
 import pytest
 
+from support.ctl import ctl_of
 from support.fleet import WRONG, Fleet, password_file
 from support.scale import scaled
 from support.wait import wait_until
@@ -74,3 +77,18 @@ def test_impatient_devices_get_in_after_a_cold_start(daemon, tmp_path):
     with Fleet([one.port], devices, retry_s=0.1, patience_s=scaled(0.1, 0.3)) as fleet:
         assert fleet.run(LIMIT_S), one.text()
         assert fleet.refusals[WRONG] == 0
+
+
+def test_doctor_warns_of_a_long_cold_start_until_passwords_are_generated(daemon, tmp_path):
+    one = daemon(*logins_of(tmp_path, names(8000), "argon2id"), "--memory.max_bytes=128M")
+    ctl = ctl_of(one)
+
+    def finding():
+        rows = map(json.loads, ctl.run("--json", "doctor").stdout.splitlines())
+        return next(row for row in rows if row["check"] == "passwords")
+
+    assert one.ask("status")["logins"]["cold_start"] == {
+        "users": 8000, "argon2_kib": 8000 * 19456 * 2, "pbkdf2_iterations": 0, "threads": 1}
+    assert finding()["state"] == "warning"
+    ctl.text("passwd", "generate", "--replace", input="\n".join(names(8000)).encode())
+    assert finding()["state"] == "ok"
