@@ -32,3 +32,21 @@ TEST_CASE("the deepest of many queues is known after each change") {
   CHECK(depths.deepest() == 0);
   CHECK(depths.messages() == 0);
 }
+
+TEST_CASE("the deepest queue is known on both sides of the depth at which a map takes over") {
+  constexpr std::size_t kEdge = QueueDepths::kShallowMax;
+  QueueDepths depths;
+  for (std::size_t depth = 1; depth <= kEdge + 3; ++depth) depths.grow(depth);
+  for (std::size_t depth = 1; depth <= kEdge + 1; ++depth) depths.grow(depth);
+  for (std::size_t depth = 1; depth <= 5; ++depth) depths.grow(depth);
+  CHECK(depths.deepest() == kEdge + 3);
+  for (std::size_t depth = kEdge + 3; depth-- > kEdge - 2;) {
+    depths.shrink(depth);
+    CHECK(depths.deepest() == std::max(depth, kEdge + 1));
+  }
+  depths.end(kEdge + 1);
+  CHECK(depths.deepest() == kEdge - 2);
+  depths.end(kEdge - 2);
+  CHECK(depths.deepest() == 5);
+  CHECK(depths.messages() == 5);
+}
