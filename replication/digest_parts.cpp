@@ -26,8 +26,9 @@ std::size_t digest_work(const State& state, std::size_t slot) {
   const std::size_t count = session->outgoing.size();
   for (std::size_t i = 0; i < count; ++i) {
     if (i == kDigestedEnds && count > 2 * kDigestedEnds) i = count - kDigestedEnds;
-    const Delivery& delivery = session->outgoing[i];
-    work += 1 + (delivery.stored != nullptr ? delivery.stored->size / kBodyBytesOfWork : 0);
+    const Delivery delivery = session->outgoing[i];
+    work += 1 + (delivery.message_id() != MessageId::none ? delivery.summary.size / kBodyBytesOfWork
+                                                          : 0);
     if (delivery.subscription_ids) work += delivery.subscription_ids->size() / kIdsOfWork;
   }
   return work;

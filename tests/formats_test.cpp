@@ -112,6 +112,10 @@ TEST_CASE("what this version and every earlier one wrote can be recovered, to th
     CHECK(state.session_count() > 0);
     CHECK(state.digest() == digest);
 
+    State lean;  // Without the bodies.
+    CHECK(report_of(recover(store, lean, RecoverOptions{0, {}})) == "");
+    CHECK(lean.digest() == digest);
+
     store.write_tables(state.collect_changes(recovery.position));
     State again;  // From rows of this version alone.
     CHECK(recover(store, again, RecoverOptions{}).damage.empty());

@@ -47,8 +47,9 @@ void finish(Step& step, Connection& connection, std::size_t i, std::uint16_t pac
 void acknowledge(Step& step, Connection& connection, const mqtt::Ack& packet) {
   const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
   const auto i = outgoing.find_inflight(packet.packet_id);
+  const Delivery delivery = i ? outgoing[*i] : Delivery();
   step.record_event(history_kind_of(packet.type), connection.session, packet.reason,
-                    packet.packet_id, i ? outgoing[*i].message_id() : MessageId::none);
+                    packet.packet_id, delivery.message_id());
   if (!i) {
     // The broker has finished this handshake. A PUBREC still gets its PUBREL, so that the client
     // can finish it, too. Other packets need no answer.
@@ -56,10 +57,10 @@ void acknowledge(Step& step, Connection& connection, const mqtt::Ack& packet) {
     step.wait_for_log(connection);
     return send_pubrel(step, connection, packet.packet_id);
   }
-  switch (handshake(outgoing[*i].qos, outgoing[*i].phase, kind_of(packet))) {
+  switch (handshake(delivery.qos, delivery.phase, kind_of(packet))) {
     case AckOutcome::done:
       if (connection.origin->bridge && mqtt::is_error(packet.reason))
-        keep_refused(step, *step.state.session(connection.session), outgoing[*i], why_of(packet));
+        keep_refused(step, *step.state.session(connection.session), delivery, why_of(packet));
       return finish(step, connection, *i, packet.packet_id);
     case AckOutcome::release:
       step.apply(Released{connection.session, packet.packet_id});

@@ -15,8 +15,7 @@ void seed_bridge(Step& step, std::string_view client_id, const std::string& filt
   if (session == nullptr) return;
   if (!seeding.queued) {
     seeding.queued.emplace();
-    for (std::size_t i = 0; i < session->outgoing.size(); ++i)
-      if (session->outgoing[i].retain) seeding.queued->insert(session->outgoing[i].message_id());
+    for (const MessageId id : session->outgoing.retained_messages()) seeding.queued->insert(id);
   }
   for (const TopicTree::Found& one : found) {
     const std::string topic(one.topic);

@@ -107,7 +107,7 @@ void resend(Step& step, Connection& connection, Page& page) {
   const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
   while (page.has_room() && connection.resent < outgoing.inflight_count() &&
          can_send_next(step, connection, outgoing)) {
-    const Delivery& delivery = outgoing[connection.resent];
+    const Delivery delivery = outgoing[connection.resent];
     if (delivery.on_disk()) return;
     page.add(delivery);
     ++connection.resent;
@@ -135,7 +135,7 @@ void resend(Step& step, Connection& connection, Page& page) {
 // Sends or drops the oldest queued message.
 void send_next(Step& step, Connection& connection) {
   const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
-  const Delivery& delivery = outgoing[outgoing.inflight_count()];
+  const Delivery delivery = outgoing[outgoing.inflight_count()];
   const MessageRef message = delivery.message();
   Deliver out;
   DropReason reason = DropReason::expired;  // [MQTT-3.3.2-5]
@@ -167,7 +167,7 @@ std::size_t send_page(Step& step, Connection& connection) {
   if (outgoing.queued_count() > 0) step.context.backpressure.room_made = true;
   while (page.has_room() && connection.resent == outgoing.inflight_count() &&
          can_send_next(step, connection, outgoing)) {
-    const Delivery& next = outgoing[connection.resent];
+    const Delivery next = outgoing[connection.resent];
     if (next.on_disk() && !next.expired_at(step.now)) break;
     page.add(next);
     send_next(step, connection);

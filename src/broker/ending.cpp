@@ -15,7 +15,7 @@ constexpr std::size_t kEndedAtOnce = 1'000;
 constexpr std::size_t kFilterWork = 4;  // The cost of a subscription, in deliveries.
 
 void drop_first(Step& step, const Session& session, DropReason reason) {
-  const Delivery& first = session.outgoing[0];
+  const Delivery first = session.outgoing[0];
   const bool released = first.phase == DeliveryPhase::released;
   const MessageRef message = first.message();
   step.apply(Discarded{session.id, first.sequence});

@@ -64,7 +64,7 @@ void fetch_ahead(Step& step, Connection& connection, bool window_has_room) {
   std::uint64_t bytes = 0;
   const std::size_t end = std::min(next + kLookedAtMax, outgoing.size());
   for (std::size_t i = next; i < end && bytes < kAskedBytes; ++i) {
-    const Delivery& delivery = outgoing[i];
+    const Delivery delivery = outgoing[i];
     if (!delivery.on_disk()) continue;
     step.effects.wanted.push_back(delivery.message_id());
     bytes += delivery.size();

@@ -82,7 +82,7 @@ std::size_t retry_refused(Step& step, const std::string& bridge) {
   };
   std::size_t moved = 0;
   for (; moved < kOperatePage && kept->outgoing.size() > 0 && has_room(); ++moved) {
-    const Delivery& oldest = kept->outgoing[0];
+    const Delivery oldest = kept->outgoing[0];
     queue(step, *session, oldest);
     step.apply(Discarded{kept->id, oldest.sequence});
   }

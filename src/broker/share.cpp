@@ -21,7 +21,7 @@ constexpr std::size_t kPageWork = 1'000;
 constexpr std::size_t kMoveWork = 4;         // Of one message,
 constexpr std::size_t kAskedInWork = 8;      // and of this number of members that are checked.
 constexpr std::size_t kMoveWorkMax = 1'000;  // A page is enough for one message.
-constexpr std::size_t kSkippedInWork = 64;   // Deliveries that are looked at and stay.
+constexpr std::size_t kSkippedInWork = 16;   // Deliveries that are looked at and stay.
 // Members that return within this time, as after a switchover, keep their own messages.
 constexpr std::int64_t kReclaimDelay_ms = 1'000;
 // Reclaimed messages that may wait in a session that is not durable, which a crash loses.
@@ -200,13 +200,14 @@ bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std
   const Outgoing& outgoing = session.outgoing;
   std::size_t skipped = 0;
   for (std::size_t i = outgoing.first_from(all.next); i < outgoing.size(); ++i) {
-    const Delivery& delivery = outgoing[i];
+    const Delivery delivery = outgoing[i];
     all.next = delivery.sequence;
     if (all.next >= all.end) break;
     const auto* members =
         is_movable(delivery) ? step.state.subscriptions().shared_members(delivery.share) : nullptr;
     if (members == nullptr || all.without_heir.contains(delivery.share)) {
-      if (!returns || ++skipped % kSkippedInWork != 0) continue;
+      // A short queue of a session that ends is finished in one step.
+      if ((!returns && outgoing.size() <= kPageWork) || ++skipped % kSkippedInWork != 0) continue;
       if (work == 0) return false;
       --work;
       continue;

@@ -167,9 +167,8 @@ Result<void> find_topics(const CommandCallbacks& callbacks, std::vector<HistoryR
   auto found = ask(callbacks.runner, [topics](Primary& primary, Instant) {
     std::map<MessageId, std::string> known = topics;
     for (auto& [id, topic] : known) {
-      const StoredMessage* stored = primary.broker().state().stored(id);
-      if (stored != nullptr && stored->body)
-        topic = stored->body->topic.substr(0, History::kTextMax);
+      if (const MessageRef body = primary.broker().state().body(id))
+        topic = body->topic.substr(0, History::kTextMax);
     }
     return known;
   });

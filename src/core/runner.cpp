@@ -31,7 +31,7 @@ Lsn first_held(const Gate& gate) {
 // A body leaves memory only after its row is written, so the tables must have each one in use.
 void report_absent(const std::vector<MessageId>& absent, const State& state, DamageReport& damage) {
   for (const MessageId id : absent)
-    if (const StoredMessage* stored = state.stored(id); stored != nullptr && !stored->body)
+    if (state.holds(id) && !state.body(id))
       damage.report_permanent("message " + std::to_string(number(id)) +
                               " is missing from the tables");
 }

@@ -53,8 +53,9 @@ std::string count_without_line(const Outgoing& queue, const BridgeSettings& next
   std::size_t unknown = queue.size() - looked_at;
   std::size_t count = 0;
   for (std::size_t i = 0; i < looked_at; ++i) {
-    if (queue[i].on_disk()) ++unknown;
-    if (queue[i].message() && !topic_there(next.topics, queue[i].message()->topic)) ++count;
+    const Delivery delivery = queue[i];
+    if (delivery.on_disk()) ++unknown;
+    if (delivery.message() && !topic_there(next.topics, delivery.message()->topic)) ++count;
   }
   if (unknown > 0) return "up to " + std::to_string(count + unknown);
   return count > 0 ? std::to_string(count) : "";

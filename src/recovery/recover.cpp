@@ -9,7 +9,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint64_t kProgressEvery = 100'000;  // Rows or records.
-constexpr std::uint64_t kEvictEvery = 16;          // Rows between two looks at the memory.
+constexpr std::uint64_t kEvictEvery = 16;          // Records between two looks at the memory.
 constexpr std::size_t kReportedMax = 10;
 
 // A key as the operator may find it in the quarantine file: text if it is that, else digits.
@@ -72,8 +72,7 @@ class Recoverer {
       } else {
         restore(table, key, value);
       }
-      if (++count % kEvictEvery == 0) state_.keep_bodies_within(options_.bodies_max_bytes);
-      if (count % kProgressEvery == 0) tell("loading " + title + ": " + std::to_string(count));
+      if (++count % kProgressEvery == 0) tell("loading " + title + ": " + std::to_string(count));
       return true;
     });
     if (!read) add({"table " + title, read.error().text, {}, read.error().cause});
@@ -83,7 +82,9 @@ class Recoverer {
   }
 
   void restore(Table table, ByteView key, ByteView value) {
-    const auto restored = state_.restore(table, key, value);
+    const bool full = table == Table::messages && state_.body_bytes() >= options_.bodies_max_bytes;
+    const auto restored =
+        full ? state_.restore_without_bodies(key, value) : state_.restore(table, key, value);
     if (restored) return;
     const std::string where = std::string(name(table)) + " row " + shown(key);
     add({where, restored.error().text, std::string(value), restored.error().cause});
@@ -92,10 +93,7 @@ class Recoverer {
   // Returns the retained messages of this row whose bodies have left memory since they were read.
   [[nodiscard]] std::vector<MessageId> evicted_of(ByteView key, ByteView value) const {
     auto ids = read_retained_row(key, value).value_or(std::vector<MessageId>());
-    std::erase_if(ids, [this](MessageId id) {
-      const StoredMessage* stored = state_.stored(id);
-      return stored == nullptr || stored->body;
-    });
+    std::erase_if(ids, [this](MessageId id) { return !state_.holds(id) || state_.body(id); });
     return ids;
   }
 

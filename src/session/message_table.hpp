@@ -1,56 +1,137 @@
-// MessageTable: the messages of the log, by id. It consists of 256 hash tables, and neighbouring
-// ids share one. When one of them grows, only its own messages are moved, so no client waits for a
-// million of them. Part of State: changed by State alone.
+// MessageTable: the messages of the log, by id, and the rows of Table::messages that hold them.
+//
+// A message is *packed* if its body is in the table only and no DeliveryEntry points to it. It then
+// takes about 12 bytes in its MessageRow. Every other message is a StoredMessage in one of 256 hash
+// tables. Neighbouring ids share one. When one of them grows, only its own messages are moved, so
+// no client waits for a million of them. Either form has all that State::apply() and
+// State::digest() need, so neither waits for the disk.
+// Part of State: changed by State alone.
 #pragma once
 
+#include "session/packed_numbers.hpp"
 #include "session/stored_message.hpp"
 
 #include <array>
 #include <cstddef>
+#include <functional>
+#include <map>
 #include <unordered_map>
+#include <utility>
+#include <vector>
 
 namespace tandemq {
 
+struct PackedMessage {
+  MessageId id = MessageId::none;
+  Instant expires_at;
+  std::uint64_t digest = 0;
+  std::uint32_t size = 0;
+  std::uint32_t references = 0;  // All are those of packed deliveries.
+};
+
+// A row of Table::messages. It goes when the last of its messages does.
+class MessageRow {
+ public:
+  // Both take at least one message, in the order of the ids.
+  explicit MessageRow(const std::vector<MessageRef>& unpacked);
+  explicit MessageRow(const std::vector<PackedMessage>& packed);
+
+  // The messages that the row has on the disk, including those that are gone.
+  [[nodiscard]] std::size_t size() const { return messages_.size(); }
+  [[nodiscard]] MessageId id(std::size_t i) const {
+    return static_cast<MessageId>(messages_.get(i, kId));
+  }
+  // Returns size() if the row does not have the message.
+  [[nodiscard]] std::size_t index_of(MessageId message) const;
+
+  std::size_t alive = 0;  // The number of its messages that are still there.
+
+ private:
+  friend class MessageTable;
+  // kPacked is 0 unless the message is packed, and then its references plus one.
+  enum Column : std::size_t { kId, kExpiry, kSize, kDigest, kPacked, kColumnCount };
+
+  [[nodiscard]] PackedMessage packed(std::size_t i) const;
+
+  PackedNumbers<kColumnCount> messages_;
+};
+
 class MessageTable {
  public:
-  // Null if it is gone. Stays where it is.
-  [[nodiscard]] StoredMessage* find(MessageId id) {
+  using Rows = std::map<MessageId, MessageRow>;  // By the first message that each has had.
+
+  // Returns null if the message is gone or packed.
+  [[nodiscard]] StoredMessage* find_unpacked(MessageId id) {
     Part& part = part_of(id);
     const auto found = part.find(id);
     return found == part.end() ? nullptr : &found->second;
   }
-  [[nodiscard]] const StoredMessage* find(MessageId id) const {
-    return const_cast<MessageTable*>(this)->find(id);
+  [[nodiscard]] const StoredMessage* find_unpacked(MessageId id) const {
+    return const_cast<MessageTable*>(this)->find_unpacked(id);
   }
-  [[nodiscard]] std::size_t size() const { return size_; }
+  [[nodiscard]] bool holds(MessageId id) const;
+  [[nodiscard]] std::size_t size() const { return unpacked_count_ + packed_count_; }
+  [[nodiscard]] std::size_t packed_count() const { return packed_count_; }
+  // Both require that the table holds the message.
+  [[nodiscard]] MessageSummary summary(MessageId id) const;
+  [[nodiscard]] std::uint64_t digest(MessageId id) const;
 
-  StoredMessage& add(MessageId id) {
-    const auto [place, is_new] = part_of(id).try_emplace(id);
-    if (is_new) ++size_;
-    return place->second;
+  // Adds a message with its body, and without references.
+  StoredMessage& add(const MessageRef& body);
+  void erase(const StoredMessage& stored);
+
+  // Returns the message, unpacked if necessary; null if it is gone. The result is valid until
+  // erase() or pack_if_idle().
+  StoredMessage* unpack(MessageId id) {
+    StoredMessage* const found = find_unpacked(id);
+    return found != nullptr ? found : unpack_from_row(id);
   }
-  void erase(MessageId id) { size_ -= part_of(id).erase(id); }
+  // Packs the message unless its body is in memory or a DeliveryEntry points to it.
+  void pack_if_idle(const StoredMessage& stored) {
+    if (!stored.body && stored.references == stored.packed_references) pack(stored);
+  }
+  // Counts a new packed delivery of a message that the table holds, and leaves its form as it is.
+  MessageSummary add_packed_reference(MessageId id);
+  // Turns the reference of a packed delivery into that of a DeliveryEntry.
+  StoredMessage& unpack_reference(MessageId id);
+
+  [[nodiscard]] const Rows& rows() const { return rows_; }
+  // Returns the row of a message that has one.
+  [[nodiscard]] Rows::iterator row_of(MessageId id) { return std::prev(rows_.upper_bound(id)); }
+  // Returns true if no row has this message or a later one.
+  [[nodiscard]] bool is_behind_rows(MessageId id) const;
+  // Both add a row behind all others. Its messages are added by the second one only.
+  void add_row(MessageId first, const std::vector<MessageRef>& unpacked);
+  void add_row(MessageId first, const std::vector<PackedMessage>& packed);
+  void erase_row(Rows::iterator row) { rows_.erase(row); }  // None of its messages is left.
+  // Removes the messages that are gone from the row, and returns the others. The result is empty if
+  // there is no such row.
+  std::vector<MessageId> trim_row(MessageId first);
+  void clear_rows();  // No message may be packed.
 
   template <class Visit>
-  void for_each(Visit visit) {
+  void for_each_unpacked(Visit visit) {
     for (Part& part : parts_)
       for (auto& [id, stored] : part) visit(stored);
   }
-  template <class Visit>
-  void for_each(Visit visit) const {
-    for (const Part& part : parts_)
-      for (const auto& [id, stored] : part) visit(stored);
-  }
+  void for_each_packed(const std::function<void(const PackedMessage&)>& visit) const;
 
  private:
   using Part = std::unordered_map<MessageId, StoredMessage>;
+  using Place = std::pair<MessageRow*, std::size_t>;
   static constexpr std::size_t kParts = 256;
   static constexpr std::uint64_t kNeighbours = 1'024;  // Ids that share a part.
 
   Part& part_of(MessageId id) { return parts_[number(id) / kNeighbours % kParts]; }
+  [[nodiscard]] Place find_packed(MessageId id) const;  // The row is null unless it is packed.
+  [[nodiscard]] Place existing_packed(MessageId id) const;
+  StoredMessage* unpack_from_row(MessageId id);
+  void pack(const StoredMessage& stored);
 
   std::array<Part, kParts> parts_;
-  std::size_t size_ = 0;
+  Rows rows_;
+  std::size_t unpacked_count_ = 0;
+  std::size_t packed_count_ = 0;
 };
 
 }  // namespace tandemq

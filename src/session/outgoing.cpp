@@ -8,6 +8,9 @@
 namespace tandemq {
 namespace {
 
+// While a queue is being sent, this many of its deliveries are unpacked, as they are read often.
+constexpr std::size_t kUnpackedAhead = 80;
+
 // Of the circle of packet ids, 1 to 65,535; from an id to itself it is all the way round.
 std::uint32_t steps_between(std::uint16_t from, std::uint16_t to) {
   return from < to ? to - from : std::uint32_t{to} + UINT16_MAX - from;
@@ -32,6 +35,9 @@ std::optional<std::size_t> Outgoing::find_inflight(std::uint16_t packet_id) cons
 }
 
 std::size_t Outgoing::first_from(std::uint64_t sequence) const {
+  if (packed_count() > 0 &&
+      (deliveries_.empty() || deliveries_[deliveries_.size() - 1].sequence < sequence))
+    return deliveries_.size() + backlog_->packed.first_from(sequence);
   std::size_t begin = 0;
   std::size_t end = deliveries_.size();
   while (begin < end) {
@@ -47,34 +53,42 @@ std::size_t Outgoing::first_from(std::uint64_t sequence) const {
 
 std::optional<std::size_t> Outgoing::find(std::uint64_t sequence) const {
   const std::size_t i = first_from(sequence);
-  if (i == deliveries_.size() || deliveries_[i].sequence != sequence) return std::nullopt;
+  if (i == size() || (*this)[i].sequence != sequence) return std::nullopt;
   return i;
 }
 
-void Outgoing::note_expiry(Instant at) {
-  if (queued_count() == 0) expiry_walk_.reset();  // Sequences may begin again.
-  if (at.is_never()) return;
-  if (!expiry_walk_) expiry_walk_ = std::make_unique<ExpiryWalk>();
-  expiry_walk_->earliest = std::min(expiry_walk_->earliest, at);
+std::vector<MessageId> Outgoing::retained_messages() const {
+  std::vector<MessageId> ids;
+  for (std::size_t i = 0; i < deliveries_.size(); ++i)
+    if (deliveries_[i].retain) ids.push_back(deliveries_[i].view().message_id());
+  if (backlog_) backlog_->packed.list_retained(ids);
+  return ids;
+}
+
+void Outgoing::note_queued(const Delivery& delivery) {
+  queued_bytes_ += delivery.size();
+  if (delivery.expires_at().is_never()) return;
+  if (!backlog_) backlog_ = std::make_unique<Backlog>();
+  backlog_->expiry.earliest = std::min(backlog_->expiry.earliest, delivery.expires_at());
 }
 
 std::vector<std::uint64_t> Outgoing::find_expired(Instant now, std::size_t count) {
   std::vector<std::uint64_t> expired;
   if (!may_hold_expired(now)) return expired;
-  ExpiryWalk& walk = *expiry_walk_;
+  ExpiryWalk& walk = backlog_->expiry;
   std::size_t i = std::max<std::size_t>(first_from(walk.next), inflight_);
-  for (const std::size_t end = std::min(i + count, deliveries_.size()); i < end; ++i) {
-    const Instant at = deliveries_[i].expires_at();
-    if (at <= now) {
-      expired.push_back(deliveries_[i].sequence);
+  for (const std::size_t end = std::min(i + count, size()); i < end; ++i) {
+    const Delivery delivery = (*this)[i];
+    if (delivery.expired_at(now)) {
+      expired.push_back(delivery.sequence);
     } else {
-      walk.passed = std::min(walk.passed, at);
+      walk.passed = std::min(walk.passed, delivery.expires_at());
     }
   }
-  if (i == deliveries_.size()) {
+  if (i == size()) {
     walk = ExpiryWalk{walk.passed, Instant::never(), 0};
   } else {
-    walk.next = deliveries_[i].sequence;
+    walk.next = (*this)[i].sequence;
   }
   return expired;
 }
@@ -105,34 +119,50 @@ void Outgoing::note_packet_id(std::uint16_t id) {
       taken_ahead_ = deliveries_[i].packet_id;
 }
 
-void Outgoing::add(Delivery&& delivery) {
+std::size_t Outgoing::add(DeliveryEntry&& delivery) {
   ENSURE(delivery.packet_id == 0 || queued_count() == 0,
          "a delivery must not overtake those that wait");
   ENSURE(delivery.packet_id == 0 || delivery.qos != mqtt::QoS::at_most_once,
          "QoS 0 has no packet id [MQTT-2.2.1-2]");
   delivery.phase = delivery.packet_id == 0 ? DeliveryPhase::queued : DeliveryPhase::sent;
-  restore(std::move(delivery));
+  return restore(std::move(delivery));
 }
 
-void Outgoing::restore(Delivery&& delivery) {
+std::size_t Outgoing::restore(DeliveryEntry&& delivery) {
   ENSURE(delivery.sequence >= next_sequence(), "sequences rise");
+  ENSURE(packed_count() == 0, "a delivery must not overtake those that wait");
+  std::size_t queued_size = 0;
   if (delivery.phase == DeliveryPhase::queued) {
-    note_expiry(delivery.expires_at());
-    queued_bytes_ += delivery.size();
+    if (queued_count() == 0) backlog_.reset();  // Sequences may begin again.
+    const Delivery view = delivery.view();
+    note_queued(view);
+    queued_size = view.size();
   } else {
     note_packet_id(delivery.packet_id);
     ++inflight_;
   }
   deliveries_.push_back(std::move(delivery));
+  return queued_size;
 }
 
-Delivery Outgoing::send(std::uint16_t packet_id) {
+std::size_t Outgoing::add_packed(DeliveryEntry&& delivery, MessageId message,
+                                 MessageTable& messages) {
+  ENSURE(delivery.sequence >= next_sequence(), "sequences rise");
+  if (!backlog_ || queued_count() == 0) backlog_ = std::make_unique<Backlog>();
+  const Delivery view = backlog_->packed.push_back(std::move(delivery), message, messages);
+  note_queued(view);
+  return view.size();
+}
+
+DeliveryEntry Outgoing::send(std::uint16_t packet_id) {
   ENSURE(queued_count() > 0, "only what waits can be sent");
-  Delivery& delivery = deliveries_[inflight_];
+  while (packed_count() > 0 && deliveries_.size() < inflight_ + kUnpackedAhead)
+    deliveries_.push_back(backlog_->packed.take(0));
+  DeliveryEntry& delivery = deliveries_[inflight_];
   ENSURE((packet_id == 0) == (delivery.qos == mqtt::QoS::at_most_once),
          "QoS 1 and 2 have a packet id, QoS 0 has none");
   if (packet_id == 0) return remove(inflight_);
-  queued_bytes_ -= delivery.size();
+  queued_bytes_ -= delivery.view().size();
   delivery.packet_id = packet_id;
   delivery.phase = DeliveryPhase::sent;
   note_packet_id(packet_id);
@@ -140,28 +170,36 @@ Delivery Outgoing::send(std::uint16_t packet_id) {
   return {};
 }
 
-Delivery Outgoing::release(std::size_t i) {
+DeliveryEntry Outgoing::release(std::size_t i) {
   ENSURE(i < inflight_ && deliveries_[i].phase == DeliveryPhase::sent, "only what was sent");
-  Delivery& delivery = deliveries_[i];
+  DeliveryEntry& delivery = deliveries_[i];
   delivery.phase = DeliveryPhase::released;
-  Delivery given_back;
+  DeliveryEntry given_back;
   given_back.volatile_message = std::exchange(delivery.volatile_message, nullptr);
   given_back.stored = std::exchange(delivery.stored, nullptr);
   return given_back;
 }
 
-Delivery Outgoing::remove(std::size_t i) {
-  Delivery removed = std::move(deliveries_[i]);
-  deliveries_.erase(i);
+DeliveryEntry Outgoing::remove(std::size_t i) {
+  const bool packed = i >= deliveries_.size();
+  DeliveryEntry removed =
+      packed ? backlog_->packed.take(i - deliveries_.size()) : std::move(deliveries_[i]);
+  if (!packed) deliveries_.erase(i);
   if (i < inflight_) {
     --inflight_;
   } else {
-    queued_bytes_ -= removed.size();
+    queued_bytes_ -= removed.view().size();
   }
   return removed;
 }
 
+void Outgoing::note_row(std::size_t i) {
+  if (i >= deliveries_.size()) return backlog_->packed.note_row(i - deliveries_.size());
+  deliveries_[i].tabled = true;
+}
+
 void Outgoing::note_no_rows() {
+  if (backlog_) backlog_->packed.note_no_rows();
   for (std::size_t i = 0; i < deliveries_.size(); ++i) deliveries_[i].tabled = false;
 }
 

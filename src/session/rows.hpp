@@ -41,8 +41,8 @@ std::string session_fields(const Session& session);
 std::unique_ptr<Session> read_session_fields(ByteView key, Reader& fields);
 
 struct RowDelivery {
-  MessageId message{};  // None once released.
-  Delivery delivery;    // Without its message.
+  MessageId message{};     // None once released.
+  DeliveryEntry delivery;  // Without its message.
 };
 struct QueueRow {
   SessionId session{};

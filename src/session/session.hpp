@@ -19,6 +19,11 @@ namespace tandemq {
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;  // [MQTT-3.1.2-23] and 3.1.2.11.2.
 
+// The waiting deliveries of a persistent session that stay unpacked: while they are being sent, and
+// otherwise.
+inline constexpr std::size_t kUnpackedSending = 1'024;
+inline constexpr std::size_t kUnpackedIdle = 2;
+
 // A QoS 2 PUBLISH of the client whose PUBREL has not arrived yet.
 struct IncomingPublish {
   std::uint16_t packet_id = 0;
@@ -51,6 +56,11 @@ struct Session {
   [[nodiscard]] Instant expires_at() const {
     return connected() || expiry_s == kNeverExpires ? Instant::never()
                                                     : suspended_at.plus_s(expiry_s);
+  }
+  // Returns true if the next delivery that waits has to be packed.
+  [[nodiscard]] bool packs_next(bool sending) const {
+    return outgoing.packed_count() > 0 ||
+           (durable && outgoing.queued_count() >= (sending ? kUnpackedSending : kUnpackedIdle));
   }
   // Returns null if the packet id is not in use.
   [[nodiscard]] const IncomingPublish* find_incoming(std::uint16_t packet_id) const;

@@ -73,7 +73,7 @@ Session& State::existing(SessionId id) {
 }
 
 StoredMessage& State::refer(MessageId id) {
-  StoredMessage* const found = messages_.find(id);
+  StoredMessage* const found = messages_->unpack(id);
   ENSURE(found != nullptr, "a mutation names a message that the log holds");
   ++found->references;
   return *found;
@@ -81,48 +81,48 @@ StoredMessage& State::refer(MessageId id) {
 
 void State::forget(StoredMessage& message) {
   ENSURE(message.references > 0, "references are counted");
-  if (--message.references > 0) return;
+  if (--message.references > 0) return messages_->pack_if_idle(message);
   if (message.tabled) {
     leave_row(message.id);
   } else {
     marks_.unwritten_bytes -= message.size;
   }
   if (message.body) body_bytes_ -= body_cost(message);
-  messages_.erase(message.id);
+  messages_->erase(message);
 }
 
 void State::leave_row(MessageId id) {
-  const auto row = std::prev(message_rows_.upper_bound(id));
+  const auto row = messages_->row_of(id);
   const std::size_t alive = --row->second.alive;
   if (alive == 0) {
     marks_.gone.push_back({Table::messages, message_key(row->first)});
-    message_rows_.erase(row);
-  } else if (alive == row->second.messages.size() / kSparse) {
+    messages_->erase_row(row);
+  } else if (alive == row->second.size() / kSparse) {
     marks_.sparse.push_back(row->first);
   }
 }
 
 // A delivery that has left its session. A released one has given its reference back already.
-void State::forget(const Session& session, const Delivery& delivery) {
+void State::forget(const Session& session, const DeliveryEntry& delivery) {
   if (delivery.tabled) {
     mark_block(session, delivery);
   } else if (session.durable && delivery.phase == DeliveryPhase::queued) {
-    end_waiting(delivery);
+    end_waiting(delivery.view().size());
   }
-  if (delivery.stored != nullptr) forget(*messages_.find(delivery.stored->id));
+  if (delivery.stored != nullptr) forget(*delivery.stored);
 }
 
-void State::begin_waiting(const Delivery& delivery) {
+void State::begin_waiting(std::size_t bytes) {
   ++marks_.waiting_deliveries;
-  marks_.waiting_bytes += delivery.size();
+  marks_.waiting_bytes += bytes;
 }
 
-void State::end_waiting(const Delivery& delivery) {
+void State::end_waiting(std::size_t bytes) {
   --marks_.waiting_deliveries;
-  marks_.waiting_bytes -= delivery.size();
+  marks_.waiting_bytes -= bytes;
 }
 
-void State::mark_block(const Session& session, const Delivery& delivery) {
+void State::mark_block(const Session& session, const DeliveryFields& delivery) {
   const QueueBlock block{session.id, block_of(delivery.sequence)};
   if (marks_.blocks.empty() || marks_.blocks.back() != block) marks_.blocks.push_back(block);
 }
@@ -204,7 +204,7 @@ void State::apply_to(const SessionEnded& m) {
   queues_.end(session.outgoing.queued_count());
   inflight_count_ -= session.outgoing.inflight_count();
   uncount_durable(session);
-  for (std::size_t i = 0; i < session.outgoing.size(); ++i) forget(session, session.outgoing[i]);
+  while (session.outgoing.size() > 0) forget(session, session.outgoing.remove(0));
   if (has_row) marks_.gone.push_back({Table::sessions, session_key(m.session)});
   by_client_.erase(table_hash(session.client_id), index(m.session));
   sessions_[index(m.session)].reset();
@@ -250,11 +250,7 @@ void State::apply_to(const MessageStored& m) {
   const MessageId id = m.message->id;
   ENSURE(id >= next_message_id_, "message ids rise");
   next_message_id_ = static_cast<MessageId>(number(id) + 1);
-  StoredMessage& stored = messages_.add(id);
-  stored.body = m.message;
-  stored.id = id;
-  stored.expires_at = m.message->expires_at;
-  stored.size = static_cast<std::uint32_t>(m.message->size());
+  StoredMessage& stored = messages_->add(m.message);
   marks_.unwritten.push_back(stored);
   marks_.unwritten_bytes += stored.size;
   body_bytes_ += body_cost(stored);
@@ -262,9 +258,8 @@ void State::apply_to(const MessageStored& m) {
 
 void State::apply_to(const Queued& m) {
   Session& session = existing(m.session);
-  Delivery delivery;
+  DeliveryEntry delivery;
   delivery.volatile_message = m.volatile_message;
-  if (!m.volatile_message) delivery.stored = &refer(m.message);
   delivery.sequence = m.sequence;
   delivery.share = m.share;
   delivery.packet_id = m.packet_id;
@@ -273,20 +268,26 @@ void State::apply_to(const Queued& m) {
   if (!m.subscription_ids.empty())
     delivery.subscription_ids = std::make_unique<const SubscriptionIds>(m.subscription_ids);
   if (m.packet_id != 0) ++inflight_count_;
-  if (session.durable && m.packet_id == 0) begin_waiting(delivery);
-  session.outgoing.add(std::move(delivery));
+  std::size_t bytes = 0;
+  if (m.packet_id == 0 && !m.volatile_message && session.packs_next(session.connected())) {
+    bytes = session.outgoing.add_packed(std::move(delivery), m.message, *messages_);
+  } else {
+    if (!m.volatile_message) delivery.stored = &refer(m.message);
+    bytes = session.outgoing.add(std::move(delivery));
+  }
+  if (session.durable && m.packet_id == 0) begin_waiting(bytes);
   if (m.packet_id == 0) queues_.grow(session.outgoing.queued_count());
   mark(session);
 }
 
 void State::apply_to(const Sent& m) {
   Session& session = existing(m.session);
-  const Delivery removed = session.outgoing.send(m.packet_id);
+  const DeliveryEntry removed = session.outgoing.send(m.packet_id);
   if (m.packet_id == 0) {
     forget(session, removed);
   } else if (session.durable) {
-    const Delivery& sent = session.outgoing[session.outgoing.inflight_count() - 1];
-    sent.tabled ? mark_block(session, sent) : end_waiting(sent);
+    const Delivery sent = session.outgoing[session.outgoing.inflight_count() - 1];
+    sent.tabled ? mark_block(session, sent) : end_waiting(sent.size());
   }
   queues_.shrink(session.outgoing.queued_count());
   if (m.packet_id != 0) ++inflight_count_;
@@ -297,9 +298,10 @@ void State::apply_to(const Released& m) {
   Session& session = existing(m.session);
   const auto i = session.outgoing.find_inflight(m.packet_id);
   ENSURE(i, "a mutation names a delivery in flight");
-  const Delivery given_back = session.outgoing.release(*i);
-  if (given_back.stored != nullptr) forget(*messages_.find(given_back.stored->id));
-  if (session.outgoing[*i].tabled) mark_block(session, session.outgoing[*i]);
+  const DeliveryEntry given_back = session.outgoing.release(*i);
+  if (given_back.stored != nullptr) forget(*given_back.stored);
+  if (const Delivery released = session.outgoing[*i]; released.tabled)
+    mark_block(session, released);
 }
 
 void State::apply_to(const Acknowledged& m) {

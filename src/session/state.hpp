@@ -34,9 +34,7 @@ namespace tandemq {
 // More sessions than any real broker has. A higher id indicates damage.
 inline constexpr std::size_t kSessionSlotsMax = 100'000'000;
 inline constexpr std::uint64_t kRowsExpectedMax = 10'000'000;  // What is guessed costs no more.
-inline constexpr std::size_t kDigestedEnds = 512;   // Deliveries at either end of a queue.
-inline constexpr std::uint64_t kMessageDigest = 5;  // The kind of a message in State::digest().
-std::uint64_t message_digest(const Message& message);
+inline constexpr std::size_t kDigestedEnds = 512;  // Deliveries at either end of a queue.
 
 struct RowDelivery;
 struct StoredWill {
@@ -81,11 +79,11 @@ class State {
   [[nodiscard]] const std::map<std::string, StoredWill, std::less<>>& wills() const {
     return wills_;
   }
-  [[nodiscard]] std::size_t message_count() const { return messages_.size(); }
-  [[nodiscard]] bool holds(MessageId id) const { return messages_.find(id) != nullptr; }
-  [[nodiscard]] const StoredMessage* stored(MessageId id) const {  // Null if it is gone.
-    return messages_.find(id);
-  }
+  [[nodiscard]] std::size_t message_count() const { return messages_->size(); }
+  [[nodiscard]] std::size_t packed_message_count() const { return messages_->packed_count(); }
+  [[nodiscard]] bool holds(MessageId id) const { return messages_->holds(id); }
+  // Returns null if the message is gone, or in its table only.
+  [[nodiscard]] MessageRef body(MessageId id) const;
   [[nodiscard]] std::uint64_t queued_count() const { return queues_.messages(); }
   [[nodiscard]] std::size_t deepest_queue() const { return queues_.deepest(); }
   [[nodiscard]] std::uint64_t inflight_count() const { return inflight_count_; }
@@ -135,6 +133,8 @@ class State {
   // body of a retained message has to be in memory.
   void restore(const TablesAt& at);
   Result<void> restore(Table table, ByteView key, ByteView value);
+  // Takes over a row of Table::messages, and leaves the bodies on the disk.
+  Result<void> restore_without_bodies(ByteView key, ByteView value);
   void expect(Table table, std::uint64_t rows);  // Reserves space for about `rows` rows.
   // After the last row: forgets the messages that nothing refers to. Rows hold some of them.
   void finish_restore();
@@ -182,11 +182,11 @@ class State {
   Session& existing(SessionId id);
   StoredMessage& refer(MessageId id);
   void forget(StoredMessage& message);
-  void forget(const Session& session, const Delivery& delivery);
+  void forget(const Session& session, const DeliveryEntry& delivery);
   void leave_row(MessageId id);
-  void mark_block(const Session& session, const Delivery& delivery);
-  void begin_waiting(const Delivery& delivery);  // It has no row yet.
-  void end_waiting(const Delivery& delivery);
+  void mark_block(const Session& session, const DeliveryFields& delivery);
+  void begin_waiting(std::size_t bytes);  // Counts a queued delivery that has no row yet.
+  void end_waiting(std::size_t bytes);
   void forget_retained(std::uint32_t slot);
   void end_retained_walk(SessionId session, const std::string& filter);
   void mark(Session& session);
@@ -197,6 +197,7 @@ class State {
   Result<void> restore_session(ByteView key, Reader& fields, ByteView value);
   Result<void> restore_subscription(ByteView key, Reader& fields);
   Result<void> restore_messages(ByteView key, ByteView value);
+  Result<MessageId> admit_message_row(ByteView key, MessageId last);
   Result<void> restore_queue(ByteView key, ByteView value);
   Result<void> restore_delivery(Session& session, RowDelivery&& row);
   Result<void> restore_retained(ByteView key, ByteView value);
@@ -212,7 +213,6 @@ class State {
   void collect_blocks(TableChanges& changes);
   void collect_messages(TableChanges& changes);
   void collect_retained(TableChanges& changes);
-  void note_message_row(MessageId first, const std::vector<MessageRef>& messages);
 
   std::vector<std::unique_ptr<Session>> sessions_;  // By id; slot 0 stays empty.
   std::set<std::uint32_t> free_sessions_;           // Empty slots below sessions_.size().
@@ -222,7 +222,8 @@ class State {
   std::size_t will_bytes_ = 0;
   SubscriptionIndex subscriptions_;
   std::size_t filter_bytes_ = 0;  // Of all sessions.
-  MessageTable messages_;
+  // On the heap, because packed queues point to it and a State can be moved.
+  std::unique_ptr<MessageTable> messages_ = std::make_unique<MessageTable>();
   TopicTree retained_topics_;
   std::vector<StoredMessage*> retained_;  // By slot; null if the slot is free.
   std::vector<std::uint32_t> free_retained_;
@@ -240,7 +241,6 @@ class State {
   std::optional<SiteNamed> site_;  // Empty until the first bridge connects.
 
   TableMarks marks_;
-  std::map<MessageId, MessageRow> message_rows_;  // By their first message.
   // The retained messages that have a row, by block of ids.
   std::map<std::uint64_t, RetainedBits> retained_blocks_;
   StoredList being_written_;  // Their rows are in the changes under way.

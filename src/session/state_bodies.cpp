@@ -13,6 +13,11 @@ std::uint64_t message_digest(const Message& message) {
   return checksum(bytes, kMessageDigest);
 }
 
+MessageRef State::body(MessageId id) const {
+  const StoredMessage* const stored = messages_->find_unpacked(id);
+  return stored != nullptr ? stored->body : nullptr;
+}
+
 void State::keep_bodies_within(std::uint64_t bytes_max) {
   while (body_bytes_ > bytes_max && !evictable_.empty()) {
     StoredMessage& stored = evictable_.back();
@@ -21,11 +26,12 @@ void State::keep_bodies_within(std::uint64_t bytes_max) {
     stored.digest = message_digest(*stored.body);
     stored.body.reset();
     body_bytes_ -= body_cost(stored);
+    messages_->pack_if_idle(stored);
   }
 }
 
 void State::take_body(const MessageRef& message) {
-  StoredMessage* const found = messages_.find(message->id);
+  StoredMessage* const found = messages_->unpack(message->id);
   if (found == nullptr || found->body) return;  // Gone, or asked for twice.
   found->body = message;
   body_bytes_ += body_cost(*found);

@@ -105,9 +105,9 @@ std::uint64_t State::digest() const {
     for (std::size_t i = 0; i < session.outgoing.size(); ++i)
       digest_delivery(sum, session.id, i, session.outgoing[i]);
   });
-  messages_.for_each([&sum](const StoredMessage& stored) {
-    sum.add(stored.body ? message_digest(*stored.body) : stored.digest);
-  });
+  messages_->for_each_unpacked(
+      [&](const StoredMessage& stored) { sum.add(messages_->digest(stored.id)); });
+  messages_->for_each_packed([&sum](const PackedMessage& packed) { sum.add(packed.digest); });
   retained_topics_.for_each([&](std::string_view topic, std::uint32_t slot) {
     sum.add(kRetained, [&](Writer& w) {
       w.varint_bytes(topic);
@@ -151,14 +151,14 @@ std::uint64_t State::digest(std::size_t first, std::size_t last) const {
     sum.add(kCounts, [&](Writer& w) { w.u64(count); });
     for (std::size_t i = 0; i < count; ++i) {
       if (i == kDigestedEnds && count > 2 * kDigestedEnds) i = count - kDigestedEnds;
-      const Delivery& delivery = session->outgoing[i];
+      const Delivery delivery = session->outgoing[i];
       digest_delivery(sum, session->id, i, delivery);
-      const StoredMessage* stored = delivery.stored;
-      if (stored != nullptr) sum.add(stored->body ? message_digest(*stored->body) : stored->digest);
+      if (delivery.message_id() != MessageId::none)
+        sum.add(messages_->digest(delivery.message_id()));
     }
   }
   sum.add(kCounts, [&](Writer& w) {
-    w.u64(messages_.size());
+    w.u64(messages_->size());
     w.u64(number(next_message_id_));
     w.u64(retained_topics_.size());
     w.u64(retained_bytes_);
@@ -196,19 +196,74 @@ class Broken {
   std::vector<std::string> sentences_;
 };
 
-void check_delivery(Broken& broken, const Session& session, std::size_t i) {
+// References of packed deliveries are compared as a sum of these, which needs no memory.
+std::uint64_t reference_weight(MessageId id) {
+  constexpr std::uint64_t kOdd = 0x9E37'79B9'7F4A'7C15;
+  const std::uint64_t spread = number(id) * kOdd;
+  return (spread ^ (spread >> 32U)) * kOdd;
+}
+
+// Counts the references of the queue: in StoredMessage::counted, and for packed deliveries in the
+// result.
+std::uint64_t check_queue(Broken& broken, const Session& session, const MessageTable& messages) {
   const std::string& name = session.client_id;
-  const Delivery& delivery = session.outgoing[i];
-  const bool inflight = i < session.outgoing.inflight_count();
-  const bool holds = delivery.stored != nullptr || delivery.volatile_message != nullptr;
-  broken.unless(inflight == (delivery.phase != DeliveryPhase::queued), name, ": window is torn");
-  broken.unless(inflight == (delivery.packet_id != 0), name, ": packet id outside the window");
-  broken.unless((delivery.phase == DeliveryPhase::released) == !holds, name, ": message");
-  broken.unless(!inflight || session.outgoing.find_inflight(delivery.packet_id) == i, name,
-                ": a packet id twice");
-  broken.unless(!session.durable || !delivery.volatile_message, name, ": not in the log");
-  broken.unless(i == 0 || session.outgoing[i - 1].sequence < delivery.sequence, name,
-                ": sequences do not rise");
+  const Outgoing& outgoing = session.outgoing;
+  std::uint64_t bytes = 0;
+  std::uint64_t packed_weight = 0;
+  std::uint64_t previous = 0;
+  for (std::size_t i = 0; i < outgoing.size(); ++i) {
+    const Delivery delivery = outgoing[i];
+    const bool inflight = i < outgoing.inflight_count();
+    const bool logged = delivery.message_id() != MessageId::none;
+    const bool holds = logged || delivery.message();
+    broken.unless(inflight == (delivery.phase != DeliveryPhase::queued), name, ": window is torn");
+    broken.unless(inflight == (delivery.packet_id != 0), name, ": packet id outside the window");
+    broken.unless((delivery.phase == DeliveryPhase::released) == !holds, name, ": message");
+    broken.unless(!inflight || outgoing.find_inflight(delivery.packet_id) == i, name,
+                  ": a packet id twice");
+    broken.unless(!session.durable || logged || !holds, name, ": not in the log");
+    broken.unless(i == 0 || previous < delivery.sequence, name, ": sequences do not rise");
+    previous = delivery.sequence;
+    if (delivery.phase == DeliveryPhase::queued) bytes += delivery.size();
+    if (i >= outgoing.size() - outgoing.packed_count()) {
+      packed_weight += reference_weight(delivery.message_id());
+    } else if (const StoredMessage* stored = messages.find_unpacked(delivery.message_id());
+               logged && stored != nullptr) {
+      ++stored->counted;
+    }
+  }
+  broken.unless(bytes == outgoing.queued_bytes(), name, ": queued bytes are miscounted");
+  return packed_weight;
+}
+
+// Compares the references with those that were counted. Returns the cost of the bodies in memory.
+std::uint64_t check_messages(Broken& broken, MessageTable& messages, std::uint64_t packed_weight) {
+  std::uint64_t body_bytes = 0;
+  std::size_t tabled = 0;
+  std::size_t packed_count = 0;
+  const auto report = [&broken](MessageId id) {
+    broken.add({"message " + std::to_string(number(id)) + ": references"});
+  };
+  messages.for_each_unpacked([&](const StoredMessage& stored) {
+    if (stored.tabled) ++tabled;
+    if (stored.counted + stored.packed_references != stored.references || stored.references == 0)
+      report(stored.id);
+    packed_weight -= stored.packed_references * reference_weight(stored.id);
+    broken.unless(stored.body || stored.tabled, "a body that is nowhere");
+    broken.unless(stored.body || stored.counted > 0, "an idle message is not packed");
+    if (stored.body) body_bytes += body_cost(stored);
+  });
+  messages.for_each_packed([&](const PackedMessage& packed) {
+    ++packed_count;
+    if (packed.references == 0) report(packed.id);
+    packed_weight -= packed.references * reference_weight(packed.id);
+  });
+  broken.unless(packed_weight == 0, "the references of packed deliveries are miscounted");
+  broken.unless(packed_count == messages.packed_count(), "the packed messages are miscounted");
+  tabled += packed_count;
+  for (const auto& [first, row] : messages.rows()) tabled -= row.alive;
+  broken.unless(tabled == 0, "the messages of a row are miscounted");
+  return body_bytes;
 }
 
 void check_retained_walks(Broken& broken, const Session* session, const RetainedWalks& walks) {
@@ -230,7 +285,8 @@ std::size_t count_bits(const std::map<std::uint64_t, RetainedBits>& blocks) {
 
 std::vector<std::string> State::check() const {
   Broken broken;
-  messages_.for_each([](const StoredMessage& stored) { stored.counted = 0; });
+  messages_->for_each_unpacked([](const StoredMessage& stored) { stored.counted = 0; });
+  std::uint64_t packed_weight = 0;
   std::uint64_t queued = 0;
   std::size_t deepest = 0;
   std::uint64_t inflight = 0;
@@ -255,14 +311,7 @@ std::vector<std::string> State::check() const {
                     ": not indexed: ", filter);
     broken.unless(std::ranges::is_sorted(session.incoming, {}, &IncomingPublish::packet_id), name,
                   ": incoming");
-    std::uint64_t bytes = 0;
-    for (std::size_t i = 0; i < session.outgoing.size(); ++i) {
-      const Delivery& delivery = session.outgoing[i];
-      check_delivery(broken, session, i);
-      if (delivery.phase == DeliveryPhase::queued) bytes += delivery.size();
-      if (delivery.stored != nullptr) ++delivery.stored->counted;
-    }
-    broken.unless(bytes == session.outgoing.queued_bytes(), name, ": queued bytes are miscounted");
+    packed_weight += check_queue(broken, session, *messages_);
   });
   retained_topics_.for_each([&](std::string_view topic, std::uint32_t slot) {
     const StoredMessage& held = *retained_[slot];
@@ -272,17 +321,7 @@ std::vector<std::string> State::check() const {
   broken.unless(count_bits(retained_blocks_) + marks_.unwritten_retained == retained_topics_.size(),
                 "the retained messages of the tables are miscounted");
   for (const auto& [id, walks] : retained_walks_) check_retained_walks(broken, session(id), walks);
-  std::uint64_t body_bytes = 0;
-  std::size_t tabled = 0;
-  messages_.for_each([&](const StoredMessage& stored) {
-    if (stored.tabled) ++tabled;
-    if (stored.counted != stored.references || stored.references == 0)
-      broken.add({"message " + std::to_string(number(stored.id)) + ": references"});
-    broken.unless(stored.body || stored.tabled, "a body that is nowhere");
-    if (stored.body) body_bytes += body_cost(stored);
-  });
-  for (const auto& [first, row] : message_rows_) tabled -= row.alive;
-  broken.unless(tabled == 0, "the messages of a row are miscounted");
+  const std::uint64_t body_bytes = check_messages(broken, *messages_, packed_weight);
   broken.unless(queued == queues_.messages(), "the number of queued deliveries is miscounted");
   broken.unless(deepest == queues_.deepest(), "the deepest queue is miscounted");
   broken.unless(inflight == inflight_count_, "the number of deliveries in flight is miscounted");

@@ -80,9 +80,9 @@ std::string_view objection(const State& state, const SessionOpened& m) {
   return state.find_session(m.client_id) != nullptr ? "its client has a session already" : "";
 }
 std::string_view objection(const State& state, const RetainedSet& m) {
-  const StoredMessage* stored = state.stored(m.message);
-  if (stored == nullptr || !stored->body) return kNoMessage;
-  return stored->body->topic.empty() ? kBadTopic : "";
+  const MessageRef body = state.body(m.message);
+  if (!body) return kNoMessage;
+  return body->topic.empty() ? kBadTopic : "";
 }
 std::string_view objection(const State&, const RetainedCleared&) {
   return {};

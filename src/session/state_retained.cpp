@@ -99,7 +99,7 @@ Result<void> State::restore_retained(MessageId id) {
   const auto refuse = [id](const char* why) {
     return failure("message " + std::to_string(number(id)) + why);
   };
-  const StoredMessage* const found = stored(id);
+  const StoredMessage* const found = messages_->find_unpacked(id);
   if (found == nullptr || !found->body) return refuse(" is missing");
   if (found->body->topic.empty()) return refuse(" has no topic");
   if (retained_topics_.find(found->body->topic)) return refuse(" has the topic of another one");

@@ -124,8 +124,9 @@ void State::collect_session(SessionId id, TableChanges& changes) {
   for (std::size_t i = 0; i < outgoing.inflight_count(); ++i)
     if (!outgoing[i].tabled) mark_block(session, outgoing[i]);
   for (std::size_t i = outgoing.size(); i > outgoing.inflight_count(); --i) {
-    if (outgoing[i - 1].tabled) break;
-    mark_block(session, outgoing[i - 1]);
+    const Delivery delivery = outgoing[i - 1];
+    if (delivery.tabled) break;
+    mark_block(session, delivery);
   }
 }
 
@@ -141,10 +142,12 @@ void State::collect_blocks(TableChanges& changes) {
     if (owner != nullptr && owner->durable) {
       Writer writer(fields);
       Outgoing& outgoing = existing(block->session).outgoing;
-      for (std::size_t i = outgoing.first_from(first_sequence(block->block));
-           i < outgoing.size() && block_of(outgoing[i].sequence) == block->block; ++i) {
-        const Delivery& delivery = outgoing[i];
-        if (!delivery.tabled && delivery.phase == DeliveryPhase::queued) end_waiting(delivery);
+      for (std::size_t i = outgoing.first_from(first_sequence(block->block)); i < outgoing.size();
+           ++i) {
+        const Delivery delivery = outgoing[i];
+        if (block_of(delivery.sequence) != block->block) break;
+        if (!delivery.tabled && delivery.phase == DeliveryPhase::queued)
+          end_waiting(delivery.size());
         write_delivery(writer, delivery);
         outgoing.note_row(i);
       }
@@ -160,11 +163,8 @@ void State::collect_blocks(TableChanges& changes) {
 
 void State::collect_messages(TableChanges& changes) {
   for (const MessageId first : marks_.sparse) {
-    const auto found = message_rows_.find(first);
-    if (found == message_rows_.end()) continue;
-    MessageRow& row = found->second;
-    std::erase_if(row.messages, [this](MessageId id) { return !holds(id); });
-    changes.kept.push_back({first, row.messages});
+    std::vector<MessageId> kept = messages_->trim_row(first);
+    if (!kept.empty()) changes.kept.push_back({first, std::move(kept)});
   }
   marks_.sparse.clear();
   std::uint64_t bytes = 0;
@@ -180,16 +180,9 @@ void State::collect_messages(TableChanges& changes) {
     changes.messages.back().push_back(stored.body);
   }
   for (const std::vector<MessageRef>& messages : changes.messages)
-    note_message_row(messages.front()->id, messages);
+    messages_->add_row(messages.front()->id, messages);
   being_written_.swap(marks_.unwritten);
   marks_.unwritten_bytes = marks_.unwritten_retained = 0;
-}
-
-void State::note_message_row(MessageId first, const std::vector<MessageRef>& messages) {
-  MessageRow& row = message_rows_[first];
-  row.messages.reserve(messages.size());
-  for (const MessageRef& message : messages) row.messages.push_back(message->id);
-  row.alive = messages.size();
 }
 
 void State::mark_all() {
@@ -197,10 +190,10 @@ void State::mark_all() {
   marks_.gone.clear();
   marks_.blocks.clear();
   marks_.sparse.clear();
-  message_rows_.clear();
+  messages_->clear_rows();
   marks_.unwritten.clear();
   marks_.unwritten_bytes = marks_.waiting_bytes = marks_.waiting_deliveries = 0;
-  messages_.for_each([this](StoredMessage& stored) {
+  messages_->for_each_unpacked([this](StoredMessage& stored) {
     ENSURE(stored.body, "only bodies in memory can be written");
     stored.unlink();
     stored.tabled = false;
@@ -315,23 +308,41 @@ Result<void> State::restore_messages(ByteView key, ByteView value) {
   if (!messages) return tl::unexpected(messages.error());
   const auto is_usable = [](const MessageRef& message) { return is_usable_message(*message); };
   if (messages->empty() || !std::ranges::all_of(*messages, is_usable)) return misfit();
-  const MessageId first = messages->front()->id;
-  const MessageId last = messages->back()->id;
-  if (!message_rows_.empty() && first <= message_rows_.rbegin()->second.messages.back())
-    return failure("a later message is there already");
+  const auto first = admit_message_row(key, messages->back()->id);
+  if (!first) return tl::unexpected(first.error());
   for (const MessageRef& message : *messages) {
-    StoredMessage& stored = messages_.add(message->id);
-    stored.body = message;
-    stored.id = message->id;
-    stored.expires_at = message->expires_at;
-    stored.size = static_cast<std::uint32_t>(message->size());
+    StoredMessage& stored = messages_->add(message);
     stored.tabled = true;
     evictable_.push_back(stored);
     body_bytes_ += body_cost(stored);
   }
-  note_message_row(static_cast<MessageId>(Reader(key).u64()), *messages);
-  next_message_id_ = std::max(next_message_id_, static_cast<MessageId>(number(last) + 1));
+  messages_->add_row(*first, *messages);
   return {};
+}
+
+Result<void> State::restore_without_bodies(ByteView key, ByteView value) {
+  std::vector<PackedMessage> messages;
+  bool usable = true;
+  const auto read = visit_message_row(key, value, [&](Message&& message, ByteView bytes) {
+    usable = usable && is_usable_message(message);
+    messages.push_back({message.id, message.expires_at, checksum(bytes, kMessageDigest),
+                        static_cast<std::uint32_t>(message.size()), 0});
+  });
+  if (!read) return read;
+  if (messages.empty() || !usable) return misfit();
+  const auto first = admit_message_row(key, messages.back().id);
+  if (!first) return tl::unexpected(first.error());
+  messages_->add_row(*first, messages);
+  return {};
+}
+
+// Returns the id in the key of a row that ends with message `last`, and reserves the ids up to that
+// one. Fails unless the row follows all others.
+Result<MessageId> State::admit_message_row(ByteView key, MessageId last) {
+  const auto first = static_cast<MessageId>(Reader(key).u64());
+  if (!messages_->is_behind_rows(first)) return failure("a later message is there already");
+  next_message_id_ = std::max(next_message_id_, static_cast<MessageId>(number(last) + 1));
+  return first;
 }
 
 // Of a damaged store some deliveries may fit and others not.
@@ -365,15 +376,17 @@ Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
   if (row.delivery.sequence < outgoing.next_sequence() || (!queued && outgoing.queued_count() > 0))
     return misfit();
   if (!queued && outgoing.find_inflight(row.delivery.packet_id)) return misfit();
-  if (row.message != MessageId::none) {
-    StoredMessage* const found = messages_.find(row.message);
-    if (found == nullptr)
-      return failure("message " + std::to_string(number(row.message)) + " is missing");
-    ++found->references;
-    row.delivery.stored = found;
+  if (row.message != MessageId::none && !holds(row.message))
+    return failure("message " + std::to_string(number(row.message)) + " is missing");
+  const bool tabled = row.delivery.tabled;
+  std::size_t bytes = 0;
+  if (queued && session.packs_next(false)) {
+    bytes = outgoing.add_packed(std::move(row.delivery), row.message, *messages_);
+  } else {
+    if (row.message != MessageId::none) row.delivery.stored = &refer(row.message);
+    bytes = outgoing.restore(std::move(row.delivery));
   }
-  if (queued && !row.delivery.tabled) begin_waiting(row.delivery);
-  outgoing.restore(std::move(row.delivery));
+  if (queued && !tabled) begin_waiting(bytes);
   if (queued) {
     queues_.grow(outgoing.queued_count());
   } else {
@@ -429,14 +442,12 @@ Result<void> State::restore_bridge(ByteView key, Reader& fields) {
 
 void State::finish_restore() {
   std::vector<MessageId> orphans;
-  messages_.for_each([&orphans](const StoredMessage& stored) {
-    if (stored.references == 0) orphans.push_back(stored.id);
-  });
-  for (const MessageId id : orphans) {
-    StoredMessage& stored = *messages_.find(id);
-    ++stored.references;
-    forget(stored);
-  }
+  const auto note = [&orphans](const auto& message) {
+    if (message.references == 0) orphans.push_back(message.id);
+  };
+  messages_->for_each_unpacked(note);
+  messages_->for_each_packed(note);
+  for (const MessageId id : orphans) forget(refer(id));
 }
 
 }  // namespace tandemq

@@ -22,12 +22,6 @@ struct QueueBlock {
   auto operator<=>(const QueueBlock&) const = default;
 };
 
-// A row of Table::messages. It goes when the last of its messages does.
-struct MessageRow {
-  std::vector<MessageId> messages;  // As they were written, in their order,
-  std::size_t alive = 0;            // and how many of them are still there.
-};
-
 struct TableMarks {
   std::vector<SessionId> sessions;  // Each has Session::marked set, or has ended.
   std::vector<TableKey> gone;       // Rows to delete.

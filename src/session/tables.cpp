@@ -73,17 +73,28 @@ TableRow message_row(const std::vector<MessageRef>& messages) {
   return {Table::messages, std::move(key), std::move(value)};
 }
 
-Result<std::vector<MessageRef>> read_message_row(ByteView key, ByteView value) {
+Result<void> visit_message_row(ByteView key, ByteView value,
+                               const std::function<void(Message&&, ByteView)>& visit) {
   const auto fields = open_row(Table::messages, key, value);
   if (!fields) return tl::unexpected(fields.error());
-  std::vector<MessageRef> messages;
+  MessageId previous = MessageId::none;
   for (Reader reader(*fields); !reader.done();) {
-    auto message = std::make_shared<Message>(read_message(reader));
-    const bool rises =
-        messages.empty() ? message_key(message->id) >= key : message->id > messages.back()->id;
+    const std::size_t start = fields->size() - reader.size();
+    Message message = read_message(reader);
+    const bool rises = start == 0 ? message_key(message.id) >= key : message.id > previous;
     if (!reader.ok() || !rises) return failure("the fields are not those of these messages");
-    messages.push_back(std::move(message));
+    previous = message.id;
+    visit(std::move(message), fields->substr(start, fields->size() - reader.size() - start));
   }
+  return {};
+}
+
+Result<std::vector<MessageRef>> read_message_row(ByteView key, ByteView value) {
+  std::vector<MessageRef> messages;
+  const auto read = visit_message_row(key, value, [&messages](Message&& message, ByteView) {
+    messages.push_back(std::make_shared<Message>(std::move(message)));
+  });
+  if (!read) return tl::unexpected(read.error());
   return messages;
 }
 

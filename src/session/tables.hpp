@@ -30,6 +30,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -99,6 +100,9 @@ bool has_latest_format(Table table, ByteView value);
 std::string message_key(MessageId id);
 TableRow message_row(const std::vector<MessageRef>& messages);  // In the order of their ids.
 Result<std::vector<MessageRef>> read_message_row(ByteView key, ByteView value);
+// Calls `visit` with each message of the row and its bytes. On failure some may have been visited.
+Result<void> visit_message_row(ByteView key, ByteView value,
+                               const std::function<void(Message&&, ByteView)>& visit);
 // What a row's value becomes; as it was, if it cannot be read.
 std::string keep_messages(const KeptMessages& kept, ByteView value);
 

@@ -130,19 +130,11 @@ void Page::take_filters(const Session& session) {
 
 void Page::take_deliveries(const Session& session) {
   const Outgoing& outgoing = session.outgoing;
-  std::size_t begin = 0;
-  std::size_t end = outgoing.size();
-  while (begin < end) {  // The first one from cursor_.sequence on.
-    const std::size_t middle = begin + (end - begin) / 2;
-    if (outgoing[middle].sequence < cursor_.sequence) {
-      begin = middle + 1;
-    } else {
-      end = middle;
-    }
-  }
-  for (; begin < outgoing.size() && has_room(); ++begin) {
-    take_delivery(session, outgoing[begin]);
-    cursor_.sequence = outgoing[begin].sequence + 1;
+  for (std::size_t i = outgoing.first_from(cursor_.sequence); i < outgoing.size() && has_room();
+       ++i) {
+    const Delivery delivery = outgoing[i];
+    take_delivery(session, delivery);
+    cursor_.sequence = delivery.sequence + 1;
   }
 }
 

@@ -221,16 +221,16 @@ Result<Importer::Known*> Importer::find(MessageId id) {
                  " has no line before this one, or it was refused.");
 }
 
-Result<const StoredMessage*> Importer::store(Step& step, Known& known, bool with_body) {
-  const StoredMessage* stored = step.state.stored(known.stored);
-  if (stored != nullptr && (stored->body || !with_body)) return stored;
+Result<MessageId> Importer::store(Step& step, Known& known, bool with_body) {
+  if (with_body ? step.state.body(known.stored) != nullptr : step.state.holds(known.stored))
+    return known.stored;
   // It is new, or all its receivers have acknowledged it since.
   if (!known.body)
     return failure("Its message stands more than 64 MB before this line; move it nearer.");
   auto message = std::make_shared<Message>(*known.body);
   message->id = known.stored = step.state.next_message_id();
   step.apply(MessageStored{std::move(message)});
-  return step.state.stored(known.stored);
+  return known.stored;
 }
 
 std::string Importer::limit_reached(const Step& step, const Session& session, const Known& known) {
@@ -270,7 +270,7 @@ Result<Importer::Taken> Importer::take_line(Step& step, const QueuedLine& of_fil
     return failure(std::move(full));
   const auto stored = store(step, **known, false);
   if (!stored) return tl::unexpected(stored.error());
-  queued.message = (*stored)->id;
+  queued.message = *stored;
   step.apply(queued);
   if (Connection* connection = step.context.clients.connections.of((*session)->id);
       connection != nullptr)
@@ -282,8 +282,7 @@ Result<Importer::Taken> Importer::take_line(Step& step, const RetainedLine& line
   const auto known = find(line.message);
   if (!known) return tl::unexpected(known.error());
   if ((*known)->expires_at <= step.now) return Taken::expired;
-  const StoredMessage* here = step.state.stored((*known)->stored);
-  const MessageRef body = (*known)->body || here == nullptr ? (*known)->body : here->body;
+  const MessageRef body = (*known)->body ? (*known)->body : step.state.body((*known)->stored);
   if (body) {
     if (here_ == SessionHere::merge && has_newer(step, *body)) return Taken::kept;
     std::string objection = objection_to(step, *body);
@@ -291,8 +290,9 @@ Result<Importer::Taken> Importer::take_line(Step& step, const RetainedLine& line
   }
   const auto stored = store(step, **known, true);
   if (!stored) return tl::unexpected(stored.error());
-  step.apply(RetainedSet{(*stored)->id});
-  step.watch((*stored)->expires_at, {Due::Kind::retained, 0, (*stored)->body->topic});
+  step.apply(RetainedSet{*stored});
+  const MessageRef retained = step.state.body(*stored);
+  step.watch(retained->expires_at, {Due::Kind::retained, 0, retained->topic});
   return Taken::yes;
 }
 

@@ -88,7 +88,7 @@ class Importer {
   [[nodiscard]] static std::string limit_reached(const Step& step, const Session& session,
                                                  const Known& known);
   // What the log knows of the message, stored now if this is its first mention.
-  Result<const StoredMessage*> store(Step& step, Known& known, bool with_body);
+  Result<MessageId> store(Step& step, Known& known, bool with_body);
 
   SessionHere here_;
   bool imported_before_ = false;                     // A session of the same file is here.

@@ -26,7 +26,7 @@ void publish(Lab& lab, std::string payload) {
 void refuse_oldest(Lab& lab) {
   Step step(lab.context(), lab.now, lab.primary().effects());
   const Session& bridge = *lab.state().find_session(kBridge);
-  const Delivery& oldest = bridge.outgoing[0];
+  const Delivery oldest = bridge.outgoing[0];
   const std::uint64_t sequence = oldest.sequence;
   keep_refused(step, bridge, oldest, "it is refused");
   step.apply(Discarded{bridge.id, sequence});

@@ -80,7 +80,7 @@ std::vector<Mutation> RandomSteps::of_session(const State& state, const Session&
 std::vector<Mutation> RandomSteps::of_delivery(const Session& session) {
   const Outgoing& outgoing = session.outgoing;
   if (outgoing.size() == 0) return {};
-  const Delivery& any = outgoing[luck_.below(static_cast<std::uint32_t>(outgoing.size()))];
+  const Delivery any = outgoing[luck_.below(static_cast<std::uint32_t>(outgoing.size()))];
   if (luck_.once_in(6)) return {Discarded{session.id, any.sequence}};
   if (any.phase == DeliveryPhase::queued || luck_.once_in(3)) {
     if (outgoing.queued_count() == 0) return {};

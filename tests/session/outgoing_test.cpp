@@ -12,11 +12,11 @@ using mqtt::QoS;
 
 namespace {
 
-Delivery delivery(const Outgoing& outgoing, QoS qos, std::uint16_t packet_id = 0) {
+DeliveryEntry delivery(const Outgoing& outgoing, QoS qos, std::uint16_t packet_id = 0) {
   Message message;
   message.topic = "t";
   message.payload = "1234";
-  Delivery out;
+  DeliveryEntry out;
   out.sequence = outgoing.next_sequence();
   out.volatile_message = std::make_shared<const Message>(std::move(message));
   out.qos = qos;
@@ -42,7 +42,7 @@ TEST_CASE("a delivery with a packet id is in flight, one without waits behind it
 TEST_CASE("expired deliveries are found in pages, and a queue without any is known at once") {
   Outgoing outgoing;
   const auto add = [&](std::int64_t expires_ms) {
-    Delivery one = delivery(outgoing, QoS::at_least_once);
+    DeliveryEntry one = delivery(outgoing, QoS::at_least_once);
     Message message = *one.volatile_message;
     message.expires_at = Instant{expires_ms};
     one.volatile_message = std::make_shared<const Message>(std::move(message));
@@ -73,10 +73,10 @@ TEST_CASE("the oldest that waits is sent first; of QoS 0 nothing stays") {
   Outgoing outgoing;
   outgoing.add(delivery(outgoing, QoS::exactly_once));
   outgoing.add(delivery(outgoing, QoS::at_most_once));
-  CHECK(outgoing.send(7).message() == nullptr);
+  CHECK(outgoing.send(7).volatile_message == nullptr);
   CHECK(outgoing.find_inflight(7) == 0U);
   CHECK(outgoing.queued_bytes() == 5);
-  CHECK(outgoing.send(0).message() != nullptr);
+  CHECK(outgoing.send(0).volatile_message != nullptr);
   CHECK(outgoing.size() == 1);
   CHECK(outgoing.queued_bytes() == 0);
 }
@@ -85,7 +85,7 @@ TEST_CASE("a released delivery keeps its place and gives its message back") {
   Outgoing outgoing;
   outgoing.add(delivery(outgoing, QoS::exactly_once, 1));
   outgoing.add(delivery(outgoing, QoS::exactly_once, 2));
-  CHECK(outgoing.release(0).message() != nullptr);
+  CHECK(outgoing.release(0).volatile_message != nullptr);
   CHECK(outgoing[0].phase == DeliveryPhase::released);
   CHECK(outgoing[0].message() == nullptr);
   outgoing.remove(0);

@@ -114,10 +114,10 @@ TEST_CASE("deliveries come back from the row of their block, in each phase") {
   const std::uint64_t block = 0x1'0000'0002;
   std::string fields;
   Writer writer(fields);
-  std::vector<Delivery> deliveries;
+  std::vector<DeliveryEntry> deliveries;
   for (const DeliveryPhase phase :
        {DeliveryPhase::released, DeliveryPhase::sent, DeliveryPhase::queued}) {
-    Delivery& delivery = deliveries.emplace_back();
+    DeliveryEntry& delivery = deliveries.emplace_back();
     const bool queued = phase == DeliveryPhase::queued;
     const bool released = phase == DeliveryPhase::released;
     delivery.stored = released ? nullptr : &message;
@@ -129,7 +129,7 @@ TEST_CASE("deliveries come back from the row of their block, in each phase") {
     delivery.retain = queued;
     if (!released)
       delivery.subscription_ids = std::make_unique<const SubscriptionIds>(SubscriptionIds{1, 300});
-    write_delivery(writer, delivery);
+    write_delivery(writer, delivery.view());
   }
   const std::string key = queue_key(SessionId{7}, block);
   const auto row = read_queue_row(key, seal_row(Table::queue, key, fields));
@@ -137,8 +137,8 @@ TEST_CASE("deliveries come back from the row of their block, in each phase") {
   CHECK(row->session == SessionId{7});
   REQUIRE(row->deliveries.size() == deliveries.size());
   for (std::size_t i = 0; i < deliveries.size(); ++i) {
-    const Delivery& read = row->deliveries[i].delivery;
-    CHECK(row->deliveries[i].message == deliveries[i].message_id());
+    const DeliveryEntry& read = row->deliveries[i].delivery;
+    CHECK(row->deliveries[i].message == deliveries[i].view().message_id());
     CHECK(read.sequence == deliveries[i].sequence);
     CHECK(read.share == deliveries[i].share);
     CHECK(read.qos == deliveries[i].qos);

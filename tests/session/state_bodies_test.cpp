@@ -22,7 +22,7 @@ MessageId id_of(std::uint64_t id) {
 }
 
 bool in_memory(const State& state, std::uint64_t id) {
-  return state.stored(id_of(id))->body != nullptr;
+  return state.body(id_of(id)) != nullptr;
 }
 
 // One digit a message, from 1 on: 1 if its body is in memory.
@@ -33,7 +33,9 @@ std::string bodies(const State& state, std::uint64_t count) {
 }
 
 std::uint64_t cost(const State& state, std::uint64_t id) {
-  return body_cost(*state.stored(id_of(id)));
+  StoredMessage message;
+  message.size = static_cast<std::uint32_t>(state.body(id_of(id))->size());
+  return body_cost(message);
 }
 
 void write_tables(State& state) {
@@ -142,7 +144,7 @@ TEST_CASE("a retained message that is replaced before it is written can leave la
 TEST_CASE("where a body is makes no difference to the digest") {
   State state = waiting(3);
   const std::uint64_t before = state.digest();
-  const MessageRef second = state.stored(MessageId{2})->body;
+  const MessageRef second = state.body(MessageId{2});
   write_tables(state);
   state.keep_bodies_within(kNothing);
   CHECK(state.digest() == before);
@@ -175,7 +177,7 @@ TEST_CASE("what decisions need of a delivery is there without its body") {
 TEST_CASE("a body that was read back is in memory again, and leaves after the others") {
   State state = waiting(3);
   std::vector<MessageRef> away;
-  for (std::uint64_t id = 1; id <= 3; ++id) away.push_back(state.stored(id_of(id))->body);
+  for (std::uint64_t id = 1; id <= 3; ++id) away.push_back(state.body(id_of(id)));
   write_tables(state);
   state.keep_bodies_within(kNothing);
   CHECK(state.body_bytes() == 0);
@@ -193,7 +195,7 @@ TEST_CASE("a body that was read back is in memory again, and leaves after the ot
 
 TEST_CASE("an answer for a message that is gone meanwhile changes nothing") {
   State state = waiting(1);
-  const MessageRef body = state.stored(MessageId{1})->body;
+  const MessageRef body = state.body(MessageId{1});
   write_tables(state);
   state.keep_bodies_within(kNothing);
   state.apply(Discarded{kAnn, 0});

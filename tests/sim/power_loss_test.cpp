@@ -73,15 +73,17 @@ TEST_CASE("what was acknowledged survives the loss of power, whenever it comes")
     sum.trimmed += outcome.trimmed;
     sum.rows += outcome.rows;
     sum.bodies_read += outcome.bodies_read;
+    sum.packed += outcome.packed;
   }
   // A run in which nothing happens proves nothing.
   CHECK(sum.power_losses > 2 * static_cast<int>(seeds));
   CHECK(sum.rows > seeds);
   CHECK(sum.trimmed > seeds);
   CHECK(sum.bodies_read > seeds / 10);
+  CHECK(sum.packed > seeds / 10);
   MESSAGE(seeds, " seeds: ", sum.power_losses, " power losses, ", sum.messages, " messages, ",
           sum.records, " records, ", sum.trimmed, " trimmed, ", sum.rows, " rows recovered, ",
-          sum.bodies_read, " bodies read back");
+          sum.bodies_read, " bodies read back, ", sum.packed, " messages packed");
 }
 
 TEST_CASE("a writer that says committed before it has synced is caught") {

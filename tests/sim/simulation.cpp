@@ -141,6 +141,8 @@ void Simulation::may_lose_power() {
 
 void Simulation::lose_power() {
   ++outcome_.power_losses;
+  outcome_.packed += state_->packed_message_count();
+  for (const std::string& broken : state_->check()) ledger_.find("before the loss: " + broken);
   for (SimClient& client : clients_) {
     if (client.link() == nullptr) continue;
     // What had come as far as the client's side of the network arrives.

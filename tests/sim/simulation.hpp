@@ -32,6 +32,7 @@ struct Outcome {
   Lsn trimmed = 0;
   std::uint64_t rows = 0;  // That recoveries began with.
   std::uint64_t bodies_read = 0;
+  std::uint64_t packed = 0;  // Messages that were packed when the power failed.
 };
 
 class Simulation {

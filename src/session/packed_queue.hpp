@@ -1,0 +1,65 @@
+// PackedQueue: the waiting deliveries behind the first ones of a persistent session, in about 4
+// bytes each. A packed delivery names its message by id, so the message can be packed too
+// (session/message_table.hpp). Access and removal at any index take logarithmic time.
+// Part of State: changed by State alone.
+#pragma once
+
+#include "session/delivery.hpp"
+#include "session/message_table.hpp"
+#include "session/packed_numbers.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+
+class PackedQueue {
+ public:
+  [[nodiscard]] std::size_t size() const { return size_; }
+  [[nodiscard]] Delivery operator[](std::size_t i) const;
+  // Returns the index of the first delivery with this sequence or a later one; size() if there is
+  // none.
+  [[nodiscard]] std::size_t first_from(std::uint64_t sequence) const;
+  [[nodiscard]] std::uint64_t last_sequence() const;  // The queue must not be empty.
+  // Appends the messages of the deliveries that have the retain flag.
+  void list_retained(std::vector<MessageId>& ids) const;
+
+  // Appends a waiting delivery of this message, and counts the reference in `messages`. That table
+  // must be the same each time, and must not move.
+  Delivery push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages);
+  // Removes a delivery. The result has its reference to the message.
+  DeliveryEntry take(std::size_t i);
+  void note_row(std::size_t i);
+  void note_no_rows();
+
+ private:
+  enum Column : std::size_t { kSequence, kMessage, kShare, kFlags, kIdentifiers, kColumnCount };
+
+  // The deliveries within a range of sequences. It may be empty, unless it is the last one.
+  struct Chunk {
+    std::uint64_t first_sequence = 0;  // The start of the range.
+    PackedNumbers<kColumnCount> deliveries;
+    // The different lists of Subscription Identifiers. kIdentifiers is an index plus one, or 0.
+    std::vector<std::unique_ptr<const SubscriptionIds>> identifiers;
+
+    [[nodiscard]] Delivery read(std::size_t i) const;  // Of the summary, only the id is set.
+    std::uint64_t add_identifiers(std::unique_ptr<const SubscriptionIds> ids);
+  };
+
+  // Returns the chunk of the i-th delivery, and its index there.
+  [[nodiscard]] std::pair<std::size_t, std::size_t> locate(std::size_t i) const;
+  // Returns the number of deliveries in the chunks before this one.
+  [[nodiscard]] std::size_t count_before(std::size_t chunk) const;
+  void append_count(std::size_t count);
+  void drop_empty_chunks();
+
+  MessageTable* messages_ = nullptr;
+  std::vector<Chunk> chunks_;
+  std::vector<std::size_t> counts_;  // The sizes of the chunks, as a Fenwick tree.
+  std::size_t size_ = 0;
+  std::size_t empty_chunks_ = 0;
+};
+
+}  // namespace tandemq
