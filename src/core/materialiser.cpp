@@ -30,6 +30,8 @@ constexpr std::uint64_t kWaitingBytesMax = 4'000'000;
 // What only passes through gets a round of its own when it would make a later one too long.
 constexpr std::size_t kBlocksMax = 16'384;
 constexpr std::uint64_t kBytesMax = 64'000'000;
+// Rounds follow each other at once while this many rows of messages wait to be rewritten.
+constexpr std::size_t kSparseRowsMax = 1'024;
 // A round with this many times the single rows of a full one takes about 50 ms.
 constexpr std::size_t kBehindFactor = 8;
 
@@ -44,7 +46,8 @@ bool Materialiser::due(Lsn last, Instant now) const {
                     marks.waiting_bytes >= kWaitingBytesMax || marks.blocks.size() >= kBlocksMax ||
                     marks.unwritten_bytes >= std::min(kBytesMax, unwritten_bytes_max_) ||
                     marks.unwritten_retained >= kRetainedMax;
-  return much || has_backlog_grown() || now >= next_due(last);
+  return much || marks.sparse.size() >= kSparseRowsMax || has_backlog_grown() ||
+         now >= next_due(last);
 }
 
 bool Materialiser::is_out_of_memory() const {
@@ -68,7 +71,9 @@ bool Materialiser::has_backlog_grown() const {
 }
 
 Instant Materialiser::next_due(Lsn last) const {
-  if (under_way_ || last <= collected_at_) return Instant::never();
+  // A round may leave sparse rows, and their disk space must come back without further records.
+  if (under_way_ || (last <= collected_at_ && state_.marks().sparse.empty()))
+    return Instant::never();
   const std::size_t sessions = state_.marks().sessions.size();
   const bool crowded = sessions >= kCrowdMin && sessions <= kCrowdMax;
   return crowded ? next_round_.plus_ms(kRoundMs) : next_round_;

@@ -15,6 +15,9 @@ namespace {
 // Of a row of messages, unless a single one is larger.
 constexpr std::size_t kRowMessagesMax = 256;
 constexpr std::uint64_t kRowBytesMax = 65'536;
+// A collection rewrites this much of sparse rows, or as much as it adds. The other rows wait: when
+// many sessions drain one after the other, all rows become sparse at once.
+constexpr std::uint64_t kRewrittenBytes = 2'000'000;
 
 TableRow sealed(Table table, std::string key, ByteView fields) {
   std::string value = seal_row(table, key, fields);
@@ -162,11 +165,15 @@ void State::collect_blocks(TableChanges& changes) {
 }
 
 void State::collect_messages(TableChanges& changes) {
-  for (const MessageId first : marks_.sparse) {
-    std::vector<MessageId> kept = messages_->trim_row(first);
-    if (!kept.empty()) changes.kept.push_back({first, std::move(kept)});
+  const std::uint64_t rewritten_max = std::max(kRewrittenBytes, marks_.unwritten_bytes);
+  auto sparse = marks_.sparse.begin();
+  for (std::uint64_t rewritten = 0; sparse != marks_.sparse.end() && rewritten < rewritten_max;
+       ++sparse) {
+    std::vector<MessageId> kept = messages_->trim_row(*sparse);
+    for (const MessageId id : kept) rewritten += messages_->summary(id).size;
+    if (!kept.empty()) changes.kept.push_back({*sparse, std::move(kept)});
   }
-  marks_.sparse.clear();
+  marks_.sparse.erase(marks_.sparse.begin(), sparse);
   std::uint64_t bytes = 0;
   for (StoredMessage& stored : marks_.unwritten) {
     stored.tabled = true;

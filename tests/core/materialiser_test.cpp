@@ -266,3 +266,30 @@ TEST_CASE("the bound for messages without a row begins a round, and then holds u
   materialiser.written();
   CHECK_FALSE(materialiser.is_behind());
 }
+
+TEST_CASE("sparse rows are rewritten a few in each round, also without further records") {
+  constexpr std::uint64_t kRows = 300;  // Four messages each, of which one stays.
+  State state;
+  Materialiser materialiser(state, 0);
+  open(state);
+  for (std::uint64_t i = 0; i < 4 * kRows; ++i) queue(state, i, 16'000);
+  Instant now = kStart;
+  const auto run_round = [&](Lsn lsn) {
+    materialiser.collect(at(lsn), now);
+    const std::size_t rewritten = materialiser.take(lsn)->kept.size();
+    materialiser.written();
+    return rewritten;
+  };
+  REQUIRE(run_round(1) == 0);
+  for (std::uint64_t i = 0; i < 4 * kRows; ++i)
+    if (i % 4 != 0) state.apply(Discarded{kAnn, i});
+  std::size_t rewritten = run_round(2);
+  CHECK(rewritten < kRows / 2);
+  for (int i = 0; i < 10 && !materialiser.next_due(2).is_never(); ++i) {
+    now = materialiser.next_due(2);
+    REQUIRE(materialiser.due(2, now));
+    rewritten += run_round(2);
+  }
+  CHECK(rewritten == kRows);
+  CHECK(materialiser.next_due(2).is_never());
+}
