@@ -308,7 +308,8 @@ void PeerLink::Wire::fill_sending() {
     sending = piece;
     return;
   }
-  if (may_speak && !piece.empty()) tls->write(piece);
+  if (may_speak && !piece.empty() && !tls->write(piece))
+    return on_written(std::make_error_code(std::errc::protocol_error), 0);
   sending_encrypted.swap(encrypted);
   encrypted.clear();
   sending = sending_encrypted;

@@ -203,10 +203,11 @@ Result<std::size_t> PeerTls::read(std::span<char> to) {
   return check(result).map([] { return std::size_t{0}; });
 }
 
-void PeerTls::write(ByteView bytes) {
+bool PeerTls::write(ByteView bytes) {
   std::size_t written = 0;
-  const int done = SSL_write_ex(connection_.get(), bytes.data(), bytes.size(), &written);
-  ENSURE(done == 1 && written == bytes.size(), "an open TLS connection writes to memory");
+  is_open_ = SSL_write_ex(connection_.get(), bytes.data(), bytes.size(), &written) == 1;
+  if (!is_open_) ERR_clear_error();
+  return is_open_;
 }
 
 std::string PeerTls::binding() const {

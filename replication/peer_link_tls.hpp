@@ -31,7 +31,9 @@ class PeerTls {
   void give(ByteView input) { input_ = input; }
   Result<bool> shake_hands();                    // False: it needs more input.
   Result<std::size_t> read(std::span<char> to);  // 0: it needs more input.
-  void write(ByteView bytes);                    // Only while is_open().
+  // Only while is_open(). False: the peer is in the middle of a handshake message, or TLS has
+  // failed.
+  [[nodiscard]] bool write(ByteView bytes);
 
   // The handshake is done, and nothing has failed since.
   [[nodiscard]] bool is_open() const { return is_open_; }
