@@ -1,3 +1,5 @@
+#include "broker/gathering.hpp"
+
 #include "core/primary.hpp"
 #include "tests/broker/lab.hpp"
 
