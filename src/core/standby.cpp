@@ -6,6 +6,11 @@
 #include <utility>
 
 namespace tandemq {
+namespace {
+
+constexpr std::uint32_t kSilenceParts = 8;  // Of replication.timeout_ms.
+
+}  // namespace
 Standby::Standby(State& state, const Config& config, const Position& end, Lsn tables_at,
                  Term term_seen)
     : state_(state),
@@ -256,9 +261,13 @@ std::optional<TableChanges> Standby::finish_tables() {
 
 std::vector<Frame> Standby::take_frames() {
   // While the tables are behind, the primary gets no acknowledgement and slows its clients down.
-  if (!materialiser_.is_out_of_memory() && std::exchange(answers_, false) &&
-      phase_ == Phase::following)
-    answer();
+  // It must not give this node up, so a later ping or record ends the silence in any case.
+  if (answers_ && materialiser_.is_out_of_memory()) {
+    silent_until_ = std::min(silent_until_, now_.plus_ms(timeout_ms_ / kSilenceParts));
+    if (now_ < silent_until_) return std::exchange(frames_, {});
+  }
+  silent_until_ = Instant::never();
+  if (std::exchange(answers_, false) && phase_ == Phase::following) answer();
   return std::exchange(frames_, {});
 }
 

@@ -134,7 +134,8 @@ class Standby {
   Lsn snapshot_fork_ = 0;
   Instant heard_at_;
   Instant now_;
-  std::uint64_t ping_ = 0;  // The last one of this link.
+  Instant silent_until_ = Instant::never();  // See take_frames().
+  std::uint64_t ping_ = 0;                   // The last one of this link.
   bool in_sync_ = false;
   bool wants_snapshot_ = false;  // What it has is not what the log says.
   bool damaged_ = false;

@@ -78,3 +78,28 @@ TEST_CASE("before a promotion the round that is under way is finished") {
   (void)lab.state.collect_changes(lab.log.end());  // The next one may begin.
   CHECK(lab.state.check().empty());
 }
+
+TEST_CASE("a standby whose tables are behind delays its answers, but not until it is given up") {
+  StandbyLab lab;
+  lab.config.memory.max_bytes = 64U << 20U;
+  lab.standby = std::make_unique<Standby>(lab.state, lab.config, lab.standby->end(), 2, Term{});
+  lab.follow();
+  lab.take(Ping{3, true, 1});
+  REQUIRE(lab.standby->take_tables().has_value());
+  REQUIRE(lab.answers().size() == 1);
+  auto large = std::make_shared<Message>();
+  large->id = lab.state.next_message_id();
+  large->topic = "t";
+  large->payload.assign(2U << 20U, 'x');
+  lab.state.apply(MessageStored{large});
+  lab.take(Ping{3, true, 2});
+  CHECK(lab.answers().empty());
+  SUBCASE("the tables are written") {
+    lab.standby->tables_written();
+  }
+  SUBCASE("they stay behind") {
+    lab.now = lab.now.plus_ms(lab.config.replication.timeout_ms / 4);
+    lab.take(Ping{3, true, 3});
+  }
+  CHECK(lab.answers().size() == 1);
+}
