@@ -305,6 +305,10 @@ int run_passwd(const AdminClient& client, const Request& request, const std::str
   Printer printer(*request.command, request.json, false, screen_of_output());
   for (const Json& row : *rows) std::cout << printer.take(json_text(row), now);
   std::cout << printer.finish(true, now) << std::flush;
+  if (!std::cout && request.command->name == "passwd generate")
+    return complain(kRefused,
+                    "The passwords are stored, but could not be written to the output. Make room "
+                    "there, and repeat the command with --replace.");
   if (request.command->name == "passwd list" || !file->item.empty()) return kDone;
   if (!named.empty()) {
     if (!request.json)

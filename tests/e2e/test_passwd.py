@@ -94,6 +94,13 @@ def test_generated_passwords_are_random_and_replace_others_only_on_request(daemo
     assert not lets_in(one, "pump", first["pump"])
 
 
+def test_generated_passwords_that_cannot_be_printed_are_an_error(tmp_path):
+    with open("/dev/full", "w") as full:
+        done = subprocess.run([CTL, "passwd", "generate", "pump", f"--password-file={tmp_path}/users"],
+                              stdout=full, stderr=subprocess.PIPE, text=True, timeout=TIMEOUT_S)
+    assert done.returncode == 1 and "--replace" in done.stderr
+
+
 def test_thousands_of_devices_get_their_passwords_in_one_version(pair):
     nodes = pair()
     nodes.await_sync()
