@@ -191,7 +191,10 @@ bool Hub::holds_too_much(const ClientSocket& socket) const {
   const std::size_t of = socket.logged_in ? 1 : 0;
   const BufferSizes& buffers = limits_by_listener_.buffers();
   const std::uint64_t bytes_max = of == 1 ? buffers.input_bytes : buffers.connect_input_bytes;
-  return held_bytes_[of] > bytes_max && socket.held_bytes > kHeldBytesFree[of];
+  if (held_bytes_[of] <= bytes_max || socket.held_bytes <= kHeldBytesFree[of]) return false;
+  // One packet of the largest size always fits.
+  return !socket.logged_in ||
+         held_bytes_[of] > limits_by_listener_.of(socket.listener).max_packet_size + kBufferBytes;
 }
 
 void Hub::end_window() {
