@@ -20,6 +20,13 @@ Outputs take_all(Outputs& outputs) {
   return taken;
 }
 
+bool is_message_traffic(const Event& event) {
+  const auto* const received = std::get_if<Received>(&event);
+  if (received == nullptr) return std::holds_alternative<ReceivedOnRoute>(event);
+  return std::holds_alternative<mqtt::Publish>(received->packet) ||
+         std::holds_alternative<mqtt::Ack>(received->packet);
+}
+
 // The batch has no record. Without this correction, its connections would wait for the next one.
 void wait_only_for(Lsn last, const Outputs& outputs, Connections& connections) {
   for (const Output& output : outputs.list)
@@ -49,7 +56,11 @@ void Primary::start(Instant now) {
 }
 
 void Primary::step(Event&& event, Instant now) {
+  const bool is_traffic = is_message_traffic(event);
+  const std::uint64_t changes = effects_.record.count();
   broker_.step(std::move(event), now, effects_);
+  // A DISCONNECT gets no response, but its will must not come back after a power loss.
+  if (!is_traffic && effects_.record.count() != changes) last_awaited_ = effects_.next_lsn;
 }
 
 void Primary::tick(Instant now) {
@@ -95,7 +106,7 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
     const CommitWindow& window = broker_.context().policy.window;
     if (held > 0) window_end_ = now.plus_ms(syncs_ ? window.with_sync_ms : window.without_sync_ms);
   }
-  if (held > 0 || round || at_once) last_awaited_ = position_.lsn;
+  if (held > 0 || round || at_once) last_awaited_ = std::max(last_awaited_, position_.lsn);
   hold_outputs();
   if (round) materialiser_.collect(position_, now);
   return record;

@@ -160,3 +160,12 @@ TEST_CASE("only a record that has outputs is awaited") {
   plant.send(1, ack(mqtt::PacketType::pubrel, 9));  // Its answer depends on all earlier records.
   CHECK(plant.primary->awaited().last == published + 1);
 }
+
+TEST_CASE("the record of a DISCONNECT is awaited, although no client waits for it") {
+  Plant plant;
+  const Lsn before = plant.primary->position().lsn;
+  plant.send(1, mqtt::Disconnect{});
+  plant.pass(10);
+  REQUIRE(plant.primary->position().lsn == before + 1);
+  CHECK(plant.primary->awaited().last == before + 1);
+}
