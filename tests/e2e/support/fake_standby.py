@@ -31,7 +31,7 @@ def hello():
     """Of a node that has nothing."""
     nothing = bytes([0]) + struct.pack(">Q", 0)  # A term.
     end = nothing + bytes([0]) + struct.pack(">Q", 0)
-    return (bytes([HELLO, 6]) + struct.pack(">Q", 7) + bytes([0, 0, 0, 0]) + nothing + end +
+    return (bytes([HELLO, 7]) + struct.pack(">Q", 7) + bytes([0, 0, 0, 0]) + nothing + end +
             bytes([0, 0, 0, 0]))
 
 
