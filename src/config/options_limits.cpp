@@ -218,6 +218,7 @@ constexpr ConfigOption kLimitOptions[] = {
     {"mqtt.dead_letter_topic", [](Config& c) -> ConfigField { return &c.mqtt.dead_letter_topic; },
      any(), kLive,
      "A topic prefix for dropped messages: they are published again as PREFIX/REASON/TOPIC. "
+     "A message whose payload is on the disk only (see memory.bodies_max_bytes) is only counted. "
      "Empty: dropped messages are only counted."},
     {"mqtt.server_reference", [](Config& c) -> ConfigField { return &c.mqtt.server_reference; },
      any(), kLive,
