@@ -40,8 +40,11 @@ Hub::Hub(asio::io_context& io, std::uint8_t sink, const ListenerLimits& limits,
       callbacks_(std::move(callbacks)),
       counters_(limits.size()),
       poller_(loop_,
-              [this](std::uint64_t tag, Interest ready_for) {
+              [this](std::uint64_t tag, Interest ready_for, bool is_alone) {
+                // With nothing else to gather, the turn need not wait for another poll.
+                const bool ends_turn = is_alone && !std::exchange(turn_scheduled_, true);
                 ready(static_cast<ConnectionId>(tag), ready_for);
+                if (ends_turn) end_turn();
               }),
       slots_(sink),
       setup_(limits_, setup_callbacks()),

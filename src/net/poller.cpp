@@ -65,7 +65,8 @@ void Poller::report(std::size_t first, std::size_t count) {
     const bool failed = (event.events & (EPOLLERR | EPOLLHUP)) != 0;
     ready_(event.data.u64,
            {failed || (event.events & EPOLLIN) != 0, failed || (event.events & EPOLLOUT) != 0,
-            failed || (event.events & EPOLLRDHUP) != 0});
+            failed || (event.events & EPOLLRDHUP) != 0},
+           count == 1);
   }
   wait();
 }

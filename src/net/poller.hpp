@@ -31,7 +31,8 @@ struct Interest {
 class Poller {
  public:
   // Called with the tag of each socket that is ready; for one that has failed all hold.
-  using Ready = std::function<void(std::uint64_t tag, Interest ready)>;
+  // `is_alone`: no other socket is ready.
+  using Ready = std::function<void(std::uint64_t tag, Interest ready, bool is_alone)>;
 
   // On the core thread other handlers run after each TimeSlice, so a socket may be reported that
   // is no longer ready or has been closed.
