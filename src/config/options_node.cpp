@@ -147,8 +147,9 @@ constexpr ConfigOption kNodeOptions[] = {
     {"store.commit_window_ms", [](Config& c) -> ConfigField { return &c.store.commit_window_ms; },
      any(), kLive,
      "For how long after a commit further messages are gathered for the next one, 0 to 1000 "
-     "milliseconds. It saves syncs and CPU time, and delays acknowledgements and deliveries by up "
-     "to this time. The first message after a pause does not wait, nor does a publisher that "
+     "milliseconds. It saves syncs and CPU time, and delays acknowledgements and deliveries by "
+     "about "
+     "this time at most. The first message after a pause does not wait, nor does a publisher that "
      "waits for each acknowledgement, or a message with an 'immediate' rule (see ack). 0: no "
      "gathering. auto: 10 while each commit syncs the disk, otherwise 2."},
     {"store.on_damage", [](Config& c) -> ConfigField { return &c.store.on_damage; },

@@ -104,7 +104,9 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
     effects_.next_lsn = position_.lsn + 1;
     draft_since_ = Instant::never();
     const CommitWindow& window = broker_.context().policy.window;
-    if (held > 0) window_end_ = now.plus_ms(syncs_ ? window.with_sync_ms : window.without_sync_ms);
+    const std::uint32_t window_ms = syncs_ ? window.with_sync_ms : window.without_sync_ms;
+    // `now` is rounded down, and the window must not be shorter than its setting.
+    if (held > 0) window_end_ = now.plus_ms(window_ms == 0 ? 0 : window_ms + 1);
   }
   if (held > 0 || round || at_once) last_awaited_ = std::max(last_awaited_, position_.lsn);
   hold_outputs();

@@ -67,7 +67,7 @@ TEST_CASE("the first message after a pause is committed at once, and the next on
   const std::size_t before = plant.records;
   CHECK(plant.publish(2) == 0);
   CHECK(plant.send(0, ack(mqtt::PacketType::puback, 1)) == 0);
-  CHECK(plant.pass(window_ms - 1) == 0);
+  CHECK(plant.pass(window_ms) == 0);
   CHECK(plant.publish(3) == 0);
   CHECK(plant.publish(3) == 0);  // A burst is no sign of a publisher that waits.
   CHECK(plant.primary->next_due() == plant.now.plus_ms(1));
@@ -116,7 +116,7 @@ TEST_CASE("a publisher that waits for each PUBACK is not gathered, until it paus
     plant.pass(pause_ms);
     plant.send(0, mqtt::Subscribe{1, {}, {entry("u", 1)}});  // Opens a window.
     const bool waited = plant.publish(1) == 0;
-    if (waited) plant.pass(10);
+    if (waited) plant.pass(11);
     return waited;
   };
   CHECK(waits(0));
@@ -130,7 +130,7 @@ TEST_CASE("a receiver that works off its queue is not gathered") {
   config.limits.max_inflight = 1;
   Plant plant(config);
   for (std::uint32_t slot = 1; slot <= 3; ++slot) plant.publish(slot);
-  plant.pass(10);
+  plant.pass(11);
   CHECK(plant.send(0, ack(mqtt::PacketType::puback, 1)) == 1);
   CHECK(plant.send(0, ack(mqtt::PacketType::puback, 2)) == 1);
 }
@@ -142,7 +142,7 @@ TEST_CASE("the second half of a QoS 2 handshake is gathered if the first one was
   REQUIRE(plant.publish(1, "t", 2) == 2);
   CHECK(plant.send(1, ack(mqtt::PacketType::pubrel, 1)) == 0);
   CHECK(plant.send(0, ack(mqtt::PacketType::pubrec, 1)) == 0);
-  CHECK(plant.pass(10) == 2);
+  CHECK(plant.pass(11) == 2);
   REQUIRE(plant.publish(2, "commands/stop", 2) == 2);
   CHECK(plant.send(2, ack(mqtt::PacketType::pubrel, 2)) == 1);
   CHECK(plant.send(0, ack(mqtt::PacketType::pubrec, 2)) == 1);
