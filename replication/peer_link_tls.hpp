@@ -42,7 +42,7 @@ class PeerTls {
 
  private:
   struct Buffers;                  // The BIO.
-  Result<void> check(int result);  // Of a call that has not succeeded.
+  Result<void> check(int result);  // Takes the result of an unsuccessful call.
 
   std::unique_ptr<SSL, void (*)(SSL*)> connection_;
   ByteView input_;

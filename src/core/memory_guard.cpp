@@ -43,7 +43,8 @@ void set_allocator_decay(std::uint64_t max_bytes) {
   constexpr std::uint64_t kSmallLimit = 512U << 20U;
   if (mallctl == nullptr || max_bytes == 0 || max_bytes > kSmallLimit) return;
   ssize_t decay_ms = 100;
-  mallctl("arenas.dirty_decay_ms", nullptr, nullptr, &decay_ms, sizeof decay_ms);  // Of new arenas.
+  // First the default for new arenas, then the existing ones.
+  mallctl("arenas.dirty_decay_ms", nullptr, nullptr, &decay_ms, sizeof decay_ms);
   unsigned count = 0;
   std::size_t size = sizeof count;
   mallctl("arenas.narenas", &count, &size, nullptr, 0);

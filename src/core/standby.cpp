@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint32_t kSilenceParts = 8;  // Of replication.timeout_ms.
+constexpr std::uint32_t kSilenceParts = 8;  // It lasts replication.timeout_ms divided by this.
 
 }  // namespace
 Standby::Standby(State& state, const Config& config, const Position& end, Lsn tables_at,
