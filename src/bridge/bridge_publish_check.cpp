@@ -214,7 +214,12 @@ void BridgePublishCheck::tick(Instant now) {
   advance(silent_ms >= kQuiet_ms);
 }
 
+// A connection that ends before its CONNACK is tried a second time. NATS may take quick reconnects
+// for takeovers, and closes the second one in a row
+// (findings/nats_after_takeover.sh).
 void BridgePublishCheck::on_lost(const std::string& why) {
+  if (phase_ == Phase::connecting && std::exchange(repeated_, next_) != next_)
+    phase_ = Phase::closed;
   if (is_connected()) close(why);
 }
 

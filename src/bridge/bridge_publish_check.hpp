@@ -84,6 +84,7 @@ class BridgePublishCheck {
   std::size_t next_ = 0;  // The index of the open connection, or of the next one.
 
   Phase phase_ = Phase::closed;
+  std::optional<std::size_t> repeated_;  // The index of the last connection that was tried twice.
   bool session_present_ = false;
   std::size_t published_ = 0;
   std::size_t acknowledged_ = 0;

@@ -163,4 +163,20 @@ TEST_CASE("a check that fails halfway still deletes its retained message and its
   CHECK(check_against(site).error == "it closes the connection");
 }
 
+TEST_CASE("a connection that ends before its CONNACK is tried once more") {
+  Site site;
+  int connects = 0;
+  int failures = 1;
+  std::string expected;
+  SUBCASE("the second attempt succeeds, as with NATS 2.9.10") {}
+  SUBCASE("it fails too") {
+    failures = 2;
+    expected = "it closes the connection";
+  }
+  site.closes_at = [&](const mqtt::Packet& packet) {
+    return std::holds_alternative<mqtt::Connect>(packet) && ++connects > 1 && failures-- > 0;
+  };
+  CHECK(check_against(site).error == expected);
+}
+
 }  // namespace tandemq
