@@ -233,7 +233,7 @@ Result<Json> ask_password_item(const AdminClient& client, const std::string& ite
   auto rows = ask_rows(client, "config items", Json{{"name", item}});
   if (!rows || rows->empty())
     return failure(rows ? "No password file is in force." : rows.error().text);
-  return std::move(rows->front());
+  return rows->front();
 }
 
 // All users are added in one version, which is refused if another one has been committed meanwhile.
