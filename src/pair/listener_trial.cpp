@@ -8,7 +8,10 @@ constexpr std::int64_t kTryListenersEvery_ms = 1'000;
 }  // namespace
 
 void ListenerTrial::look(Instant now) {
-  if (ms_between(tried_at_, now) < kTryListenersEvery_ms) return;
+  if (ms_between(tried_at_, now) >= kTryListenersEvery_ms) try_now(now);
+}
+
+void ListenerTrial::try_now(Instant now) {
   tried_at_ = now;
   const std::string before = std::exchange(obstacle_, callbacks_.try_listeners());
   if (before == obstacle_) return;

@@ -25,6 +25,8 @@ class ListenerTrial {
 
   // Tries if a second has passed. Not for a node that leads.
   void look(Instant now);
+  // Tries at once, for a decision that must not rest on a result that is a second old.
+  void try_now(Instant now);
   // What try_listeners() returned last.
   [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
 

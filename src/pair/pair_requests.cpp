@@ -77,7 +77,7 @@ failover::PromotionView PairRequests::see_promotion() const {
 
 std::optional<Result<Json>> PairRequests::promoted() {
   using Kind = failover::PromotionStep::Kind;
-  if (!links_.leads() && !promotion_->begun) parts_.listeners.look(node_.clock.now());
+  if (!links_.leads() && !promotion_->begun) parts_.listeners.try_now(node_.clock.now());
   failover::PromotionStep step = failover::next_step(see_promotion());
   if (step.kind == Kind::begin) {
     promotion_->begun = true;

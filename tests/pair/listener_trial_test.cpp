@@ -32,4 +32,8 @@ TEST_CASE("a standby tries its listeners every second, and logs only a changed r
   CHECK(trial.obstacle().empty());
   REQUIRE(lines.size() == 2);
   CHECK(lines[1].severity == failover::Severity::info);
+
+  obstacle = "port 8883 is in use";
+  trial.try_now(start.plus_ms(2'001));
+  CHECK(trial.obstacle() == obstacle);
 }
