@@ -158,7 +158,8 @@ BEGIN {
     for (j = split(groups[i], members, "+"); j > 0; --j) group[members[j]] = members[1];
 }
 {
-  folder = $$0; sub("/[^/]*$$", "", folder);
+  depth = split($$0, parts, "/");
+  folder = depth > 2 && /^(src|tests)/ ? parts[1] "/" parts[2] : parts[1];
   if (/_test.cpp$$/ || (/^tests/ && !/^tests.(sim|bench)/)) {
     sub(".*/", "", folder);
     folder = "tests/" (folder in group ? group[folder] : folder) "_test";

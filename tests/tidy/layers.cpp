@@ -119,7 +119,8 @@ Findings check_includes(const Layers& layers, const Source& source) {
       findings.push_back({source.path, include.line, layer + " does not stand on " + below});
     }
   }
-  const std::string own = layer + "/" + std::string(source.stem()) + ".hpp";
+  const std::size_t begin = source.path.find(layer + "/");
+  const std::string own = source.path.substr(begin, source.path.rfind('.') - begin) + ".hpp";
   for (const Include& include : includes)
     if (include.name == own && &include != &includes.front())
       findings.push_back({source.path, include.line, "its own header comes first"});
