@@ -1,7 +1,7 @@
 // AdminCall: a command of an operator and its result, for the audit trail. Plain values.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/time.hpp"
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 // to see the answer. Pure values, any thread. What a command does stands in control/commands.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 
 #include <cstdint>

@@ -12,7 +12,7 @@
 #include "admin/command.hpp"
 #include "admin/command_handlers.hpp"
 #include "admin/http_connection.hpp"
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 
 #include <atomic>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "admin/admin_call.hpp"
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 
 #include <functional>

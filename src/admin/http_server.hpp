@@ -9,7 +9,7 @@
 
 #include "admin/command_handlers.hpp"
 #include "admin/console_callbacks.hpp"
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 
 #include <chrono>

@@ -4,10 +4,10 @@
 #pragma once
 
 #include "admin/command.hpp"
-#include "admin/json.hpp"
-#include "admin/wrap.hpp"
+#include "base/json.hpp"
 #include "base/time.hpp"
 #include "base/utf8.hpp"
+#include "base/wrap.hpp"
 
 #include <cstddef>
 #include <cstdint>

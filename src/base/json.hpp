@@ -22,4 +22,13 @@ bool is_json(std::string_view text);
 // are not UTF-8, and escapes all control characters, so that logs and terminals can take the text.
 std::string json_text(const Json& value, int indent = -1);
 
+// A member of an object; if it is not there: empty.
+std::string text_of(const Json& object, const char* name);
+Json part_of(const Json& object, const char* name);
+
+// A payload is text where it can be, under `key`, and base64 where it cannot, under `key`_base64.
+void put_payload(Json& object, std::string_view key, std::string_view bytes);
+// Empty if there is neither.
+Result<std::string> take_payload(const Json& object, std::string_view key);
+
 }  // namespace tandemq

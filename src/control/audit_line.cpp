@@ -1,6 +1,6 @@
 #include "control/audit_line.hpp"
 
-#include "admin/time_format.hpp"
+#include "base/time_format.hpp"
 #include "base/utf8.hpp"
 #include "core/clock.hpp"
 #include "mqtt/reason.hpp"

@@ -1,6 +1,6 @@
 #include "control/client_filter.hpp"
 
-#include "admin/time_format.hpp"
+#include "base/time_format.hpp"
 #include "broker/admission.hpp"
 #include "broker/problem_watch.hpp"
 #include "topic/name.hpp"

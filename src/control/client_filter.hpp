@@ -2,7 +2,7 @@
 // any thread.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "broker/inspect.hpp"
 #include "config/ip_network.hpp"

@@ -1,8 +1,8 @@
 // `explain`: the core is asked for where the client stands and, page by page, for its events; the
 // log is read and decoded here, on the thread of the admin server.
 #include "admin/table.hpp"
-#include "admin/time_format.hpp"
 #include "base/excerpt.hpp"
+#include "base/time_format.hpp"
 #include "broker/explain.hpp"
 #include "broker/problem_notes.hpp"
 #include "broker/problem_watch.hpp"

@@ -1,5 +1,5 @@
 #include "admin/config_commands.hpp"
-#include "admin/time_format.hpp"
+#include "base/time_format.hpp"
 #include "broker/inspect.hpp"
 #include "broker/sparkplug_report.hpp"
 #include "config/options.hpp"

@@ -7,7 +7,7 @@
 
 #include "access/console_logins.hpp"
 #include "admin/console_callbacks.hpp"
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "config/config.hpp"
 #include "control/findings.hpp"

@@ -4,7 +4,7 @@
 // Owned by a `diverged show`; its thread.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "journal/record.hpp"
 
 #include <map>

@@ -3,7 +3,7 @@
 // core thread.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 

@@ -2,7 +2,7 @@
 // command table name. Pure; the threads of the admin server.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "broker/inspect.hpp"
 #include "control/stream_buffer.hpp"
 

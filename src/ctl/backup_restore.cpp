@@ -1,6 +1,6 @@
 #include "ctl/backup_restore.hpp"
 
-#include "admin/time_format.hpp"
+#include "base/time_format.hpp"
 #include "config/host_port.hpp"
 #include "ctl/backup_config.hpp"
 #include "ctl/backup_schedule.hpp"

@@ -1,6 +1,6 @@
 #include "ctl/backup_retention.hpp"
 
-#include "admin/time_format.hpp"
+#include "base/time_format.hpp"
 
 #include <algorithm>
 #include <charconv>

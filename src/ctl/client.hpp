@@ -2,7 +2,7 @@
 // Owned by main, its thread.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "config/path_owner.hpp"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "admin/command.hpp"
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 // not. Pure; ctl/drill_command looks and moves.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 // hours, so only a lack of progress ends the wait. Pure.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 
 #include <array>

@@ -3,7 +3,7 @@
 // Owned by its caller; its thread, which waits.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "ctl/client.hpp"
 #include "transfer/import.hpp"
 

@@ -2,7 +2,7 @@
 // The two machines exchange them; pair_plan judges them. Collected by look_at_machine().
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "ctl/network.hpp"
 

@@ -1,7 +1,7 @@
 #include "ctl/manual.hpp"
 
 #include "admin/command.hpp"
-#include "admin/wrap.hpp"
+#include "base/wrap.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -2,7 +2,7 @@
 // PairWire. Reads the files of this machine. Called by main, its thread.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "ctl/config_files.hpp"
 #include "ctl/machine_facts.hpp"

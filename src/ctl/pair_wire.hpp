@@ -3,7 +3,7 @@
 // SIGHUP end each wait, so that what was begun can be undone. Called by main, its thread.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 
 #include <chrono>

@@ -2,7 +2,7 @@
 // says of itself. Pure; restart_command does it.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 
 #include <cstdint>
 #include <string>

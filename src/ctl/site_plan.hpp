@@ -2,7 +2,7 @@
 // decision starts from the present state, so an interrupted command can be repeated. Pure.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "config/load.hpp"
 #include "config/settings.hpp"

@@ -2,8 +2,8 @@
 // problems, on a screen of 80 x 24. What is zero is left out; --all shows everything. Pure.
 #pragma once
 
-#include "admin/json.hpp"
-#include "admin/wrap.hpp"
+#include "base/json.hpp"
+#include "base/wrap.hpp"
 
 #include <string>
 #include <vector>

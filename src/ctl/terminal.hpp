@@ -1,7 +1,7 @@
 // terminal: how wide the terminal is that the standard output goes to, and whether it has colours.
 #pragma once
 
-#include "admin/wrap.hpp"
+#include "base/wrap.hpp"
 
 namespace tandemq {
 

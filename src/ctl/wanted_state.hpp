@@ -1,7 +1,7 @@
 // WantedState: what `tandemqctl wait` waits for, and whether a status says that it has come. Pure.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 
 #include <chrono>

@@ -1,8 +1,8 @@
 #include "daemon/arguments.hpp"
 
 #include "access/access.hpp"
-#include "admin/wrap.hpp"
 #include "base/version.hpp"
+#include "base/wrap.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"

@@ -8,7 +8,7 @@
 // Owned by node; the public methods are for the core thread.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "control/admin_streams.hpp"
 #include "core/runner.hpp"
 #include "node/configuration.hpp"

@@ -4,7 +4,7 @@
 // Owned by PairService; core thread.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "failover/log_line.hpp"
 #include "failover/outside_command.hpp"

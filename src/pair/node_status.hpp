@@ -2,8 +2,8 @@
 // thread, then printed as JSON, as metrics and as health. Plain values; any thread.
 #pragma once
 
-#include "admin/json.hpp"
 #include "base/ids.hpp"
+#include "base/json.hpp"
 #include "failover/verdict.hpp"
 #include "failover/witness_record.hpp"
 #include "replication/protocol.hpp"

@@ -4,7 +4,7 @@
 // Owned by PairService; core thread.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "failover/pair_controller.hpp"
 #include "failover/promotion.hpp"

@@ -3,7 +3,7 @@
 // read_import_page() and to_json() may be called by any thread, take() by the core's.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "transfer/import.hpp"
 

@@ -18,7 +18,7 @@
 // _base64 at the end of its key. Plain values; the functions are pure.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "journal/mutation.hpp"

@@ -3,7 +3,7 @@
 // Borrows the object. This file also converts message properties to and from a JSON object.
 #pragma once
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "base/time.hpp"
 #include "mqtt/packet.hpp"
 

@@ -1,7 +1,7 @@
 #include "transfer/mosquitto_dynsec.hpp"
 
 #include "access/password_file.hpp"
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

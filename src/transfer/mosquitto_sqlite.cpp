@@ -1,6 +1,6 @@
 #include "transfer/mosquitto_sqlite.hpp"
 
-#include "admin/json.hpp"
+#include "base/json.hpp"
 #include "transfer/line_fields.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-#include "admin/json.hpp"
+#include "base/json.hpp"
 
 #include <doctest/doctest.h>
 

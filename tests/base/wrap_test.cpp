@@ -1,4 +1,4 @@
-#include "admin/wrap.hpp"
+#include "base/wrap.hpp"
 
 #include <string>
 

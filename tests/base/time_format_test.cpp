@@ -1,4 +1,4 @@
-#include "admin/time_format.hpp"
+#include "base/time_format.hpp"
 
 #include <doctest/doctest.h>
 
