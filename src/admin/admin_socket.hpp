@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "transport/unix_socket_file.hpp"
+#include "os/unix_socket_file.hpp"
 
 #include <string>
 

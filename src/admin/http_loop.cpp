@@ -1,7 +1,7 @@
 #include "admin/http_loop.hpp"
 
 #include "access/login_brake.hpp"
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 
 #include <algorithm>
 #include <cerrno>

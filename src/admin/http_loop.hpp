@@ -6,7 +6,7 @@
 #pragma once
 
 #include "admin/http_connection.hpp"
-#include "base/worker_pool.hpp"
+#include "os/worker_pool.hpp"
 
 #include <array>
 #include <atomic>

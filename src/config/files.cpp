@@ -3,8 +3,8 @@
 #include "config/admin_address.hpp"
 #include "config/config.hpp"
 #include "config/listener_tls.hpp"
-#include "config/path_owner.hpp"
 #include "config/settings_file.hpp"
+#include "os/path_owner.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "control/audit_log.hpp"
 
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 
 #include <cerrno>
 #include <cstring>

@@ -7,7 +7,7 @@
 #include "control/reports.hpp"
 #include "core/clock.hpp"
 #include "core/disk_guard.hpp"
-#include "core/process_limits.hpp"
+#include "os/process_limits.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

@@ -9,7 +9,7 @@
 #include "control/ask.hpp"
 #include "control/commands.hpp"
 #include "net/bridge_session.hpp"
-#include "net/entropy.hpp"
+#include "os/entropy.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

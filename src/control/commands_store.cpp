@@ -1,7 +1,7 @@
 #include "base/base64.hpp"
 #include "control/ask.hpp"
 #include "control/commands.hpp"
-#include "core/semaphore.hpp"
+#include "os/semaphore.hpp"
 #include "recovery/reports.hpp"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 #include "config/files.hpp"
 #include "config/vip_addresses.hpp"
 #include "control/ask.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <charconv>

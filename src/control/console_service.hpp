@@ -12,7 +12,7 @@
 #include "config/config.hpp"
 #include "control/findings.hpp"
 #include "core/clock.hpp"
-#include "net/entropy.hpp"
+#include "os/entropy.hpp"
 #include "replication/protocol.hpp"
 
 #include <chrono>

@@ -1,5 +1,5 @@
-#include "control/control_service.hpp"
 #include "broker/refused_messages.hpp"
+#include "control/control_service.hpp"
 
 #include "admin/socket_group.hpp"
 #include "base/version.hpp"
@@ -9,7 +9,7 @@
 #include "control/ask.hpp"
 #include "control/health.hpp"
 #include "core/disk_guard.hpp"
-#include "core/process_limits.hpp"
+#include "os/process_limits.hpp"
 #include "topic/name.hpp"
 
 #include <utility>

@@ -6,8 +6,8 @@
 #include "base/mailbox.hpp"
 #include "base/time.hpp"
 #include "broker/trace.hpp"
-#include "core/semaphore.hpp"
 #include "journal/message.hpp"
+#include "os/semaphore.hpp"
 
 #include <atomic>
 #include <cstddef>

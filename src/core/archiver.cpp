@@ -1,6 +1,6 @@
 #include "core/archiver.hpp"
 
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 
 #include <chrono>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "core/body_reader.hpp"
 
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 
 #include <utility>
 

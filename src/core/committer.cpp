@@ -1,9 +1,9 @@
 #include "core/committer.hpp"
 
 #include "base/ensure.hpp"
-#include "base/thread_name.hpp"
 #include "config/config.hpp"
 #include "config/sync_policy.hpp"
+#include "os/thread_name.hpp"
 
 #include <algorithm>
 #include <chrono>

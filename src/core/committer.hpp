@@ -8,9 +8,9 @@
 
 #include "base/mailbox.hpp"
 #include "core/commit_timings.hpp"
-#include "core/semaphore.hpp"
 #include "core/table_writer.hpp"
 #include "journal/record.hpp"
+#include "os/semaphore.hpp"
 #include "store/store.hpp"
 
 #include <atomic>

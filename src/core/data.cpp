@@ -4,7 +4,7 @@
 #include "config/buffer_sizes.hpp"
 #include "config/files.hpp"
 #include "core/memory_guard.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 #include "recovery/quarantine.hpp"
 #include "recovery/recover.hpp"
 #include "recovery/restore.hpp"

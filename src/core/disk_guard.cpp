@@ -1,7 +1,7 @@
 #include "core/disk_guard.hpp"
 
-#include "base/thread_name.hpp"
 #include "config/config.hpp"
+#include "os/thread_name.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -16,7 +16,7 @@
 #include "base/time.hpp"
 #include "config/store_config.hpp"
 #include "core/commit_timings.hpp"
-#include "core/semaphore.hpp"
+#include "os/semaphore.hpp"
 
 #include <cstdint>
 #include <functional>

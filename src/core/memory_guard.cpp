@@ -1,6 +1,6 @@
 #include "core/memory_guard.hpp"
 
-#include "core/process_limits.hpp"
+#include "os/process_limits.hpp"
 
 #include <algorithm>
 #include <charconv>

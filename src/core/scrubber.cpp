@@ -1,8 +1,8 @@
 #include "core/scrubber.hpp"
 
-#include "base/thread_name.hpp"
 #include "config/config.hpp"
 #include "config/text_files.hpp"
+#include "os/thread_name.hpp"
 #include "replication/node_state.hpp"
 #include "store/read_failure.hpp"
 #include "store/rocks_store.hpp"

@@ -1,6 +1,6 @@
 #include "core/table_writer.hpp"
 
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 
 #include <utility>
 #include <vector>

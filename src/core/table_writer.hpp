@@ -4,7 +4,7 @@
 
 #include "base/mailbox.hpp"
 #include "core/disk_operation.hpp"
-#include "core/semaphore.hpp"
+#include "os/semaphore.hpp"
 #include "session/tables.hpp"
 #include "store/store.hpp"
 

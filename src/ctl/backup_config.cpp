@@ -1,9 +1,9 @@
 #include "ctl/backup_config.hpp"
 
-#include "config/path_owner.hpp"
 #include "ctl/service.hpp"
 #include "ctl/status.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
+#include "os/path_owner.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -3,8 +3,8 @@
 #include "base/base64.hpp"
 #include "ctl/backup_config.hpp"
 #include "ctl/pair_wire.hpp"
+#include "os/files.hpp"
 #include "recovery/backup_file.hpp"
-#include "recovery/files.hpp"
 #include "recovery/reports.hpp"
 
 #include <cerrno>

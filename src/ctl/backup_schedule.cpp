@@ -5,8 +5,8 @@
 #include "ctl/config_files.hpp"
 #include "ctl/service.hpp"
 #include "ctl/settings_source.hpp"
+#include "os/files.hpp"
 #include "recovery/backup_status.hpp"
-#include "recovery/files.hpp"
 
 #include <filesystem>
 #include <system_error>

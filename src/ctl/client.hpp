@@ -4,7 +4,7 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
-#include "config/path_owner.hpp"
+#include "os/path_owner.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,7 +1,6 @@
 #include "ctl/config_command.hpp"
 
 #include "config/listener_tls.hpp"
-#include "config/path_owner.hpp"
 #include "config/settings.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_files.hpp"
@@ -11,7 +10,8 @@
 #include "ctl/settings_source.hpp"
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
+#include "os/path_owner.hpp"
 #include "settings/config_history.hpp"
 
 #include <algorithm>

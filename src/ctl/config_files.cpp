@@ -1,7 +1,7 @@
 #include "ctl/config_files.hpp"
 
 #include "ctl/service.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,12 +1,12 @@
 #include "ctl/config_pull.hpp"
 
 #include "access/digest.hpp"
-#include "config/path_owner.hpp"
 #include "ctl/config_command.hpp"
 #include "ctl/service.hpp"
 #include "ctl/settings_source.hpp"
 #include "ctl/status.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
+#include "os/path_owner.hpp"
 #include "settings/config_items.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-#include "ctl/doctor.hpp"
 #include "ctl/config_command.hpp"
+#include "ctl/doctor.hpp"
 
 #include "access/argon2.hpp"
 #include "access/digest.hpp"
@@ -10,13 +10,13 @@
 #include "config/files.hpp"
 #include "config/listener_tls.hpp"
 #include "config/listener_url.hpp"
-#include "config/path_owner.hpp"
 #include "ctl/network.hpp"
 #include "ctl/printer.hpp"
 #include "ctl/settings_source.hpp"
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
 #include "doctor/checks.hpp"
+#include "os/path_owner.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,6 @@
 // command line is wrong or no broker answers.
 #include "base/components.hpp"
 #include "base/version.hpp"
-#include "config/path_owner.hpp"
 #include "config/text_files.hpp"
 #include "ctl/backup_create.hpp"
 #include "ctl/backup_restore.hpp"
@@ -30,6 +29,7 @@
 #include "ctl/tls_issue_command.hpp"
 #include "ctl/transfer.hpp"
 #include "ctl/vip_command.hpp"
+#include "os/path_owner.hpp"
 
 #include <chrono>
 #include <cstdio>

@@ -1,12 +1,12 @@
 #include "ctl/mosquitto_import.hpp"
 
 #include "config/finding.hpp"
-#include "config/path_owner.hpp"
 #include "ctl/import_sender.hpp"
 #include "ctl/offline_broker.hpp"
 #include "ctl/settings_source.hpp"
 #include "ctl/status.hpp"
 #include "ctl/transfer.hpp"
+#include "os/path_owner.hpp"
 #include "transfer/mosquitto_db.hpp"
 #include "transfer/mosquitto_sqlite.hpp"
 

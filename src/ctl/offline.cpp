@@ -1,8 +1,8 @@
 #include "ctl/offline.hpp"
 
 #include "base/ensure.hpp"
-#include "config/path_owner.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
+#include "os/path_owner.hpp"
 #include "recovery/reports.hpp"
 
 #include <filesystem>

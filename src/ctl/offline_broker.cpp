@@ -2,7 +2,7 @@
 
 #include "config/files.hpp"
 #include "failover/standing.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 #include "recovery/recover.hpp"
 #include "recovery/restore.hpp"
 #include "replication/node_state.hpp"

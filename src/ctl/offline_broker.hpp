@@ -7,8 +7,8 @@
 
 #include "base/result.hpp"
 #include "config/config.hpp"
-#include "config/path_owner.hpp"
 #include "core/primary.hpp"
+#include "os/path_owner.hpp"
 #include "store/rocks_store.hpp"
 #include "transfer/import_desk.hpp"
 

@@ -1,11 +1,11 @@
 #include "ctl/pair_files.hpp"
 
 #include "config/config.hpp"
-#include "config/path_owner.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_files.hpp"
 #include "ctl/pair_certificate.hpp"
 #include "ctl/pair_plan.hpp"
+#include "os/path_owner.hpp"
 #include "replication/follower_key.hpp"
 
 #include <algorithm>

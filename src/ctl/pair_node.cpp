@@ -1,13 +1,13 @@
 #include "ctl/pair_node.hpp"
 
 #include "config/finding.hpp"
-#include "config/path_owner.hpp"
 #include "ctl/client.hpp"
 #include "ctl/pair_plan.hpp"
 #include "ctl/pair_wire.hpp"
 #include "ctl/service.hpp"
 #include "ctl/settings_source.hpp"
 #include "ctl/wanted_state.hpp"
+#include "os/path_owner.hpp"
 
 #include <array>
 #include <filesystem>

@@ -4,7 +4,6 @@
 #include "access/password_edit.hpp"
 #include "access/password_file.hpp"
 #include "config/listener_auth.hpp"
-#include "config/path_owner.hpp"
 #include "ctl/client.hpp"
 #include "ctl/config_command.hpp"
 #include "ctl/config_pull.hpp"
@@ -12,6 +11,7 @@
 #include "ctl/settings_source.hpp"
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
+#include "os/path_owner.hpp"
 #include "settings/config_history.hpp"
 #include "settings/config_items.hpp"
 

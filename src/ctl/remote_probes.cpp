@@ -1,8 +1,8 @@
 #include "ctl/remote_probes.hpp"
 
-#include "config/path_owner.hpp"
 #include "config/text_files.hpp"
 #include "failover/etcd_witness.hpp"
+#include "os/path_owner.hpp"
 #include "replication/follower_key.hpp"
 #include "replication/peer_link.hpp"
 

@@ -1,6 +1,5 @@
 #include "ctl/site_command.hpp"
 
-#include "config/path_owner.hpp"
 #include "config/settings_file.hpp"
 #include "config/text_files.hpp"
 #include "ctl/config_files.hpp"
@@ -11,6 +10,7 @@
 #include "ctl/settings_source.hpp"
 #include "ctl/site_plan.hpp"
 #include "ctl/status.hpp"
+#include "os/path_owner.hpp"
 #include "replication/peer_link.hpp"
 
 #include <chrono>

@@ -1,7 +1,6 @@
 #include "ctl/tls_issue_command.hpp"
 
 #include "config/admin_address.hpp"
-#include "config/path_owner.hpp"
 #include "config/text_files.hpp"
 #include "ctl/config_command.hpp"
 #include "ctl/config_pull.hpp"
@@ -10,6 +9,7 @@
 #include "ctl/settings_source.hpp"
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
+#include "os/path_owner.hpp"
 
 #include <iostream>
 #include <set>

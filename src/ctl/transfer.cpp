@@ -1,9 +1,9 @@
 #include "ctl/transfer.hpp"
 
-#include "config/path_owner.hpp"
 #include "ctl/printer.hpp"
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
+#include "os/path_owner.hpp"
 #include "transfer/line.hpp"
 #include "transfer/line_check.hpp"
 

@@ -6,11 +6,11 @@
 #include "bridge/bridge_settings.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"
-#include "config/path_owner.hpp"
 #include "config/sample_config.hpp"
 #include "config/service_url.hpp"
 #include "failover/outside_command.hpp"
 #include "net/http_logins.hpp"
+#include "os/path_owner.hpp"
 
 #include <algorithm>
 #include <array>

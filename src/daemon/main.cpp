@@ -4,13 +4,13 @@
 #include "base/components.hpp"
 #include "base/utf8.hpp"
 #include "config/files.hpp"
-#include "config/path_owner.hpp"
-#include "core/process_limits.hpp"
 #include "daemon/arguments.hpp"
 #include "failover/vip.hpp"
-#include "net/entropy.hpp"
 #include "node/log_format.hpp"
 #include "node/node.hpp"
+#include "os/entropy.hpp"
+#include "os/path_owner.hpp"
+#include "os/process_limits.hpp"
 
 #include <csignal>
 #include <cstdio>

@@ -9,8 +9,8 @@
 #include "broker/sys.hpp"
 #include "config/listener_limits.hpp"
 #include "net/accept_budget.hpp"
-#include "net/entropy.hpp"
 #include "net/hub.hpp"
+#include "os/entropy.hpp"
 
 #include <atomic>
 #include <cstdint>

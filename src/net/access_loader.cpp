@@ -1,8 +1,8 @@
 #include "net/access_loader.hpp"
 
 #include "config/files.hpp"
-#include "net/entropy.hpp"
-#include "recovery/files.hpp"
+#include "os/entropy.hpp"
+#include "os/files.hpp"
 
 #include <cstdint>
 #include <filesystem>

@@ -1,12 +1,12 @@
 #include "net/bridges.hpp"
 
 #include "base/shell_word.hpp"
-#include "base/thread_name.hpp"
 #include "broker/bridge_seed.hpp"
 #include "broker/operate.hpp"
 #include "broker/refused_messages.hpp"
 #include "net/bridge_session.hpp"
-#include "net/entropy.hpp"
+#include "os/entropy.hpp"
+#include "os/thread_name.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

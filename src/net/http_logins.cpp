@@ -1,7 +1,7 @@
 #include "net/http_logins.hpp"
 
 #include "base/ensure.hpp"
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 #include "transport/client_tls.hpp"
 
 #include <algorithm>

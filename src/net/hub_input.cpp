@@ -5,8 +5,8 @@
 #include "net/mount_point.hpp"
 #include "net/tls_stream.hpp"
 #include "net/websocket_stream.hpp"
+#include "os/local_peer.hpp"
 #include "topic/name.hpp"
-#include "transport/local_peer.hpp"
 
 #include <string>
 #include <system_error>

@@ -7,7 +7,7 @@
 #include "base/result.hpp"
 #include "config/listener_config.hpp"
 #include "net/acceptor.hpp"
-#include "transport/unix_socket_file.hpp"
+#include "os/unix_socket_file.hpp"
 
 #include <list>
 #include <memory>

@@ -5,8 +5,8 @@
 #include "config/files.hpp"
 #include "config/net_threads.hpp"
 #include "core/memory_guard.hpp"
-#include "core/process_limits.hpp"
-#include "net/entropy.hpp"
+#include "os/entropy.hpp"
+#include "os/process_limits.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 #include "net/net_thread.hpp"
 
-#include "base/thread_name.hpp"
 #include "core/step_timer.hpp"
+#include "os/thread_name.hpp"
 
 #include <cstdint>
 #include <ctime>

@@ -1,7 +1,7 @@
 #include "net/password_workers.hpp"
 
 #include "access/argon2.hpp"
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 
 #include <algorithm>
 #include <memory>

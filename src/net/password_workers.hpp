@@ -3,9 +3,9 @@
 // broker/logins.hpp. Owned by node; core thread.
 #pragma once
 
-#include "base/worker_pool.hpp"
 #include "broker/effects.hpp"
 #include "broker/event.hpp"
+#include "os/worker_pool.hpp"
 
 #include <cstddef>
 #include <functional>

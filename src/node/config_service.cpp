@@ -1,10 +1,10 @@
 #include "node/config_service.hpp"
 
 #include "broker/operate.hpp"
-#include "config/path_owner.hpp"
 #include "config/reload.hpp"
 #include "control/ask.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
+#include "os/path_owner.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,6 @@
 #include "node/configuration.hpp"
 
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 
 #include <filesystem>
 #include <system_error>

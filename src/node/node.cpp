@@ -3,8 +3,8 @@
 #include "config/files.hpp"
 #include "failover/vip.hpp"
 #include "net/bridge_session.hpp"
-#include "net/entropy.hpp"
 #include "node/login_cache.hpp"
+#include "os/entropy.hpp"
 
 #include <array>
 #include <chrono>

@@ -1,8 +1,8 @@
 // The roles of a node: it leads at once without a peer, otherwise when its pair decides it.
 #include "base/shell_word.hpp"
 #include "config/sync_policy.hpp"
-#include "net/entropy.hpp"
 #include "node/node.hpp"
+#include "os/entropy.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 #include "pair/command_forwarder.hpp"
 
 #include "admin/command.hpp"
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 
 #include <chrono>
 #include <utility>

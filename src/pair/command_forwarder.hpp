@@ -7,7 +7,7 @@
 #include "admin/admin_call.hpp"
 #include "admin/command_handlers.hpp"
 #include "base/result.hpp"
-#include "base/worker_pool.hpp"
+#include "os/worker_pool.hpp"
 #include "pair/command_parts.hpp"
 #include "replication/peer_link.hpp"
 

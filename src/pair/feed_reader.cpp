@@ -1,6 +1,6 @@
 #include "pair/feed_reader.hpp"
 
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 
 #include <utility>
 

@@ -3,7 +3,7 @@
 // Owned by LogSender; read() is for the core thread, `answer` is called by the reader's.
 #pragma once
 
-#include "base/worker_pool.hpp"
+#include "os/worker_pool.hpp"
 #include "replication/feed_source.hpp"
 
 #include <functional>

@@ -2,7 +2,7 @@
 
 #include "admin/command.hpp"
 #include "base/excerpt.hpp"
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 
 #include <algorithm>
 #include <exception>

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "admin/command_handlers.hpp"
-#include "base/worker_pool.hpp"
+#include "os/worker_pool.hpp"
 #include "pair/command_parts.hpp"
 #include "replication/peer_link.hpp"
 

@@ -9,7 +9,7 @@
 #include "config/config.hpp"
 #include "core/clock.hpp"
 #include "core/log.hpp"
-#include "net/entropy.hpp"
+#include "os/entropy.hpp"
 #include "replication/peer_link.hpp"
 
 #include <chrono>

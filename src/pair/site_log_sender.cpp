@@ -1,7 +1,7 @@
 #include "pair/site_log_sender.hpp"
 
-#include "base/thread_name.hpp"
 #include "base/version.hpp"
+#include "os/thread_name.hpp"
 #include "pair/peer_connector.hpp"
 
 #include <algorithm>

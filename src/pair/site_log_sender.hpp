@@ -8,7 +8,7 @@
 #include "config/config.hpp"
 #include "core/clock.hpp"
 #include "core/log.hpp"
-#include "net/entropy.hpp"
+#include "os/entropy.hpp"
 #include "pair/node_status.hpp"
 #include "replication/peer_link.hpp"
 #include "replication/site_feed.hpp"

@@ -1,6 +1,6 @@
 #include "pair/snapshot_receiver.hpp"
 
-#include "base/thread_name.hpp"
+#include "os/thread_name.hpp"
 #include "recovery/recover.hpp"
 
 #include <filesystem>

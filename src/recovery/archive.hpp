@@ -8,7 +8,7 @@
 // Owned by core/archiver, its thread; synced_lsn() and error() are for any thread.
 #pragma once
 
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 #include "recovery/segment.hpp"
 #include "store/store.hpp"
 

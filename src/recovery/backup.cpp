@@ -2,7 +2,7 @@
 
 #include "base/json.hpp"
 #include "base/version.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 #include "recovery/verify.hpp"
 
 #include <filesystem>

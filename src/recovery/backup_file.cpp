@@ -2,7 +2,7 @@
 
 #include "base/ensure.hpp"
 #include "config/host_port.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 #include "recovery/backup_status.hpp"
 
-#include "config/path_owner.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
+#include "os/path_owner.hpp"
 
 #include <filesystem>
 #include <sstream>

@@ -1,7 +1,7 @@
 #include "recovery/diverged.hpp"
 
+#include "os/files.hpp"
 #include "recovery/backup.hpp"
-#include "recovery/files.hpp"
 #include "recovery/recover.hpp"
 #include "recovery/segment.hpp"
 

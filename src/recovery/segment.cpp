@@ -1,7 +1,7 @@
 #include "recovery/segment.hpp"
 
 #include "base/wire.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <charconv>

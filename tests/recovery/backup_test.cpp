@@ -1,7 +1,7 @@
 #include "recovery/backup.hpp"
 
+#include "os/files.hpp"
 #include "recovery/archive.hpp"
-#include "recovery/files.hpp"
 #include "recovery/recover.hpp"
 #include "recovery/restore.hpp"
 #include "tests/recovery/history.hpp"

@@ -1,7 +1,7 @@
 #include "recovery/diverged.hpp"
 
+#include "os/files.hpp"
 #include "recovery/backup.hpp"
-#include "recovery/files.hpp"
 #include "tests/recovery/history.hpp"
 #include "tests/store/memory_store.hpp"
 #include "tests/store/samples.hpp"

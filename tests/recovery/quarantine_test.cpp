@@ -1,7 +1,7 @@
 #include "recovery/quarantine.hpp"
 
 #include "base/base64.hpp"
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 #include "tests/store/samples.hpp"
 
 #include <string>

@@ -1,4 +1,4 @@
-#include "config/path_owner.hpp"
+#include "os/path_owner.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "recovery/files.hpp"
+#include "os/files.hpp"
 
 #include <array>
 #include <cerrno>

@@ -1,4 +1,4 @@
-#include "base/worker_pool.hpp"
+#include "os/worker_pool.hpp"
 
 #include <atomic>
 #include <future>

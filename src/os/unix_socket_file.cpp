@@ -1,4 +1,4 @@
-#include "transport/unix_socket_file.hpp"
+#include "os/unix_socket_file.hpp"
 
 #include <cerrno>
 #include <cstring>

@@ -1,4 +1,4 @@
-#include "transport/local_peer.hpp"
+#include "os/local_peer.hpp"
 
 #include <array>
 #include <cstdio>

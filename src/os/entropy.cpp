@@ -1,4 +1,4 @@
-#include "net/entropy.hpp"
+#include "os/entropy.hpp"
 
 #include "base/ensure.hpp"
 

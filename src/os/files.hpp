@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/path_owner.hpp"
+#include "os/path_owner.hpp"
 
 #include <cstdint>
 #include <functional>

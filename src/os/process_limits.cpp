@@ -1,4 +1,4 @@
-#include "core/process_limits.hpp"
+#include "os/process_limits.hpp"
 
 #include "base/file_shares.hpp"
 
