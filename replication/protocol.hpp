@@ -221,7 +221,8 @@ struct Retired {
 };
 
 // What the primary has seen of its clients, so that it is known after a failover too: rows of
-// broker/problems.hpp and broker/visits.hpp, which have changed. In no log either.
+// broker/telemetry/problems.hpp and broker/telemetry/visits.hpp, which have changed. In no log
+// either.
 struct Observed {
   static constexpr std::uint16_t kSince = 5;  // Version of the protocol.
 
@@ -234,7 +235,7 @@ struct Observed {
 struct ConsoleNews {
   static constexpr std::uint16_t kSince = 6;  // Version of the protocol.
 
-  std::string samples;              // Of broker/samples.hpp: new ones of the primary.
+  std::string samples;              // Of broker/telemetry/samples.hpp: new ones of the primary.
   std::uint64_t ended_ms = 0;       // Sessions that began until then have ended; 0: nothing new.
   std::vector<std::uint64_t> used;  // Codes that are good no more.
   bool operator==(const ConsoleNews&) const = default;

@@ -8,12 +8,12 @@
 
 #include "access/access.hpp"
 #include "broker/connection.hpp"
-#include "broker/counters.hpp"
-#include "broker/drops.hpp"
 #include "broker/effects.hpp"
 #include "broker/event.hpp"
 #include "broker/step.hpp"
-#include "broker/trace.hpp"
+#include "broker/telemetry/counters.hpp"
+#include "broker/telemetry/drops.hpp"
+#include "broker/telemetry/trace.hpp"
 #include "session/state.hpp"
 
 #include <memory>
@@ -40,15 +40,15 @@ class Broker {
   // Tries blocked publishers again. To be called after each batch.
   void retry_blocked(Instant now, Effects& effects);
 
-  // The answer to Effects::wanted of this number, see broker/fetch.hpp.
+  // The answer to Effects::wanted of this number, see broker/messages/fetch.hpp.
   void bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,
                    const std::vector<MessageId>& failed, Instant now, Effects& effects);
 
   // Whether the disk has no room for anything new (store.low_bytes).
   void set_disk_low(bool low);
 
-  // The memory that the process uses, and the most that it may use, see broker/memory_pressure.hpp.
-  // True if the pressure has changed.
+  // The memory that the process uses, and the most that it may use, see
+  // broker/messages/memory_pressure.hpp. True if the pressure has changed.
   bool check_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes, Instant now,
                     Effects& effects);
 

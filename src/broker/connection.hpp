@@ -8,9 +8,9 @@
 #include "base/commit_level.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "broker/admission.hpp"
+#include "broker/bridging/site_loops.hpp"
+#include "broker/clients/admission.hpp"
 #include "broker/event.hpp"
-#include "broker/site_loops.hpp"
 #include "journal/record.hpp"
 #include "mqtt/alias.hpp"
 #include "mqtt/packet.hpp"
@@ -86,7 +86,7 @@ struct Connection {
   ConnectionPhase phase = ConnectionPhase::opened;
   mqtt::Version version = mqtt::Version::v311;
   bool bridge : 1 = false;               // It claims to be one, and gets that protocol behaviour.
-  bool trusted_bridge : 1 = false;       // It also has the right, see broker/trust.hpp.
+  bool trusted_bridge : 1 = false;       // It also has the right, see broker/clients/trust.hpp.
   bool of_tandemq : 1 = false;           // A bridge that another tandemq has dialled.
   bool sink : 1 = false;                 // To a database: its client id says so.
   bool identified : 1 = false;           // It gets the identity of its messages.

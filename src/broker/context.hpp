@@ -5,31 +5,31 @@
 
 #include "base/shared_text.hpp"
 #include "base/timers.hpp"
-#include "broker/admission.hpp"
-#include "broker/audit.hpp"
-#include "broker/client_notes.hpp"
-#include "broker/connect_queue.hpp"
+#include "broker/bridging/site.hpp"
+#include "broker/clients/admission.hpp"
+#include "broker/clients/connect_queue.hpp"
+#include "broker/clients/ending.hpp"
+#include "broker/clients/logins.hpp"
+#include "broker/clients/resume_state.hpp"
+#include "broker/clients/waiting_wills.hpp"
 #include "broker/connection.hpp"
-#include "broker/counters.hpp"
-#include "broker/drops.hpp"
-#include "broker/ending.hpp"
-#include "broker/fast_routes.hpp"
-#include "broker/history.hpp"
-#include "broker/limit_hits.hpp"
-#include "broker/logins.hpp"
-#include "broker/memory_pressure.hpp"
+#include "broker/messages/fast_routes.hpp"
+#include "broker/messages/memory_pressure.hpp"
+#include "broker/messages/subscribe.hpp"
+#include "broker/messages/targets.hpp"
 #include "broker/policy.hpp"
-#include "broker/queue_levels.hpp"
-#include "broker/resume_state.hpp"
-#include "broker/site.hpp"
-#include "broker/sparkplug_view.hpp"
-#include "broker/subscribe.hpp"
-#include "broker/sys.hpp"
-#include "broker/targets.hpp"
-#include "broker/topic_meter.hpp"
-#include "broker/trace.hpp"
-#include "broker/unmatched.hpp"
-#include "broker/waiting_wills.hpp"
+#include "broker/sparkplug/sparkplug_view.hpp"
+#include "broker/telemetry/audit.hpp"
+#include "broker/telemetry/client_notes.hpp"
+#include "broker/telemetry/counters.hpp"
+#include "broker/telemetry/drops.hpp"
+#include "broker/telemetry/history.hpp"
+#include "broker/telemetry/limit_hits.hpp"
+#include "broker/telemetry/queue_levels.hpp"
+#include "broker/telemetry/sys.hpp"
+#include "broker/telemetry/topic_meter.hpp"
+#include "broker/telemetry/trace.hpp"
+#include "broker/telemetry/unmatched.hpp"
 #include "session/state.hpp"
 
 #include <compare>
@@ -103,7 +103,7 @@ struct Backpressure {
 struct Deadlines {
   Timers<Due> timers;
   std::map<Due, Instant> watched;  // When the earliest timer of Step::watch() is set.
-  Instant wills_wait_until;        // The end of mqtt.will_grace_s, see broker/will.hpp.
+  Instant wills_wait_until;        // The end of mqtt.will_grace_s, see broker/clients/will.hpp.
   WaitingWills waiting_wills;
 };
 

@@ -5,7 +5,7 @@
 #include "access/access.hpp"
 #include "base/ids.hpp"
 #include "base/shared_text.hpp"
-#include "broker/fast_route.hpp"
+#include "broker/messages/fast_route.hpp"
 #include "journal/message.hpp"
 #include "mqtt/decode.hpp"
 #include "mqtt/packet.hpp"

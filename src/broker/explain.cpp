@@ -1,6 +1,6 @@
 #include "broker/explain.hpp"
 
-#include "broker/deliver.hpp"
+#include "broker/messages/deliver.hpp"
 #include "broker/problem_watch.hpp"
 
 #include <algorithm>

@@ -3,10 +3,10 @@
 // on any thread. Nothing here changes anything.
 #pragma once
 
-#include "broker/history.hpp"
 #include "broker/inspect.hpp"
 #include "broker/log_trail.hpp"
-#include "broker/problems.hpp"
+#include "broker/telemetry/history.hpp"
+#include "broker/telemetry/problems.hpp"
 #include "topic/near_miss.hpp"
 
 #include <deque>

@@ -1,13 +1,13 @@
 #include "broker/handle.hpp"
 
-#include "broker/acknowledge.hpp"
-#include "broker/authenticate.hpp"
-#include "broker/block.hpp"
-#include "broker/connect_queue.hpp"
-#include "broker/leave.hpp"
-#include "broker/message_identity.hpp"
-#include "broker/publish.hpp"
-#include "broker/subscribe.hpp"
+#include "broker/clients/authenticate.hpp"
+#include "broker/clients/connect_queue.hpp"
+#include "broker/clients/leave.hpp"
+#include "broker/messages/acknowledge.hpp"
+#include "broker/messages/block.hpp"
+#include "broker/messages/message_identity.hpp"
+#include "broker/messages/publish.hpp"
+#include "broker/messages/subscribe.hpp"
 
 #include <utility>
 

@@ -5,8 +5,8 @@
 
 #include "access/password_file.hpp"
 #include "broker/context.hpp"
-#include "broker/counters.hpp"
-#include "broker/drops.hpp"
+#include "broker/telemetry/counters.hpp"
+#include "broker/telemetry/drops.hpp"
 
 #include <array>
 #include <cstddef>

@@ -3,7 +3,7 @@
 // the thread that reads the log for it.
 #pragma once
 
-#include "broker/history.hpp"
+#include "broker/telemetry/history.hpp"
 #include "journal/record.hpp"
 
 #include <cstddef>

@@ -1,9 +1,9 @@
 #include "broker/operate.hpp"
 
-#include "broker/ending.hpp"
-#include "broker/leave.hpp"
-#include "broker/queue_room.hpp"
-#include "broker/retain.hpp"
+#include "broker/clients/ending.hpp"
+#include "broker/clients/leave.hpp"
+#include "broker/messages/queue_room.hpp"
+#include "broker/messages/retain.hpp"
 #include "topic/name.hpp"
 
 #include <utility>

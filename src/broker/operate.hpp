@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "broker/route.hpp"
+#include "broker/messages/route.hpp"
 #include "broker/step.hpp"
 
 #include <cstddef>

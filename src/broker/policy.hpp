@@ -5,7 +5,7 @@
 #include "access/access.hpp"
 #include "access/rule_tree.hpp"
 #include "base/commit_level.hpp"
-#include "broker/denied_subscriptions.hpp"
+#include "broker/clients/denied_subscriptions.hpp"
 #include "config/ack_rule.hpp"
 #include "config/config.hpp"
 #include "config/listener_limits.hpp"

@@ -1,9 +1,9 @@
 #include "broker/problem_watch.hpp"
 
 #include "base/excerpt.hpp"
-#include "broker/deliver.hpp"
 #include "broker/inspect.hpp"
-#include "broker/sparkplug.hpp"
+#include "broker/messages/deliver.hpp"
+#include "broker/sparkplug/sparkplug.hpp"
 #include "config/options.hpp"
 #include "topic/name.hpp"
 #include "topic/near_miss.hpp"

@@ -1,6 +1,6 @@
 #include "broker/sparkplug_report.hpp"
 
-#include "broker/sparkplug.hpp"
+#include "broker/sparkplug/sparkplug.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

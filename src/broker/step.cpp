@@ -1,8 +1,8 @@
 #include "broker/step.hpp"
 
 #include "base/excerpt.hpp"
-#include "broker/message_identity.hpp"
-#include "broker/site.hpp"
+#include "broker/bridging/site.hpp"
+#include "broker/messages/message_identity.hpp"
 #include "mqtt/encode.hpp"
 #include "topic/name.hpp"
 

@@ -22,7 +22,7 @@ class Step {
   const Instant now;
   Effects& effects;
   const State& state;
-  std::size_t members_asked = 0;  // By pass_on(), see broker/share.cpp.
+  std::size_t members_asked = 0;  // By pass_on(), see broker/messages/share.cpp.
   bool gathers = false;       // Its next outputs may wait for the commit window, see gathering.hpp.
   std::int64_t pause_ms = 0;  // Since the previous packet of the client whose packet it handles.
 

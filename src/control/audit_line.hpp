@@ -4,7 +4,7 @@
 #pragma once
 
 #include "admin/admin_call.hpp"
-#include "broker/audit.hpp"
+#include "broker/telemetry/audit.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,7 +1,7 @@
 #include "control/client_filter.hpp"
 
 #include "base/time_format.hpp"
-#include "broker/admission.hpp"
+#include "broker/clients/admission.hpp"
 #include "broker/problem_watch.hpp"
 #include "topic/name.hpp"
 

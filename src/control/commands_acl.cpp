@@ -1,6 +1,6 @@
 // What the access rules in force say about a client.
 #include "access/access.hpp"
-#include "broker/denied_subscriptions.hpp"
+#include "broker/clients/denied_subscriptions.hpp"
 #include "control/ask.hpp"
 #include "control/commands.hpp"
 #include "topic/name.hpp"

@@ -1,4 +1,4 @@
-#include "broker/refused_messages.hpp"
+#include "broker/bridging/refused_messages.hpp"
 #include "control/control_service.hpp"
 
 #include "admin/socket_group.hpp"

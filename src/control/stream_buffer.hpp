@@ -5,7 +5,7 @@
 
 #include "base/mailbox.hpp"
 #include "base/time.hpp"
-#include "broker/trace.hpp"
+#include "broker/telemetry/trace.hpp"
 #include "journal/message.hpp"
 #include "os/semaphore.hpp"
 

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "broker/audit.hpp"
 #include "broker/connection.hpp"
+#include "broker/telemetry/audit.hpp"
 #include "core/log.hpp"
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "broker/client_notes.hpp"
+#include "broker/telemetry/client_notes.hpp"
 #include "config/config.hpp"
 #include "core/log.hpp"
 #include "replication/log_rescue.hpp"

@@ -41,7 +41,7 @@ class Primary {
   // Ends the batch. The record, if there is one, must be appended to the log; its outputs wait.
   // Unless `at_once` is set, changes that no output waits for, such as acknowledgements from
   // receivers, may be deferred to a later record for up to 10 ms. Messages may be deferred too,
-  // with their outputs, until the end of the commit window (broker/gathering.hpp).
+  // with their outputs, until the end of the commit window (broker/messages/gathering.hpp).
   std::optional<Record> seal(Instant now, bool at_once = true);
   // Whether each commit syncs the disk now. The default of the commit window depends on it.
   void set_syncing(bool syncs) { syncs_ = syncs; }

@@ -5,7 +5,7 @@
 #include "access/digest.hpp"
 #include "base/version.hpp"
 #include "bridge/bridge_files.hpp"
-#include "broker/problems.hpp"
+#include "broker/telemetry/problems.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
 #include "config/listener_tls.hpp"

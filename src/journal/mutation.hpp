@@ -177,8 +177,8 @@ struct BridgeSet {
   bool queue_qos0 = false;
 };
 
-// The name of this site among bridged ones from now on (broker/site.hpp). Names are numbers here,
-// so that no stored value is too long for a packet.
+// The name of this site among bridged ones from now on (broker/bridging/site.hpp). Names are
+// numbers here, so that no stored value is too long for a packet.
 struct SiteNamed {
   std::uint64_t name = 0;
   std::uint64_t former = 0;                // The name before a restore.
@@ -193,7 +193,8 @@ struct IncomingAccepted {
   std::uint32_t digest = kNoDigest;  // See publish_digest().
 };
 
-// The position of a subscription in the retained messages that it is owed (broker/retain.hpp).
+// The position of a subscription in the retained messages that it is owed
+// (broker/messages/retain.hpp).
 struct RetainedProgress {
   SessionId session{};
   std::string filter;
@@ -202,7 +203,8 @@ struct RetainedProgress {
 };
 
 // A Sparkplug host that lost its connection in a takeover, or news of an edge node that such a host
-// may have missed (broker/sparkplug_takeover.hpp). Replaces the earlier note of the same topic.
+// may have missed (broker/sparkplug/sparkplug_takeover.hpp). Replaces the earlier note of the same
+// topic.
 struct SparkplugNoted {
   enum class Kind : std::uint8_t {
     none,           // Removes the note.

@@ -57,8 +57,9 @@ struct Publish {
   bool retain = false;
   std::uint16_t packet_id = 0;  // Zero for QoS 0.
   bool too_large = false;       // Its payload was not kept (net/inbox.hpp); a clause stands there.
-  bool retried = false;         // It found no room before (broker/block.hpp), and was counted then.
-  std::string topic;            // Empty when an alias stands for it.
+  bool retried =
+      false;          // It found no room before (broker/messages/block.hpp), and was counted then.
+  std::string topic;  // Empty when an alias stands for it.
   std::string payload;
   Properties properties;
 

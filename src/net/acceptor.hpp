@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "broker/sys.hpp"
+#include "broker/telemetry/sys.hpp"
 #include "config/listener_limits.hpp"
 #include "net/accept_budget.hpp"
 #include "net/hub.hpp"

@@ -2,8 +2,8 @@
 
 #include "base/shell_word.hpp"
 #include "bridge/bridge_topics.hpp"
+#include "broker/bridging/site.hpp"
 #include "broker/operate.hpp"
-#include "broker/site.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

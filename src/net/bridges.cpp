@@ -1,9 +1,9 @@
 #include "net/bridges.hpp"
 
 #include "base/shell_word.hpp"
-#include "broker/bridge_seed.hpp"
+#include "broker/bridging/bridge_seed.hpp"
+#include "broker/bridging/refused_messages.hpp"
 #include "broker/operate.hpp"
-#include "broker/refused_messages.hpp"
 #include "net/bridge_session.hpp"
 #include "os/entropy.hpp"
 #include "os/thread_name.hpp"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "bridge/bridge_link.hpp"
-#include "broker/demand.hpp"
+#include "broker/bridging/demand.hpp"
 #include "broker/step.hpp"
 #include "core/clock.hpp"
 #include "core/log.hpp"

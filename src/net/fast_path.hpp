@@ -1,6 +1,6 @@
 // FastPath: forwards QoS 0 from hub to hub, without the core thread, along routes that the broker
-// has granted (broker/fast_routes.hpp). It reports what it has forwarded ten times a second.
-// Of QoS 1 and 2 it builds the message, which goes to the core with its route.
+// has granted (broker/messages/fast_routes.hpp). It reports what it has forwarded ten times a
+// second. Of QoS 1 and 2 it builds the message, which goes to the core with its route.
 //
 // The messages of a publisher stay in order. After a packet that went to the core, its messages
 // take no route until the core has processed that packet. Before such a packet goes to the core,
@@ -8,7 +8,7 @@
 #pragma once
 
 #include "broker/event.hpp"
-#include "broker/fast_route.hpp"
+#include "broker/messages/fast_route.hpp"
 #include "mqtt/encode.hpp"
 #include "net/hub_loop.hpp"
 

@@ -1,6 +1,6 @@
 // HttpLogins: asks auth.http_url about logins, on a thread of its own: a few at a time, each within
 // auth.http_timeout_ms, an answer of 64 KB at the most. Without an answer a login is refused. The
-// others wait in the core, see broker/logins.hpp.
+// others wait in the core, see broker/clients/logins.hpp.
 // Owned by MqttServer; core thread.
 #pragma once
 

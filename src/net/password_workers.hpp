@@ -1,6 +1,6 @@
 // PasswordWorkers: threads that hash passwords and verify tokens at a low priority. They start on
 // demand, up to one for each processor. The core decides which login is next, see
-// broker/logins.hpp. Owned by node; core thread.
+// broker/clients/logins.hpp. Owned by node; core thread.
 #pragma once
 
 #include "broker/effects.hpp"

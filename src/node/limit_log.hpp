@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "broker/limit_hits.hpp"
+#include "broker/telemetry/limit_hits.hpp"
 
 #include <array>
 #include <cstdint>

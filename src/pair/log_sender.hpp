@@ -4,7 +4,7 @@
 #pragma once
 
 #include "access/login_memory.hpp"
-#include "broker/client_notes.hpp"
+#include "broker/telemetry/client_notes.hpp"
 #include "core/log.hpp"
 #include "core/runner.hpp"
 #include "net/client_roll.hpp"

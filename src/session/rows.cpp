@@ -72,7 +72,7 @@ bool is_usable_will(const WillSet& will) {
          is_usable_message(*will.message);
 }
 
-// Earlier versions stored overlong filters; broker/resume_state.cpp removes them.
+// Earlier versions stored overlong filters; broker/clients/resume_state.cpp removes them.
 bool is_usable_subscription(std::string_view filter, std::uint32_t identifier) {
   return !filter.empty() && (!is_shared(filter) || split_shared(filter)) &&
          identifier <= kVariableU32Max;

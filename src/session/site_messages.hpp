@@ -16,8 +16,8 @@
 
 namespace tandemq {
 
-// Of its identity, its topic here and its content (broker/site.hpp). Two messages never have the
-// same one.
+// Of its identity, its topic here and its content (broker/bridging/site.hpp). Two messages never
+// have the same one.
 struct SiteDigest {
   std::uint64_t high = 0;
   std::uint64_t low = 0;

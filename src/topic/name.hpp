@@ -37,7 +37,8 @@ inline constexpr std::string_view kReservedWhy =
 // The bridges of this broker have client ids that begin so, and no other client has.
 inline constexpr std::string_view kBridgePrefix = "$bridge/";
 
-// Programs that write messages to a database have client ids that begin so, see broker/trust.hpp.
+// Programs that write messages to a database have client ids that begin so, see
+// broker/clients/trust.hpp.
 inline constexpr std::string_view kSinkPrefix = "$sink/";
 inline constexpr std::string_view kSinkUser = "tandemq-sink";  // The packaged sink runs as it.
 

@@ -1,10 +1,10 @@
 #include "transfer/import.hpp"
 
 #include "access/lines.hpp"
-#include "broker/deliver.hpp"
-#include "broker/ending.hpp"
-#include "broker/retain.hpp"
-#include "broker/will.hpp"
+#include "broker/clients/ending.hpp"
+#include "broker/clients/will.hpp"
+#include "broker/messages/deliver.hpp"
+#include "broker/messages/retain.hpp"
 #include "topic/name.hpp"
 #include "topic/sparkplug_topic.hpp"
 

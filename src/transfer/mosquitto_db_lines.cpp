@@ -251,8 +251,8 @@ void MosquittoLines::route(const HalfTaken& taken) {
   }
 }
 
-// One delivery for all subscriptions that match, as broker/route does it; of a shared group the
-// first member gets it.
+// One delivery for all subscriptions that match, as broker/messages/route does it; of a shared
+// group the first member gets it.
 void MosquittoLines::offer(Client& client, const MosquittoMessage& message, bool own,
                            std::set<std::string>& groups) {
   QueuedLine line;

@@ -1,6 +1,6 @@
 #include "tests/sim/sim_bridge.hpp"
 
-#include "broker/bridge_seed.hpp"
+#include "broker/bridging/bridge_seed.hpp"
 #include "broker/operate.hpp"
 #include "mqtt/via.hpp"
 #include "net/bridge_session.hpp"

@@ -1,0 +1,303 @@
+#include "broker/bridging/site.hpp"
+
+#include "access/digest.hpp"
+#include "base/checksum.hpp"
+#include "base/utf8.hpp"
+#include "broker/step.hpp"
+#include "broker/telemetry/problem_notes.hpp"
+#include "mqtt/identity.hpp"
+#include "mqtt/via.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+// Messages of QoS 0 that are not in the log pass by at once, or are lost with their path.
+constexpr std::size_t kPassingMax = 65'536;
+constexpr std::int64_t kPassingMax_ms = 600'000;
+constexpr std::size_t kDigestedBytes = 65'536;  // Of a payload: a large one must not stop the core.
+
+constexpr std::string_view kNoWait =
+    "it is retained, but cannot wait because the disk is nearly full, so the other site keeps the "
+    "old value";
+constexpr std::size_t kSiteNameDigits = 16;
+
+bool is_via(const mqtt::Property& one) {
+  return one.id == mqtt::PropertyId::user_property && one.text == mqtt::kViaProperty;
+}
+
+bool claims(const mqtt::Connect& packet, std::string_view property) {
+  const auto& list = packet.properties.list();
+  return std::any_of(list.begin(), list.end(), [property](const mqtt::Property& one) {
+    return one.id == mqtt::PropertyId::user_property && one.text == property;
+  });
+}
+
+SiteDigest digest_of(std::string_view identity, const mqtt::Publish& packet) {
+  std::string bytes;
+  Writer writer(bytes);
+  writer.varint_bytes(identity);
+  writer.varint_bytes(packet.topic);
+  // Of QoS 0 it may have missed a client that is away, and not have been retained.
+  writer.u8(packet.qos == mqtt::QoS::at_most_once ? 0 : 1);
+  writer.u8(packet.retain ? 1 : 0);
+  writer.varint(packet.payload.size());
+  writer.bytes(ByteView(packet.payload).substr(0, kDigestedBytes));
+  const std::string hash = sha256(bytes);
+  Reader reader(hash);
+  const std::uint64_t high = reader.u64();
+  return {high, reader.u64()};
+}
+
+std::uint64_t content_of(const std::string& topic, const std::string& payload) {
+  return checksum(payload, checksum(topic));
+}
+
+bool is_untrusted_bridge(const Target& target) {
+  const Connection* const connection = target.connection;
+  return connection != nullptr && connection->bridge && !connection->trusted_bridge;
+}
+
+// The key in Sites::untrusted_loops.
+std::uint64_t content_for(const Target& target, std::uint64_t content) {
+  return content + index(target.session_id);
+}
+
+std::uint64_t next_unlogged_number(Sites& sites) {
+  constexpr std::uint64_t kUnlogged = 1ULL << 63U;  // Above those of the log.
+  return kUnlogged + ++sites.unlogged;
+}
+
+void note_repeated(Step& step, const Connection& connection, const std::string& topic,
+                   HistoryKind what) {
+  step.record_event(what, connection.session, mqtt::ReasonCode::success, topic);
+  ++step.context.telemetry.counters.messages_repeated;
+  if (connection.origin->bridge) ++step.context.sites.repeated[connection.client_id];
+}
+
+// All copies of a message that is not in the log leave in one step, so a look at the last message
+// is enough.
+std::uint64_t id_of(BrokerContext& context, const MessageRef& message) {
+  Sites& sites = context.sites;
+  if (message->id != MessageId::none) return number(message->id);
+  if (sites.last_unlogged != message) {
+    sites.last_unlogged = message;
+    sites.last_number = identity_number(sites, *message);
+  }
+  return sites.last_number;
+}
+
+std::string site_name_text(std::uint64_t name) {
+  std::string text(kSiteNameDigits, '0');
+  for (auto digit = text.rbegin(); name != 0; ++digit, name >>= 4U)
+    *digit = "0123456789abcdef"[name & 0x0FU];
+  return text;
+}
+
+std::uint64_t random_site_name(const std::array<std::uint8_t, 16>& entropy) {
+  std::uint64_t name = 0;
+  for (std::size_t i = 0; i < sizeof name; ++i) name = name << 8U | entropy[i];
+  return name;
+}
+
+// Returns nothing unless the broker itself has retained a name there: only that has no publisher.
+std::optional<std::uint64_t> retained_site_name(const MessageRef& message) {
+  if (!message || !message->publisher.empty()) return std::nullopt;
+  const std::string& text = message->payload;
+  std::uint64_t name = 0;
+  std::from_chars(text.data(), text.data() + text.size(), name, 16);
+  return site_name_text(name) == text ? std::optional(name) : std::nullopt;
+}
+
+// Earlier versions stored any text that a client had made the name of the site in Message::via.
+// packet_size() allows kIdentitySizeMax bytes for the property, with the name of this site added.
+bool is_sendable_via(std::string_view via) {
+  constexpr std::size_t kAround = 5 + mqtt::kViaProperty.size() + 1 + kSiteNameDigits;
+  return via.size() + kAround <= mqtt::kIdentitySizeMax && is_mqtt_utf8(via);
+}
+
+// The other site may have an older message already, under the former name of this one.
+std::string via_of(BrokerContext& context, const MessageRef& message) {
+  const Sites& sites = context.sites;
+  if (message->via && is_sendable_via(*message->via)) return *message->via + " " + sites.own;
+  const std::uint64_t id = id_of(context, message);
+  const std::optional<SiteNamed>& site = context.state.site();
+  const bool is_older = site && id < number(site->renamed_at);
+  return mqtt::first_via(message->published_at.ms, id,
+                         is_older ? site_name_text(site->former) + " " + sites.own : sites.own);
+}
+
+}  // namespace
+
+bool claims_bridge(const mqtt::Connect& packet) {
+  return claims(packet, mqtt::kBridgeProperty);
+}
+
+void release_old_packet_ids(Step& step, const Connection& connection, const mqtt::Connect& packet) {
+  if (!connection.origin->bridge || !claims(packet, mqtt::kNewSessionProperty)) return;
+  // A copy: each mutation removes one.
+  const auto incoming = step.state.session(connection.session)->incoming;
+  for (const IncomingPublish& one : incoming)
+    step.apply(IncomingReleased{connection.session, one.packet_id});
+}
+
+// In the log, so that both nodes have the same one.
+void name_site(Step& step, const std::array<std::uint8_t, 16>& entropy) {
+  if (!step.state.site()) step.apply(SiteNamed{random_site_name(entropy)});
+  step.context.sites.own = site_name_text(step.state.site()->name);
+}
+
+void rename_site(Step& step, const std::array<std::uint8_t, 16>& entropy, bool keeps_older) {
+  if (!step.state.site()) return;
+  step.apply(SiteNamed{random_site_name(entropy), step.state.site()->name,
+                       keeps_older ? step.state.next_message_id() : MessageId::none});
+  name_site(step, entropy);
+}
+
+void adopt_retained_site_name(Step& step) {
+  constexpr std::string_view kName = "$bridge/site";
+  constexpr std::string_view kFormerName = "$bridge/former-site";
+  const auto name = retained_site_name(step.state.find_retained(kName));
+  if (!name || step.state.site()) return;
+  SiteNamed site{*name};
+  const MessageRef renamed = step.state.find_retained(kFormerName);
+  if (const auto former = retained_site_name(renamed)) {
+    site.former = *former;
+    site.renamed_at = renamed->id;
+    step.apply(RetainedCleared{std::string(kFormerName)});
+  }
+  step.apply(site);
+  step.apply(RetainedCleared{std::string(kName)});
+}
+
+std::vector<const Session*> withhold_from_rings(Step& step, const Message& message,
+                                                const Connection& publisher) {
+  std::vector<const Session*> withheld;
+  std::optional<std::uint64_t> content;
+  std::erase_if(step.context.routing.targets.list(), [&](const Target& target) {
+    if (!is_untrusted_bridge(target)) return false;
+    if (!content) content = content_of(message.topic, message.payload);
+    SiteLoops& loops = step.context.sites.untrusted_loops;
+    if (!loops.comes_back(content_for(target, *content), publisher.session, step.now,
+                          loops.between(publisher.id, target.connection->id)))
+      return false;
+    withheld.push_back(target.session);
+    return true;
+  });
+  if (!withheld.empty()) note_ring(step, publisher, message.topic);
+  return withheld;
+}
+
+void note_departure(Step& step, const Message& message, SessionId publisher) {
+  std::optional<SessionId> to;
+  std::optional<std::uint64_t> content;
+  for (const Target& target : step.context.routing.targets.list()) {
+    const std::string& client_id = target.session->client_id;
+    const bool is_away = target.connection == nullptr && client_id.starts_with(kBridgePrefix);
+    const bool waits = is_away && (target.qos > 0 || step.context.policy.config.mqtt.queue_qos0);
+    if (is_away && !waits && message.retain)
+      step.context.telemetry.notes.problems.see(
+          {ProblemKind::not_carried, client_id, {}, kNoWait, message.topic}, step.now);
+    const bool leaves = target.connection != nullptr ? target.connection->bridge : waits;
+    if (!leaves) continue;
+    if (!content) content = content_of(message.topic, message.payload);
+    if (is_untrusted_bridge(target)) {
+      step.context.sites.untrusted_loops.leaves(content_for(target, *content), publisher,
+                                                target.session_id, step.now);
+    } else {
+      to = to ? SessionId::none : target.session_id;
+    }
+  }
+  if (to) step.context.sites.loops.leaves(*content, publisher, *to, step.now);
+}
+
+Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) {
+  const auto& list = packet.properties.list();
+  // The last one: a client there may have set another one itself.
+  const auto found = std::find_if(list.rbegin(), list.rend(), is_via);
+  const auto via = found == list.rend() ? std::nullopt : mqtt::read_via(found->value);
+  if (!via) {
+    Arrival arrival;
+    if (packet.retried) return arrival;  // Each attempt would look like another round of a ring.
+    RingEvidence& evidence =
+        connection.trusted_bridge ? step.context.sites.ring : connection.change_habits().ring_in;
+    arrival.repeated = step.context.sites.loops.comes_back(content_of(packet.topic, packet.payload),
+                                                           connection.session, step.now, evidence);
+    if (!arrival.repeated) return arrival;
+    note_ring(step, connection, packet.topic);
+    note_repeated(step, connection, packet.topic, HistoryKind::returned);
+    step.note_drop({0, step.now, DropReason::ring, 1, connection.client_id, packet.topic});
+    return arrival;
+  }
+  Arrival arrival{std::make_shared<const std::string>(found->value),
+                  digest_of(via->identity, packet)};
+  const bool returned = mqtt::has_been_at(*via, step.context.sites.own);
+  // A tandemq has added the last name itself. Other brokers pass the property on as it is.
+  if (connection.of_tandemq && via->sites.ends_with(step.context.sites.own))
+    step.context.telemetry.notes.problems.see(
+        {ProblemKind::same_site, connection.client_id, connection.origin->address, packet.topic},
+        step.now);
+  const Sites& sites = step.context.sites;
+  arrival.repeated = returned || step.state.site_messages().contains(*arrival.digest) ||
+                     sites.unstored.contains(*arrival.digest) ||
+                     sites.passing.contains(*arrival.digest);
+  if (arrival.repeated) {
+    note_repeated(step, connection, packet.topic,
+                  returned ? HistoryKind::returned : HistoryKind::repeated);
+  } else if (packet.qos == mqtt::QoS::at_most_once && !packet.retain &&
+             sites.order.is_late(found->value, packet.topic, connection.session, step.now)) {
+    step.note_drop({0, step.now, DropReason::too_late, 1, connection.client_id, packet.topic});
+    arrival.repeated = true;
+  }
+  if (arrival.repeated || connection.trusted_bridge) return arrival;
+  arrival.digest.reset();
+  arrival.via = std::make_shared<const std::string>(
+      mqtt::renewed_via(step.now.ms, next_unlogged_number(step.context.sites), sites.own, *via));
+  return arrival;
+}
+
+std::string forwarded_without_via(const mqtt::Properties& properties) {
+  const auto& list = properties.list();
+  if (std::none_of(list.begin(), list.end(), is_via)) return forwarded_properties(properties);
+  mqtt::Properties others;
+  for (const mqtt::Property& one : list)
+    if (!is_via(one)) others.add(one);
+  return forwarded_properties(others);
+}
+
+void take_site_message(Step& step, const SiteDigest& digest, const Message& message,
+                       SessionId publisher) {
+  Sites& sites = step.context.sites;
+  const bool logged = message.id != MessageId::none;
+  if (!logged && message.qos == mqtt::QoS::at_most_once) {
+    sites.order.take(*message.via, message.topic, publisher, step.now);
+    sites.passing.forget(sites.passing.surplus(kPassingMax, step.now.plus_ms(-kPassingMax_ms)));
+    return sites.passing.add(digest, step.now);
+  }
+  const Instant since = step.now.plus_ms(-kSiteMessageMax_ms);
+  if (!logged) {
+    sites.unstored.forget(sites.unstored.surplus(kSiteMessagesMax, since));
+    return sites.unstored.add(digest, step.now);
+  }
+  const std::uint32_t forgotten = step.state.site_messages().surplus(kSiteMessagesMax, since);
+  step.apply(SiteMessageTaken{digest.high, digest.low, step.now, forgotten});
+}
+
+std::uint64_t identity_number(Sites& sites, const Message& message) {
+  return message.id != MessageId::none ? number(message.id) : next_unlogged_number(sites);
+}
+
+MessageRef with_via(BrokerContext& context, const MessageRef& message) {
+  const std::string value = via_of(context, message);
+  auto copy = std::make_shared<Message>(*message);
+  Writer writer(copy->forwarded);
+  mqtt::write_property(
+      writer, {mqtt::PropertyId::user_property, 0, std::string(mqtt::kViaProperty), value});
+  return copy;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,67 @@
+#include "broker/bridging/site_loops.hpp"
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kPlaces = 8'192;
+constexpr std::int64_t kRoundMax_ms = 10'000;  // Of a ring of slow links.
+constexpr std::int64_t kUsualRound_ms = 1'000;
+constexpr std::uint32_t kJudged = 200;      // Arrivals.
+constexpr std::uint32_t kChanceRounds = 2;  // Two devices with one value do not keep in step.
+constexpr std::int64_t kRemembered_ms = 600'000;
+
+void judge_arrival(RingEvidence& evidence, std::uint64_t content, bool goes_round, Instant now) {
+  if (goes_round) {
+    ++evidence.returns;
+    evidence.witness = content;
+  }
+  if (++evidence.arrivals < kJudged) return;
+  if (evidence.returns >= kJudged / 4) evidence.drops_until = now.plus_ms(kRemembered_ms);
+  evidence.arrivals = evidence.returns = 0;
+}
+
+}  // namespace
+
+SiteLoops::Departure* SiteLoops::find(std::uint64_t content, Instant now) {
+  if (departures_.empty()) return nullptr;
+  Departure& left = departures_[content % kPlaces];
+  return left.content == content && ms_between(left.at, now) <= kRoundMax_ms ? &left : nullptr;
+}
+
+void SiteLoops::leaves(std::uint64_t content, SessionId from, SessionId to, Instant now) {
+  departures_.resize(kPlaces);
+  Departure* const left = find(content, now);
+  if (left != nullptr && left->from != from) {
+    left->at = now;
+  } else {
+    departures_[content % kPlaces] = {content, now, from, to};
+  }
+}
+
+// Closed connections stay in the table until it is full. A ring then gives its evidence again.
+RingEvidence& SiteLoops::between(ConnectionId from, ConnectionId to) {
+  constexpr std::size_t kPairsMax = 32'768;
+  if (between_.size() >= kPairsMax) between_.clear();
+  return between_[{from, to}];
+}
+
+bool SiteLoops::comes_back(std::uint64_t content, SessionId from, Instant now,
+                           RingEvidence& evidence) {
+  Departure* const left = find(content, now);
+  if (left == nullptr && content == evidence.witness) {  // A device has published it.
+    evidence.drops_until = {};
+    evidence.returns = 0;
+  }
+  const bool may_be_ours = left != nullptr && left->to != from;
+  const bool returns = may_be_ours && left->from != from;
+  if (returns && left->back == SessionId::none) left->back = from;
+  judge_arrival(evidence, content, returns && left->back == from && ++left->rounds > kChanceRounds,
+                now);
+  // Once there is a ring, what was published at the other side goes round, too.
+  const bool again = returns || (may_be_ours && ms_between(left->at, now) <= kUsualRound_ms);
+  if (now >= evidence.drops_until || !again) return false;
+  evidence.drops_until = now.plus_ms(kRemembered_ms);
+  return true;
+}
+
+}  // namespace tandemq

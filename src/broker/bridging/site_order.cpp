@@ -1,0 +1,37 @@
+#include "broker/bridging/site_order.hpp"
+
+#include "base/checksum.hpp"
+#include "mqtt/via.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kOrderPlaces = 65'536;
+constexpr std::int64_t kOrderKept_ms = 600'000;  // The clock of that site may have been set back.
+
+}  // namespace
+
+void SiteOrder::take(std::string_view via, std::string_view topic, SessionId path, Instant now) {
+  const auto read = mqtt::read_via(via);
+  if (!read) return;
+  latest_.resize(kOrderPlaces);
+  const std::uint64_t key = checksum(topic, checksum(read->origin));
+  // A forged time in the future must not suppress what is yet to be published.
+  latest_[key % kOrderPlaces] = {key, std::min(read->published_ms, now.ms), read->id, now, path};
+}
+
+bool SiteOrder::is_late(std::string_view via, std::string_view topic, SessionId path,
+                        Instant now) const {
+  const auto read = mqtt::read_via(via);
+  if (!read || latest_.empty()) return false;
+  const std::uint64_t key = checksum(topic, checksum(read->origin));
+  const Latest& latest = latest_[key % kOrderPlaces];
+  return latest.key == key && latest.path != path &&
+         ms_between(latest.taken_at, now) <= kOrderKept_ms &&
+         std::tie(read->published_ms, read->id) <= std::tie(latest.published_ms, latest.id);
+}
+
+}  // namespace tandemq

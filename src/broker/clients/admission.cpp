@@ -1,0 +1,298 @@
+#include "broker/clients/admission.hpp"
+
+#include "base/ensure.hpp"
+#include "broker/clients/leave.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <string>
+#include <utility>
+
+#include <arpa/inet.h>
+
+namespace tandemq {
+namespace {
+
+using mqtt::ReasonCode;
+
+constexpr std::int64_t kKeptMs = 1'000;  // In which a budget is full again.
+constexpr std::size_t kNetworkBytes = 8;
+constexpr AddressKey kMapped = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xFF, 0xFF};  // Of IPv4 in IPv6.
+
+constexpr std::uint64_t kWillShare = 8;  // Of memory.max_bytes.
+constexpr std::string_view kFull = "limits.max_connections is reached";
+constexpr std::string_view kTooMany = "limits.connections_per_address is reached";
+constexpr std::string_view kTooOften = "limits.connect_rate_per_address is reached";
+
+}  // namespace
+
+std::string_view host_of(std::string_view address) {
+  if (!address.starts_with('[')) return address.substr(0, address.rfind(':'));
+  const std::string_view host = address.substr(1, address.find(']') - 1);
+  return host.substr(0, host.find('%'));
+}
+
+std::optional<AddressKey> address_key(std::string_view address) {
+  const std::string host(host_of(address));
+  AddressKey key = kMapped;
+  if (::inet_pton(AF_INET, host.c_str(), key.data() + 12) == 1) return key;
+  if (::inet_pton(AF_INET6, host.c_str(), key.data()) != 1) return std::nullopt;
+  if (std::memcmp(key.data(), kMapped.data(), 12) != 0)
+    std::fill(key.begin() + kNetworkBytes, key.end(), std::uint8_t{0});
+  return key;
+}
+
+void Admission::set_limits(const ListenerLimits& limits) {
+  counts_addresses_ = counts_users_ = false;
+  for (std::size_t i = 0; i < limits.size(); ++i) {
+    const LimitsConfig& one = limits.of(static_cast<std::uint16_t>(i));
+    counts_addresses_ = counts_addresses_ || one.connections_per_address > 0;
+    counts_users_ = counts_users_ || one.connections_per_user > 0;
+  }
+  rate_ = limits.of(0).connect_rate_per_address;
+  counts_addresses_ = counts_addresses_ || rate_ > 0;
+  addresses_.clear();
+  idle_.clear();
+  users_.clear();
+  clients_.assign(limits.size(), 0);
+}
+
+Admission::Opened Admission::open(std::string_view address, const LimitsConfig& limits,
+                                  Instant now) {
+  if (!counts_addresses_) return {Admittance::uncounted};
+  forget(now);
+  const auto key = address_key(address);
+  if (!key) return {Admittance::uncounted};
+  Address& entry = addresses_.try_emplace(*key, rate_).first->second;
+  entry.budget.fill(now);
+  const std::uint32_t most = limits.connections_per_address;
+  const bool too_often = !entry.budget.has_any();
+  const bool too_many = most > 0 && entry.connections >= most;
+  if (!too_often && !too_many) {
+    entry.budget.take(1);
+    ++entry.connections;
+    return {Admittance::welcome};
+  }
+  const bool turned_away = entry.refused >= kRefusalsMax;
+  if (!turned_away) ++entry.refused;
+  return {too_often ? Admittance::too_often : Admittance::too_many, turned_away};
+}
+
+void Admission::close(std::string_view address, Admittance was, Instant now) {
+  if (was == Admittance::uncounted || was == Admittance::turned_away || !counts_addresses_) return;
+  const auto key = address_key(address);
+  const auto found = addresses_.find(*key);
+  ENSURE(found != addresses_.end(), "an address is kept as long as it has connections");
+  Address& entry = found->second;
+  --(was == Admittance::welcome ? entry.connections : entry.refused);
+  if (entry.is_idle() && !std::exchange(entry.queued, true)) idle_.emplace_back(*key, now);
+}
+
+Admittance Admission::count(std::string_view address, Admittance was) {
+  if (was == Admittance::turned_away) return was;
+  const auto key = address_key(address);
+  if (!counts_addresses_ || !key) return Admittance::uncounted;
+  if (was == Admittance::uncounted) was = Admittance::welcome;
+  Address& entry = addresses_.try_emplace(*key, rate_).first->second;
+  ++(was == Admittance::welcome ? entry.connections : entry.refused);
+  return was;
+}
+
+void Admission::replace(std::string_view address) {
+  const auto found = addresses_.find(*address_key(address));
+  ENSURE(found != addresses_.end(), "an address is kept as long as it has connections");
+  --found->second.refused;
+  ++found->second.connections;
+}
+
+void Admission::forget(Instant now) {
+  while (!idle_.empty() &&
+         (idle_.size() > kIdleMax || ms_between(idle_.front().second, now) >= kKeptMs)) {
+    const bool too_many = idle_.size() > kIdleMax;
+    const AddressKey key = idle_.front().first;
+    idle_.pop_front();
+    const auto found = addresses_.find(key);
+    Address& entry = found->second;
+    entry.queued = false;
+    if (!entry.is_idle()) continue;
+    entry.budget.fill(now);
+    if (too_many || entry.budget.is_full()) {
+      addresses_.erase(found);
+    } else {
+      entry.queued = true;
+      idle_.emplace_back(key, now);
+    }
+  }
+}
+
+std::uint32_t Admission::of_user(const std::string& user) const {
+  const auto found = users_.find(user);
+  return found == users_.end() ? 0 : found->second;
+}
+
+void Admission::enter(const std::string& user, std::uint16_t listener) {
+  ++clients_[0];
+  if (listener > 0 && listener < clients_.size()) ++clients_[listener];
+  if (counts_users_ && !user.empty()) ++users_[user];
+}
+
+void Admission::leave(const std::string& user, std::uint16_t listener) {
+  --clients_[0];
+  if (listener > 0 && listener < clients_.size()) --clients_[listener];
+  if (!counts_users_ || user.empty()) return;
+  const auto found = users_.find(user);
+  ENSURE(found != users_.end(), "a client that leaves has entered");
+  if (--found->second == 0) users_.erase(found);
+}
+
+namespace {
+
+// The client's earlier connection, which this one replaces. Null: none.
+const Connection* earlier_of(const Step& step, const Connection& connection) {
+  const Session* session = step.state.find_session(connection.client_id);
+  return session == nullptr ? nullptr
+                            : std::as_const(step.context.clients.connections).of(session->id);
+}
+
+// Whether limits.max_connections of the node and of the listener leave room.
+bool has_place(const Step& step, const Connection& connection) {
+  const Connection* earlier = earlier_of(step, connection);
+  const auto has_place_at = [&](std::uint16_t listener) {
+    const std::uint32_t most = step.context.policy.limits.of(listener).max_connections;
+    const bool is_left =
+        earlier != nullptr && (listener == 0 || earlier->origin->listener_number == listener);
+    return most == 0 || step.context.clients.admission.clients(listener) < most + (is_left ? 1 : 0);
+  };
+  return connection.origin->admin ||
+         (has_place_at(0) && has_place_at(connection.origin->listener_number));
+}
+
+void refuse_for_lack_of_places(Step& step, Connection& connection) {
+  step.context.telemetry.limit_hits.add(Limit::max_connections, connection.client_id);
+  refuse(step, connection, ReasonCode::quota_exceeded, kFull);
+}
+
+// The address has too many connections. The client may still replace its earlier one.
+void replace_at_address(Step& step, Connection& connection) {
+  const Connection* earlier = earlier_of(step, connection);
+  const std::string& address = connection.origin->address;
+  if (connection.welcome != Admittance::too_many || earlier == nullptr) return;
+  if (earlier->welcome != Admittance::welcome ||
+      address_key(earlier->origin->address) != address_key(address))
+    return;
+  connection.welcome = Admittance::welcome;
+  step.context.clients.admission.replace(address);
+}
+
+}  // namespace
+
+void admit(Step& step, Connection& connection) {
+  BrokerContext& context = step.context;
+  const Origin& origin = *connection.origin;
+  connection.limits = &context.policy.limits.of(origin.listener_number);
+  if (origin.admin) return;
+  const auto opened = context.clients.admission.open(origin.address, *connection.limits, step.now);
+  connection.welcome = opened.turned_away ? Admittance::turned_away : opened.welcome;
+  if (opened.welcome == Admittance::uncounted || opened.welcome == Admittance::welcome) return;
+  const bool often = opened.welcome == Admittance::too_often;
+  context.telemetry.limit_hits.add(
+      often ? Limit::connect_rate_per_address : Limit::connections_per_address, origin.address);
+  if (opened.turned_away)
+    refuse(step, connection, ReasonCode::quota_exceeded, often ? kTooOften : kTooMany);
+}
+
+bool may_connect(Step& step, Connection& connection) {
+  replace_at_address(step, connection);
+  if (connection.welcome == Admittance::too_many) {
+    refuse(step, connection, ReasonCode::quota_exceeded, kTooMany);
+  } else if (connection.welcome == Admittance::too_often) {
+    refuse(step, connection, ReasonCode::connection_rate_exceeded, kTooOften, Refusal::temporary);
+  } else if (!has_place(step, connection)) {
+    refuse_for_lack_of_places(step, connection);
+  } else if (step.context.backpressure.memory.refuses_connections() && !connection.origin->admin &&
+             earlier_of(step, connection) == nullptr) {
+    step.context.telemetry.limit_hits.add(Limit::memory_connections, connection.origin->address);
+    refuse(step, connection, ReasonCode::quota_exceeded,
+           "the memory of the broker is nearly used up", Refusal::temporary);
+  } else {
+    return true;
+  }
+  return false;
+}
+
+bool may_enter(Step& step, Connection& connection) {
+  BrokerContext& context = step.context;
+  if (!has_place(step, connection)) {  // Others may have connected during the password check.
+    refuse_for_lack_of_places(step, connection);
+    return false;
+  }
+  const std::string& user = connection.user_name;
+  const std::uint32_t most = connection.limits->connections_per_user;
+  if (most == 0 || user.empty()) return true;
+  const Connection* earlier = earlier_of(step, connection);
+  const bool replaces_own = earlier != nullptr && earlier->user_name == user;
+  const std::uint32_t others = context.clients.admission.of_user(user) - (replaces_own ? 1 : 0);
+  if (others < most) return true;
+  context.telemetry.limit_hits.add(Limit::connections_per_user, user);
+  refuse(step, connection, ReasonCode::quota_exceeded, "limits.connections_per_user is reached");
+  return false;
+}
+
+bool may_keep(Step& step, Connection& connection, const mqtt::Connect& packet) {
+  if (connection.origin->admin) return true;
+  const LimitsConfig& limits = step.context.policy.config.limits;
+  const auto refuse_by = [&](Limit limit, const std::string& subject) {
+    step.context.telemetry.limit_hits.add(limit, subject);
+    refuse(step, connection, ReasonCode::quota_exceeded, std::string(key(limit)) + " is reached");
+    return false;
+  };
+  const Session* session = step.state.find_session(connection.client_id);
+  const bool is_new = connection.session_expiry_s > 0 && (session == nullptr || !session->durable);
+  const auto is_reached = [is_new](std::size_t count, std::uint32_t most) {
+    return is_new && most > 0 && count >= most;
+  };
+  if (is_reached(step.state.durable_count(), limits.sessions_max))
+    return refuse_by(Limit::sessions_max, connection.client_id);
+  const std::string& user = connection.user_name;
+  if (is_reached(step.state.durable_count_of(user), limits.sessions_per_user))
+    return refuse_by(Limit::sessions_per_user, user);
+  if (!packet.will) return true;
+  const std::uint64_t memory = step.context.backpressure.memory.max_bytes();
+  const std::uint64_t most =
+      memory == 0 ? limits.wills_bytes_max : std::min(limits.wills_bytes_max, memory / kWillShare);
+  const auto own = step.state.wills().find(connection.client_id);
+  const std::size_t replaced =
+      own == step.state.wills().end() ? 0 : own->second.will.message->size();
+  if (step.state.will_bytes() - replaced + packet.will->topic.size() +
+          packet.will->payload.size() <=
+      most)
+    return true;
+  return refuse_by(Limit::wills_bytes_max, connection.client_id);
+}
+
+void enter(BrokerContext& context, const Connection& connection) {
+  if (!connection.origin->admin)
+    context.clients.admission.enter(connection.user_name, connection.origin->listener_number);
+}
+
+void leave(BrokerContext& context, const Connection& connection) {
+  if (!connection.origin->admin)
+    context.clients.admission.leave(connection.user_name, connection.origin->listener_number);
+}
+
+void forget(Step& step, const Connection& connection) {
+  if (connection.held) std::erase(step.context.backpressure.held, connection.id);
+  step.context.clients.admission.close(connection.origin->address, connection.welcome, step.now);
+}
+
+void recount_clients(BrokerContext& context) {
+  context.clients.admission.set_limits(context.policy.limits);
+  context.clients.connections.for_each([&](Connection& one) {
+    one.limits = &context.policy.limits.of(one.origin->listener_number);
+    if (one.origin->admin) return;
+    one.welcome = context.clients.admission.count(one.origin->address, one.welcome);
+    if (one.phase == ConnectionPhase::ready) enter(context, one);
+  });
+}
+
+}  // namespace tandemq

@@ -1,0 +1,139 @@
+#include "broker/clients/leave.hpp"
+
+#include "broker/clients/admission.hpp"
+#include "broker/clients/ending.hpp"
+#include "broker/clients/will.hpp"
+#include "broker/messages/block.hpp"
+#include "broker/messages/share.hpp"
+#include "broker/sparkplug/sparkplug_takeover.hpp"
+#include "broker/telemetry/audit.hpp"
+#include "broker/telemetry/problem_notes.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+
+using mqtt::PropertyId;
+using mqtt::ReasonCode;
+
+namespace {
+
+// The answer of auth.http_url goes only to the log, because it may reveal which users exist.
+std::string_view reason_for_client(std::string_view why) {
+  return why.starts_with("auth.http_url") ? std::string_view(kWrongPassword) : why;
+}
+
+// libmosquitto never connects again after a DISCONNECT (docs/CLIENTS.md).
+bool withholds_disconnect(const Connection& connection, ReasonCode reason) {
+  return !always_retries(connection) &&
+         (reason == ReasonCode::server_shutting_down || reason == ReasonCode::keep_alive_timeout ||
+          reason == ReasonCode::quota_exceeded);
+}
+
+}  // namespace
+
+bool always_retries(const Connection& connection) {
+  return connection.bridge || connection.sink || connection.origin->admin;
+}
+
+void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& packet) {
+  if (const auto expiry_s = packet.properties.number(PropertyId::session_expiry_interval)) {
+    // [MQTT-3.1.2-23]: what was zero must stay zero.
+    if (connection.session_expiry_s == 0 && *expiry_s != 0)
+      return refuse(step, connection, ReasonCode::protocol_error,
+                    "a session that was to end with its connection cannot be prolonged");
+    connection.session_expiry_s =
+        std::min(*expiry_s, step.context.policy.config.limits.session_expiry_max_s);
+  }
+  const bool goodbye = !connection.is_v5() || packet.reason == ReasonCode::success;
+  close(step, connection, "disconnected by the client: " + std::string(name(packet.reason)),
+        goodbye ? WillFate::discard : WillFate::publish, packet.reason);
+}
+
+void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_view why,
+            Refusal refusal) {
+  if (connection.phase == ConnectionPhase::closing) return;
+  const bool accepted = connection.phase == ConnectionPhase::ready;
+  if (!accepted) ++step.context.telemetry.counters.connections_refused;
+  note_refusal(step, connection, reason, why);
+  if (!accepted && connection.phase != ConnectionPhase::opened) {
+    // Of a bad packet behind the CONNECT: its reasons belong in DISCONNECT (3.2.2.2).
+    if (!mqtt::allowed_in(reason, mqtt::PacketType::connack)) reason = ReasonCode::protocol_error;
+    step.record_event(HistoryKind::refused, SessionId::none, reason, connection.client_id);
+    step.context.telemetry.notes.visits.add(connection.client_id, step.now, HistoryKind::refused,
+                                            static_cast<std::uint8_t>(reason), why);
+    // If 3.1 and 3.1.1 have no return code for the reason, the connection is just closed.
+    if ((connection.is_v5() || mqtt::connack_code_311(reason)) &&
+        (refusal == Refusal::lasting || always_retries(connection))) {
+      step.send(connection, Accepted{connection.version, 0});
+      step.send_packet(
+          connection,
+          mqtt::Connack{false, reason, step.reason_string(connection, reason_for_client(why))});
+    }
+  } else if (accepted && connection.is_v5()) {
+    send_disconnect(step, connection, reason, why);
+  }
+  std::string text(name(reason));
+  if (!why.empty()) text.append(": ").append(why);
+  close(step, connection, std::move(text), WillFate::publish, reason);
+}
+
+void send_disconnect(Step& step, Connection& connection, ReasonCode reason, std::string_view why) {
+  if (withholds_disconnect(connection, reason)) return;
+  // Of a second CONNECT that is wrong in itself: its reasons belong in CONNACK (3.14.2.1).
+  if (!mqtt::allowed_in(reason, mqtt::PacketType::disconnect)) reason = ReasonCode::protocol_error;
+  mqtt::Properties properties = step.reason_string(connection, why);
+  const std::string& reference = step.context.policy.config.mqtt.server_reference;
+  if (reason == ReasonCode::use_another_server && !reference.empty())
+    properties.add(PropertyId::server_reference, reference);
+  step.send_packet(connection, mqtt::Disconnect{reason, std::move(properties)});
+}
+
+void close(Step& step, Connection& connection, std::string why, WillFate will_fate,
+           std::optional<ReasonCode> reason) {
+  if (connection.phase == ConnectionPhase::closing) return;
+  audit_end(step, connection, reason, why);
+  const bool was_ready = connection.phase == ConnectionPhase::ready;
+  revoke_routes(step.context, connection);
+  if (was_ready) leave(step.context, connection);
+  if (was_ready && will_fate == WillFate::publish && reason != ReasonCode::session_taken_over)
+    note_loss(step, connection, why);
+  if (connection.phase == ConnectionPhase::verifying) step.context.logins.remove(connection.id);
+  connection.phase = ConnectionPhase::closing;
+  if (step.context.telemetry.trace.active()) step.trace(connection, {}, "closed: " + why);
+  if (connection.session != SessionId::none)
+    step.record_event(HistoryKind::suspended, connection.session, {}, why);
+  step.send(connection, Close{std::move(why)});
+  detach(step, connection, will_fate);
+  if (was_ready) publish_owed_death(step, connection);
+}
+
+void detach(Step& step, Connection& connection, WillFate will_fate) {
+  connection.connect.reset();
+  if (connection.login) connection.login->authentication.reset();
+  forget_parked(step, connection);
+  if (connection.session == SessionId::none) return;
+  step.context.clients.connections.bind(connection.session, nullptr);
+  step.context.policy.denied.forget(connection.session);
+  const SessionId id = std::exchange(connection.session, SessionId::none);
+  const std::uint32_t expiry_s = connection.session_expiry_s;
+  const bool had_will = connection.will_set;
+  connection.will_set = false;
+  if (had_will && will_fate == WillFate::discard) clear_will(step, connection.client_id);
+  if (had_will && will_fate == WillFate::publish) {
+    const auto will = step.state.wills().find(connection.client_id);
+    const std::uint32_t delay_s = std::min(will->second.will.delay_s, expiry_s);
+    schedule_will(step, connection.client_id, step.now.plus_s(delay_s));
+  }
+  if (expiry_s == 0) {
+    end_session(step, id, DropReason::session_ended);
+    return;
+  }
+  step.apply(SessionSuspended{id, expiry_s, step.now});
+  step.watch(step.state.session(id)->expires_at(), {Due::Kind::session, index(id), {}});
+  step.context.policy.denied.check_large(step, id);
+  hand_over_shared(step, *step.state.session(id));
+}
+
+}  // namespace tandemq

@@ -1,0 +1,400 @@
+#include "broker/clients/logins.hpp"
+
+#include "broker/clients/connect.hpp"
+#include "broker/clients/leave.hpp"
+#include "broker/telemetry/audit.hpp"
+#include "broker/telemetry/problem_notes.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace tandemq {
+
+LoginCheck* LoginDesk::find(const LoginDigest& digest) {
+  const auto found = std::find_if(checks.begin(), checks.end(),
+                                  [&](const LoginCheck& one) { return one.digest == digest; });
+  return found == checks.end() ? nullptr : &*found;
+}
+
+std::optional<LoginCheck> LoginDesk::take(ConnectionId connection) {
+  const auto found = std::find_if(checks.begin(), checks.end(), [&](const LoginCheck& one) {
+    return one.connection == connection;
+  });
+  if (found == checks.end()) return std::nullopt;
+  LoginCheck check = std::move(*found);
+  checks.erase(found);
+  return check;
+}
+
+std::uint64_t RepeatedLogins::add(RepeatedLogin&& login) {
+  const auto same = std::find_if(logins_.begin(), logins_.end(), [&](const RepeatedLogin& one) {
+    return one.digest == login.digest;
+  });
+  login.count = same == logins_.end() ? 1 : same->count + 1;
+  if (same != logins_.end()) {
+    *same = std::move(login);
+    return same->count;
+  }
+  if (logins_.size() >= kKept)
+    logins_.erase(std::min_element(logins_.begin(), logins_.end(),
+                                   [](const auto& a, const auto& b) { return a.last < b.last; }));
+  logins_.push_back(std::move(login));
+  return 1;
+}
+
+const RepeatedLogin* RepeatedLogins::worst(Instant now) const {
+  const RepeatedLogin* worst = nullptr;
+  for (const RepeatedLogin& one : logins_)
+    if (one.last.plus_s(kRecentS) > now && (worst == nullptr || one.count > worst->count))
+      worst = &one;
+  return worst;
+}
+
+void Logins::remove(ConnectionId connection) {
+  hashes.waiting.remove(connection);
+  remote.waiting.remove(connection);
+  held.remove(connection);
+}
+
+std::size_t Logins::waiting() const {
+  std::size_t count = held.size();
+  for (const LoginDesk* desk : {&hashes, &remote}) {
+    count += desk->waiting.size();
+    for (const LoginCheck& check : desk->checks) count += check.behind.size();
+  }
+  return count;
+}
+
+std::int64_t Logins::wait_ms(Instant now) const {
+  const Instant oldest =
+      std::min({hashes.waiting.oldest(), remote.waiting.oldest(), held.oldest()});
+  return oldest.is_never() ? 0 : ms_between(oldest, now);
+}
+
+namespace {
+
+using mqtt::ReasonCode;
+
+constexpr std::int64_t kWaitMaxS = 25;  // Less than the patience of most clients, 30 s.
+constexpr std::int64_t kHoldMaxS = 20;  // Leaves time for the last attempt to end before that.
+constexpr std::int64_t kRetryMinMs = 1'000;
+constexpr std::int64_t kRetryMaxMs = 4'000;
+constexpr std::string_view kLoginsBusy = "too many logins wait to be checked";
+
+LoginBrake::Rules brake_rules(const Step& step) {
+  const AuthConfig& auth = step.context.policy.config.auth;
+  return {auth.failures_max, auth.failure_pause_max_s};
+}
+
+Login decide(const Step& step, const Connection& connection) {
+  const mqtt::Connect& packet = *connection.connect;
+  LoginRequestView request;
+  request.client_id = connection.client_id;
+  request.user_name = packet.user_name;
+  request.password = packet.password;
+  if (const auto& certified = connection.origin->certificate_user)
+    request.certificate_user = *certified;
+  request.listener_is_loopback = connection.origin->loopback;
+  request.now = step.now.plus_ms(-step.context.logins.clock_ahead_ms);
+  request.address = connection.origin->address;
+  request.listener = connection.origin->listener.text();
+  request.foreign_page = connection.origin->foreign_page;
+  request.listener_number = connection.origin->listener_number;
+  return step.context.policy.access->decide_login(request);
+}
+
+// `user` is the one whose password is tried; empty: that of a token, which cannot be guessed.
+LoginBrake::Guess guess_of(Step& step, const Connection& connection, std::string_view user) {
+  const mqtt::Connect* packet = connection.connect.get();
+  // An id that the broker assigns differs each time.
+  const std::string& client = packet == nullptr ? connection.client_id : packet->client_id;
+  const Session* session = step.state.find_session(connection.client_id);
+  const LoginDigest digest = step.context.logins.known.digest_of({"guess", client, user});
+  return {network_of(connection.origin->address), std::string(digest.begin(), digest.end()),
+          session != nullptr && (user.empty() || session->user_name == user)};
+}
+
+// The connection, if it still waits for its login.
+Connection* waiting_connection(const Step& step, ConnectionId id) {
+  Connection* connection = step.context.clients.connections.find(id);
+  const bool waits = connection != nullptr && connection->phase == ConnectionPhase::verifying;
+  return waits ? connection : nullptr;
+}
+
+// The same wrong login again is not a new guess. Reports it, so that the operator finds the device.
+void note_repeated(Step& step, const Connection& connection, const LoginDigest& digest) {
+  ++step.context.telemetry.counters.logins_repeated;
+  AuditEvent event = audit_event(step, connection, AuditEvent::What::login_repeated);
+  event.count = step.context.logins.repeated.add(
+      {digest, event.client_id, event.user_name, event.address, 0, step.now});
+  std::uint64_t reported = 10;
+  while (reported < event.count) reported *= 10;
+  if (event.count != reported) return;
+  event.why = "client '" + event.client_id + "' from " + event.address +
+              " keeps trying the same wrong password of user '" + event.user_name + "', " +
+              std::to_string(event.count) + " times so far";
+  step.context.telemetry.audit.report(std::move(event));
+}
+
+// True: the login needed no check, and is answered.
+bool answer_at_once(Step& step, Connection& connection, const Login& login) {
+  BrokerContext& context = step.context;
+  if (login.kind == Login::Kind::granted) {
+    connection.user_name = login.user;
+    accept(step, connection, {});
+  } else if (login.kind == Login::Kind::not_authorized) {
+    refuse(step, connection, ReasonCode::not_authorized, login.reason);
+  } else if (login.kind == Login::Kind::bad_credentials) {
+    ++context.telemetry.counters.logins_failed;  // Not a guess: it had no secret.
+    refuse(step, connection, ReasonCode::bad_user_name_or_password, login.reason);
+  } else {
+    if (!login.check->result_lasts()) return false;
+    const LoginDigest digest = login.check->digest(context.logins.known);
+    const LoginMemory::Verdict verdict = context.logins.known.find(digest);
+    if (verdict == LoginMemory::Verdict::unknown) return false;
+    if (verdict == LoginMemory::Verdict::right) {
+      ++context.telemetry.counters.logins_remembered;
+      connection.user_name = *connection.connect->user_name;
+      accept(step, connection, {});
+    } else {
+      ++context.telemetry.counters.logins_failed;
+      note_repeated(step, connection, digest);
+      refuse(step, connection, ReasonCode::bad_user_name_or_password, kWrongPassword);
+    }
+  }
+  return true;
+}
+
+LoginDesk& desk_of(BrokerContext& context, const Login& login) {
+  return login.check->remote() != nullptr ? context.logins.remote : context.logins.hashes;
+}
+
+void refuse_busy(Step& step, Connection& connection) {
+  ++step.context.telemetry.counters.logins_busy;
+  refuse(step, connection, ReasonCode::server_busy, kLoginsBusy, Refusal::temporary);
+}
+
+// Holds a login that cannot be checked now, and sets the timer of its next attempt. Returns false
+// if the login has to be refused instead: its time is over, there is no room, or its client
+// retries.
+bool hold_login(Step& step, Connection& connection, ReasonCode reason, std::string_view why) {
+  if (always_retries(connection)) return false;
+  const std::int64_t waited_ms = ms_between(connection.waits_since, step.now);
+  const Instant retry_at = step.now.plus_ms(std::clamp(waited_ms / 2, kRetryMinMs, kRetryMaxMs));
+  if (retry_at > connection.waits_since.plus_s(kHoldMaxS) ||
+      !step.context.logins.held.put({connection.id, connection.waits_since},
+                                    network_of(connection.origin->address), false))
+    return false;
+  // Reported now, because the client may give up before the last attempt.
+  note_refusal(step, connection, reason, std::string(why) + "; the broker tries its login again");
+  step.context.deadlines.timers.set(retry_at, {Due::Kind::login, number(connection.id), {}});
+  return true;
+}
+
+void refuse_braked(Step& step, Connection& connection) {
+  ++step.context.telemetry.counters.logins_paused;
+  refuse(step, connection, ReasonCode::connection_rate_exceeded,
+         "too many different wrong logins came from this address, try again later");
+}
+
+void let_wait(Step& step, Connection& connection, const Login& login) {
+  if (connection.waits_since.is_never()) connection.waits_since = step.now;
+  const Session* session = step.state.find_session(connection.client_id);
+  const bool known =
+      connection.is_awaited_host || (session != nullptr && !session->filters.empty());
+  LoginQueue& queue = desk_of(step.context, login).waiting;
+  if (!queue.put({connection.id, connection.waits_since}, network_of(connection.origin->address),
+                 known) &&
+      !hold_login(step, connection, ReasonCode::server_busy, kLoginsBusy))
+    refuse_busy(step, connection);
+}
+
+// A check under way frees its place in the brake if its password is right. Returns one that `guess`
+// can wait for, or null.
+LoginCheck* check_ahead_of(Logins& logins, const LoginBrake::Guess& guess) {
+  constexpr std::size_t kBehindMax = 64;
+  if (logins.brake.has_failed(guess)) return nullptr;
+  for (LoginDesk* desk : {&logins.hashes, &logins.remote})
+    for (LoginCheck& check : desk->checks)
+      if (check.pass && check.pass->network == guess.network && check.behind.size() < kBehindMax)
+        return &check;
+  return nullptr;
+}
+
+// Begins the next check. Settings and known logins may have changed while it waited.
+void begin_check(Step& step, Connection& connection) {
+  BrokerContext& context = step.context;
+  Login login = decide(step, connection);
+  if (answer_at_once(step, connection, login)) return;
+  LoginDesk& desk = desk_of(context, login);
+  if (desk.checks.size() >= desk.checks_max) return let_wait(step, connection, login);
+  LoginCheck check{
+      connection.id, login.check->digest(context.logins.known), {}, context.policy.access, {}};
+  LoginCheck* same = login.check->result_lasts() ? desk.find(check.digest) : nullptr;
+  if (same != nullptr) return same->behind.push_back(connection.id);
+  if (context.logins.known.find(check.digest) == LoginMemory::Verdict::unknown) {
+    const auto guess = guess_of(step, connection, connection.connect->user_name.value_or(""));
+    check.pass = context.logins.brake.admit(guess, brake_rules(step), step.now);
+    if (!check.pass) {
+      LoginCheck* const ahead = check_ahead_of(context.logins, guess);
+      if (ahead != nullptr) return ahead->behind.push_back(connection.id);
+      return refuse_braked(step, connection);
+    }
+  }
+  ++context.telemetry.counters.logins_checked;
+  desk.checks.push_back(std::move(check));
+  step.effects.checks.emplace_back(connection.id,
+                                   std::make_unique<PasswordCheck>(std::move(*login.check)));
+}
+
+void begin_checks(Step& step) {
+  for (LoginDesk* desk : {&step.context.logins.hashes, &step.context.logins.remote}) {
+    while (desk->checks.size() < desk->checks_max) {
+      const auto next = desk->waiting.take_next();
+      if (!next) break;
+      if (Connection* connection = waiting_connection(step, *next)) begin_check(step, *connection);
+      if (step.must_yield()) return step.run_or_defer(begin_checks);
+    }
+  }
+}
+
+// Returns how long the answer has to wait, in milliseconds. `connection` is null if it was closed.
+std::int64_t count_wrong_guess(Step& step, const LoginBrake::Pass& pass,
+                               const Connection* connection) {
+  const std::int64_t pause_ms = step.context.logins.brake.wrong(pass, brake_rules(step), step.now);
+  if (pause_ms == 0) return 0;
+  AuditEvent event;
+  if (connection != nullptr) event = audit_event(step, *connection, AuditEvent::What::login_paused);
+  event.what = AuditEvent::What::login_paused;
+  event.at = step.now;
+  if (connection == nullptr) event.address = pass.network;
+  event.why = "too many different wrong logins from " + pass.network +
+              ": the answer to this one waits for " + std::to_string((pause_ms + 999) / 1'000) +
+              " s";
+  step.context.telemetry.audit.report(std::move(event));
+  return pause_ms;
+}
+
+// Remembers the result. Returns how long a refusal has to wait.
+std::int64_t settle(Step& step, const LoginCheck& check, const CheckResult& result,
+                    const Connection* connection) {
+  BrokerContext& context = step.context;
+  const bool is_new = !result.unavailable && context.logins.known.put(check.digest, result.granted);
+  if (!result.granted && !result.unavailable) ++context.telemetry.counters.logins_failed;
+  if (check.pass && is_new) {
+    if (!result.granted) return count_wrong_guess(step, *check.pass, connection);
+    context.logins.brake.right(*check.pass);
+  } else if (check.pass) {
+    context.logins.brake.withdraw(*check.pass);
+  }
+  if (!result.granted && !result.unavailable && connection != nullptr)
+    note_repeated(step, *connection, check.digest);
+  return 0;
+}
+
+ReasonCode wrong_code(const Connection& connection) {
+  return connection.login_details().auth_method.empty()
+             ? ReasonCode::bad_user_name_or_password
+             : ReasonCode::not_authorized;  // [MQTT-4.12.0-4]
+}
+
+// Refuses after a pause. So a client that guesses one password after the other takes one place at a
+// time, and leaves the others to its neighbours.
+void refuse_in(Step& step, Connection& connection, std::int64_t pause_ms, const std::string& why) {
+  if (pause_ms == 0 || connection.phase == ConnectionPhase::ready)
+    return refuse(step, connection, wrong_code(connection), why);
+  connection.phase = ConnectionPhase::verifying;
+  connection.waits_since = Instant::never();
+  connection.refused = true;
+  step.context.deadlines.timers.set(step.now.plus_ms(pause_ms),
+                                    {Due::Kind::refusal, number(connection.id), why});
+}
+
+void answer_checked(Step& step, Connection& connection, CheckResult&& result,
+                    std::int64_t pause_ms) {
+  if (result.unavailable) {
+    if (!hold_login(step, connection, ReasonCode::server_unavailable, result.reason))
+      refuse(step, connection, ReasonCode::server_unavailable, result.reason, Refusal::temporary);
+    return;
+  }
+  if (!result.granted) return refuse_in(step, connection, pause_ms, result.reason);
+  connection.user_name = std::move(result.user);
+  if (!result.roles.empty() || !result.expires_at.is_never())
+    connection.login = std::make_unique<LoginDetails>(
+        LoginDetails{std::move(result.roles),
+                     {},
+                     result.expires_at.plus_ms(step.context.logins.clock_ahead_ms)});
+  audit_unknown_roles(step, connection);
+  accept(step, connection, {});
+}
+
+}  // namespace
+
+void log_in(Step& step, Connection& connection) {
+  const Login login = decide(step, connection);
+  if (answer_at_once(step, connection, login)) return;
+  let_wait(step, connection, login);
+  begin_checks(step);
+}
+
+void login_checked(Step& step, PasswordChecked&& checked) {
+  Logins& logins = step.context.logins;
+  auto check = logins.hashes.take(checked.connection);
+  if (!check) check = logins.remote.take(checked.connection);
+  if (!check) return;
+  Connection* connection = waiting_connection(step, checked.connection);
+  const std::int64_t pause_ms = settle(step, *check, checked.result, connection);
+  // After a reload the result may be wrong by now.
+  if (connection != nullptr && check->access != step.context.policy.access) {
+    log_in(step, *connection);
+  } else if (connection != nullptr) {
+    answer_checked(step, *connection, std::move(checked.result), pause_ms);
+  }
+  for (const ConnectionId id : check->behind)
+    step.run_or_defer([id](Step& later) {
+      if (Connection* other = waiting_connection(later, id)) log_in(later, *other);
+    });
+  begin_checks(step);
+}
+
+void retry_login(Step& step, Connection& connection) {
+  step.context.logins.held.remove(connection.id);
+  log_in(step, connection);
+}
+
+void check_login_wait(Step& step, Connection& connection, const Due& due) {
+  if (connection.waits_since.is_never()) return;
+  const Instant until = connection.waits_since.plus_s(kWaitMaxS);
+  if (until > step.now) return step.context.deadlines.timers.set(until, due);
+  refuse_busy(step, connection);
+}
+
+void refuse_late(Step& step, Connection& connection, const Due& due) {
+  if (connection.phase == ConnectionPhase::verifying)
+    refuse(step, connection, wrong_code(connection), due.name.text());
+}
+
+std::optional<LoginBrake::Pass> admit_guess(Step& step, Connection& connection,
+                                            std::string_view user) {
+  auto pass = step.context.logins.brake.admit(guess_of(step, connection, user), brake_rules(step),
+                                              step.now);
+  if (!pass) refuse_braked(step, connection);
+  return pass;
+}
+
+// Each user name makes up for one wrong guess, once.
+void scram_succeeded(Step& step, const LoginBrake::Pass& pass, std::string_view user) {
+  LoginMemory& memory = step.context.logins.known;
+  if (memory.put(memory.digest_of({"scram", user}), true))
+    return step.context.logins.brake.right(pass);
+  step.context.logins.brake.withdraw(pass);
+}
+
+void scram_failed(Step& step, Connection& connection, const std::optional<LoginBrake::Pass>& pass) {
+  ++step.context.telemetry.counters.logins_failed;
+  refuse_in(step, connection, pass ? count_wrong_guess(step, *pass, &connection) : 0,
+            "authentication has failed");
+}
+
+}  // namespace tandemq

@@ -1,0 +1,50 @@
+#include "broker/clients/trust.hpp"
+
+#include "broker/clients/admission.hpp"
+#include "config/trust_rule.hpp"
+#include "topic/name.hpp"
+
+namespace tandemq {
+namespace {
+
+bool has_role(const Step& step, const Connection& connection, TrustRule::Role role) {
+  return connection.origin->admin ||
+         grants(step.context.policy.config.trust_rules, role, connection.user_name,
+                host_of(connection.origin->address));
+}
+
+// Returns the part of a rule that would name this client.
+std::string rule_subject(const Connection& connection) {
+  if (!connection.user_name.empty()) return "user " + connection.user_name;
+  const std::string host(host_of(connection.origin->address));
+  return parse_ip_address(host) ? "address " + host : "user NAME";
+}
+
+}  // namespace
+
+void check_bridge_claim(Step& step, Connection& connection) {
+  if (!connection.bridge) return;
+  connection.trusted_bridge =
+      connection.origin->bridge || has_role(step, connection, TrustRule::Role::bridge);
+  Problems& problems = step.context.telemetry.notes.problems;
+  if (connection.trusted_bridge)
+    return problems.solve(ProblemKind::untrusted_bridge, connection.client_id);
+  const std::string subject = rule_subject(connection);
+  problems.see(
+      {ProblemKind::untrusted_bridge, connection.client_id, connection.origin->address, subject},
+      step.now);
+}
+
+std::string sink_refusal(const Step& step, const Connection& connection,
+                         const mqtt::Connect& packet) {
+  if (!connection.sink || packet.from_sink_user ||
+      has_role(step, connection, TrustRule::Role::sink))
+    return {};
+  // Never proposes an address: it may be that of a proxy.
+  const bool anonymous = connection.user_name.empty();
+  return "a $sink/ id needs the Unix user " + std::string(kSinkUser) + " on this machine, or " +
+         (anonymous ? "a login and " : "") + "the setting 'auth.trust = sink user " +
+         (anonymous ? "NAME" : connection.user_name) + "'";
+}
+
+}  // namespace tandemq

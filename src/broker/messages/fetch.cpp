@@ -1,0 +1,115 @@
+#include "broker/messages/fetch.hpp"
+
+#include "broker/messages/deliver.hpp"
+#include "broker/messages/retain.hpp"
+#include "config/buffer_sizes.hpp"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kAhead = 64;              // Deliveries that should be in memory.
+constexpr std::size_t kLookedAtMax = 256;       // Deliveries looked at for one request.
+constexpr std::uint64_t kAskedBytes = 512'000;  // Of one connection's request.
+constexpr std::int64_t kFetchRetryMin_ms = 100;
+constexpr std::int64_t kFetchRetryMax_ms = 2'000;
+
+std::uint64_t bodies_bytes_max(const Step& step) {
+  return buffer_sizes(step.context.policy.config.memory).bodies_bytes;
+}
+
+// Whether the next request of the connection could include one of these messages.
+bool needs_any(const Outgoing& outgoing, std::size_t next, const std::set<MessageId>& ids) {
+  const std::size_t end = std::min(next + kLookedAtMax, outgoing.size());
+  for (std::size_t i = next; i < end; ++i)
+    if (outgoing[i].on_disk() && ids.contains(outgoing[i].message_id())) return true;
+  return false;
+}
+
+// Schedules a retry if the connection needs one of the failed messages, and returns whether it
+// does.
+bool back_off(Step& step, const Connection& connection, const std::set<MessageId>& failed) {
+  if (failed.empty() || connection.phase != ConnectionPhase::ready) return false;
+  const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
+  if (!needs_any(outgoing, connection.resent, failed)) return false;
+  OngoingWork::FetchRetry& retry = step.context.ongoing.fetch_retry;
+  if (retry.connections.empty()) {
+    const bool failed_recently = step.now <= retry.at.plus_ms(kFetchRetryMax_ms);
+    retry.delay_ms =
+        std::clamp(failed_recently ? 2 * retry.delay_ms : 0, kFetchRetryMin_ms, kFetchRetryMax_ms);
+    retry.at = step.now.plus_ms(retry.delay_ms);
+  }
+  retry.connections.push_back(connection.id);
+  const std::string waiting = std::to_string(outgoing.size() - connection.resent);
+  step.context.telemetry.notes.problems.see(
+      {ProblemKind::unreadable_message, connection.client_id, {}, waiting}, step.now);
+  return true;
+}
+
+}  // namespace
+
+void fetch_ahead(Step& step, Connection& connection, bool window_has_room) {
+  const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
+  const std::size_t next = connection.resent;
+  if (connection.fetching || next >= outgoing.size()) return;
+  const bool here = !outgoing[next].on_disk();
+  if (here && !outgoing[std::min(next + kAhead, outgoing.size() - 1)].on_disk()) return;
+  // Bodies that must leave memory again before they are sent would be requested without end.
+  const std::uint64_t in_memory = step.state.body_bytes() + kAskedBytes;
+  if (!window_has_room && in_memory > bodies_bytes_max(step)) return;
+  std::uint64_t bytes = 0;
+  const std::size_t end = std::min(next + kLookedAtMax, outgoing.size());
+  for (std::size_t i = next; i < end && bytes < kAskedBytes; ++i) {
+    const Delivery delivery = outgoing[i];
+    if (!delivery.on_disk()) continue;
+    step.effects.wanted.push_back(delivery.message_id());
+    bytes += delivery.size();
+  }
+  if (bytes == 0) return;
+  connection.fetching = true;
+  step.context.ongoing.fetching.push_back({connection.id, step.context.ongoing.next_fetch});
+}
+
+void receive_bodies(Step& step, std::uint64_t request, const std::vector<MessageRef>& bodies,
+                    const std::vector<MessageId>& failed) {
+  for (const MessageRef& body : bodies) step.context.state.take_body(body);
+  const std::set<MessageId> failed_ids(failed.begin(), failed.end());
+  std::vector<ConnectionId> answered;
+  std::erase_if(step.context.ongoing.fetching, [&](const OngoingWork::Fetch& fetch) {
+    if (step.context.clients.connections.find(fetch.connection) == nullptr) return true;
+    if (fetch.request != request) return false;
+    answered.push_back(fetch.connection);
+    return true;
+  });
+  for (const ConnectionId id : answered) {
+    Connection* connection = step.context.clients.connections.find(id);
+    connection->fetching = back_off(step, *connection, failed_ids);
+    pump(step, *connection);
+    continue_retained(step, *connection);
+  }
+  step.context.state.keep_bodies_within(bodies_bytes_max(step));
+}
+
+void retry_fetches(Step& step) {
+  if (step.now < next_fetch_retry(step.context)) return;
+  OngoingWork& ongoing = step.context.ongoing;
+  for (const ConnectionId id : std::exchange(ongoing.fetch_retry.connections, {})) {
+    Connection* connection = step.context.clients.connections.find(id);
+    if (connection == nullptr) continue;
+    connection->fetching = false;
+    if (connection->sending) continue;
+    connection->sending = true;  // continue_sending() makes the request.
+    ongoing.sending.push_back(id);
+  }
+}
+
+Instant next_fetch_retry(const BrokerContext& context) {
+  const OngoingWork::FetchRetry& retry = context.ongoing.fetch_retry;
+  return retry.connections.empty() ? Instant::never() : retry.at;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,47 @@
+#include "broker/messages/gathering.hpp"
+
+#include <algorithm>
+
+namespace tandemq {
+namespace {
+
+// The pause of a waiting publisher is our commit window plus its round trip. One very short pause
+// shows such a publisher. A device that publishes at random has a longer one now and then, so that
+// takes two in a row. With a still longer round trip the window costs a few percent at most.
+constexpr std::int64_t kNearPauseMs = 10;
+constexpr std::int64_t kFarPauseMs = 140;
+constexpr int kWaitingFollows = 2;
+
+// The low bits may match by chance. The publisher is then judged by its next message.
+bool has_unsent_answer(const Connection& publisher, const Effects& effects, CommitLevel level) {
+  const Lsn released = effects.released.at(level);
+  const auto distance = static_cast<std::uint8_t>(publisher.answer_lsn - released - 1);
+  return distance < effects.next_lsn - released;
+}
+
+// A message that was sent before the previous one was answered says nothing: a device may send a
+// few at once and then pause, or a client may keep its window full.
+void judge_publisher(const Step& step, Connection& publisher) {
+  const BrokerPolicy& policy = step.context.policy;
+  const std::int64_t pause_ms = step.pause_ms - policy.window.with_sync_ms;
+  int follows = publisher.close_follows;
+  if (pause_ms > kFarPauseMs) {
+    follows = 0;
+  } else if (!has_unsent_answer(publisher, step.effects, policy.level)) {
+    follows = pause_ms <= kNearPauseMs ? kWaitingFollows : std::min(follows + 1, kWaitingFollows);
+  }
+  publisher.close_follows = static_cast<std::uint8_t>(follows) & 3U;
+  publisher.answer_lsn = static_cast<std::uint8_t>(step.effects.next_lsn);
+}
+
+}  // namespace
+
+bool may_gather(const Step& step, Connection& publisher, const Message& message) {
+  if (message.qos != mqtt::QoS::at_most_once) {
+    judge_publisher(step, publisher);
+    if (publisher.close_follows == kWaitingFollows) return false;
+  }
+  return !step.context.policy.ack.is_immediate(message.topic, publisher.user_name);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,69 @@
+#include "broker/messages/message_identity.hpp"
+
+#include "mqtt/identity.hpp"
+#include "mqtt/via.hpp"
+
+#include <algorithm>
+#include <memory>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kFiltersSentMax = 1'000;
+
+}  // namespace
+
+bool asks_for_identity(const mqtt::Connect& packet) {
+  const auto& list = packet.properties.list();
+  return std::any_of(list.begin(), list.end(), [](const mqtt::Property& one) {
+    return one.id == mqtt::PropertyId::user_property && one.text == mqtt::kIdentityProperty;
+  });
+}
+
+void announce_identity(const Step& step, const Connection& connection, mqtt::Properties& connack) {
+  connack.add_user(mqtt::kIdentityProperty, step.context.policy.config.cluster_id);
+  if (connection.sink) connack.add_user(mqtt::kReportProperty, "1");
+  std::size_t count = 0;
+  for (const std::string& filter : step.state.session(connection.session)->filters) {
+    if (++count > kFiltersSentMax) return;
+    connack.add_user(mqtt::kFilterProperty, filter);
+  }
+}
+
+MessageRef with_identity(const Message& message, const std::string& cluster) {
+  auto copy = std::make_shared<Message>(message);
+  const std::string value = std::to_string(message.published_at.ms) + " " +
+                            std::to_string(number(message.id)) + " " + cluster;
+  Writer writer(copy->forwarded);
+  mqtt::write_property(
+      writer, {mqtt::PropertyId::user_property, 0, std::string(mqtt::kIdentityProperty), value});
+  // arrive() replaces the time that an untrusted bridge claims with the time of arrival. A time
+  // after the arrival is from a wrong clock.
+  const auto via = message.via ? mqtt::read_via(*message.via) : std::nullopt;
+  if (via && via->published_ms > 0 && via->published_ms < message.published_at.ms)
+    mqtt::write_property(writer,
+                         {mqtt::PropertyId::user_property, 0, std::string(mqtt::kPublishedProperty),
+                          std::to_string(via->published_ms)});
+  return copy;
+}
+
+bool note_sink_report(Step& step, const Connection& connection, const mqtt::Publish& packet) {
+  if (packet.qos != mqtt::QoS::at_most_once) return false;
+  const auto& list = packet.properties.list();
+  const auto report = std::find_if(list.begin(), list.end(), [](const mqtt::Property& one) {
+    return one.id == mqtt::PropertyId::user_property && one.text == mqtt::kReportProperty;
+  });
+  if (report == list.end()) return false;
+  if (std::ranges::count(mqtt::kSinkReports, report->value) == 0) return true;  // Of a newer sink.
+  const ProblemKind kind = problem_kind_of(report->value);
+  Problems& problems = step.context.telemetry.notes.problems;
+  if (packet.payload.empty()) {
+    problems.solve(kind, connection.client_id);
+  } else {
+    problems.see({kind, connection.client_id, connection.origin->address, packet.payload, {}, 0},
+                 step.now);
+  }
+  return true;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,122 @@
+#include "broker/messages/retain.hpp"
+
+#include "broker/messages/deliver.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kPageTopics = 500;  // Of all walks together: well under a millisecond.
+constexpr std::size_t kProbedTopics = 4;  // Enough to see that most filters match nothing.
+
+// True if the message may go to the subscription at all.
+bool is_wanted(const Step& step, const Connection& connection, const Subscription& subscription,
+               const Message& message) {
+  if (message.expired_at(step.now)) return false;
+  if (subscription.options.no_local && message.publisher == connection.client_id) return false;
+  return step.context.policy.access->may_receive(connection.identity(), message.topic);
+}
+
+// Sends the messages of at most `topics` topics, moves the cursor, and returns how many there were.
+std::size_t send_page(Step& step, Connection& connection, const std::string& filter,
+                      TopicCursor& cursor, std::size_t topics) {
+  const Session& session = *step.state.session(connection.session);
+  const DeniedSubscriptions::Filters* denied = step.context.policy.denied.of(step, session);
+  if (denied != nullptr && std::binary_search(denied->begin(), denied->end(), filter)) {
+    step.note_drop(DropReason::not_authorized, 1, connection.client_id, filter);
+    cursor = {{}, true};
+    return 0;
+  }
+  const Subscription subscription = *step.state.subscriptions().find(filter, session.id);
+  std::vector<TopicTree::Found> found;
+  step.state.retained_topics().match(filter, cursor, topics, found);
+  for (const TopicTree::Found& topic : found) {
+    const MessageRef message = step.state.retained(topic.value);
+    if (!is_wanted(step, connection, subscription, *message)) continue;
+    auto qos =
+        std::min<std::uint8_t>(subscription.options.qos, static_cast<std::uint8_t>(message->qos));
+    if (qos == 0 && connection.origin->bridge) qos = 1;  // See broker/bridging/bridge_retained.hpp.
+    if (qos > 0 && is_full(step.context, session, message->size())) {
+      if (session.outgoing.queued_count() > 0) {
+        cursor = {std::string(topic.topic), false};  // It continues when the queue is empty.
+        return found.size();
+      }
+      step.drop(DropReason::queue_full, connection.client_id, message);  // It never fits.
+      continue;
+    }
+    SubscriptionIds ids;
+    if (subscription.identifier != 0) ids.push_back(subscription.identifier);
+    assign(step, session, message, {static_cast<mqtt::QoS>(qos), true, 0, std::move(ids)});
+  }
+  return found.size();
+}
+
+}  // namespace
+
+Limit retain_obstacle(const BrokerContext& context, std::string_view topic, std::size_t size) {
+  const LimitsConfig& limits = context.policy.config.limits;
+  const State& state = context.state;
+  const bool crowded = state.retained_topics().size() >= limits.retained_messages_max;
+  const bool large = state.retained_bytes() + size > limits.retained_bytes_max;
+  if (!crowded && !large) return Limit::count;
+  // A message that replaces another one gets its room.
+  const MessageRef before = state.find_retained(topic);
+  if (crowded && !before) return Limit::retained_messages_max;
+  const std::uint64_t rest = state.retained_bytes() - (before ? before->size() : 0);
+  const bool shrinks = before && size <= before->size();
+  return large && !shrinks && rest + size > limits.retained_bytes_max ? Limit::retained_bytes_max
+                                                                      : Limit::count;
+}
+
+std::string_view full_text(Limit limit) {
+  return limit == Limit::retained_bytes_max ? "limits.retained_bytes_max is reached"
+                                            : "limits.retained_messages_max is reached";
+}
+
+void begin_retained(Step& step, SessionId session, const std::string& filter) {
+  TopicCursor probe;
+  std::vector<TopicTree::Found> found;
+  step.state.retained_topics().match(filter, probe, kProbedTopics, found);
+  if (probe.done && found.empty()) return;
+  step.apply(RetainedProgress{session, filter, {}, false});
+}
+
+void continue_retained(Step& step, Connection& connection) {
+  const RetainedWalks* walks = step.state.retained_walks(connection.session);
+  if (walks == nullptr || !connection.page_sent || connection.subscribing) return;
+  const Session& session = *step.state.session(connection.session);
+  for (std::size_t looked_at = 0; session.outgoing.queued_count() == 0;) {
+    // QoS 0 waits for the record of its page, too. Otherwise a crash would send the page twice.
+    if (session.durable) step.hold_outputs(connection);
+    const std::string filter = walks->begin()->first;
+    TopicCursor cursor{walks->begin()->second, false};
+    // A walk that finds nothing costs time, too: a client may subscribe to 100,000 filters at once.
+    looked_at += 1 + send_page(step, connection, filter, cursor,
+                               kPageTopics - std::min(looked_at, kPageTopics - 1));
+    step.apply(RetainedProgress{session.id, filter, cursor.from, cursor.done});
+    walks = step.state.retained_walks(session.id);
+    if (walks == nullptr) return;
+    if (cursor.done && looked_at < kPageTopics && !step.must_yield()) continue;
+    // The next page follows when the client has received this one.
+    connection.page_sent = false;
+    return step.send(connection, NotifyWhenSent{});
+  }
+}
+
+void end_retained(Step& step, SessionId session, const std::string& filter) {
+  if (step.state.retained_from(session, filter) != nullptr)
+    step.apply(RetainedProgress{session, filter, {}, true});
+}
+
+void expire_retained(Step& step, std::string_view topic) {
+  const MessageRef message = step.state.find_retained(topic);
+  if (!message) return;
+  if (message->expired_at(step.now)) return step.apply(RetainedCleared{std::string(topic)});
+  step.watch(message->expires_at, {Due::Kind::retained, 0, std::string(topic)});
+}
+
+}  // namespace tandemq

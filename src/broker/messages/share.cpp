@@ -1,0 +1,298 @@
+#include "broker/messages/share.hpp"
+
+#include "broker/messages/deliver.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kHeadBytes = 32;  // Of a PUBLISH, without its topic.
+// Members that are checked when one session leaves, or in one step for messages that their
+// receivers must not get: about 50 ms. Beyond this, a message goes to the first member that can
+// take it, or stays.
+constexpr std::size_t kAskedMax = 500'000;
+// A page of messages that change hands takes about a millisecond. Its unit is what it takes to drop
+// a message.
+constexpr std::size_t kPageWork = 1'000;
+constexpr std::size_t kMoveWork = 4;         // Of one message,
+constexpr std::size_t kAskedInWork = 8;      // and of this number of members that are checked.
+constexpr std::size_t kMoveWorkMax = 1'000;  // A page is enough for one message.
+constexpr std::size_t kSkippedInWork = 16;   // Deliveries that are looked at and stay.
+// Members that return within this time, as after a switchover, keep their own messages.
+constexpr std::int64_t kReclaimDelay_ms = 1'000;
+// Reclaimed messages that may wait in a session that is not durable, which a crash loses.
+constexpr std::size_t kReclaimedVolatileMax = 1'000;
+
+// A member of a shared group that the rules in force do not let in any more.
+bool is_denied(Step& step, std::uint64_t share, const Subscription& member) {
+  const State& state = step.state;
+  const DeniedSubscriptions::Filters* denied =
+      step.context.policy.denied.of(step, *state.session(member.session));
+  return denied != nullptr && std::binary_search(denied->begin(), denied->end(),
+                                                 state.subscriptions().shared_filter(share));
+}
+
+SubscriptionIds ids_of(const Subscription& subscription) {
+  SubscriptionIds ids;
+  if (subscription.identifier != 0) ids.push_back(subscription.identifier);
+  return ids;
+}
+
+mqtt::QoS qos_for(const Subscription& member, mqtt::QoS of_message) {  // [MQTT-4.8.2-3]
+  return static_cast<mqtt::QoS>(
+      std::min<std::uint8_t>(member.options.qos, static_cast<std::uint8_t>(of_message)));
+}
+
+// Half of the queue stays free, so that reclaimed messages never push out new ones.
+bool has_spare_room(const BrokerContext& context, const Session& session, std::size_t size) {
+  const QueueLimits limits = queue_limits(context, session);
+  const Outgoing& queue = session.outgoing;
+  if (!session.durable && queue.queued_count() >= kReclaimedVolatileMax) return false;
+  return queue.queued_count() < limits.messages / 2 &&
+         queue.queued_bytes() + size <= limits.bytes / 2;
+}
+
+Taking taking_of(const Step& step, const Subscription& member, const Connection* connection,
+                 const SharedOffer& offer) {
+  const BrokerContext& context = step.context;
+  const Session& session = *step.state.session(member.session);
+  const mqtt::QoS qos = qos_for(member, offer.qos);
+  // With QoS 0 no window paces a backlog, and the member's outbox would drop most of it.
+  if (offer.reclaimed && qos == mqtt::QoS::at_most_once && qos != offer.qos) return Taking::unkept;
+  if (offer.message == nullptr) {
+    if (connection != nullptr && offer.size + kHeadBytes > connection->packet_size_max)
+      return Taking::too_large;
+    if (!session.durable) return Taking::unkept;  // Only a queue in the log can refer to it.
+  } else {
+    if (context.policy.access->has_rules() &&
+        !is_granted(context, session, connection, Action::receive, offer.message->topic))
+      return Taking::denied;
+    if (connection != nullptr && !fits(*connection, *offer.message, qos, ids_of(member)))
+      return Taking::too_large;
+  }
+  if (sends_at_once(session, connection, qos)) return Taking::at_once;
+  if (qos == mqtt::QoS::at_most_once && !context.policy.config.mqtt.queue_qos0)
+    return Taking::unkept;
+  if (is_full(context, session, offer.size)) return Taking::full;
+  if (offer.reclaimed && !has_spare_room(context, session, offer.size)) return Taking::full;
+  return connection != nullptr ? Taking::behind : Taking::away;
+}
+
+struct Move {
+  MessageRef message;  // Null while it is on disk only.
+  MessageId id;
+  std::uint64_t share;
+  std::size_t size;
+  std::uint64_t sequence;
+  mqtt::QoS qos;
+};
+
+// Another member may get it in its place.
+bool is_movable(const Delivery& delivery) {
+  const bool begun_qos2 = delivery.qos == mqtt::QoS::exactly_once &&
+                          delivery.phase != DeliveryPhase::queued;  // [MQTT-4.8.2-4, -5]
+  return delivery.share != 0 && !begun_qos2;
+}
+
+Move move_of(const Delivery& delivery) {
+  return {delivery.message(), delivery.message_id(), delivery.share,
+          delivery.size(),    delivery.sequence,     delivery.qos};
+}
+
+// A message that waited for a session that is not durable may not be in the log: it never was, or
+// all other receivers have acknowledged it.
+MessageRef store(Step& step, const MessageRef& message) {
+  if (step.state.holds(message->id)) return message;
+  auto stored = std::make_shared<Message>(*message);
+  stored->id = step.state.next_message_id();
+  step.apply(MessageStored{stored});
+  return stored;
+}
+
+// A body that is on disk stays there: the heir's queue refers to it.
+void queue_on_disk(Step& step, const Session& heir, const Move& move, mqtt::QoS qos,
+                   SubscriptionIds ids) {
+  Queued queued;
+  queued.session = heir.id;
+  queued.sequence = heir.outgoing.next_sequence();
+  queued.message = move.id;
+  queued.qos = qos;
+  queued.share = move.share;
+  queued.subscription_ids = std::move(ids);
+  step.apply(std::move(queued));
+  if (Connection* connection = step.context.clients.connections.of(heir.id))
+    pump(step, *connection);
+}
+
+void give(Step& step, const SharedChoice& heir, const Move& move) {
+  const Session& session = *step.state.session(heir.member->session);
+  const mqtt::QoS qos = qos_for(*heir.member, move.qos);
+  const bool waits = qos != mqtt::QoS::at_most_once || heir.taking != Taking::at_once;
+  const bool logged = session.durable && waits;
+  SubscriptionIds ids = ids_of(*heir.member);
+  const MessageRef message = logged && move.message ? store(step, move.message) : move.message;
+  if (message) {
+    assign(step, session, message, {qos, false, move.share, std::move(ids)});
+  } else {
+    queue_on_disk(step, session, move, qos, std::move(ids));
+  }
+}
+
+// Continues schedule_reclaims() behind the filter `after`.
+void schedule_reclaims_after(Step& step, SessionId id, const std::string& after) {
+  const Session* const session = step.state.session(id);
+  if (session == nullptr) return;
+  const auto& filters = session->filters;
+  for (auto next = filters.upper_bound(after); next != filters.end() && is_shared(*next); ++next) {
+    schedule_reclaim(step, *next);
+    if (!step.must_yield()) continue;
+    step.context.ongoing.deferred.emplace_back(
+        [id, last = *next](Step& later) { schedule_reclaims_after(later, id, last); });
+    return;
+  }
+}
+
+}  // namespace
+
+SharedChoice choose_member(Step& step, std::uint64_t share,
+                           const std::vector<Subscription>& members, const SharedOffer& offer,
+                           SessionId except) {
+  auto& cursors = step.context.routing.share_cursors;
+  // Forgets the groups that have ended. The others start again with their first member.
+  constexpr std::size_t kSpareCursors = 1'000;
+  if (cursors.size() > kSpareCursors &&
+      cursors.size() > 2 * step.state.subscriptions().counts().groups)
+    cursors.clear();
+  std::uint32_t& cursor = cursors[share];
+  const std::size_t begin = cursor;
+  SharedChoice best;
+  bool connected_is_full = false;
+  for (std::size_t tried = 0; tried < members.size(); ++tried) {
+    const std::size_t place = (begin + tried) % members.size();
+    const Subscription& member = members[place];
+    const Connection* connection = step.context.clients.connections.of(member.session);
+    const bool can_be_better = !best || connection != nullptr || best.taking > Taking::away;
+    if (!can_be_better || member.session == except || is_denied(step, share, member)) continue;
+    const Taking taking = taking_of(step, member, connection, offer);
+    if (connection != nullptr && taking == Taking::full) connected_is_full = true;
+    if (best && taking >= best.taking) continue;
+    best = {&member, taking};
+    cursor = static_cast<std::uint32_t>((place + 1) % members.size());
+    if (taking <= offer.enough) break;
+  }
+  // The message goes to an absent member, or stays with one, until a connected member has room.
+  if (connected_is_full && best.taking > Taking::behind)
+    schedule_reclaim(step, step.state.subscriptions().shared_filter(share));
+  return best;
+}
+
+SharedHandOver hand_over_of(const Session& session, Leaving leaving) {
+  return {leaving, 0, session.outgoing.next_sequence(), 0, {}, false};
+}
+
+bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std::size_t& work) {
+  const bool returns = all.leaving == Leaving::for_a_while;
+  const Taking worst = returns ? Taking::behind : Taking::away;
+  const Outgoing& outgoing = session.outgoing;
+  std::size_t skipped = 0;
+  for (std::size_t i = outgoing.first_from(all.next); i < outgoing.size(); ++i) {
+    const Delivery delivery = outgoing[i];
+    all.next = delivery.sequence;
+    if (all.next >= all.end) break;
+    const auto* members =
+        is_movable(delivery) ? step.state.subscriptions().shared_members(delivery.share) : nullptr;
+    if (members == nullptr || all.without_heir.contains(delivery.share)) {
+      // A short queue of a session that ends is finished in one step.
+      if ((!returns && outgoing.size() <= kPageWork) || ++skipped % kSkippedInWork != 0) continue;
+      if (work == 0) return false;
+      --work;
+      continue;
+    }
+    const std::size_t cost = kMoveWork + members->size() / kAskedInWork;
+    if (work < std::min(cost, kMoveWorkMax)) return false;
+    work -= std::min(cost, work);
+    const Move move = move_of(delivery);
+    const Taking enough = all.asked > kAskedMax ? worst : Taking::at_once;
+    const SharedOffer offer{move.message.get(), move.size, move.qos, enough, all.reclaimed};
+    const SharedChoice heir = choose_member(step, move.share, *members, offer, session.id);
+    all.asked += members->size();
+    if (!heir || heir.taking > worst) {
+      // A session that returns gets them then. If it has ended, another message may still fit.
+      if (returns || !heir || heir.taking == Taking::unkept || all.asked > kAskedMax)
+        all.without_heir.insert(move.share);
+      continue;
+    }
+    give(step, heir, move);
+    step.apply(Discarded{session.id, move.sequence});
+    --i;  // The next one is in its place.
+  }
+  all.next = all.end;
+  return true;
+}
+
+void hand_over_shared(Step& step, const Session& session) {
+  SharedHandOver all = hand_over_of(session, Leaving::for_a_while);
+  std::size_t work = kPageWork;
+  if (!hand_over_page(step, session, all, work))
+    step.context.ongoing.leaving.waiting.insert_or_assign(session.id, std::move(all));
+}
+
+void continue_hand_overs(Step& step) {
+  auto& waiting = step.context.ongoing.leaving.waiting;
+  std::size_t work = kPageWork;
+  while (!waiting.empty() && work > 0) {
+    const auto first = waiting.begin();
+    const Session& session = *step.state.session(first->first);
+    // What is left is for the client itself if it is back.
+    const bool is_back = step.context.clients.connections.of(session.id) != nullptr;
+    if (!is_back && !hand_over_page(step, session, first->second, work)) return;
+    waiting.erase(first);
+    if (work > 0) --work;
+  }
+}
+
+void schedule_reclaim(Step& step, std::string_view filter) {
+  const auto* members = step.state.subscriptions().shared_members(filter);
+  if (members == nullptr || members->size() < 2) return;
+  step.watch(step.now.plus_ms(kReclaimDelay_ms), {Due::Kind::share, 0, std::string(filter)});
+}
+
+void schedule_reclaims(Step& step, SessionId session) {
+  schedule_reclaims_after(step, session, "$share/");
+}
+
+void reclaim_shared(Step& step, std::string_view filter) {
+  const auto* members = step.state.subscriptions().shared_members(filter);
+  const auto is_connected = [&step](const Subscription& member) {
+    return step.context.clients.connections.of(member.session) != nullptr;
+  };
+  if (members == nullptr || std::ranges::none_of(*members, is_connected)) return;
+  LeavingSessions& leaving = step.context.ongoing.leaving;
+  for (const Subscription& member : *members) {
+    const Session& session = *step.state.session(member.session);
+    if (is_connected(member) || session.outgoing.size() == 0 || leaving.ending.contains(session.id))
+      continue;
+    SharedHandOver all = hand_over_of(session, Leaving::for_a_while);
+    all.reclaimed = true;
+    leaving.waiting.insert_or_assign(session.id, std::move(all));
+  }
+}
+
+bool pass_on(Step& step, SessionId id, const Delivery& delivery) {
+  if (!is_movable(delivery)) return false;
+  const auto* members = step.state.subscriptions().shared_members(delivery.share);
+  if (members == nullptr || step.members_asked > kAskedMax) return false;
+  step.members_asked += members->size();
+  const Move move = move_of(delivery);
+  const SharedChoice heir =
+      choose_member(step, move.share, *members, {move.message.get(), move.size, move.qos}, id);
+  if (!heir || heir.taking > Taking::away) return false;
+  give(step, heir, move);
+  return true;
+}
+
+}  // namespace tandemq

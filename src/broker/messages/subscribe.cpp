@@ -1,0 +1,275 @@
+#include "broker/messages/subscribe.hpp"
+
+#include "access/lines.hpp"
+#include "base/utf8.hpp"
+#include "broker/bridging/demand.hpp"
+#include "broker/clients/leave.hpp"
+#include "broker/messages/block.hpp"
+#include "broker/messages/retain.hpp"
+#include "broker/messages/share.hpp"
+#include "broker/telemetry/audit.hpp"
+#include "broker/telemetry/problem_notes.hpp"
+#include "broker/telemetry/sys.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+using mqtt::PropertyId;
+using mqtt::ReasonCode;
+
+// Of limits.subscriptions_max a longer filter uses up more than one.
+constexpr std::size_t kUsualFilterBytes = 128;
+constexpr std::size_t kPageFilters = 250;  // About a millisecond.
+// One message may have to visit all deep levels of wildcard filters and all shared groups, in one
+// step. So they are limited for all clients together. A higher limits.subscriptions_max raises
+// both.
+constexpr std::size_t kDeepLevelsMax = 100'000;
+constexpr std::size_t kLevelsPerGroup = 4;  // So there may be 25,000 groups.
+// A session with fewer subscriptions may always create a group, whatever other clients have done.
+constexpr std::size_t kFewFilters = 32;
+
+// The filter that topics are matched with; empty if the whole is not well-formed.
+std::string_view inner_filter(std::string_view filter) {
+  if (!is_shared(filter)) return filter;
+  const auto shared = split_shared(filter);
+  return shared ? shared->filter : std::string_view{};
+}
+
+// [MQTT-4.7.1-1, -2], [MQTT-4.7.3-1], [MQTT-4.8.2-1, -2]: independent of the server's limits.
+bool is_well_formed(std::string_view filter) {
+  const std::string_view inner = inner_filter(filter);
+  // A mount point can make a shared filter too long although its inner filter is not.
+  return filter.size() <= UINT16_MAX && is_valid_filter(inner, {UINT32_MAX, UINT16_MAX});
+}
+
+// A filter that is not well-formed is an error of the client, in each version of MQTT.
+bool ends_connection(Step& step, Connection& connection, std::string_view filter) {
+  if (is_well_formed(filter)) return false;
+  refuse(step, connection,
+         is_shared(filter) ? ReasonCode::protocol_error : ReasonCode::malformed_packet,
+         "the topic filter " + quoted(filter) + " is not valid");
+  return true;
+}
+
+// Why this server does not grant a filter that is well-formed, in words too; success if nothing
+// speaks against it.
+struct Obstacle {
+  ReasonCode reason = ReasonCode::success;
+  std::string_view why;
+};
+
+// Returns why a new subscription would make the routing of one message too long; empty if not.
+std::string_view routing_limit(const Step& step, const Session& session, std::string_view filter) {
+  const SubscriptionIndex& all = step.state.subscriptions();
+  const std::size_t most =
+      std::max<std::size_t>(kDeepLevelsMax, step.context.policy.config.limits.subscriptions_max);
+  const std::string_view inner = inner_filter(filter);
+  if (all.deep_nodes() >= most && has_wildcard(inner) &&
+      !is_valid_filter(inner, {SubscriptionIndex::kShallowLevels, UINT16_MAX}))
+    return "the broker has too many wildcard filters with more than 16 levels "
+           "(limits.subscriptions_max)";
+  if (all.counts().groups >= most / kLevelsPerGroup && session.filters.size() >= kFewFilters &&
+      is_shared(filter) && all.shared_members(filter) == nullptr)
+    return "the broker has too many shared groups (limits.subscriptions_max)";
+  return {};
+}
+
+Obstacle obstacle(const Step& step, const Connection& connection,
+                  const mqtt::SubscribeEntry& entry) {
+  if (connection.origin->bridge) return {};  // A refusal would end the connection to its site.
+  const MqttConfig& mqtt = step.context.policy.config.mqtt;
+  const LimitsConfig& limits = *connection.limits;
+  LimitHits& hits = step.context.telemetry.limit_hits;
+  const Session& session = *step.state.session(connection.session);
+  const std::string_view inner = inner_filter(entry.filter);
+  if (!is_valid_filter(inner, {limits.topic_levels_max, UINT16_MAX})) {
+    hits.add(Limit::topic_levels_max, connection.client_id);
+    return {ReasonCode::topic_filter_invalid, "more levels than limits.topic_levels_max"};
+  }
+  if (!mqtt.allow_control_characters && has_control_character(entry.filter))
+    return {ReasonCode::topic_filter_invalid,
+            "the filter has a control character (mqtt.allow_control_characters)"};
+  if (!may(step, connection, Action::subscribe, entry.filter))
+    return {ReasonCode::not_authorized, "no right to subscribe to this filter"};
+  if (step.context.backpressure.disk_low && session.durable &&
+      !session.filters.contains(entry.filter))
+    return {ReasonCode::quota_exceeded, kDiskFull};
+  const std::size_t count =
+      std::max(session.filters.size(), session.filter_bytes / kUsualFilterBytes);
+  const std::string_view why = count >= limits.subscriptions_max
+                                   ? std::string_view("limits.subscriptions_max is reached")
+                                   : routing_limit(step, session, entry.filter);
+  if (why.empty() || session.filters.contains(entry.filter)) return {};
+  hits.add(Limit::subscriptions_max, connection.client_id);
+  return {ReasonCode::quota_exceeded, why};
+}
+
+Subscription subscription_of(const Connection& connection, const mqtt::SubscribeEntry& entry,
+                             std::uint32_t identifier) {
+  Subscription subscription{connection.session, identifier, {}};
+  const std::uint8_t qos = static_cast<std::uint8_t>(entry.qos);
+  subscription.options.qos = std::min(qos, connection.limits->max_qos) & 0x03U;
+  const bool of_bridge = connection.bridge && !is_shared(entry.filter);
+  subscription.options.no_local = entry.no_local || of_bridge;
+  subscription.options.retain_as_published = entry.retain_as_published || of_bridge;
+  subscription.options.retain_handling = static_cast<RetainHandling>(entry.retain_handling);
+  return subscription;
+}
+
+bool wants_retained(const Subscription& subscription, std::string_view filter, bool is_new) {
+  if (is_shared(filter)) return false;  // [MQTT-4.8.2]: none for shared subscriptions.
+  switch (subscription.options.retain_handling) {
+    case RetainHandling::send:
+      return true;  // [MQTT-3.3.1-9]
+    case RetainHandling::send_if_new:
+      return is_new;  // [MQTT-3.3.1-10]
+    case RetainHandling::do_not_send:
+      return false;  // [MQTT-3.3.1-11]
+  }
+  return false;
+}
+
+void subscribe_to(Step& step, Connection& connection, Subscribing& all,
+                  const mqtt::SubscribeEntry& entry) {
+  const auto [reason, text] = obstacle(step, connection, entry);
+  if (step.context.telemetry.trace.active())
+    step.trace(connection, {}, "SUBSCRIBE " + entry.filter + ": " + std::string(name(reason)));
+  step.record_event(HistoryKind::subscribed, connection.session, reason, entry.filter);
+  if (reason != ReasonCode::success) {
+    if (all.why.empty()) all.why = text;
+    if (reason == ReasonCode::not_authorized)
+      note_denied(step, connection.client_id, kSubscribeTo, entry.filter);
+    return all.ack.reasons.push_back(reason);
+  }
+  const Subscription subscription = subscription_of(connection, entry, all.identifier);
+  const bool is_new = step.state.subscriptions().find(entry.filter, connection.session) == nullptr;
+  step.apply(Subscribed{connection.session, entry.filter, encode_options(subscription.options),
+                        all.identifier});
+  step.context.policy.denied.check_large(step, connection.session);
+  if (is_new) note_demand(step, connection.session, entry.filter);
+  if (is_shared(entry.filter)) schedule_reclaim(step, entry.filter);
+  // [MQTT-3.8.4-3]: retained messages are sent again. If the client has asked for those of new
+  // subscriptions only, the rest of them must not be lost.
+  if (subscription.options.retain_handling != RetainHandling::send_if_new)
+    end_retained(step, connection.session, entry.filter);
+  all.ack.reasons.push_back(static_cast<ReasonCode>(subscription.options.qos));
+  if (!wants_retained(subscription, entry.filter, is_new)) return;
+  begin_retained(step, connection.session, entry.filter);  // In the record of the subscription.
+  all.retained.insert_or_assign(entry.filter, subscription);
+}
+
+void unsubscribe_from(Step& step, Connection& connection, Subscribing& all,
+                      const std::string& filter) {
+  const bool there = step.state.session(connection.session)->filters.contains(filter);
+  if (there) {
+    step.apply(Unsubscribed{connection.session, filter});
+    step.context.backpressure.room_made =
+        true;  // A publisher need not wait for this receiver any more.
+  }
+  const ReasonCode reason = there ? ReasonCode::success : ReasonCode::no_subscription_existed;
+  step.record_event(HistoryKind::unsubscribed, connection.session, reason, filter);
+  all.ack.reasons.push_back(reason);
+  if (step.context.telemetry.trace.active()) step.trace(connection, {}, "UNSUBSCRIBE " + filter);
+}
+
+// The next page; true when all is done.
+bool process_page(Step& step, Connection& connection, Subscribing& all) {
+  std::size_t left = kPageFilters;
+  for (; all.next < all.entries.size() + all.filters.size(); ++all.next, --left) {
+    if (left == 0) return false;
+    if (all.filters.empty()) {
+      subscribe_to(step, connection, all, all.entries[all.next]);
+    } else {
+      unsubscribe_from(step, connection, all, all.filters[all.next]);
+    }
+  }
+  if (!std::exchange(all.answered, true)) {
+    all.ack.properties = step.reason_string(connection, all.why, all.ack.reasons.size());
+    step.wait_for_log(connection);
+    step.send_packet(connection, std::move(all.ack));
+  }
+  for (; !all.retained.empty(); all.retained.erase(all.retained.begin()), --left) {
+    if (left == 0) return false;
+    const auto& [filter, subscription] = *all.retained.begin();
+    send_sys(step, connection, filter, subscription);
+  }
+  return true;
+}
+
+void begin(Step& step, Connection& connection, Subscribing all) {
+  if (process_page(step, connection, all)) return continue_retained(step, connection);
+  connection.subscribing = true;
+  revoke_routes(step.context, connection);  // Its next packets are parked.
+  step.context.ongoing.subscribing.insert_or_assign(connection.id, std::move(all));
+}
+
+// Gives the options of a bridge to the subscriptions whose filters follow `after`.
+void set_bridge_options(Step& step, ConnectionId id, std::string after) {
+  const Connection* const connection = step.context.clients.connections.find(id);
+  if (connection == nullptr || connection->session == SessionId::none) return;
+  const auto& filters = step.state.session(connection->session)->filters;
+  for (auto next = filters.upper_bound(after); next != filters.end();
+       next = filters.upper_bound(after)) {
+    after = *next;
+    Subscription subscription = *step.state.subscriptions().find(after, connection->session);
+    SubscriptionOptions& options = subscription.options;
+    if (!is_shared(after) && !(options.no_local && options.retain_as_published)) {
+      options.no_local = options.retain_as_published = true;
+      step.apply(
+          Subscribed{connection->session, after, encode_options(options), subscription.identifier});
+    }
+    if (!step.must_yield()) continue;
+    step.context.ongoing.deferred.emplace_back(
+        [id, after](Step& later) { set_bridge_options(later, id, after); });
+    return;
+  }
+}
+
+}  // namespace
+
+void resume_bridge(Step& step, const Connection& connection) {
+  set_bridge_options(step, connection.id, "");
+}
+
+void subscribe(Step& step, Connection& connection, mqtt::Subscribe packet) {
+  const std::uint32_t identifier =
+      packet.properties.number(PropertyId::subscription_identifier).value_or(0);
+  for (const mqtt::SubscribeEntry& entry : packet.entries)
+    if (ends_connection(step, connection, entry.filter)) return;
+
+  Subscribing all;
+  all.entries = std::move(packet.entries);
+  all.identifier = identifier;
+  all.ack = {mqtt::PacketType::suback, packet.packet_id, {}, {}};
+  begin(step, connection, std::move(all));
+}
+
+void unsubscribe(Step& step, Connection& connection, mqtt::Unsubscribe packet) {
+  for (const std::string& filter : packet.filters)
+    if (ends_connection(step, connection, filter)) return;
+  Subscribing all;
+  all.filters = std::move(packet.filters);
+  all.ack = {mqtt::PacketType::unsuback, packet.packet_id, {}, {}};
+  begin(step, connection, std::move(all));
+}
+
+void continue_subscribing(Step& step) {
+  if (step.context.ongoing.subscribing.empty()) return;
+  const auto first = step.context.ongoing.subscribing.begin();
+  Connection* const connection = step.context.clients.connections.find(first->first);
+  const bool is_there = connection != nullptr && connection->phase == ConnectionPhase::ready;
+  if (is_there && !process_page(step, *connection, first->second)) return;
+  step.context.ongoing.subscribing.erase(first);
+  if (!is_there) return;
+  connection->subscribing = false;
+  continue_retained(step, *connection);
+  unblock(step, *connection);
+}
+
+}  // namespace tandemq

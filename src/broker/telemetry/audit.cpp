@@ -1,0 +1,188 @@
+#include "broker/telemetry/audit.hpp"
+
+#include "base/excerpt.hpp"
+#include "broker/clients/denied_subscriptions.hpp"
+#include "broker/step.hpp"
+
+#include <array>
+#include <string_view>
+#include <utility>
+
+namespace tandemq {
+
+using mqtt::ReasonCode;
+
+std::string_view name(AuditEvent::What what) {
+  constexpr std::array<std::string_view, 10> kNames = {
+      "connected",        "disconnected",   "login_refused", "login_paused",   "publish_denied",
+      "subscribe_denied", "receive_denied", "roles_unknown", "login_repeated", "publish_refused"};
+  return kNames.at(static_cast<std::size_t>(what));
+}
+
+void Audit::listen(Listener listener, bool everything) {
+  listener_ = std::move(listener);
+  everything_ = everything && listener_ != nullptr;
+}
+
+bool is_warning(AuditEvent::What what) {
+  return what == AuditEvent::What::login_paused || what == AuditEvent::What::roles_unknown ||
+         what == AuditEvent::What::login_repeated || what == AuditEvent::What::publish_refused;
+}
+
+void Audit::report(AuditEvent&& event) const {
+  if ((everything_ || is_warning(event.what)) && listener_) listener_(std::move(event));
+}
+
+bool Audit::is_due(AuditEvent::What what, const std::string& client_id, Instant now,
+                   std::uint64_t& count) {
+  if (!everything_ && !is_warning(what)) return false;
+  const std::pair key{what, excerpt(client_id)};
+  if (quiet_.size() >= kQuietMax && !quiet_.contains(key)) quiet_.clear();
+  Quiet& quiet = quiet_[key];
+  ++quiet.count;
+  if (now < quiet.until) return false;
+  count = std::exchange(quiet.count, 0);
+  quiet.until = now.plus_s(AuditEvent::kQuietS);
+  return true;
+}
+
+AuditEvent audit_event(const Step& step, const Connection& connection, AuditEvent::What what) {
+  AuditEvent event;
+  event.what = what;
+  event.at = step.now;
+  event.client_id = excerpt(connection.client_id);
+  event.user_name = excerpt(connection.user_name);
+  if (connection.user_name.empty() && connection.connect && connection.connect->user_name)
+    event.user_name = excerpt(*connection.connect->user_name);
+  event.address = connection.origin->address;
+  event.listener = connection.origin->listener.text();
+  return event;
+}
+
+namespace {
+
+// Of a session whose client may be away.
+AuditEvent denied_event(const Step& step, const Session& session, Action action,
+                        std::string_view topic) {
+  AuditEvent event;
+  event.what = action == Action::receive ? AuditEvent::What::receive_denied
+                                         : AuditEvent::What::subscribe_denied;
+  event.at = step.now;
+  event.client_id = excerpt(session.client_id);
+  event.user_name = excerpt(session.user_name);
+  event.topic = excerpt(topic);
+  const Connection* connection = step.context.clients.connections.of(session.id);
+  if (connection != nullptr) {
+    event.address = connection->origin->address;
+    event.listener = connection->origin->listener.text();
+  }
+  const PrincipalView identity = identity_of(session, connection);
+  event.rule = step.context.policy.access->check(identity, action, topic).line;
+  return event;
+}
+
+}  // namespace
+
+void audit_connected(const Step& step, const Connection& connection) {
+  if (!step.context.telemetry.audit.active()) return;
+  AuditEvent event = audit_event(step, connection, AuditEvent::What::connected);
+  event.version = connection.version;
+  event.roles = connection.login_details().roles;
+  step.context.telemetry.audit.report(std::move(event));
+}
+
+void audit_unknown_roles(const Step& step, const Connection& connection) {
+  const std::vector<std::string>& roles = connection.login_details().roles;
+  if (roles.empty() ||
+      step.context.policy.access->acl(connection.origin->listener_number) == nullptr)
+    return;
+  AuditEvent event = audit_event(step, connection, AuditEvent::What::roles_unknown);
+  event.roles =
+      step.context.policy.access->unknown_roles(roles, connection.origin->listener_number);
+  if (event.roles.empty()) return;
+  event.why = "client '" + event.client_id + "' brings a role that auth.acl_file does not have: '" +
+              event.roles.front() + "'";
+  step.context.telemetry.audit.report(std::move(event));
+}
+
+void audit_end(const Step& step, const Connection& connection, std::optional<ReasonCode> reason,
+               std::string_view why) {
+  if (!step.context.telemetry.audit.active() || connection.origin->admin) return;
+  const bool was_connected = connection.phase == ConnectionPhase::ready;
+  if (!was_connected && connection.phase != ConnectionPhase::verifying &&
+      connection.phase != ConnectionPhase::authenticating)
+    return;
+  AuditEvent event =
+      audit_event(step, connection,
+                  was_connected ? AuditEvent::What::disconnected : AuditEvent::What::login_refused);
+  if (!was_connected) event.version = connection.version;
+  event.reason = reason;
+  event.why = excerpt(why);
+  step.context.telemetry.audit.report(std::move(event));
+}
+
+bool may(const Step& step, const Connection& connection, Action action, std::string_view topic) {
+  const Verdict verdict = step.context.policy.access->check(connection.identity(), action, topic);
+  if (verdict.allowed) return true;
+  if (!step.context.telemetry.audit.active()) return false;
+  AuditEvent event = audit_event(step, connection,
+                                 action == Action::publish ? AuditEvent::What::publish_denied
+                                                           : AuditEvent::What::subscribe_denied);
+  event.topic = excerpt(topic);
+  event.rule = verdict.line;
+  step.context.telemetry.audit.report(std::move(event));
+  return false;
+}
+
+void audit_refused(Step& step, const Connection& connection, std::string_view topic,
+                   ReasonCode reason, std::string_view why, bool is_will) {
+  std::uint64_t count = 0;
+  if (!step.context.telemetry.audit.is_due(AuditEvent::What::publish_refused, connection.client_id,
+                                           step.now, count))
+    return;
+  AuditEvent event = audit_event(step, connection, AuditEvent::What::publish_refused);
+  event.topic = excerpt(topic);
+  event.reason = reason;
+  event.count = count;
+  event.why = "client '" + event.client_id + "' from " + event.address +
+              (is_will ? " left a will for '" : " published to '") + event.topic +
+              "': " + std::string(why) +
+              (is_will ? ". The will was dropped" : ". The message was acknowledged and dropped") +
+              " (mqtt.refused_publish)";
+  if (count > 1) event.why += ", " + std::to_string(count) + " messages since the last such line";
+  step.context.telemetry.audit.report(std::move(event));
+}
+
+void audit_receive_denied(const Step& step, const Session& session, std::string_view topic) {
+  std::uint64_t count = 0;
+  if (!step.context.telemetry.audit.is_due(AuditEvent::What::receive_denied, session.client_id,
+                                           step.now, count))
+    return;
+  AuditEvent event = denied_event(step, session, Action::receive, topic);
+  event.count = count;
+  step.context.telemetry.audit.report(std::move(event));
+}
+
+void audit_subscription_denied(const Step& step, const Session& session, std::string_view filter) {
+  if (!step.context.telemetry.audit.active()) return;
+  AuditEvent event = denied_event(step, session, Action::subscribe, filter);
+  event.why = "a subscription made before";
+  step.context.telemetry.audit.report(std::move(event));
+}
+
+void audit_will_denied(const Step& step, const WillSet& will) {
+  if (!step.context.telemetry.audit.active()) return;
+  AuditEvent event;
+  event.what = AuditEvent::What::publish_denied;
+  event.at = step.now;
+  event.client_id = excerpt(will.client_id);
+  event.user_name = excerpt(will.user_name);
+  event.topic = excerpt(will.message->topic);
+  event.why = "a will";
+  event.rule = step.context.policy.access
+                   ->check({will.client_id, will.user_name}, Action::publish, will.message->topic)
+                   .line;
+  step.context.telemetry.audit.report(std::move(event));
+}
+
+}  // namespace tandemq

@@ -1,0 +1,154 @@
+#include "broker/telemetry/history.hpp"
+
+#include "base/excerpt.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <cstring>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr unsigned kTextBits = 8;       // Of the size in a HistoryText.
+constexpr std::size_t kTextShare = 16;  // Bytes of text an event; many share the one before.
+
+// The lsn whose lower half is known and which is not far from `near`.
+Lsn whole_lsn(std::uint32_t low, Lsn near) {
+  return near - (static_cast<std::uint32_t>(near) - low);
+}
+
+HistoryRow row_of(const HistoryEvent& event, Lsn lsn, std::string_view text) {
+  HistoryRow row{event.at,     lsn,          event.what, event.message,
+                 event.number, event.detail, event.qos,  std::string(text)};
+  if (event.is_sum) row.more = std::exchange(row.number, 0);
+  return row;
+}
+
+}  // namespace
+
+std::string_view name(HistoryKind what) {
+  switch (what) {
+    case HistoryKind::opened:
+      return "session opened";
+    case HistoryKind::resumed:
+      return "session resumed";
+    case HistoryKind::refused:
+      return "CONNECT refused";
+    case HistoryKind::suspended:
+      return "disconnected";
+    case HistoryKind::ended:
+      return "session ended";
+    case HistoryKind::subscribed:
+      return "SUBSCRIBE";
+    case HistoryKind::unsubscribed:
+      return "UNSUBSCRIBE";
+    case HistoryKind::publish_in:
+      return "PUBLISH in";
+    case HistoryKind::answered:
+      return "answer";
+    case HistoryKind::pubrel_in:
+      return "PUBREL in";
+    case HistoryKind::publish_out:
+      return "PUBLISH out";
+    case HistoryKind::pubrel_out:
+      return "PUBREL out";
+    case HistoryKind::puback_in:
+      return "PUBACK in";
+    case HistoryKind::pubrec_in:
+      return "PUBREC in";
+    case HistoryKind::pubcomp_in:
+      return "PUBCOMP in";
+    case HistoryKind::acknowledged:
+      return "acknowledged";
+    case HistoryKind::queued:
+      return "queued";
+    case HistoryKind::passed_over:
+      return "not queued";
+    case HistoryKind::discarded:
+      return "discarded";
+    case HistoryKind::dropped:
+      return "dropped";
+    case HistoryKind::repeated:
+      return "repeated";
+    case HistoryKind::returned:
+      return "returned";
+  }
+  return "unknown";
+}
+
+History::History(std::size_t events_max)
+    : mask_(std::bit_ceil(events_max) - 1),
+      text_mask_((mask_ + 1) * kTextShare - 1),
+      texts_(std::make_unique_for_overwrite<char[]>(text_mask_ + 1 + kTextMax)) {
+  events_.reserve(mask_ + 1);
+}
+
+[[gnu::noinline]] void History::grow() {
+  events_.emplace_back();
+}
+
+HistoryText History::put_text(std::string_view text) {
+  const std::uint64_t at = texts_size_;
+  const std::size_t size = std::min(text.size(), kTextMax);
+  texts_size_ += size;
+  // `text` may lie in `texts_`, and the data of an empty one may be null.
+  if (size != 0) std::memmove(&texts_[at & text_mask_], text.data(), size);
+  return static_cast<HistoryText>((at << kTextBits) | size);
+}
+
+std::uint64_t History::size() const {
+  return std::min(appended_, mask_ + 1);
+}
+
+std::string_view History::text_at(HistoryText place) const {
+  const std::uint64_t at = static_cast<std::uint64_t>(place) >> kTextBits;
+  const std::size_t size = static_cast<std::uint64_t>(place) & kTextMax;
+  if (texts_size_ - at > text_mask_ + 1) return {};  // Others have taken its place.
+  return {&texts_[at & text_mask_], size};
+}
+
+HistoryCursor History::walk(std::string client_id, SessionId session) const {
+  return {std::move(client_id), session, appended_, size() == 0, Instant::never()};
+}
+
+std::vector<History::TopicRow> History::page_topic(std::uint64_t& before, std::string_view topic,
+                                                   std::size_t visits) const {
+  std::vector<TopicRow> rows;
+  const std::uint64_t oldest = appended_ - size();
+  before = std::min(before, appended_);
+  for (; visits > 0 && before > oldest; --visits) {
+    const HistoryEvent& event = events_[--before & mask_];
+    const bool is_asked = event.what == HistoryKind::publish_in ||
+                          event.what == HistoryKind::publish_out ||
+                          event.what == HistoryKind::dropped;
+    if (is_asked && text_at(event.text) == topic.substr(0, kTextMax))
+      rows.push_back({row_of(event, 0, excerpt(topic)), event.session});
+  }
+  if (before <= oldest) before = 0;
+  return rows;
+}
+
+std::vector<HistoryRow> History::page(HistoryCursor& cursor, std::size_t visits,
+                                      Lsn next_lsn) const {
+  std::vector<HistoryRow> rows;
+  const std::uint64_t oldest = appended_ - size();
+  for (; visits > 0 && cursor.before > oldest; --visits) {
+    const HistoryEvent& event = events_[--cursor.before & mask_];
+    const std::string_view text = text_at(event.text);
+    cursor.oldest = event.at;
+    // They name the client; all others its session.
+    const bool names = event.what == HistoryKind::ended || event.what == HistoryKind::refused;
+    if (names && text == std::string_view(cursor.client_id).substr(0, kTextMax)) {
+      if (event.what == HistoryKind::ended) cursor.session = event.session;
+    } else if (names || event.session == SessionId::none || event.session != cursor.session) {
+      continue;
+    }
+    rows.push_back(row_of(event, whole_lsn(event.lsn, next_lsn), names ? "" : text));
+    if (event.what == HistoryKind::opened) cursor.session = SessionId::none;
+  }
+  cursor.done = cursor.before <= oldest;
+  return rows;
+}
+
+}  // namespace tandemq

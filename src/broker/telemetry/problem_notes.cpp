@@ -1,0 +1,201 @@
+#include "broker/telemetry/problem_notes.hpp"
+
+#include "base/checksum.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace tandemq {
+namespace {
+
+using mqtt::ReasonCode;
+
+constexpr std::int64_t kShortLifeMs = 10'000;  // Of a connection that another one takes over.
+constexpr std::int64_t kSecondMs = 1'000;
+constexpr std::size_t kComparedBytes = 256;  // Of a payload.
+
+std::string_view client_or_host(const Connection& connection) {
+  return connection.client_id.empty() ? host_of(connection.origin->address)
+                                      : std::string_view(connection.client_id);
+}
+
+// "8883" of "mqtts://0.0.0.0:8883?cert=..."; a unix socket has its path.
+std::string_view port_of(std::string_view url) {
+  url = url.substr(0, url.find('?'));
+  const std::size_t scheme = url.find("://");
+  if (scheme != std::string_view::npos) url.remove_prefix(scheme + 3);
+  if (url.starts_with('/')) return url;
+  url = url.substr(0, url.find('/'));
+  const std::size_t colon = url.rfind(':');
+  return colon == std::string_view::npos ? url : url.substr(colon + 1);
+}
+
+// Where clients that speak this find a port.
+std::string port_for(const BrokerContext& context, bool tls, bool websocket) {
+  for (const ListenerConfig& one : context.policy.config.listeners)
+    if (one.tls.has_value() == tls && one.websocket.has_value() == websocket &&
+        one.unix_path.empty())
+      return "port " + std::to_string(one.port);
+  const std::string scheme = websocket ? (tls ? "wss" : "ws") : (tls ? "mqtts" : "mqtt");
+  return "a new port: add 'listener = " + scheme + "://...' to tandemq.conf first";
+}
+
+// The client gets the same answer for all three, so that it cannot find out which users exist.
+std::string login_detail(const Step& step, const Connection& connection, std::string_view why) {
+  const auto& user = connection.connect->user_name;
+  if (!user || why != kWrongPassword) return std::string(why);
+  const PasswordFile* file =
+      step.context.policy.access->passwords(connection.origin->listener_number);
+  const bool unknown = file != nullptr && file->find(*user) == nullptr;
+  return unknown ? "the user '" + *user + "' does not exist"
+                 : "the password of user '" + *user + "' is wrong";
+}
+
+void note_refused_connect(Step& step, const Connection& connection, ReasonCode reason,
+                          std::string_view why) {
+  Problems& problems = step.context.telemetry.notes.problems;
+  const std::string& address = connection.origin->address;
+  Sighting seen{ProblemKind::refused, client_or_host(connection), address, why};
+  const bool logs_in = connection.connect != nullptr;
+  std::string detail;
+  if (logs_in &&
+      (reason == ReasonCode::bad_user_name_or_password || reason == ReasonCode::not_authorized)) {
+    seen.kind = ProblemKind::wrong_login;
+    detail = login_detail(step, connection, why);
+    seen.detail = detail;
+  } else if (reason == ReasonCode::connection_rate_exceeded && logs_in) {
+    const Problem* culprit = problems.worst_at(ProblemKind::wrong_login, host_of(address));
+    seen.kind = ProblemKind::login_wait;
+    seen.subject = host_of(address);
+    if (culprit != nullptr) detail = culprit->subject;
+    seen.other = culprit == nullptr ? std::string_view("one of its clients") : detail;
+    return problems.see(seen, step.now);
+  } else if (reason == ReasonCode::quota_exceeded ||
+             reason == ReasonCode::connection_rate_exceeded) {
+    seen.kind = ProblemKind::connection_limit;
+  }
+  problems.see(seen, step.now);
+}
+
+bool breaks_rule(ReasonCode reason) {
+  switch (reason) {
+    case ReasonCode::malformed_packet:
+    case ReasonCode::protocol_error:
+    case ReasonCode::packet_too_large:
+    case ReasonCode::topic_alias_invalid:
+    case ReasonCode::receive_maximum_exceeded:
+    case ReasonCode::qos_not_supported:
+    case ReasonCode::retain_not_supported:
+    case ReasonCode::subscription_identifiers_not_supported:
+      return true;
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+void note_refusal(Step& step, const Connection& connection, ReasonCode reason,
+                  std::string_view why) {
+  if (connection.origin->admin) return;
+  if (connection.phase != ConnectionPhase::ready)
+    return note_refused_connect(step, connection, reason, why);
+  if (breaks_rule(reason))
+    step.context.telemetry.notes.problems.see(
+        {ProblemKind::bad_packet, connection.client_id, connection.origin->address, why}, step.now);
+}
+
+void note_loss(Step& step, const Connection& connection, std::string_view why) {
+  if (connection.origin->admin) return;
+  step.context.telemetry.notes.problems.see(
+      {ProblemKind::reconnects, connection.client_id, connection.origin->address, why}, step.now);
+}
+
+bool note_takeover(Step& step, const Connection& earlier, const Connection& next) {
+  const std::string_view was = host_of(earlier.origin->address);
+  const std::string_view is = host_of(next.origin->address);
+  const bool fights = ms_between(earlier.origin->opened_at, step.now) < kShortLifeMs;
+  Problems& problems = step.context.telemetry.notes.problems;
+  if (was != is || fights) {
+    problems.see({ProblemKind::shared_client_id,
+                  next.client_id,
+                  next.origin->address,
+                  {},
+                  was == is ? std::string_view("a second program there") : was},
+                 step.now);
+    return false;
+  }
+  problems.see({ProblemKind::half_open, next.client_id, next.origin->address}, step.now);
+  return true;
+}
+
+void note_silence(Step& step, const Connection& connection, std::int64_t silent_ms) {
+  const std::string promised = std::to_string(connection.keep_alive_s);
+  const std::string silent =
+      std::to_string(silent_ms / kSecondMs) + " s" +
+      (connection.will_set ? "" : "; it has no will, so no other client was notified");
+  step.context.telemetry.notes.problems.see(
+      {ProblemKind::silent, connection.client_id, connection.origin->address, promised, silent},
+      step.now);
+}
+
+void note_denied(Step& step, std::string_view client_id, std::string_view action,
+                 std::string_view topic) {
+  step.context.telemetry.notes.problems.see({ProblemKind::denied, client_id, {}, topic, action},
+                                            step.now);
+}
+
+void note_language(Step& step, const Connection& connection, Speaks speaks) {
+  const Origin& origin = *connection.origin;
+  const bool tls = speaks == Speaks::tls;
+  const std::string right = port_for(step.context, tls, !tls);
+  step.context.telemetry.notes.problems.see(
+      {tls ? ProblemKind::tls_on_plain_port : ProblemKind::http_on_mqtt_port,
+       host_of(origin.address), origin.address, port_of(origin.listener.text()), right},
+      step.now);
+}
+
+void note_turned_away(Step& step, const TurnedAway& event) {
+  using Why = TurnedAway::Why;
+  Sighting seen{ProblemKind::tls_failed, host_of(event.address), event.address,
+                port_of(event.listener), event.text};
+  const bool no_tls = event.why == Why::no_tls;
+  const std::string right =
+      no_tls || event.why == Why::no_websocket ? port_for(step.context, false, false) : "";
+  if (!right.empty()) seen.other = right;
+  if (no_tls) seen.kind = ProblemKind::plain_on_tls_port;
+  if (event.why == Why::no_websocket) seen.kind = ProblemKind::mqtt_on_http_port;
+  if (event.why == Why::distrusted) seen.kind = ProblemKind::distrusted;
+  if (event.why == Why::client_certificate) seen.kind = ProblemKind::client_certificate;
+  if (event.why == Why::tls_mismatch) seen.kind = ProblemKind::tls_mismatch;
+  step.context.telemetry.notes.problems.see(seen, step.now);
+}
+
+void note_ring(Step& step, const Connection& connection, std::string_view topic) {
+  step.context.telemetry.notes.problems.see(
+      {ProblemKind::ring, connection.client_id, connection.origin->address, topic}, step.now);
+}
+
+void note_echo(Step& step, Connection& connection, const Message& message) {
+  Echo& echo = connection.change_habits().echo;
+  const std::uint32_t digest = table_hash(ByteView(message.payload).substr(0, kComparedBytes));
+  if (std::find(echo.digests.begin(), echo.digests.end(), digest) != echo.digests.end()) {
+    ++echo.count;
+  } else {
+    echo.digests[echo.next++ % echo.digests.size()] = digest;
+  }
+  const std::int64_t ms = ms_between(echo.since, step.now);
+  if (ms < kSecondMs) return;
+  const std::uint64_t rate = echo.count * kSecondMs / static_cast<std::uint64_t>(ms);
+  if (rate >= Echo::kLoopRate) {
+    const std::string text = std::to_string(rate);
+    step.context.telemetry.notes.problems.see(
+        {ProblemKind::loop, connection.client_id, connection.origin->address, message.topic, text,
+         echo.count},
+        step.now);
+  }
+  echo.since = step.now;
+  echo.count = 0;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,281 @@
+#include "broker/telemetry/problem_rules.hpp"
+
+#include <array>
+
+namespace tandemq {
+namespace {
+
+using Kind = ProblemKind;
+
+constexpr std::int64_t kMinute = 60;
+constexpr std::int64_t kHour = 3'600;
+
+// In the order of ProblemKind.
+constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
+    {Kind::no_primary, "no_primary", 10, 10, 10, "Serves no clients. {detail}.", "{other}."},
+    {Kind::disk_full, "disk_full", 1, kMinute, kMinute,
+     "Its disk is nearly full, so no new messages are stored.",
+     "Make room on the disk of {detail}. 'tandemqctl doctor' shows how much is free."},
+    {Kind::store_damaged, "store_damaged", 1, 10, 10, "Its stored data are damaged: {detail}.",
+     "Check the disk (dmesg). {other}."},
+    {Kind::unreadable_message, "unreadable_message", 1, 10, 10,
+     "One of its messages cannot be read from the disk. The broker retries and drops nothing; "
+     "messages waiting: {detail}.",
+     "Repair the store as the problem of the node describes. If the node has no such problem, it "
+     "is out of files or memory: 'tandemqctl doctor'."},
+    {Kind::disk_stalled, "disk_stalled", 1, 10, 10,
+     "Its disk does not complete writes, so this node can neither acknowledge messages nor take "
+     "over.",
+     "Check the disk of {detail} with 'dmesg', and whether a snapshot has frozen its file system. "
+     "The node continues by itself when the disk responds."},
+    {Kind::certificate_expired, "certificate_expired", 1, kMinute, kMinute,
+     "The certificate of this listener has expired, so clients refuse to connect.",
+     "Renew its files, then run 'tandemqctl tls reload'."},
+    {Kind::no_standby, "no_standby", 10, 10, 10,
+     "The other node of the pair is not connected ({detail}).",
+     "Start tandemqd there and look at the network between both: 'tandemqctl doctor'."},
+    {Kind::repaired, "repaired", 1, kMinute, 24 * 60 * kMinute,
+     "Leads without the data that were damaged: {detail}.",
+     "See the log and data.dir/quarantine for the missing data, and check the disk."},
+    {Kind::refilling, "refilling", 1, 10, 10,
+     "Has damaged data, and cannot take over. The full sync that replaces them is {detail}.",
+     "Keep the other node running, and check the disk of this one."},
+    {Kind::archive_stalled, "archive_stalled", 1, 10, 10, "Its log cannot be archived: {detail}.",
+     "Repair store.archive_dir; the node then continues by itself. Until then the log grows, and a "
+     "restore cannot reach the present."},
+    {Kind::no_backup, "no_backup", 1, 10, 10, "Its nightly backup {detail}.",
+     "Read 'journalctl -u tandemq-backup' on that node, remove the cause, and run 'systemctl start "
+     "tandemq-backup'."},
+    {Kind::two_sites, "two_sites", 1, kMinute, kMinute,
+     "Leads, too, at another site ({detail}): clients of the two sites do not see each other's "
+     "messages.",
+     "Run 'tandemqctl site follow HOST' on both nodes of the old site: see "
+     "docs/guides/going-home.md. After a drill, stop the follower instead."},
+    {Kind::slow_commit, "slow_commit", 1, kMinute, 2 * kMinute,
+     "Acknowledgements take {detail}, because {other}.",
+     "Look at the disks of both nodes and the network between them: 'tandemqctl status'."},
+    {Kind::queue_full, "queue_full", 1, kMinute, kMinute, "Its queue is full: {detail}.",
+     "Reconnect this client. If it is gone for good, delete its session with these messages: "
+     "tandemqctl sessions delete {subject argument}"},
+    {Kind::bridge_down, "bridge_down", 1, kMinute, kMinute,
+     "This bridge has no working connection to {other}: {detail}.",
+     "Run 'tandemqctl bridge test' with its name, and look at the other site. Until then messages "
+     "wait here: 'tandemqctl bridge list'."},
+    {Kind::bridge_session_lost, "bridge_session_lost", 1, kMinute, kHour,
+     "The other site, {detail}, has lost the session of this bridge, and the messages that waited "
+     "there.",
+     "Switch on persistence at that broker, and check how long it keeps sessions and how many "
+     "messages."},
+    {Kind::not_carried, "not_carried", 1, kMinute, 10 * kMinute,
+     "This bridge does not carry some messages, such as one to '{other}': {detail}.",
+     "Check the access rules and the size limit of the other site, and 'tandemqctl bridge "
+     "settings'. If 'bridge show' counts kept messages, 'bridge retry' sends them again; 'drops' "
+     "lists the others."},
+    {Kind::sink_stalled, "sink_stalled", 1, kMinute, kMinute,
+     "This sink cannot write to its database: {detail}.",
+     "Correct the database or the table; the sink then continues by itself. Until then messages "
+     "wait here: 'tandemqctl queue list'."},
+    {Kind::sink_unsubscribed, "sink_unsubscribed", 1, kMinute, kMinute,
+     "This sink misses messages, because it cannot subscribe to {detail}.",
+     "Check the access rules and limits of its user, or 'topic' in its settings. The sink keeps "
+     "trying."},
+    {Kind::sink_refused_rows, "sink_refused_rows", 1, kMinute, kMinute,
+     "The database of this sink has refused single messages: {detail}.",
+     "See the column 'reason' there, then replay or delete the rows: docs/SINKS.md, 'Refused "
+     "rows'."},
+    {Kind::follower_away, "follower_away", 20, 30, 30,
+     "No follower at another site is connected here: {detail}.",
+     "Start tandemqd there and look at the network between the sites. If this site were lost now, "
+     "what the follower lacks would be lost."},
+    {Kind::follower_behind, "follower_behind", 20, 30, 30,
+     "This follower at another site is behind: it lacks {detail}.",
+     "Look at the line between the sites: it carries less than clients publish. No client waits "
+     "for it."},
+    {Kind::loop, "loop", 150, kMinute, kMinute,
+     "Publishes to '{detail}' what it receives from there: a loop, {other} messages a second.",
+     "Let it publish to another topic. In MQTT 5, a subscription with No Local also helps."},
+    {Kind::ring, "ring", 1, kMinute, 10 * kMinute,
+     "Sends back what this site has sent to another one, such as messages to '{detail}': the "
+     "bridges form a ring, and this one does not use MQTT 5. What comes back is dropped.",
+     "Remove one bridge of the ring, or let this one use MQTT 5: 'bridge_protocol_version "
+     "mqttv50' in mosquitto.conf."},
+    {Kind::same_site, "same_site", 1, kMinute, 10 * kMinute,
+     "Its site has the same name as this one, so its messages, such as those to '{detail}', are "
+     "dropped: it is this broker, or its data are a copy of ours.",
+     "Check the address of the bridge. On a copy, run 'tandemqctl bridge rename-site'."},
+    {Kind::invalid_bridge, "invalid_bridge", 1, 10, 10,
+     "This bridge does not run, because its stored settings are not valid: {detail}.",
+     "Correct its file and run 'tandemqctl bridge apply' with it. Until then messages wait here."},
+    {Kind::invalid_data, "invalid_data", 1, kMinute, kHour,
+     "The stored data held {detail}, which is not allowed. It was removed.",
+     "No repair is needed. An earlier version has accepted it: find out which client sent it."},
+    {Kind::shared_client_id, "shared_client_id", 3, kMinute, 5 * kMinute,
+     "Two devices use this client id: {address} and {other}. Each disconnects the other one.",
+     "Give one of them another client id.", true},
+    {Kind::login_wait, "login_wait", 1, kMinute, 5 * kMinute,
+     "Logins from this address are refused for a while, because '{other}' sends wrong passwords.",
+     "Correct the password of '{other}'."},
+    {Kind::wrong_login, "wrong_login", 1, kMinute, 10 * kMinute,
+     "Cannot log in: {detail}. It connects from {address}.",
+     "Correct it in the device. 'tandemqctl passwd set' changes it in the broker, but then all "
+     "devices with that user name need the new one.",
+     true},
+    {Kind::connection_limit, "connection_limit", 1, kMinute, 5 * kMinute, "Was refused: {detail}.",
+     "Look for connections that are not needed ('tandemqctl clients list'), or raise the limit."},
+    {Kind::refused, "refused", 1, kMinute, 10 * kMinute, "Was refused: {detail}.",
+     "See its last connections: tandemqctl explain {subject argument}", true},
+    {Kind::tls_on_plain_port, "tls_on_plain_port", 1, kMinute, 10 * kMinute,
+     "Speaks TLS on port {detail}, which takes no TLS.",
+     "Switch TLS off in the device, or set it to {other}."},
+    {Kind::plain_on_tls_port, "plain_on_tls_port", 1, kMinute, 10 * kMinute,
+     "Speaks without TLS on port {detail}, which takes only TLS.",
+     "Switch TLS on in the device, or set it to {other}."},
+    {Kind::http_on_mqtt_port, "http_on_mqtt_port", 1, kMinute, 10 * kMinute,
+     "Speaks HTTP or WebSocket on port {detail}, which takes plain MQTT.",
+     "Set the client to {other}."},
+    {Kind::mqtt_on_http_port, "mqtt_on_http_port", 1, kMinute, 10 * kMinute,
+     "Speaks plain MQTT on port {detail}, which takes WebSocket.",
+     "Switch WebSocket on in the client, or set it to {other}."},
+    {Kind::http_flood, "http_flood", 1, kMinute, 5 * kMinute,
+     "Opens too many connections to admin.http, so the broker closes the oldest ones.",
+     "Stop the program at this address, or block it in the firewall."},
+    {Kind::console_login, "console_login", 1, kMinute, 10 * kMinute,
+     "Tried to log in to the web console with a code that is wrong, used or expired.",
+     "Run 'tandemqctl console' for a new code. If the address is unknown, block it in the "
+     "firewall."},
+    {Kind::distrusted, "distrusted", 1, kMinute, 10 * kMinute,
+     "Does not accept the certificate of port {detail} ({other}).",
+     "Install the CA certificate in the device. 'tandemqctl doctor' checks chain and names."},
+    {Kind::client_certificate, "client_certificate", 1, kMinute, 10 * kMinute,
+     "Its certificate was refused on port {detail}: {other}.",
+     "Install a valid certificate of the right CA in the device."},
+    {Kind::tls_mismatch, "tls_mismatch", 1, kMinute, 10 * kMinute,
+     "Its TLS does not fit port {detail}: {other}.",
+     "Update the device, or allow its version with 'tls_version' in the URL of the listener."},
+    {Kind::tls_failed, "tls_failed", 3, kMinute, 10 * kMinute,
+     "TLS fails on port {detail}: {other}.",
+     "Compare host name, certificate and clock of the device with 'tandemqctl tls list'."},
+    {Kind::reconnects, "reconnects", 10, kMinute, 2 * kMinute,
+     "Connects again and again. Its last connection ended: {detail}.",
+     "See the reasons: tandemqctl explain {subject argument}", true},
+    {Kind::silent, "silent", 1, kMinute, 10 * kMinute,
+     "Was disconnected: it must send something every {detail} s (Keep Alive) and was silent for "
+     "{other}.",
+     "Check its Keep Alive setting, its power and its network."},
+    {Kind::half_open, "half_open", 2, kHour, kHour,
+     "Comes back from {address} while its old connection is still open: the network cuts "
+     "connections without notice.",
+     "Set a Keep Alive shorter than the timeout of the router."},
+    {Kind::bad_packet, "bad_packet", 1, kMinute, 10 * kMinute, "Breaks a rule of MQTT: {detail}.",
+     "Update its program or correct its settings."},
+    {Kind::bad_topic, "bad_topic", 1, kMinute, 10 * kMinute, "Uses the invalid topic '{detail}'.",
+     "Publish without '+' and '#'; in a filter each of them fills a whole level, '#' the last."},
+    {Kind::denied, "denied", 1, kMinute, 10 * kMinute, "Has no right to {other} '{detail}'.",
+     "See which rule decides: tandemqctl acl test {action} --client={subject word} {detail "
+     "argument}"},
+    {Kind::sparkplug_host_absent, "sparkplug_host_absent", 10, kMinute, kMinute,
+     "This Sparkplug host says that it is online, but it has {detail}, so the data of its nodes "
+     "are lost.",
+     "Start or repair the host. If it is gone for good: tandemqctl retained delete {other "
+     "argument}"},
+    {Kind::sparkplug_birth_refused, "sparkplug_birth_refused", 1, kMinute, 10 * kMinute,
+     "The birth '{other}' was refused: {detail}.",
+     "Correct the access rule or raise the limit, then let the node reconnect."},
+    {Kind::sparkplug_birth_unseen, "sparkplug_birth_unseen", 10, 10 * kMinute, 10 * kMinute,
+     "No host has received the birth of this Sparkplug node, so hosts cannot use its data.",
+     "Start the host, check its subscriptions and access rules, and let it request a rebirth. A "
+     "node that knows its primary host waits for it."},
+    {Kind::sparkplug_no_birth, "sparkplug_no_birth", 10, 10 * kMinute, 10 * kMinute,
+     "This Sparkplug node sends data, but has published no birth on this connection.",
+     "Let a host request a rebirth, and correct the node: it must publish NBIRTH after each "
+     "reconnect."},
+    {Kind::sparkplug_waiting, "sparkplug_waiting", 10, 10 * kMinute, 10 * kMinute,
+     "This Sparkplug node waits for a host on '{detail}'. Hosts that are online: {other}.",
+     "Start that host, or correct the name of the primary host in the node."},
+    {Kind::sparkplug_dropped, "sparkplug_dropped", 1, kMinute, 5 * kMinute,
+     "The broker has dropped messages of this Sparkplug node for '{detail}', which {other} and now "
+     "sees a gap in seq.",
+     "Look at that receiver: tandemqctl explain {detail argument}"},
+    {Kind::sparkplug_duplicate, "sparkplug_duplicate", 3, kMinute, 5 * kMinute,
+     "Two clients publish as this Sparkplug node: '{detail}' and '{other}'.",
+     "Give one of them another group or node id."},
+    {Kind::sparkplug_will, "sparkplug_will", 1, kMinute, kHour,
+     "This Sparkplug node {detail}, so hosts can show it in a wrong state.",
+     "Correct its program. Delete a retained birth or death with 'tandemqctl retained delete'."},
+    {Kind::sparkplug_gap, "sparkplug_gap", 1, kMinute, 5 * kMinute,
+     "This Sparkplug node sent seq {detail} when {other} was next; the broker dropped nothing.",
+     "Check the node's program, and any bridge between the node and this broker."},
+    {Kind::sparkplug_rebirths, "sparkplug_rebirths", 12, kMinute, 2 * kMinute,
+     "This Sparkplug node publishes its birth, or is asked for one, again and again.",
+     "Look for a host that misses messages, or for reconnects: tandemqctl sparkplug"},
+    {Kind::too_fast, "too_fast", 1, kMinute, kMinute,
+     "Publishes too fast and is held back by {detail}.",
+     "Raise the limit, or let the device publish less often."},
+    {Kind::limit, "limit", 1, kMinute, 5 * kMinute, "Has reached {detail}.",
+     "Raise the limit, or look for the reason: tandemqctl explain {subject argument}"},
+    {Kind::unconfirmed, "unconfirmed", 1, kMinute, kMinute,
+     "Is connected, but has not confirmed a message for {detail}; {other} messages wait.",
+     "Restart its program."},
+    {Kind::slow_reader, "slow_reader", 1, kMinute, 5 * kMinute,
+     "Reads too slowly and has lost messages of QoS 0, the last one of '{detail}'.",
+     "Let it subscribe to less, or look at its network."},
+    {Kind::too_large, "too_large", 1, kMinute, 10 * kMinute,
+     "Does not get messages of '{detail}', because they are larger than it accepts (Maximum Packet "
+     "Size).",
+     "Raise this size in the settings of the client, or publish less in one message."},
+    {Kind::queue_filling, "queue_filling", 1, kMinute, kMinute,
+     "Its queue is filling up: {detail}.",
+     "Reconnect this client. If it is gone for good, delete its session with these messages: "
+     "tandemqctl sessions delete {subject argument}"},
+    {Kind::connections_filling, "connections_filling", 1, kMinute, kMinute,
+     "{detail} of {other} possible clients are connected; when the limit is reached, new ones are "
+     "refused.",
+     "Raise limits.max_connections, or find clients that connect without need: 'tandemqctl clients "
+     "list'."},
+    {Kind::certificate_ends, "certificate_ends", 1, kMinute, kMinute,
+     "The certificate of this listener expires in {detail}; then clients refuse to connect.",
+     "Renew it, then run 'tandemqctl tls reload'; in a pair, on both nodes."},
+    {Kind::bridge_file, "bridge_file", 1, 10, 10,
+     "Its bridge.file differs from the bridges in force.",
+     "If the file is wrong, replace it with the output of 'tandemqctl bridge settings', and "
+     "reload. "
+     "If it is right, run: tandemqctl bridge apply {detail argument}"},
+    {Kind::untrusted_bridge, "untrusted_bridge", 1, kMinute, kHour,
+     "Claims to be a bridge, but auth.trust does not name it. Its messages count as published "
+     "here: with several paths between sites they can arrive twice, and retained messages that "
+     "cross can swap.",
+     "If it is the bridge of a site that you trust, add 'auth.trust = bridge {detail}' to the "
+     "configuration, in a pair on both nodes, and reload. An address trusts all clients there."},
+    {Kind::near_miss, "near_miss", 1, kMinute, 10 * kMinute,
+     "Does not get '{detail}': its subscription '{other}.",
+     "Correct the subscription, or the topic in the device that publishes it."},
+    {Kind::held_up, "held_up", 1, kMinute, kMinute,
+     "Cannot publish to '{detail}', because the queue of '{other}' is full.",
+     "See why that client takes no messages: tandemqctl explain {other argument}", false, true},
+    {Kind::no_takeover, "no_takeover", 1, 10, 10, "Could not take over: {detail}.", "{other}."},
+    {Kind::unreachable, "unreachable", 1, 10, 10, "Leads, but clients cannot reach it: {detail}.",
+     "Run 'tandemqctl doctor' on both nodes."},
+    {Kind::config_refused, "config_refused", 1, 10, 10, "Its configuration was refused ({detail}).",
+     "Run 'tandemqctl config reload' on that node to see the whole reason."},
+}};
+
+constexpr bool is_in_order() {
+  for (std::size_t i = 0; i < kRules.size(); ++i)
+    if (kRules[i].kind != static_cast<Kind>(i)) return false;
+  return true;
+}
+static_assert(is_in_order());
+
+}  // namespace
+
+const ProblemRule& rule_of(ProblemKind kind) {
+  return kRules[static_cast<std::size_t>(kind)];
+}
+
+ProblemKind problem_kind_of(std::string_view name) {
+  for (const ProblemRule& rule : kRules)
+    if (rule.name == name) return rule.kind;
+  return Kind::count;
+}
+
+}  // namespace tandemq

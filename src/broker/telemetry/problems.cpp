@@ -1,0 +1,299 @@
+#include "broker/telemetry/problems.hpp"
+
+#include "base/shell_word.hpp"
+#include "broker/clients/admission.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::int64_t kReportS = 60;
+
+// The details of these problems may name files, and may end with advice.
+std::string_view cut_detail(ProblemKind kind, std::string_view text) {
+  const bool is_long = kind == ProblemKind::bridge_down || kind == ProblemKind::sink_stalled ||
+                       kind == ProblemKind::store_damaged || kind == ProblemKind::archive_stalled ||
+                       kind == ProblemKind::no_backup || kind == ProblemKind::no_takeover ||
+                       kind == ProblemKind::unreachable;
+  return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
+}
+
+// Puts the fields of the problem in the places that the rule names.
+std::string fill(std::string_view words, const Problem& problem) {
+  // A name that was cut could be that of another client.
+  const auto whole = [](const std::string& name) -> std::string_view {
+    return name.size() < Problems::kTextMax ? std::string_view(name) : "NAME";
+  };
+  const std::pair<std::string_view, std::string> fields[] = {
+      {"{subject}", problem.subject},
+      {"{address}", problem.address},
+      {"{detail}", problem.detail},
+      {"{other}", problem.other},
+      {"{action}", problem.other.substr(0, problem.other.find(' '))},
+      {"{subject word}", shell_word(whole(problem.subject))},
+      {"{subject argument}", shell_argument(whole(problem.subject))},
+      {"{detail argument}", shell_argument(whole(problem.detail))},
+      {"{other argument}", shell_argument(whole(problem.other))}};
+  std::string text;
+  while (!words.empty()) {
+    const auto field = std::find_if(std::begin(fields), std::end(fields),
+                                    [&](const auto& one) { return words.starts_with(one.first); });
+    if (field == std::end(fields)) {
+      text.push_back(words.front());
+      words.remove_prefix(1);
+    } else {
+      text += field->second;
+      words.remove_prefix(field->first.size());
+    }
+  }
+  return text;
+}
+
+void write(const Problem& problem, Writer& writer) {
+  writer.varint_bytes(rule_of(problem.kind).name);
+  for (const std::string* text :
+       {&problem.subject, &problem.address, &problem.detail, &problem.other})
+    writer.varint_bytes(*text);
+  writer.u64(static_cast<std::uint64_t>(problem.since.ms));
+  writer.u64(static_cast<std::uint64_t>(problem.last.ms));
+  writer.varint(problem.count);
+  writer.u8(problem.over ? 1 : 0);
+}
+
+Problem read_problem(Reader& reader) {
+  Problem problem;
+  problem.kind = problem_kind_of(reader.varint_bytes());
+  for (std::string* text : {&problem.subject, &problem.address, &problem.detail, &problem.other})
+    *text = cut_detail(problem.kind, reader.varint_bytes());
+  problem.since.ms = static_cast<std::int64_t>(reader.u64());
+  problem.last.ms = static_cast<std::int64_t>(reader.u64());
+  problem.count = reader.varint();
+  problem.over = reader.u8() != 0;
+  problem.begun = true;
+  return problem;
+}
+
+}  // namespace
+
+std::string finding_of(const Problem& problem) {
+  return fill(rule_of(problem.kind).finding, problem);
+}
+
+std::string remedy_of(const Problem& problem) {
+  return fill(rule_of(problem.kind).remedy, problem);
+}
+
+std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all) {
+  constexpr std::size_t kMost = 3;
+  std::vector<Problem> first;
+  std::map<std::pair<ProblemKind, bool>, std::vector<std::size_t>> places;  // In `first`.
+  for (const Problem& one : all) {
+    if (rule_of(one.kind).is_effect) continue;
+    if (one.over && one.kind == ProblemKind::queue_filling) continue;  // It is full now, or empty.
+    std::vector<std::size_t>& known = places[{one.kind, one.over}];
+    if (known.size() == kMost) {
+      ++first[known.back()].others;
+    } else {
+      known.push_back(first.size());
+      first.push_back(one);
+    }
+  }
+  return first;
+}
+
+void Problems::see(const Sighting& seen, Instant now) {
+  const ProblemRule& rule = rule_of(seen.kind);
+  const auto kind = static_cast<std::size_t>(seen.kind);
+  seen_[kind] += seen.count;
+  Rows& rows = rows_[kind];
+  const std::string_view subject = cut(seen.subject);
+  auto found = rows.find(subject);
+  if (found == rows.end()) {
+    make_room(rows, false);
+    found = rows.emplace(subject, Row{}).first;
+    found->second.problem.kind = seen.kind;
+    found->second.problem.subject = subject;
+    found->second.window = now;
+  }
+  Row& row = found->second;
+  Problem& problem = row.problem;
+  if (!problem.begun || problem.over) {
+    if (ms_between(row.window, now) > rule.within_s * 1'000) {
+      row.window = now;
+      row.window_count = 0;
+    }
+    row.window_count += std::max<std::uint64_t>(seen.count, 1);
+  }
+  problem.address = cut(host_of(seen.address));
+  problem.detail = cut_detail(seen.kind, seen.detail);
+  problem.other = cut(seen.other);
+  problem.last = now;
+  row.solved = false;
+  const bool begins = (!problem.begun || problem.over) && row.window_count >= rule.times;
+  if (begins) {
+    if (!problem.begun) make_room(rows, true);
+    problem.begun = true;
+    problem.over = false;
+    problem.since = row.window;
+    problem.count = row.window_count;
+    row.window_count = 0;
+    row.reported = Instant{};
+  } else if (problem.begun) {
+    problem.count += seen.count;
+  }
+  if (problem.begun) touch(row);
+}
+
+bool Problems::goes_on(ProblemKind kind, std::string_view subject) const {
+  const Rows& rows = rows_[static_cast<std::size_t>(kind)];
+  const auto found = rows.find(cut(subject));
+  return found != rows.end() && found->second.problem.begun && !found->second.problem.over;
+}
+
+void Problems::end(ProblemKind kind, std::string_view subject) {
+  Rows& rows = rows_[static_cast<std::size_t>(kind)];
+  const auto found = rows.find(cut(subject));
+  if (found == rows.end() || !found->second.problem.begun || found->second.problem.over) return;
+  found->second.problem.over = true;
+  touch(found->second);
+}
+
+void Problems::solve(ProblemKind kind, std::string_view subject) {
+  Rows& rows = rows_[static_cast<std::size_t>(kind)];
+  if (const auto found = rows.find(cut(subject)); found != rows.end()) found->second.solved = true;
+}
+
+std::vector<Problem> Problems::open(ProblemKind kind) const {
+  std::vector<Problem> all;
+  for (const auto& [subject, row] : rows_[static_cast<std::size_t>(kind)])
+    if (row.problem.begun && !row.problem.over) all.push_back(row.problem);
+  return all;
+}
+
+// For one more row that has begun, or for one more candidate.
+void Problems::make_room(Rows& rows, bool begun) {
+  const auto is_other = [begun](const auto& one) { return one.second.problem.begun != begun; };
+  const std::size_t most = begun ? kRowsMax : kCandidatesMax;
+  if (rows.size() < most) return;
+  const auto others = static_cast<std::size_t>(std::count_if(rows.begin(), rows.end(), is_other));
+  if (rows.size() - others < most) return;
+  // Candidates are cleared all at once, so that a storm of them stays cheap.
+  if (!begun) {
+    std::erase_if(rows, [&](const auto& one) { return !is_other(one); });
+    return;
+  }
+  auto quietest = rows.end();
+  for (auto row = rows.begin(); row != rows.end(); ++row)
+    if (!is_other(*row) &&
+        (quietest == rows.end() || row->second.problem.last < quietest->second.problem.last))
+      quietest = row;
+  rows.erase(quietest);
+}
+
+std::vector<Problems::News> Problems::look(Instant now) {
+  std::vector<News> news;
+  for (Rows& rows : rows_) {
+    for (auto& [subject, row] : rows) {
+      Problem& problem = row.problem;
+      if (!problem.begun || problem.over) continue;
+      const bool hides = rule_of(problem.kind).hides_connections;
+      if (row.solved ||
+          ms_between(problem.last, now) >= rule_of(problem.kind).over_after_s * 1'000) {
+        problem.over = true;
+        row.window = now;
+        touch(row);
+        if (!rule_of(problem.kind).is_effect) news.push_back({Change::ended, problem});
+      } else if (rule_of(problem.kind).is_effect) {
+        continue;
+      } else if (row.reported.ms == 0) {
+        news.push_back({Change::began, problem});
+        row.reported = now;
+      } else if (hides && ms_between(row.reported, now) >= kReportS * 1'000 &&
+                 problem.last > row.reported) {
+        news.push_back({Change::goes_on, problem});
+        row.reported = now;
+      }
+    }
+  }
+  return news;
+}
+
+bool Problems::hides_connections(std::string_view client_id) const {
+  return std::any_of(rows_.begin(), rows_.end(), [&](const Rows& rows) {
+    if (rows.empty() || !rule_of(rows.begin()->second.problem.kind).hides_connections) return false;
+    const auto found = rows.find(cut(client_id));
+    if (found == rows.end()) return false;
+    const Problem& problem = found->second.problem;
+    return problem.begun && !problem.over && problem.count >= kShownLines;
+  });
+}
+
+std::vector<Problem> Problems::list() const {
+  std::vector<Problem> all;
+  for (const Rows& rows : rows_)
+    for (const auto& [subject, row] : rows)
+      if (row.problem.begun) all.push_back(row.problem);
+  // First open problems, the worst kind first; then closed ones, the latest first.
+  std::stable_sort(all.begin(), all.end(), [](const Problem& a, const Problem& b) {
+    if (a.over != b.over) return b.over;
+    if (!a.over && a.kind != b.kind) return a.kind < b.kind;
+    return a.last > b.last;
+  });
+  return all;
+}
+
+const Problem* Problems::worst_at(ProblemKind kind, std::string_view host) const {
+  const Problem* worst = nullptr;
+  for (const auto& [subject, row] : rows_[static_cast<std::size_t>(kind)])
+    if (row.problem.address == host && (worst == nullptr || row.problem.count > worst->count))
+      worst = &row.problem;
+  return worst;
+}
+
+Problems::Counts Problems::open_counts() const {
+  Counts counts{};
+  for (std::size_t kind = 0; kind < kProblemKinds; ++kind)
+    counts[kind] = static_cast<std::uint64_t>(std::count_if(
+        rows_[kind].begin(), rows_[kind].end(),
+        [](const auto& one) { return one.second.problem.begun && !one.second.problem.over; }));
+  return counts;
+}
+
+std::string Problems::take_unshared(std::size_t bytes_max) {
+  std::string bytes;
+  if (shared_ == changes_) return bytes;
+  std::vector<const Row*> changed;
+  for (const Rows& rows : rows_)
+    for (const auto& [subject, row] : rows)
+      if (row.changed > shared_) changed.push_back(&row);
+  std::sort(changed.begin(), changed.end(),
+            [](const Row* a, const Row* b) { return a->changed < b->changed; });
+  Writer writer(bytes);
+  for (const Row* row : changed) {
+    if (bytes.size() >= bytes_max) return bytes;
+    write(row->problem, writer);
+    shared_ = row->changed;
+  }
+  shared_ = changes_;  // Rows that made place have no changes to share.
+  return bytes;
+}
+
+void Problems::learn(ByteView bytes) {
+  Reader reader(bytes);
+  while (reader.size() > 0) {
+    Problem problem = read_problem(reader);
+    if (!reader.ok()) return;
+    if (problem.kind == ProblemKind::count) continue;  // Of a newer version.
+    Rows& rows = rows_[static_cast<std::size_t>(problem.kind)];
+    if (!rows.contains(problem.subject)) make_room(rows, true);
+    Row& row = rows[problem.subject];
+    row.reported = row.window = problem.last;
+    row.problem = std::move(problem);
+    row.solved = false;
+    touch(row);
+  }
+}
+
+}  // namespace tandemq

@@ -1,0 +1,191 @@
+#include "broker/telemetry/queue_levels.hpp"
+
+#include "base/excerpt.hpp"
+#include "broker/context.hpp"
+#include "config/queue_full_rule.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kVisits = 10'000;   // Sessions that are looked at in one go.
+constexpr std::size_t kFillingLevel = 2;  // 80 %.
+constexpr unsigned kFallen = 5;           // Percent below a level, so that a queue does not flap.
+constexpr std::int64_t kIdleMs =
+    10'000;  // Without a new message, a queue may have stopped growing.
+constexpr std::int64_t kHourMs = 3'600'000;
+
+unsigned percent_of(std::uint64_t part, std::uint64_t whole) {
+  return static_cast<unsigned>(std::min<std::uint64_t>(100, part * 100 / whole));
+}
+
+unsigned fill_of(const Session& session, QueueLimits most, std::uint64_t more_messages,
+                 std::uint64_t more_bytes) {
+  const Outgoing& queue = session.outgoing;
+  return std::max(percent_of(queue.queued_count() + more_messages, most.messages),
+                  percent_of(queue.queued_bytes() + more_bytes, most.bytes));
+}
+
+unsigned fill_of(const BrokerContext& context, const Session& session) {
+  return fill_of(session, queue_limits(context, session), 0, 0);
+}
+
+// The levels that a queue has reached.
+std::size_t level_of(unsigned percent) {
+  const auto& levels = QueueLevels::kPercent;
+  return static_cast<std::size_t>(std::upper_bound(levels.begin(), levels.end(), percent) -
+                                  levels.begin());
+}
+
+// "40 seconds", "3 hours": the unit of which there are two or more.
+std::string about(std::int64_t ms) {
+  struct Unit {
+    std::int64_t ms;
+    const char* name;
+  };
+  constexpr Unit kUnits[] = {{24 * kHourMs, " days"}, {kHourMs, " hours"}, {60'000, " minutes"}};
+  for (const Unit& unit : kUnits)
+    if (ms >= 2 * unit.ms) return std::to_string(ms / unit.ms) + unit.name;
+  return std::to_string(ms / 1'000) + " seconds";
+}
+
+std::string_view what_follows(QueueFull policy) {
+  switch (policy) {
+    case QueueFull::reject:
+      return "messages for a full queue are refused";
+    case QueueFull::drop_newest:
+      return "a full queue gets no new messages";
+    case QueueFull::block:
+      return "publishers wait for a full queue";
+    case QueueFull::drop_oldest:
+      break;
+  }
+  return "a full queue loses its oldest messages";
+}
+
+}  // namespace
+
+QueueLimits queue_limits(const BrokerContext& context, const Session& session) {
+  const LimitsConfig& limits = context.policy.config.limits;
+  if (!session.bridge) return {limits.max_queued_messages, limits.max_queued_bytes};
+  QueueLimits most{limits.bridge_queued_messages, limits.bridge_queued_bytes};
+  if (const BridgeSet* const own = context.state.bridge_of(session)) {
+    if (own->queue_messages != 0) most.messages = own->queue_messages;
+    if (own->queue_bytes != 0) most.bytes = own->queue_bytes;
+  }
+  return most;
+}
+
+void QueueLevels::rise(const Session& session, QueueLimits most, std::size_t message_size) {
+  const std::size_t level = level_of(fill_of(session, most, 1, message_size));
+  if (level == 0) return;
+  std::size_t& reached = levels_[session.id];
+  if (level <= reached) return;
+  for (; reached < level; ++reached) ++counts_[reached];
+  if (level >= kFillingLevel) filling_.insert(session.id);
+  if (risen_.size() < kRisenMax) risen_.push_back(session.id);
+}
+
+void QueueLevels::lower(std::map<SessionId, std::size_t>::iterator entry, std::size_t level) {
+  while (entry->second > level) --counts_[--entry->second];
+  if (level < kFillingLevel) filling_.erase(entry->first);
+  if (level == 0) levels_.erase(entry);
+}
+
+void QueueLevels::forget(SessionId session) {
+  if (const auto found = levels_.find(session); found != levels_.end()) lower(found, 0);
+}
+
+std::vector<SessionId> QueueLevels::look(const BrokerContext& context) {
+  auto entry = levels_.lower_bound(next_);
+  for (std::size_t visits = 0; visits < kVisits && entry != levels_.end(); ++visits) {
+    const auto here = entry++;
+    const unsigned percent = fill_of(context, *context.state.session(here->first));
+    const std::size_t level = level_of(percent + kFallen);
+    if (level < here->second) lower(here, level);
+  }
+  next_ = entry == levels_.end() ? SessionId{} : entry->first;
+  std::erase_if(risen_, [this](SessionId id) { return !levels_.contains(id); });
+  std::sort(risen_.begin(), risen_.end());
+  risen_.erase(std::unique(risen_.begin(), risen_.end()), risen_.end());
+  return std::exchange(risen_, {});
+}
+
+QueueReport inspect_queue(const BrokerContext& context, const Session& session, Instant now) {
+  const Outgoing& queue = session.outgoing;
+  QueueReport report;
+  report.client_id = session.client_id;
+  report.percent = fill_of(context, session);
+  report.messages = queue.queued_count();
+  report.bytes = queue.queued_bytes();
+  report.away_since = session.suspended_at;
+  report.policy = session.bridge ? QueueFull::drop_oldest : context.policy.config.limits.queue_full;
+  report.bridge = session.bridge;
+  report.has_rules = !context.policy.config.queue_full_rules.empty();
+  report.topic_policy = report.policy;
+  if (report.messages == 0) return report;
+  const MessageRef& newest = queue[queue.size() - 1].message();
+  if (report.has_rules && !report.bridge && newest) {
+    report.topic = excerpt(newest->topic);
+    report.topic_policy = context.policy.queue_full.of_topic(newest->topic);
+  }
+  // The queue has grown since its oldest message was published.
+  const MessageRef& oldest = queue[queue.inflight_count()].message();
+  const Instant since = oldest ? oldest->published_at : session.suspended_at;
+  const std::int64_t took_ms = since.is_never() ? 0 : ms_between(since, now);
+  if (took_ms <= 0 || report.percent >= QueueReport::kFullPercent) return report;
+  const std::int64_t idle_ms = newest ? ms_between(newest->published_at, now) : 0;
+  if (idle_ms > kIdleMs && 2 * idle_ms > took_ms) return report;
+  report.per_hour =
+      report.messages * static_cast<std::uint64_t>(kHourMs) / static_cast<std::uint64_t>(took_ms);
+  if (report.percent > 0) report.full_in_ms = took_ms * (100 - report.percent) / report.percent;
+  return report;
+}
+
+std::vector<QueueReport> list_fullest_queues(const BrokerContext& context, Instant now,
+                                             std::size_t count) {
+  std::vector<std::pair<unsigned, const Session*>> all;
+  for (const auto& [id, level] : context.telemetry.queue_levels.sessions()) {
+    if (all.size() == kVisits) break;
+    const Session* session = context.state.session(id);
+    all.emplace_back(fill_of(context, *session), session);
+  }
+  const auto end = all.begin() + static_cast<std::ptrdiff_t>(std::min(count, all.size()));
+  std::partial_sort(all.begin(), end, all.end(),
+                    [](const auto& a, const auto& b) { return a.first > b.first; });
+  std::vector<QueueReport> fullest;
+  for (auto one = all.begin(); one != end; ++one)
+    fullest.push_back(inspect_queue(context, *one->second, now));
+  return fullest;
+}
+
+std::string sentence_of(const QueueReport& report, std::string (*show)(std::int64_t ms)) {
+  constexpr std::uint64_t kSecondsAnHour = 3'600;
+  std::string text = "the queue of '" + excerpt(report.client_id) + "' is " +
+                     std::to_string(report.percent) + " % full (" +
+                     std::to_string(report.messages) + " messages, " +
+                     std::to_string(report.bytes) + " bytes)";
+  text += report.away_since.is_never()
+              ? "; the client is connected and takes them too slowly"
+              : "; the client has been offline since " + show(report.away_since.ms);
+  if (report.per_hour >= kSecondsAnHour) {
+    text +=
+        "; it grows by " + std::to_string(report.per_hour / kSecondsAnHour) + " messages a second";
+  } else if (report.per_hour > 0) {
+    text += "; it grows by " + std::to_string(report.per_hour) + " messages an hour";
+  }
+  if (report.full_in_ms > 0) text += " and is full in about " + about(report.full_in_ms);
+  if (report.bridge) return text.append("; ").append(what_follows(report.policy));
+  if (report.topic_policy != report.policy)
+    return text.append("; ").append(what_follows(report.topic_policy)) +
+           " (queue_full = " + std::string(name(report.topic_policy)) + " for '" + report.topic +
+           "')";
+  return text.append("; ").append(what_follows(report.policy)) +
+         " (limits.queue_full = " + std::string(name(report.policy)) + ")" +
+         (report.has_rules ? ", except for topics with a rule of their own (queue_full)" : "");
+}
+
+}  // namespace tandemq

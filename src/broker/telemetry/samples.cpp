@@ -1,0 +1,123 @@
+#include "broker/telemetry/samples.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr double kNsPerMs = 1e6;
+constexpr double kMsPerSecond = 1'000;
+constexpr std::size_t kSampleBytes = 8 + 4 * Samples::kNames.size();
+// The highest of several counts, of the others the average.
+constexpr std::array<bool, Samples::kNames.size()> kTakesHighest = {
+    false, false, false, false, false, true, false, true, true, false, false, false};
+
+// What 99 of 100 values between the two stayed below, as the bound of a bucket, in milliseconds.
+double p99_ms(const Histogram::Snapshot& before, const Histogram::Snapshot& now) {
+  const std::uint64_t count = now.count - before.count;
+  if (count == 0 || before.counts.size() != now.counts.size()) return 0;
+  const std::uint64_t wanted = count - count / 100;
+  std::uint64_t seen = 0;
+  for (std::size_t i = 0; i < now.bounds.size(); ++i) {
+    seen += now.counts[i] - before.counts[i];
+    if (seen >= wanted) return static_cast<double>(now.bounds[i]) / kNsPerMs;
+  }
+  return static_cast<double>(now.bounds.back()) / kNsPerMs;
+}
+
+Samples::Sample merged_of(std::deque<Samples::Sample>::const_iterator begin, std::size_t count) {
+  Samples::Sample one = *begin;
+  for (std::size_t i = 1; i < count; ++i)
+    for (std::size_t k = 0; k < one.values.size(); ++k) {
+      const float value = begin[static_cast<std::ptrdiff_t>(i)].values[k];
+      one.values[k] = kTakesHighest[k] ? std::max(one.values[k], value) : one.values[k] + value;
+    }
+  for (std::size_t k = 0; k < one.values.size(); ++k)
+    if (!kTakesHighest[k]) one.values[k] /= static_cast<float>(count);
+  return one;
+}
+
+}  // namespace
+
+bool Samples::is_due(Instant now) const {
+  return ms_between(taken_at_, now) >= kEvery_ms;
+}
+
+void Samples::take(Figures figures, Instant now) {
+  const double seconds = static_cast<double>(ms_between(taken_at_, now)) / kMsPerSecond;
+  taken_at_ = now;
+  const std::optional<Figures> before = std::exchange(before_, std::move(figures));
+  if (!before || seconds <= 0) return;
+  const Figures& after = *before_;
+  const auto rate = [&](std::uint64_t Figures::*count) {
+    return static_cast<double>(after.*count - std::min(*before.*count, after.*count)) / seconds;
+  };
+  const auto level = [&](std::uint64_t Figures::*value) {
+    return static_cast<double>(after.*value);
+  };
+  const std::array<double, kNames.size()> values = {level(&Figures::connections),
+                                                    rate(&Figures::connects),
+                                                    rate(&Figures::received),
+                                                    rate(&Figures::sent),
+                                                    level(&Figures::queued),
+                                                    level(&Figures::deepest_queue),
+                                                    rate(&Figures::dropped),
+                                                    p99_ms(before->commit_ns, after.commit_ns),
+                                                    p99_ms(before->fsync_ns, after.fsync_ns),
+                                                    level(&Figures::memory_bytes),
+                                                    level(&Figures::disk_free_bytes),
+                                                    level(&Figures::lag_records)};
+  Sample sample{now, {}};
+  std::transform(values.begin(), values.end(), sample.values.begin(),
+                 [](double value) { return static_cast<float>(value); });
+  put(sample);
+}
+
+void Samples::put(const Sample& sample) {
+  if (!samples_.empty() && sample.at <= samples_.back().at) return;
+  samples_.push_back(sample);
+  if (samples_.size() > kKept) samples_.pop_front();
+}
+
+std::vector<Samples::Sample> Samples::since(Instant since, std::size_t count_max) const {
+  auto next = std::partition_point(samples_.begin(), samples_.end(),
+                                   [since](const Sample& one) { return one.at < since; });
+  const auto count = static_cast<std::size_t>(samples_.end() - next);
+  std::vector<Sample> rows;
+  if (count == 0 || count_max == 0) return rows;
+  const std::size_t together = count / count_max + (count % count_max == 0 ? 0 : 1);
+  for (std::size_t left = count; left > 0;) {
+    const std::size_t size = std::min(together, left);
+    rows.push_back(merged_of(next, size));
+    next += static_cast<std::ptrdiff_t>(size);
+    left -= size;
+  }
+  return rows;
+}
+
+std::string Samples::take_unshared(std::size_t bytes_max) {
+  std::string bytes;
+  Writer writer(bytes);
+  auto next = std::partition_point(samples_.begin(), samples_.end(),
+                                   [this](const Sample& one) { return one.at <= shared_; });
+  for (; next != samples_.end() && bytes.size() + kSampleBytes <= bytes_max; ++next) {
+    writer.u64(static_cast<std::uint64_t>(next->at.ms));
+    for (const float value : next->values) writer.u32(std::bit_cast<std::uint32_t>(value));
+    shared_ = next->at;
+  }
+  return bytes;
+}
+
+void Samples::learn(ByteView samples) {
+  Reader reader(samples);
+  while (reader.size() >= kSampleBytes) {
+    Sample sample;
+    sample.at.ms = static_cast<std::int64_t>(reader.u64());
+    for (float& value : sample.values) value = std::bit_cast<float>(reader.u32());
+    put(sample);
+  }
+}
+
+}  // namespace tandemq

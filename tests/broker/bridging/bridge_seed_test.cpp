@@ -1,0 +1,52 @@
+#include "broker/bridging/bridge_seed.hpp"
+
+#include "broker/operate.hpp"
+
+#include "tests/broker/lab.hpp"
+
+using namespace tandemq;
+
+TEST_CASE("a bridge gets the retained messages that the other site lacks") {
+  Lab lab;
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  for (const char* topic : {"t/1", "t/2", "u"}) {
+    Message message;
+    message.topic = topic;
+    message.payload = "x";
+    message.retain = true;
+    CHECK(publish_message(step, std::move(message)).has_value());
+  }
+  prepare_session(step, "$bridge/west", {});
+  TopicCursor cursor;
+  Seeding seeding{{"t/1", "t/3"}};
+  while (!cursor.done) seed_bridge(step, "$bridge/west", "t/#", cursor, seeding);
+  lab.settle();
+  CHECK(seeding.both == std::set<std::string>{"t/1"});
+  const Outgoing& queue = lab.state().find_session("$bridge/west")->outgoing;
+  REQUIRE(queue.size() == 1);
+  CHECK(queue[0].message()->topic == "t/2");
+  CHECK(queue[0].retain);
+}
+
+TEST_CASE("a retained message that waits for the other site, or came from it, is not queued") {
+  Lab lab;
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  prepare_session(step, "$bridge/west", {{"t/waits", mqtt::QoS::at_least_once, true, true, 0}});
+  for (const std::string topic : {"t/waits", "t/theirs", "t/ours"}) {
+    Message message;
+    message.topic = topic;
+    message.payload = "x";
+    message.retain = true;
+    message.qos = mqtt::QoS::at_least_once;
+    if (topic == "t/theirs") message.publisher = "$bridge/west";
+    CHECK(publish_message(step, std::move(message)).has_value());
+  }
+  Seeding seeding;
+  for (const char* filter : {"t/#", "t/+"})
+    for (TopicCursor cursor; !cursor.done;)
+      seed_bridge(step, "$bridge/west", filter, cursor, seeding);
+  lab.settle();
+  const Outgoing& queue = lab.state().find_session("$bridge/west")->outgoing;
+  REQUIRE(queue.size() == 2);
+  CHECK(queue[1].message()->topic == "t/ours");
+}

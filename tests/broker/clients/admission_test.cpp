@@ -1,0 +1,395 @@
+#include "broker/clients/admission.hpp"
+
+#include "config/listener_url.hpp"
+#include "tests/broker/lab.hpp"
+
+#include <string>
+
+using namespace tandemq;
+using mqtt::ReasonCode;
+
+namespace {
+
+LimitsConfig address_limits(std::uint32_t connections, std::uint32_t rate) {
+  LimitsConfig limits;
+  limits.connections_per_address = connections;
+  limits.connect_rate_per_address = rate;
+  return limits;
+}
+
+std::string v4_address(std::uint32_t number) {
+  return "10." + std::to_string(number >> 16U & 0xFFU) + "." +
+         std::to_string(number >> 8U & 0xFFU) + "." + std::to_string(number & 0xFFU) + ":1";
+}
+
+Origin from(const std::string& address, std::uint16_t listener = 0) {
+  Origin origin;
+  origin.address = address + ":1";
+  origin.listener_number = listener;
+  return origin;
+}
+
+// The reason of the CONNACK, or of 3.1.1 what stands for it.
+ReasonCode refusal(Client& client, mqtt::Connect packet) {
+  client.send(std::move(packet));
+  REQUIRE(client.closed());
+  return client.take<mqtt::Connack>().reason;
+}
+
+// A temporary refusal has no CONNACK.
+bool is_put_off(Client& client, mqtt::Connect packet) {
+  client.send(std::move(packet));
+  return client.next() == "closed";
+}
+
+Client& enter(Lab& lab, const std::string& address, mqtt::Connect packet) {
+  Client& client = lab.open(from(address));
+  client.send(std::move(packet));
+  CHECK(client.take<mqtt::Connack>().reason == ReasonCode::success);
+  return client;
+}
+
+mqtt::Connect of_user(mqtt::Connect packet, const std::string& user) {
+  packet.user_name = user;
+  return packet;
+}
+
+std::uint64_t hits(Lab& lab, Limit limit) {
+  return lab.context().telemetry.limit_hits.count(limit);
+}
+
+void memory(Lab& lab, std::uint64_t percent) {
+  lab.primary().broker().check_memory(percent * 1'000, 100'000, lab.now, lab.primary().effects());
+  lab.settle();
+}
+
+}  // namespace
+
+TEST_CASE("an address counts without its port, one of IPv6 by its first 64 bits") {
+  CHECK(address_key("192.0.2.7:1") == address_key("192.0.2.7:50123"));
+  CHECK(address_key("192.0.2.7:1") != address_key("192.0.2.8:1"));
+  CHECK(address_key("[::ffff:192.0.2.7]:1") == address_key("192.0.2.7:1"));
+  CHECK(address_key("[::ffff:192.0.2.7]:1") != address_key("[::ffff:192.0.2.8]:1"));
+  CHECK(address_key("[2001:db8:0:1::1]:1") == address_key("[2001:db8:0:1:ffff::2]:9"));
+  CHECK(address_key("[2001:db8:0:1::1]:1") != address_key("[2001:db8:0:2::1]:1"));
+  CHECK(address_key("[fe80::1%eth0]:1") == address_key("[fe80::2%eth1]:1"));
+  for (const char* none : {"", "unix", "/run/tandemq.sock", "[", "[]:1", "host:1", "1.2.3:4"}) {
+    CAPTURE(none);
+    CHECK_FALSE(address_key(none).has_value());
+  }
+}
+
+TEST_CASE("without limits nobody is counted") {
+  Admission admission((ListenerLimits(LimitsConfig{})));
+  for (int i = 0; i < 100; ++i)
+    CHECK(admission.open("192.0.2.7:1", {}, {0}).welcome == Admittance::uncounted);
+  admission.enter("ann", 0);
+  CHECK(admission.of_user("ann") == 0);
+  CHECK(admission.address_count() == 0);
+}
+
+TEST_CASE("an address has as many connections as it may, and eight are told") {
+  const LimitsConfig limits = address_limits(2, 0);
+  Admission admission((ListenerLimits(limits)));
+  const std::string one = "192.0.2.7:1";
+  for (int i = 0; i < 2; ++i)
+    CHECK(admission.open(one, limits, {0}).welcome == Admittance::welcome);
+  for (std::uint32_t i = 0; i < Admission::kRefusalsMax; ++i) {
+    const auto refused = admission.open(one, limits, {0});
+    CHECK(refused.welcome == Admittance::too_many);
+    CHECK_FALSE(refused.turned_away);
+  }
+  CHECK(admission.open(one, limits, {0}).turned_away);
+  CHECK(admission.open("192.0.2.8:1", limits, {0}).welcome == Admittance::welcome);
+
+  admission.close(one, Admittance::turned_away, {0});
+  CHECK(admission.open(one, limits, {0}).turned_away);
+  admission.close(one, Admittance::too_many, {0});
+  CHECK_FALSE(admission.open(one, limits, {0}).turned_away);
+  admission.close(one, Admittance::welcome, {0});
+  CHECK(admission.open(one, limits, {0}).welcome == Admittance::welcome);
+  CHECK(admission.open("unix", limits, {0}).welcome == Admittance::uncounted);
+}
+
+TEST_CASE("an address connects as often as it may, however short its connections are") {
+  const LimitsConfig limits = address_limits(0, 3);
+  Admission admission((ListenerLimits(limits)));
+  int let_in = 0;
+  for (int ms = 0; ms < 10'000; ++ms) {
+    const auto opened = admission.open("192.0.2.7:1", limits, {ms});
+    let_in += opened.welcome == Admittance::welcome ? 1 : 0;
+    if (opened.welcome != Admittance::welcome) CHECK(opened.welcome == Admittance::too_often);
+    admission.close("192.0.2.7:1", opened.welcome, {ms});
+  }
+  CHECK(let_in == 3 + 3 * 10 - 1);
+}
+
+TEST_CASE("addresses without a connection are forgotten, and are never too many") {
+  const LimitsConfig limits = address_limits(1, 1);
+  Admission admission((ListenerLimits(limits)));
+  const std::uint32_t all = Admission::kIdleMax + 1'000;
+  for (std::uint32_t i = 0; i < all; ++i) {
+    CHECK(admission.open(v4_address(i), limits, {0}).welcome == Admittance::welcome);
+    admission.close(v4_address(i), Admittance::welcome, {0});
+  }
+  CHECK(admission.address_count() <= Admission::kIdleMax + 1);
+  CHECK(admission.open("192.0.2.7:1", limits, {1'000}).welcome == Admittance::welcome);
+  CHECK(admission.address_count() == 1);
+}
+
+TEST_CASE("new limits find those who are here") {
+  Admission admission((ListenerLimits(LimitsConfig{})));
+  const LimitsConfig limits = address_limits(1, 0);
+  admission.set_limits(limits);
+  CHECK(admission.count("192.0.2.7:1", Admittance::uncounted) == Admittance::welcome);
+  CHECK(admission.count("unix", Admittance::uncounted) == Admittance::uncounted);
+  CHECK(admission.count("192.0.2.7:2", Admittance::too_many) == Admittance::too_many);
+  CHECK(admission.open("192.0.2.7:3", limits, {0}).welcome == Admittance::too_many);
+  admission.close("192.0.2.7:1", Admittance::welcome, {0});
+  CHECK(admission.open("192.0.2.7:3", limits, {0}).welcome == Admittance::welcome);
+  admission.set_limits(LimitsConfig{});
+  admission.close("192.0.2.7:3", Admittance::welcome, {0});
+  CHECK(admission.address_count() == 0);
+}
+
+TEST_CASE("users are counted by their name, and who has none is not") {
+  LimitsConfig limits;
+  limits.connections_per_user = 1;
+  Admission admission((ListenerLimits(limits)));
+  admission.enter("ann", 0);
+  admission.enter("ann", 0);
+  admission.enter("bob", 0);
+  admission.enter("", 0);
+  CHECK(admission.of_user("ann") == 2);
+  admission.leave("ann", 0);
+  admission.leave("", 0);
+  CHECK(admission.of_user("ann") == 1);
+  CHECK(admission.of_user("bob") == 1);
+  CHECK(admission.of_user("") == 0);
+}
+
+TEST_CASE("an address may have so many connections, and no more") {
+  Config config = quiet();
+  config.limits.connections_per_address = 1;
+  Lab lab(config);
+  Client& first = enter(lab, "192.0.2.1", v5("a"));
+  CHECK(refusal(lab.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
+  CHECK(refusal(lab.open(from("192.0.2.1")), v311("b")) == ReasonCode::server_unavailable);
+  CHECK(hits(lab, Limit::connections_per_address) == 2);
+  CHECK(lab.context().telemetry.limit_hits.last(Limit::connections_per_address) == "192.0.2.1:1");
+  enter(lab, "192.0.2.2", v5("c"));
+  first.lose();
+  enter(lab, "192.0.2.1", v5("b"));
+}
+
+TEST_CASE("of many connections that are too many, those beyond eight are closed at once") {
+  Config config = quiet();
+  config.limits.connections_per_address = 1;
+  Lab lab(config);
+  enter(lab, "192.0.2.1", v5("a"));
+  for (std::uint32_t i = 0; i < Admission::kRefusalsMax; ++i)
+    CHECK_FALSE(lab.open(from("192.0.2.1")).closed());
+  Client& beyond = lab.open(from("192.0.2.1"));
+  CHECK(beyond.closed());
+  CHECK(beyond.why().find("limits.connections_per_address is reached") != std::string::npos);
+  CHECK(beyond.next() == "closed");
+}
+
+TEST_CASE("an address that connects too often is refused before its password is looked at") {
+  Config config = quiet();
+  config.limits.connect_rate_per_address = 2;
+  Lab lab(config);
+  enter(lab, "192.0.2.1", v5("a")).lose();
+  enter(lab, "192.0.2.1", v5("a")).lose();
+  mqtt::Connect login = of_user(v5("a"), "nobody");
+  login.password = "wrong";
+  CHECK(is_put_off(lab.open(from("192.0.2.1")), std::move(login)));
+  CHECK(is_put_off(lab.open(from("192.0.2.1")), v311("b")));
+  CHECK(hits(lab, Limit::connect_rate_per_address) == 2);
+  enter(lab, "192.0.2.2", v5("c"));
+  lab.advance_ms(500);
+  enter(lab, "192.0.2.1", v5("a"));
+}
+
+TEST_CASE(
+    "a user may have so many clients; one that connects again does not stand in its own way") {
+  Config config = quiet();
+  config.limits.connections_per_user = 2;
+  Lab lab(config);
+  Client& a = enter(lab, "192.0.2.1", of_user(v5("a"), "ann"));
+  enter(lab, "192.0.2.1", of_user(v5("b"), "ann"));
+  CHECK(refusal(lab.open(from("192.0.2.1")), of_user(v5("c"), "ann")) ==
+        ReasonCode::quota_exceeded);
+  CHECK(refusal(lab.open(from("192.0.2.1")), of_user(v311("c"), "ann")) ==
+        ReasonCode::server_unavailable);
+  CHECK(hits(lab, Limit::connections_per_user) == 2);
+  enter(lab, "192.0.2.1", of_user(v5("a"), "ann"));
+  CHECK(a.closed());
+  enter(lab, "192.0.2.1", of_user(v5("d"), "bob"));
+  for (const char* nobody : {"e", "f", "g"}) enter(lab, "192.0.2.1", v5(nobody));
+  Client& again = enter(lab, "192.0.2.1", of_user(v5("b"), "ann"));
+  again.disconnect();
+  enter(lab, "192.0.2.1", of_user(v5("c"), "ann"));
+}
+
+TEST_CASE("a reload counts those who are connected") {
+  Config config = quiet();
+  Lab lab(config);
+  enter(lab, "192.0.2.1", of_user(v5("a"), "ann"));
+  config.limits.connections_per_address = 1;
+  config.limits.connections_per_user = 1;
+  lab.primary().broker().reload(config, lab.context().policy.access, lab.now,
+                                lab.primary().effects());
+  CHECK(refusal(lab.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
+  CHECK(refusal(lab.open(from("192.0.2.2")), of_user(v5("b"), "ann")) ==
+        ReasonCode::quota_exceeded);
+}
+
+TEST_CASE("a reload without limits lets in a client that was about to be refused") {
+  Config config = quiet();
+  config.limits.connections_per_address = 1;
+  Lab lab(config);
+  Client& first = enter(lab, "192.0.2.1", v5("a"));
+  Client& second = lab.open(from("192.0.2.1"));
+  config.limits.connections_per_address = 0;
+  lab.primary().broker().reload(config, lab.context().policy.access, lab.now,
+                                lab.primary().effects());
+  second.send(v5("a"));
+  CHECK(second.take<mqtt::Connack>().reason == ReasonCode::success);
+  CHECK(first.closed());
+}
+
+TEST_CASE("beyond their limits new lasting sessions and wills are refused, and others are served") {
+  Config config = quiet();
+  config.limits.sessions_max = 2;
+  config.limits.wills_bytes_max = 11;
+  Lab lab(config);
+  lab.join(v5("a", 60));
+  lab.join(v5("b", 60)).lose();
+  CHECK(lab.connect(v5("c", 60)).next() == "CONNACK 0x97");
+  CHECK(lab.connect(v5("c")).next() == "CONNACK");
+  CHECK(lab.connect(v5("b", 60)).next() == "CONNACK present");
+  CHECK(hits(lab, Limit::sessions_max) == 1);
+  CHECK(lab.connect(with_will(v5("d"), will("w", "0123456789"))).next() == "CONNACK");
+  CHECK(lab.connect(with_will(v5("d"), will("w", "9876543210"))).next() == "CONNACK");
+  CHECK(lab.connect(with_will(v5("e"), will("w", "x"))).next() == "CONNACK 0x97");
+  CHECK(hits(lab, Limit::wills_bytes_max) == 1);
+}
+
+TEST_CASE("the properties of a retained message count toward limits.retained_bytes_max") {
+  Config config = quiet();
+  config.limits.retained_bytes_max = 20;
+  Lab lab(config);
+  Client& client = lab.join(v5("p"));
+  mqtt::Publish packet = retained("t", "1", 1);
+  CHECK(client.publish(packet) == ReasonCode::no_matching_subscribers);
+  packet.properties.add_user("note", std::string(100, 'x'));
+  CHECK(client.publish(packet) == ReasonCode::quota_exceeded);
+  CHECK(lab.state().retained_bytes() == 2);
+}
+
+TEST_CASE("retained messages have as many bytes as they may; one may take the place of another") {
+  Config config = quiet();
+  config.limits.retained_bytes_max = 20;
+  Lab lab(config);
+  Client& client = lab.join(v5("p"));
+  CHECK(client.publish(retained("t", "123456789", 1)) == ReasonCode::no_matching_subscribers);
+  CHECK(client.publish(retained("u", "123456789", 1)) == ReasonCode::no_matching_subscribers);
+  CHECK(client.publish(retained("v", "1", 1)) == ReasonCode::quota_exceeded);
+  CHECK(client.publish(retained("u", "1234567890", 1)) == ReasonCode::quota_exceeded);
+  CHECK(client.publish(retained("u", "987654321", 1)) == ReasonCode::no_matching_subscribers);
+  CHECK(client.publish(message("v", "not retained", 1)) == ReasonCode::no_matching_subscribers);
+  CHECK(hits(lab, Limit::retained_bytes_max) == 2);
+  CHECK(client.publish(retained("u", "", 1)) == ReasonCode::no_matching_subscribers);
+  CHECK(client.publish(retained("v", "1", 1)) == ReasonCode::no_matching_subscribers);
+  CHECK(lab.state().retained_bytes() == 12);
+
+  Client& old = lab.join(v311("o"));
+  old.send(retained("w", "123456789", 1, 1));
+  CHECK(old.closed());
+}
+
+TEST_CASE("who is throttled is not taken for dead") {
+  Lab lab;
+  mqtt::Connect packet = v5("p");
+  packet.keep_alive_s = 10;
+  Client& client = lab.join(std::move(packet));
+  lab.step(Throttled{client.id(), 100'000, true});
+  lab.advance_s(110);
+  CHECK_FALSE(client.closed());
+  lab.advance_s(10);
+  CHECK(client.closed());
+  CHECK(hits(lab, Limit::byte_rate) == 1);
+}
+
+TEST_CASE("when memory is shorter still nobody is let in, and who is here stays") {
+  Lab lab;
+  Client& here = lab.join(v5("here", 1'000));
+  here.subscribe("t", 1);
+  memory(lab, 91);
+  CHECK(is_put_off(lab.open(), v5("a")));
+  CHECK(is_put_off(lab.open(), v311("a")));
+  CHECK(hits(lab, Limit::memory_connections) == 2);
+  CHECK(here.publish("t", "1", 1) == ReasonCode::success);
+  memory(lab, 86);
+  CHECK(is_put_off(lab.open(), v5("a")));
+  memory(lab, 84);
+  lab.join(v5("a"));
+}
+
+TEST_CASE("a full broker refuses strangers, and lets in clients that are connected already") {
+  Config config = quiet();
+  config.limits.max_connections = 2;
+  Lab lab(config);
+  Client& frozen = enter(lab, "192.0.2.1", v5("a", 60));
+  enter(lab, "192.0.2.2", v5("b"));
+  CHECK(refusal(lab.open(from("192.0.2.3")), v5("c")) == ReasonCode::quota_exceeded);
+  CHECK(refusal(lab.open(from("192.0.2.3")), v311("c")) == ReasonCode::server_unavailable);
+  CHECK(hits(lab, Limit::max_connections) == 2);
+  CHECK(lab.context().telemetry.limit_hits.last(Limit::max_connections) == "c");
+  enter(lab, "198.51.100.1", v5("a", 60));
+  CHECK(frozen.closed());
+  enter(lab, "198.51.100.2", v5("b")).disconnect();
+  enter(lab, "192.0.2.3", v5("c"));
+}
+
+TEST_CASE("a listener may be full while others are not") {
+  Config config = quiet();
+  for (const char* url : {"mqtt://localhost:1?max_connections=1", "mqtt://localhost:2"})
+    config.listeners.push_back(parse_listener_url(url).value());
+  config.limits.max_connections = 3;
+  Lab lab(config);
+  const auto come = [&](std::uint16_t listener, const std::string& client_id) {
+    Client& client = lab.open(from("192.0.2.1", listener));
+    client.send(v5(client_id));
+    return client.take<mqtt::Connack>().reason;
+  };
+  CHECK(come(1, "a") == ReasonCode::success);
+  CHECK(come(1, "b") == ReasonCode::quota_exceeded);
+  CHECK(come(2, "b") == ReasonCode::success);
+  CHECK(come(1, "a") == ReasonCode::success);
+  CHECK(come(1, "b") == ReasonCode::quota_exceeded);  // Its place is at another listener.
+  CHECK(come(2, "c") == ReasonCode::success);
+  CHECK(come(2, "d") == ReasonCode::quota_exceeded);
+}
+
+TEST_CASE("a client takes over its connection although its address has too many") {
+  Config config = quiet();
+  config.limits.connections_per_address = 1;
+  Lab lab(config);
+  Client& first = enter(lab, "192.0.2.1", v5("a"));
+  Client& second = enter(lab, "192.0.2.1", v5("a"));
+  CHECK(first.closed());
+  CHECK(refusal(lab.open(from("192.0.2.1")), v5("b")) == ReasonCode::quota_exceeded);
+  enter(lab, "192.0.2.2", v5("b"));
+  second.lose();
+  enter(lab, "192.0.2.1", v5("c"));
+}
+
+TEST_CASE("a client takes over its connection although memory is short") {
+  Lab lab;
+  enter(lab, "192.0.2.1", v5("a"));
+  memory(lab, 95);
+  CHECK(is_put_off(lab.open(from("192.0.2.1")), v5("b")));
+  enter(lab, "192.0.2.1", v5("a"));
+}

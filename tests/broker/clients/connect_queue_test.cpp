@@ -1,0 +1,132 @@
+#include "broker/clients/connect_queue.hpp"
+
+#include "tests/broker/lab.hpp"
+
+#include <string>
+#include <vector>
+
+using namespace tandemq;
+
+namespace {
+
+// As many as are served in one go.
+constexpr int kAtOnce = 64;
+
+std::size_t connected(const Lab& lab) {
+  std::size_t count = 0;
+  lab.state().for_each_session([&](const Session& session) { count += session.connected(); });
+  return count;
+}
+
+// Its client has closed before the broker came to read what it had sent.
+Client& hung_up(Lab& lab, std::vector<mqtt::Packet> packets) {
+  Client& client = lab.open();
+  lab.batch([&] {
+    lab.step(HungUp{client.id()});
+    for (mqtt::Packet& packet : packets) client.send(std::move(packet));
+  });
+  lab.advance_ms(1);
+  return client;
+}
+
+template <class... Packet>
+std::vector<mqtt::Packet> sent(Packet&&... packet) {
+  std::vector<mqtt::Packet> packets;
+  (packets.emplace_back(std::forward<Packet>(packet)), ...);
+  return packets;
+}
+
+mqtt::Connect with_password() {
+  mqtt::Connect packet = v5("c");
+  packet.user_name = "ann";
+  packet.password = "secret";
+  return packet;
+}
+
+Policy with_ann() {
+  const auto line = make_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
+  return {Anonymous::everywhere,
+          std::make_shared<const PasswordFile>(PasswordFile::parse(line.value()).value()),
+          {}};
+}
+
+}  // namespace
+
+TEST_CASE("of many clients that come at once, those with subscriptions are served first") {
+  Lab lab;
+  Client& dashboard = lab.join(v5("dashboard", 100));
+  dashboard.subscribe("#");
+  dashboard.lose();
+  Client* back = nullptr;
+  lab.batch([&] {
+    for (int i = 0; i < 3 * kAtOnce; ++i) lab.connect(v5("device-" + std::to_string(i)));
+    back = &lab.connect(v5("dashboard", 100));
+  });
+  CHECK(connected(lab) == kAtOnce);
+  CHECK(back->next().empty());
+  lab.advance_ms(0);
+  CHECK(connected(lab) == 2 * kAtOnce);
+  CHECK_FALSE(back->next().empty());
+  lab.advance_ms(10);
+  CHECK(connected(lab) == 3 * kAtOnce + 1);
+}
+
+TEST_CASE("the packets of a client that waits for others wait with it") {
+  Lab lab;
+  Client& watch = lab.join(v5("watch"));
+  watch.subscribe("t");
+  Client* last = nullptr;
+  lab.batch([&] {
+    for (int i = 0; i < 2 * kAtOnce; ++i) lab.connect(v5("device-" + std::to_string(i)));
+    last = &lab.connect(v5("last"));
+    last->send(message("t", "x"));
+  });
+  CHECK(watch.next().empty());
+  lab.advance_ms(10);
+  CHECK(watch.next() == "t x");
+}
+
+TEST_CASE("a client that has hung up does not throw out its new connection, and has no will") {
+  Lab lab;
+  Client& watch = lab.join(v5("watch"));
+  watch.subscribe("#");
+  Client& alive = lab.join(v5("c"));
+  const Client& ghost = hung_up(lab, sent(with_will(v5("c"), will("w", "dead"))));
+  CHECK(ghost.closed());
+  CHECK_FALSE(alive.closed());
+  hung_up(lab, sent(with_will(v5("c"), will("w", "dead")), message("t", "late")));
+  CHECK_FALSE(alive.closed());
+  hung_up(lab, sent(with_will(v5("d"), will("w", "dead"))));
+  CHECK(watch.next().empty());
+  CHECK(lab.state().find_session("d") == nullptr);
+}
+
+TEST_CASE("a client that connects, publishes, disconnects and closes at once is served in full") {
+  Lab lab;
+  Client& watch = lab.join(v5("watch"));
+  watch.subscribe("#");
+  hung_up(lab, sent(v5("c"), message("t", "1"), mqtt::Disconnect{}));
+  CHECK(watch.next() == "t 1");
+  const Client& alive = lab.join(v5("c"));
+  hung_up(lab, sent(v5("c"), message("t", "2"), mqtt::Disconnect{}));
+  CHECK(watch.next() == "t 2");
+  CHECK(alive.closed());
+}
+
+TEST_CASE("a client that closes without DISCONNECT has its messages taken, but no will") {
+  Lab lab;
+  Client& watch = lab.join(v5("watch"));
+  watch.subscribe("#");
+  hung_up(lab, sent(with_will(v5("c"), will("w", "dead")), message("t", "1"))).lose();
+  CHECK(watch.next() == "t 1");
+  CHECK(watch.next().empty());
+}
+
+TEST_CASE("a client that hangs up while its password is checked is not served") {
+  Lab lab(quiet(), with_ann());
+  Client& alive = lab.join(v5("c"));
+  Client& ghost = lab.connect(with_password());
+  lab.step(HungUp{ghost.id()});
+  CHECK(ghost.closed());
+  CHECK_FALSE(alive.closed());
+}

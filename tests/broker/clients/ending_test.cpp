@@ -1,0 +1,131 @@
+#include "broker/clients/ending.hpp"
+
+#include "tests/broker/lab.hpp"
+
+#include <string>
+
+using namespace tandemq;
+using Lines = std::vector<std::string>;
+
+namespace {
+
+constexpr int kMany = 5'000;  // Several pages.
+
+// A client that is away and has many messages waiting; and others that are there.
+struct Crowded {
+  explicit Crowded(std::uint32_t expiry_s = 100) {
+    Client& owner = lab.join(v5("c", expiry_s));
+    owner.subscribe("t", 1);
+    owner.lose();
+    lab.batch([this] {
+      for (int i = 0; i < kMany; ++i) publisher.send(message("t", "x", 1, 1));
+    });
+    publisher.drain();
+    other.subscribe("o", 1);
+  }
+  // The messages of others do not wait for the end of the session.
+  void check_others() {
+    CHECK(publisher.publish("o", "x", 1) == mqtt::ReasonCode::success);
+    CHECK_FALSE(other.next_acknowledged().empty());
+  }
+
+  Lab lab;
+  Client& publisher = lab.join(v5("p"));
+  Client& other = lab.join(v5("o"));
+};
+
+}  // namespace
+
+TEST_CASE("[MQTT-3.1.2-4] a long queue ends in pages, and the CONNECT that ends it waits") {
+  Crowded crowded;
+  Lab& lab = crowded.lab;
+  Client& again = lab.connect(v5("c", 100, true));
+  again.send(mqtt::Subscribe{1, {}, {entry("t", 1)}});
+  CHECK(again.next().empty());
+  crowded.check_others();
+  CHECK(lab.state().find_session("c")->outgoing.size() > kMany / 2);
+  lab.advance_ms(0);
+  CHECK(again.all() == Lines{"CONNACK", "SUBACK #1 0x01"});
+  CHECK(lab.drops(DropReason::session_ended) == kMany);
+  CHECK(lab.state().message_count() == 0);
+  crowded.publisher.publish("t", "new", 1);
+  CHECK(again.next() == "t new q1 #1");
+}
+
+TEST_CASE("clients that wait for the end of one session get it in their order") {
+  Crowded crowded;
+  Lab& lab = crowded.lab;
+  Client& first = lab.connect(v5("c", 100, true));
+  Client& gone = lab.connect(v5("c", 100, true));
+  Client& last = lab.connect(v5("c", 100));
+  gone.lose();
+  lab.advance_ms(0);
+  CHECK(first.all() == Lines{"CONNACK", "DISCONNECT 0x8E"});
+  CHECK(first.closed());
+  CHECK(last.next() == "CONNACK present");
+}
+
+TEST_CASE("a session with a long queue expires in pages") {
+  Crowded crowded(5);
+  Lab& lab = crowded.lab;
+  lab.now = lab.now.plus_s(6);
+  lab.batch([&lab] { lab.primary().tick(lab.now); });
+  REQUIRE(lab.state().find_session("c") != nullptr);
+  CHECK(lab.state().find_session("c")->filters.empty());
+  crowded.check_others();
+  SUBCASE("and is gone at the end") {
+    lab.advance_ms(0);
+  }
+  SUBCASE("and its client does not get the rest of it") {
+    Client& late = lab.connect(v5("c", 5));
+    CHECK(late.next().empty());
+    lab.advance_ms(0);
+    CHECK(late.all() == Lines{"CONNACK"});
+    late.disconnect();
+    lab.advance_s(6);
+  }
+  SUBCASE("and ends also if the process does") {
+    lab.restart();
+    lab.advance_ms(1);
+  }
+  CHECK(lab.state().find_session("c") == nullptr);
+  CHECK(lab.state().message_count() == 0);
+}
+
+TEST_CASE("a session with many subscriptions ends in pages") {
+  Lab lab;
+  Client& owner = lab.join(v5("c", 5));
+  lab.batch([&owner] {
+    for (int i = 0; i < kMany; ++i)
+      owner.send(mqtt::Subscribe{1, {}, {entry("t/" + std::to_string(i))}});
+  });
+  owner.disconnect();
+  lab.now = lab.now.plus_s(6);
+  lab.batch([&lab] { lab.primary().tick(lab.now); });
+  CHECK(lab.state().subscriptions().size() > kMany / 2);
+  lab.advance_ms(0);
+  CHECK(lab.state().subscriptions().size() == 0);
+  CHECK(lab.state().find_session("c") == nullptr);
+}
+
+TEST_CASE("a session that must be gone at once is") {
+  Crowded crowded;
+  Lab& lab = crowded.lab;
+  lab.batch([&lab] {
+    Step step(lab.context(), lab.now, lab.primary().effects());
+    end_session_at_once(step, lab.state().find_session("c")->id, DropReason::session_ended);
+  });
+  CHECK(lab.state().find_session("c") == nullptr);
+  CHECK(lab.drops(DropReason::session_ended) == kMany);
+}
+
+TEST_CASE("a session that is partly deleted is not resumed on a node whose clock is behind") {
+  Crowded crowded;
+  Lab& lab = crowded.lab;
+  lab.connect(v5("c", 100, true));
+  lab.now = lab.now.plus_ms(-5'000);
+  lab.restart();
+  Client& again = lab.connect(v5("c", 100));
+  lab.advance_ms(0);
+  CHECK_FALSE(again.take<mqtt::Connack>().session_present);
+}

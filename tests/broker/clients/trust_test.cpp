@@ -1,0 +1,205 @@
+#include "broker/clients/trust.hpp"
+
+#include "config/trust_rule.hpp"
+#include "mqtt/via.hpp"
+#include "tests/broker/lab.hpp"
+
+using namespace tandemq;
+using mqtt::ReasonCode;
+
+namespace {
+
+mqtt::Connect claiming(std::string_view client_id) {
+  mqtt::Connect connect = v5(client_id, 1'000);
+  connect.properties.add_user(mqtt::kBridgeProperty, "1");
+  return connect;
+}
+
+mqtt::Publish stamped(mqtt::Publish packet, std::string_view via) {
+  packet.properties.add_user(mqtt::kViaProperty, via);
+  return packet;
+}
+
+// A client whose certificate names `user`; without one it is anonymous.
+Client& connect_as(Lab& lab, const std::string& user, mqtt::Connect connect) {
+  Origin origin;
+  origin.address = "127.0.0.1:5000";
+  if (!user.empty()) origin.certificate_user = share_string(user);
+  Client& client = lab.open(origin);
+  client.send(std::move(connect));
+  client.connack = client.take<mqtt::Connack>();
+  return client;
+}
+
+void reload_trust(Lab& lab, std::string_view rule) {
+  Config config = quiet();
+  config.trust_rules = {*parse_trust_rule(rule)};
+  lab.primary().broker().reload(config, lab.context().policy.access, lab.now,
+                                lab.primary().effects());
+  lab.settle();
+}
+
+int count_received(Client& client) {
+  int count = 0;
+  while (!client.next_acknowledged().empty()) ++count;
+  return count;
+}
+
+// Publishes at `entry` whatever `exit` receives. Returns the rounds until that stops, up to 1,000.
+int run_ring(Lab& lab, Client& entry, Client& exit, std::string_view topic) {
+  exit.subscribe(topic, 1);
+  lab.join(v5("starter")).publish(topic, "x", 1);
+  int rounds = 0;
+  for (; rounds < 1'000 && !exit.next_acknowledged().empty(); ++rounds)
+    entry.publish(topic, "x", 1);
+  return rounds;
+}
+
+}  // namespace
+
+TEST_CASE("a ring without MQTT 5 is cut, whichever of its bridges are trusted") {
+  for (const bool trusts_entry : {false, true})
+    for (const bool trusts_exit : {false, true}) {
+      Lab lab;
+      Client& in = trusts_entry ? lab.join_trusted(claiming("in")) : lab.join(claiming("in"));
+      Client& out = trusts_exit ? lab.join_trusted(claiming("out")) : lab.join(claiming("out"));
+      CHECK(run_ring(lab, in, out, "t") < 500);
+      CHECK(lab.drops(DropReason::ring) == 1);
+      CHECK(lab.context().telemetry.notes.problems.goes_on(ProblemKind::ring, "in"));
+    }
+}
+
+TEST_CASE("a guest that fakes a ring causes no message of others to be dropped") {
+  Lab lab;
+  Client& next = lab.join_trusted(claiming("next"));
+  Client& guest = lab.join(claiming("guest"));
+  SUBCASE("to a trusted bridge") {
+    run_ring(lab, guest, next, "guest");
+  }
+  SUBCASE("to a second connection of its own") {
+    run_ring(lab, guest, lab.join(claiming("helper")), "guest");
+  }
+  REQUIRE(lab.drops(DropReason::ring) == 1);
+  next.subscribe("t", 1);
+  for (Client* edge : {&lab.join_trusted(claiming("one")), &lab.join(claiming("two"))})
+    for (int i = 0; i < 3; ++i) edge->publish("t", "on", 1);
+  CHECK(count_received(next) == 6);
+}
+
+TEST_CASE("a guest that fakes a ring through an untrusted bridge withholds nothing from it") {
+  Lab lab;
+  Client& next = lab.join(claiming("next"));
+  run_ring(lab, lab.join(claiming("guest")), next, "guest");
+  REQUIRE(lab.drops(DropReason::ring) == 1);
+  next.subscribe("t", 1);
+  for (Client* edge : {&lab.join_trusted(claiming("one")), &lab.join(claiming("two"))})
+    for (int i = 0; i < 3; ++i) edge->publish("t", "on", 1);
+  CHECK(count_received(next) == 6);
+}
+
+TEST_CASE("a guest that subscribes as a bridge causes no message of others to be dropped") {
+  Lab lab;
+  Client& reader = lab.join(v5("reader"));
+  reader.subscribe("t", 1);
+  lab.join(claiming("guest")).subscribe("t");
+  lab.join(v5("device")).publish("t", "on", 1);
+  count_received(reader);
+  Client& edge = lab.join_trusted(claiming("edge"));
+  for (int i = 0; i < 300; ++i) {
+    edge.publish("t", "on", 1);
+    REQUIRE(count_received(reader) == 1);
+  }
+}
+
+TEST_CASE("a message of an untrusted bridge gets a new identity, and keeps its sites") {
+  Lab lab;
+  Client& next = lab.join_trusted(claiming("next"));
+  next.subscribe("t", 1);
+  Client& guest = lab.join(claiming("guest"));
+  const std::string own = lab.context().sites.own;
+  next.publish(stamped(retained("t", "before", 1), mqtt::first_via(lab.now.ms + 5, 1, "next")));
+  const std::string forged = mqtt::first_via(lab.now.ms + 9'000, 1, "far");
+  guest.publish(stamped(retained("t", "x", 1), forged));
+  const auto sent = next.take<mqtt::Publish>();
+  REQUIRE(sent.properties.list().size() == 1);
+  const auto via = mqtt::read_via(sent.properties.list().back().value);
+  CHECK(via->published_ms == lab.now.ms + 6);  // Just after the value that it replaces.
+  CHECK(via->sites == own + " far " + own);
+  guest.publish(stamped(message("t", "again", 1), sent.properties.list().back().value));
+  CHECK(count_received(next) == 0);
+  // The real message with that identity is not mistaken for a repetition.
+  lab.join_trusted(claiming("far")).publish(stamped(retained("t", "x", 1), forged));
+  CHECK(count_received(next) == 1);
+}
+
+TEST_CASE("a tandemq-via is removed from the messages and wills of ordinary clients") {
+  Lab lab;
+  Client& reader = lab.join(v5("reader"));  // It may be a broker that passes properties on.
+  reader.subscribe("t");
+  mqtt::Will last = will("t", "gone");
+  last.properties.add_user(mqtt::kViaProperty, "5 1 far");
+  Client& device = lab.join(with_will(v5("device"), last));
+  device.publish(stamped(message("t", "x"), "5 1 far"));
+  device.lose();
+  for (int i = 0; i < 2; ++i) CHECK(reader.take<mqtt::Publish>().properties.empty());
+}
+
+TEST_CASE("a claim without the right is a problem with the line to add, until a reload adds it") {
+  Lab lab;
+  Problems& problems = lab.context().telemetry.notes.problems;
+  mqtt::Connect connect = claiming("east");
+  connect.keep_alive_s = 600;
+  Client& east = connect_as(lab, "plant7", std::move(connect));
+  connect_as(lab, "", claiming("open"));
+  const auto listed = problems.open(ProblemKind::untrusted_bridge);
+  REQUIRE(listed.size() == 2);
+  CHECK(remedy_of(listed[0]).find("'auth.trust = bridge user plant7'") != std::string::npos);
+  CHECK(remedy_of(listed[1]).find("'auth.trust = bridge address 127.0.0.1'") != std::string::npos);
+  for (int i = 0; i < 8; ++i) {
+    lab.advance_s(600);
+    east.send(mqtt::Ping{mqtt::PacketType::pingreq});
+  }
+  problems.look(lab.now);
+  CHECK(problems.goes_on(ProblemKind::untrusted_bridge, "east"));
+
+  const Connection& connection = *lab.context().clients.connections.find(east.id());
+  reload_trust(lab, "bridge user plant7");
+  problems.look(lab.now);
+  CHECK(connection.trusted_bridge);
+  CHECK_FALSE(problems.goes_on(ProblemKind::untrusted_bridge, "east"));
+  reload_trust(lab, "sink user plant7");
+  CHECK_FALSE(connection.trusted_bridge);
+  CHECK(problems.goes_on(ProblemKind::untrusted_bridge, "east"));
+}
+
+TEST_CASE("a sink id needs the Unix user of the sink or a rule; a local address is not enough") {
+  Lab lab;
+  constexpr ReasonCode kRefused = ReasonCode::client_identifier_not_valid;
+  mqtt::Connect packaged = v5("$sink/a", 100);
+  packaged.from_sink_user = true;
+  Client& sink = connect_as(lab, "", std::move(packaged));
+  CHECK(sink.connack.reason == ReasonCode::success);
+  CHECK(connect_as(lab, "", v5("$sink/a", 100, true)).connack.reason == kRefused);
+  CHECK_FALSE(sink.closed());
+
+  CHECK(connect_as(lab, "db", v5("$sink/b", 100)).connack.reason == kRefused);
+  const auto listed = lab.context().telemetry.notes.problems.open(ProblemKind::refused);
+  REQUIRE(listed.size() == 2);
+  CHECK(listed[1].detail.ends_with("'auth.trust = sink user db'"));
+  reload_trust(lab, "sink user db");
+  CHECK(connect_as(lab, "db", v5("$sink/b", 100)).connack.reason == ReasonCode::success);
+}
+
+TEST_CASE("the queue of an absent sink keeps its limits when the right is missing") {
+  Config config = quiet();
+  config.limits.max_queued_messages = 1;
+  config.trust_rules.clear();
+  Lab lab(config);
+  mqtt::Connect packaged = v5("$sink/a", 100);
+  packaged.from_sink_user = true;
+  lab.join(std::move(packaged)).subscribe("t", 1);
+  lab.restart();
+  Client& device = lab.join(v5("device"));
+  for (int i = 0; i < 3; ++i) CHECK(device.publish("t", "x", 1) == ReasonCode::success);
+  CHECK(lab.state().find_session("$sink/a")->outgoing.queued_count() == 3);
+}

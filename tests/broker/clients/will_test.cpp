@@ -1,0 +1,317 @@
+#include "broker/clients/will.hpp"
+
+#include "tests/broker/lab.hpp"
+
+#include <algorithm>
+
+using namespace tandemq;
+using mqtt::PropertyId;
+using mqtt::QoS;
+using mqtt::ReasonCode;
+
+namespace {
+
+Client& watcher(Lab& lab) {
+  Client& watch = lab.join(v5("watch"));
+  watch.subscribe("w/#", 2);
+  return watch;
+}
+
+}  // namespace
+
+TEST_CASE(
+    "[MQTT-3.1.2-7, MQTT-3.1.2-8] the will is stored and published when the connection is lost") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  Client& client = lab.join(with_will(v5("c"), will("w/c", "dead")));
+  CHECK(lab.state().wills().size() == 1);
+  client.lose();
+  CHECK(watch.next() == "w/c dead");
+  CHECK(lab.state().wills().empty());  // [MQTT-3.1.2-10]
+}
+
+TEST_CASE("a will that limits.retained_messages_max does not allow is published, not retained") {
+  Config config = quiet();
+  config.limits.retained_messages_max = 1;
+  Lab lab(config);
+  Client& watch = watcher(lab);
+  for (const char* const name : {"c1", "c2"}) {
+    mqtt::Will kept = will(std::string("w/") + name, "dead");
+    kept.retain = true;
+    lab.join(with_will(v5(name), std::move(kept))).lose();
+    CHECK(watch.next() == std::string("w/") + name + " dead");
+  }
+  CHECK(lab.state().retained_topics().size() == 1);
+}
+
+TEST_CASE("[MQTT-3.1.2-12] the will is published with its QoS") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  mqtt::Will exactly = will("w/c", "dead");
+  exactly.qos = QoS::exactly_once;
+  lab.join(with_will(v5("c"), std::move(exactly))).lose();
+  CHECK(watch.next() == "w/c dead q2 #1");
+}
+
+TEST_CASE("[MQTT-3.1.2-14, -15] Will Retain 0 is not kept, 1 is kept") {
+  Lab lab;
+  lab.join(with_will(v5("c"), will("w/c", "dead"))).lose();
+  mqtt::Will kept = will("w/d", "dead");
+  kept.retain = true;
+  lab.join(with_will(v5("d"), std::move(kept))).lose();
+  CHECK(lab.state().retained_topics().size() == 1);
+  CHECK(watcher(lab).next() == "w/d dead retain");
+}
+
+TEST_CASE("a will of keep alive time-out is published") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  mqtt::Connect packet = with_will(v311("c"), will("w/c", "silent"));
+  packet.keep_alive_s = 2;
+  lab.join(std::move(packet));
+  lab.advance_ms(3'000);
+  CHECK(watch.next() == "w/c silent");
+}
+
+TEST_CASE("the will waits for its delay") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  lab.join(with_will(v5("c", 60), will("w/c", "dead", 3))).lose();
+  lab.advance_ms(2'999);
+  CHECK(watch.next().empty());
+  lab.advance_ms(1);
+  CHECK(watch.next() == "w/c dead");
+}
+
+TEST_CASE("[MQTT-3.1.3-9] a client that is back within the delay takes its will back") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  lab.join(with_will(v5("c", 60), will("w/c", "dead", 3))).lose();
+  lab.advance_s(2);
+  lab.join(v5("c", 60));
+  lab.advance_s(10);
+  CHECK(watch.next().empty());
+  CHECK(lab.state().wills().empty());
+}
+
+TEST_CASE("the end of the session comes before the delay") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  lab.join(with_will(v5("c"), will("w/c", "at once", 5))).lose();
+  CHECK(watch.next() == "w/c at once");
+  lab.join(with_will(v5("d", 2), will("w/d", "with it", 5))).lose();
+  lab.advance_ms(1'999);
+  CHECK(watch.next().empty());
+  lab.advance_ms(1);
+  CHECK(watch.next() == "w/d with it");
+  CHECK(watch.next().empty());
+}
+
+TEST_CASE("a will delay of 0xFFFFFFFF waits for the end of the session") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  lab.join(with_will(v5("c", 10), will("w/c", "dead", UINT32_MAX))).lose();
+  lab.advance_s(9);
+  CHECK(watch.next().empty());
+  lab.advance_s(1);
+  CHECK(watch.next() == "w/c dead");
+}
+
+TEST_CASE("Clean Start ends the session, so a will that waits is published now") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  lab.join(with_will(v5("c", 60), will("w/c", "old", 30))).lose();
+  lab.join(v5("c", 60, true));
+  CHECK(watch.next() == "w/c old");
+}
+
+TEST_CASE("a take-over publishes a will without delay and takes back one with delay") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  lab.join(with_will(v5("c", 60), will("w/c", "now")));
+  lab.join(with_will(v5("c", 60), will("w/c", "later", 30)));
+  CHECK(watch.next() == "w/c now");
+  lab.join(v5("c", 60));
+  lab.advance_s(100);
+  CHECK(watch.next().empty());
+}
+
+TEST_CASE("a will replaces the one of the connection before") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  lab.join(with_will(v5("c", 60), will("w/c", "first", 5))).lose();
+  lab.join(with_will(v5("c", 60), will("w/c", "second"))).lose();
+  lab.advance_s(10);
+  CHECK(watch.all() == std::vector<std::string>{"w/c second"});
+}
+
+TEST_CASE("the properties of a will go to its receivers, in order") {
+  Lab lab;
+  Client& watch = watcher(lab);
+  mqtt::Will rich = will("w/c", "dead", 0);
+  rich.properties.add_user("k", "1");
+  rich.properties.add(PropertyId::content_type, "text/plain");
+  rich.properties.add(PropertyId::message_expiry_interval, 30U);
+  rich.properties.add(PropertyId::response_topic, "r");
+  rich.properties.add_user("k", "0");
+  lab.join(with_will(v5("c"), std::move(rich))).lose();
+  const auto received = watch.take<mqtt::Publish>();
+  CHECK(received.properties.number(PropertyId::message_expiry_interval) == 30);
+  CHECK(*received.properties.text(PropertyId::content_type) == "text/plain");
+  CHECK(*received.properties.text(PropertyId::response_topic) == "r");
+  std::string users;
+  for (const mqtt::Property& property : received.properties.list())
+    if (property.id == PropertyId::user_property) users += property.text + property.value;
+  CHECK(users == "k1k0");
+}
+
+TEST_CASE("the expiry of a will counts from when it is published") {
+  Lab lab;
+  Client& sleeper = lab.join(v5("sleeper", 1'000));
+  sleeper.subscribe("w/#", 1);
+  sleeper.lose();
+  mqtt::Will short_lived = will("w/c", "dead", 20);
+  short_lived.qos = QoS::at_least_once;
+  short_lived.properties.add(PropertyId::message_expiry_interval, 10U);
+  lab.join(with_will(v5("c", 60), std::move(short_lived))).lose();
+  lab.advance_s(25);
+  CHECK(lab.join(v5("sleeper", 1'000)).next() == "w/c dead q1 #1 expiry=5");
+}
+
+TEST_CASE(
+    "[MQTT-3.2.2-12, MQTT-3.2.2-13] a will that the server cannot take is refused with CONNECT") {
+  Config config;
+  config.limits.max_qos = 1;
+  config.mqtt.retain_available = false;
+  Lab lab(config);
+  mqtt::Will exactly = will("w", "x");
+  exactly.qos = QoS::exactly_once;
+  CHECK(lab.connect(with_will(v5("a"), std::move(exactly))).next() == "CONNACK 0x9B");
+  mqtt::Will kept = will("w", "x");
+  kept.retain = true;
+  CHECK(lab.connect(with_will(v5("b"), std::move(kept))).next() == "CONNACK 0x9A");
+  CHECK(lab.connect(with_will(v5("c"), will("$SYS/x", "x"))).next() == "CONNACK 0x90");
+  CHECK(lab.state().session_count() == 0);
+  CHECK(lab.state().wills().empty());
+}
+
+TEST_CASE("a bridge leaves its state as a will") {
+  Lab lab;
+  Client& watch = lab.join(v5("w"));
+  watch.subscribe("$SYS/#");
+  lab.join(with_will(v311("site"), will("$SYS/broker/connection/site/state", "0"))).lose();
+  CHECK(watch.next() == "$SYS/broker/connection/site/state 0");
+}
+
+TEST_CASE("MQTT 3: a client whose will cannot be taken is connected without it") {
+  Config config = quiet();
+  Lab lab(config);
+  std::vector<std::string> log;
+  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { log.push_back(event.why); },
+                                       false);
+  lab.join(with_will(v311("c"), will("$SYS/x", "x")));
+  CHECK(lab.state().wills().empty());
+  CHECK(lab.drops(DropReason::refused) == 1);
+  REQUIRE(log.size() == 1);
+  CHECK(log[0].find("left a will for '$SYS/x'") != std::string::npos);
+  config.mqtt.refused_publish = "close";
+  Lab strict(config);
+  CHECK(strict.connect(with_will(v311("c"), will("$SYS/x", "x"))).next() == "CONNACK 0x87");
+}
+
+TEST_CASE("a will without the right to publish is dropped and counted") {
+  auto acl = Acl::parse("topic read #\n");
+  REQUIRE(acl);
+  Lab lab(quiet(), {Anonymous::everywhere, {}, std::make_shared<const Acl>(*acl)});
+  Client& watch = watcher(lab);
+  lab.join(with_will(v5("c"), will("w/c", "dead"))).lose();
+  CHECK(watch.next().empty());
+  CHECK(lab.drops(DropReason::not_authorized) == 1);
+}
+
+TEST_CASE("without a grace period a will is published by the next process when it is due") {
+  Config config = quiet();
+  config.mqtt.will_grace_s = 0;
+  Lab lab(config);
+  Client& sleeper = lab.join(v5("sleeper", 1'000));
+  sleeper.subscribe("w/#", 1);
+  sleeper.lose();
+  mqtt::Will certain = will("w/volatile", "dead", 30);
+  certain.qos = QoS::at_least_once;
+  lab.join(with_will(v5("volatile"), certain));
+  certain.topic = "w/durable";
+  lab.join(with_will(v5("durable", 60), certain));
+  lab.restart();
+  // The session of the first has ended with the process, and so has its delay.
+  Client& again = lab.join(v5("sleeper", 1'000));
+  CHECK(again.next() == "w/volatile dead q1 #1");
+  CHECK(again.next().empty());
+  lab.advance_s(30);
+  CHECK(again.next() == "w/durable dead q1 #2");
+}
+
+TEST_CASE("after a takeover the wills of clients that do not come back are published once") {
+  Lab lab;
+  Client& sleeper = lab.join(v5("sleeper", 1'000));
+  sleeper.subscribe("w/#", 1);
+  mqtt::Will last = will("w/lasting", "dead");
+  last.qos = QoS::at_least_once;
+  lab.join(with_will(v5("lasting", 60), last));
+  last.topic = "w/volatile";
+  lab.join(with_will(v5("volatile"), last));
+  last.topic = "w/brief";
+  lab.join(with_will(v5("brief", 1), last));  // Its session ends within the grace period.
+  for (const char* back : {"x", "y", "z"}) lab.join(with_will(v5(back, 60), last));
+  lab.restart();
+  lab.advance_s(5);
+  lab.join(v5("x", 60));
+  lab.join(v5("y", 60, true));
+  lab.join(v5("z"));
+  Client& dashboard = lab.join(v5("sleeper", 1'000));
+  lab.advance_ms(29'999);
+  CHECK(dashboard.next().empty());
+  lab.advance_ms(1);
+  std::vector<std::string> wills;
+  for (std::string one = dashboard.next_acknowledged(); !one.empty();
+       one = dashboard.next_acknowledged())
+    wills.push_back(one.substr(0, one.find(' ')));
+  std::sort(wills.begin(), wills.end());
+  CHECK(wills == std::vector<std::string>{"w/brief", "w/lasting", "w/volatile"});
+  lab.advance_s(100);
+  CHECK(dashboard.next().empty());
+}
+
+TEST_CASE("a Will Delay that is longer than the grace period holds") {
+  Lab lab;
+  lab.join(with_will(v5("c", 60), will("w/c", "dead", 40)));
+  lab.restart();
+  Client& watch = watcher(lab);
+  lab.advance_ms(39'999);
+  CHECK(watch.next().empty());
+  lab.advance_ms(1);
+  CHECK(watch.next() == "w/c dead");
+}
+
+TEST_CASE("a second takeover within the grace period begins a new one, and keeps a longer delay") {
+  Lab lab;
+  lab.join(with_will(v5("soon", 60), will("w/soon", "dead")));
+  lab.join(with_will(v5("late", 60), will("w/late", "dead", 50)));
+  lab.restart();
+  lab.advance_s(10);
+  lab.restart();
+  Client& watch = watcher(lab);
+  lab.advance_ms(34'999);
+  CHECK(watch.next().empty());
+  lab.advance_ms(1);
+  CHECK(watch.next() == "w/soon dead");
+  lab.advance_s(5);
+  CHECK(watch.next() == "w/late dead");
+}
+
+TEST_CASE("the will of a client that is lost after the takeover does not wait") {
+  Lab lab;
+  lab.restart();
+  Client& watch = watcher(lab);
+  lab.join(with_will(v5("c", 60), will("w/c", "dead"))).lose();
+  CHECK(watch.next() == "w/c dead");
+}

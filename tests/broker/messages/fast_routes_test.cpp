@@ -1,0 +1,304 @@
+#include "broker/messages/fast_routes.hpp"
+
+#include "broker/explain.hpp"
+#include "tests/broker/lab.hpp"
+
+#include <functional>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+using namespace tandemq;
+using mqtt::PropertyId;
+
+namespace {
+
+// A client of a hub.
+Client& join_hub(Lab& lab, mqtt::Connect packet) {
+  Origin origin;
+  origin.fast_path = true;
+  Client& client = lab.open(std::move(origin));
+  client.send(std::move(packet));
+  client.connack = client.take<mqtt::Connack>();
+  return client;
+}
+
+void flood(Client& publisher, std::string_view topic = "hall/t") {
+  for (int i = 0; i <= FastRoutes::kBusyMessages; ++i) publisher.send(message(topic, "x"));
+}
+
+// As a hub does it: along the last route, even if that has been revoked.
+void send_on_route(Lab& lab, const Client& publisher, std::string payload, std::uint16_t id) {
+  const RouteRef& route = publisher.routes.back();
+  auto message = std::make_shared<Message>();
+  message->qos = route->lease->qos;
+  message->topic = route->topic;
+  message->payload = std::move(payload);
+  lab.step(ReceivedOnRoute{publisher.id(), route, std::move(message), id});
+}
+
+bool has_route(const Client& publisher) {
+  return !publisher.routes.empty() && !publisher.routes.back()->lease->revoked;
+}
+
+Policy with_rules(const std::string& rules) {
+  return {Anonymous::everywhere, {}, std::make_shared<const Acl>(*Acl::parse(rules))};
+}
+
+// A publisher with a route to one receiver that is connected and one that is away.
+struct Busy {
+  Busy() {
+    receiver.subscribe(entry("hall/#", 1), 7);
+    Client& away = join_hub(lab, v5("away", 1'000));
+    away.subscribe("hall/+");
+    away.disconnect();
+    flood(publisher);
+    receiver.drain();
+    REQUIRE(has_route(publisher));
+  }
+
+  Lab lab;
+  Client& receiver = join_hub(lab, v5("receiver", 1'000));
+  Client& publisher = join_hub(lab, v5("publisher"));
+};
+
+}  // namespace
+
+TEST_CASE("a busy publisher gets one route for each topic, with its receivers") {
+  Busy one;
+  flood(one.publisher);
+  REQUIRE(one.publisher.routes.size() == 1);
+  const FastRoute& route = *one.publisher.routes[0];
+  CHECK(route.topic == "hall/t");
+  REQUIRE(route.receivers.size() == 2);
+  CHECK(route.receivers[0].connection == ConnectionId::none);
+  CHECK(route.receivers[1].connection == one.receiver.id());
+  CHECK(route.receivers[1].subscription_ids == SubscriptionIds{7});
+  one.publisher.send(message("unread", "x"));
+  REQUIRE(one.publisher.routes.size() == 2);
+  CHECK(one.publisher.routes[1]->receivers.empty());
+}
+
+TEST_CASE("a publisher of 100 messages a second gets no route") {
+  Lab lab;
+  Client& publisher = join_hub(lab, v5("publisher"));
+  for (int i = 0; i < 500; ++i) {
+    publisher.send(message("t", "x"));
+    lab.advance_ms(10);
+  }
+  CHECK(publisher.routes.empty());
+}
+
+TEST_CASE("each change that may concern a route revokes it") {
+  using Change = std::function<void(Busy&)>;
+  const std::vector<std::pair<std::string, Change>> changes = {
+      {"a new subscription", [](auto& one) { one.lab.join(v5("new")).subscribe("+/t"); }},
+      {"a shared one", [](auto& one) { one.lab.join(v5("new")).subscribe("$share/g/hall/#"); }},
+      {"a new identifier", [](auto& one) { one.receiver.subscribe(entry("hall/#"), 8); }},
+      {"UNSUBSCRIBE", [](auto& one) { one.receiver.unsubscribe("hall/#"); }},
+      {"a receiver leaves", [](auto& one) { one.receiver.lose(); }},
+      {"a receiver is back", [](auto& one) { one.lab.join(v5("away", 1'000)); }},
+      {"a session ends", [](auto& one) { one.lab.join(v5("away", 0, true)); }},
+      {"a receiver is taken over", [](auto& one) { one.lab.join(v5("receiver", 1'000)); }},
+      {"the publisher is taken over", [](auto& one) { one.lab.join(v5("publisher")); }},
+      {"QoS 1", [](auto& one) { one.publisher.publish("other", "x", 1); }},
+      {"a retained message", [](auto& one) { one.publisher.send(retained("other", "x")); }},
+      {"a large message",
+       [](auto& one) { one.publisher.publish("hall/t", std::string(kFastPayloadMax + 1, 'x')); }},
+      {"a property",
+       [](auto& one) {
+         one.publisher.send(with(message("hall/t", "x"), PropertyId::message_expiry_interval, 9U));
+       }},
+      {"a SUBSCRIBE in pages",
+       [](auto& one) {
+         mqtt::Subscribe packet;
+         packet.packet_id = 1;
+         for (int i = 0; i < 300; ++i) packet.entries.push_back(entry("f/" + std::to_string(i)));
+         one.publisher.send(std::move(packet));
+       }},
+      {"a reload",
+       [](auto& one) {
+         one.lab.primary().broker().reload(quiet(), one.lab.context().policy.access, one.lab.now,
+                                           one.lab.primary().effects());
+       }},
+      {"the end of the lease", [](auto& one) { one.lab.advance_ms(FastRoutes::kLeaseMs); }},
+  };
+  for (const auto& [what, change] : changes) {
+    const std::string name = what;
+    CAPTURE(name);
+    Busy one;
+    change(one);
+    CHECK_FALSE(has_route(one.publisher));
+  }
+}
+
+TEST_CASE("clients that come, subscribe to other topics and go leave a route alone") {
+  Busy one;
+  Client& other = one.lab.join(v5("other", 10));
+  other.subscribe("yard/#");
+  other.publish("hall/t", "x", 1);
+  other.unsubscribe("yard/#");
+  other.disconnect();
+  CHECK(has_route(one.publisher));
+}
+
+TEST_CASE("a message that needs more than forwarding gets no route") {
+  Lab lab(quiet(), with_rules("topic readwrite open/#\ntopic subscribe #\ntopic write unread/#\n"));
+  Client& publisher = join_hub(lab, v5("publisher"));
+  std::string topic = "open/t";
+  SUBCASE("a shared subscription") {
+    join_hub(lab, v5("receiver")).subscribe("$share/g/open/t");
+  }
+  SUBCASE("the publisher receives it") {
+    publisher.subscribe("open/t");
+  }
+  SUBCASE("a receiver is not at a hub") {
+    lab.join(v5("receiver")).subscribe("open/t");
+  }
+  SUBCASE("a receiver takes only small packets") {
+    join_hub(lab, with(v5("receiver"), PropertyId::maximum_packet_size, 1'000U))
+        .subscribe("open/t");
+  }
+  SUBCASE("a receiver has no right to read it") {
+    REQUIRE(join_hub(lab, v5("receiver")).subscribe("#") == mqtt::ReasonCode::success);
+    topic = "unread/t";
+  }
+  SUBCASE("the publisher has no right to publish it") {
+    topic = "secret";
+  }
+  SUBCASE("a trace runs") {
+    lab.context().telemetry.trace.start(Trace::Subject::client, "any", [](const TraceEvent&) {});
+  }
+  flood(publisher, topic);
+  CHECK(publisher.routes.empty());
+}
+
+TEST_CASE("QoS 0 that may be queued gets no route") {
+  Config config = quiet();
+  config.mqtt.queue_qos0 = true;
+  Lab lab(config);
+  Client& publisher = join_hub(lab, v5("publisher"));
+  flood(publisher);
+  CHECK(publisher.routes.empty());
+}
+
+TEST_CASE("no route lets a message overtake one that waits for its commit") {
+  Busy one;
+  one.lab.holds_commits = true;
+  one.publisher.send(message("hall/t", "first", 1, 1));
+  flood(one.publisher);
+  one.lab.commit();
+  CHECK_FALSE(has_route(one.publisher));
+  flood(one.publisher);
+  CHECK(has_route(one.publisher));
+}
+
+TEST_CASE("a publisher with too many topics has no routes until the lease ends") {
+  Busy one;
+  for (std::size_t i = 0; i < FastRoutes::kOfPublisherMax; ++i)
+    one.publisher.send(message("tag/" + std::to_string(i), "x"));
+  flood(one.publisher);
+  CHECK(one.publisher.routes.size() == FastRoutes::kOfPublisherMax);
+  CHECK_FALSE(has_route(one.publisher));
+  one.lab.advance_ms(FastRoutes::kLeaseMs);
+  CHECK(one.lab.context().routing.fast.topics.size() == 0);
+  flood(one.publisher);
+  CHECK(has_route(one.publisher));
+}
+
+TEST_CASE("forwarded messages are counted and explained like others") {
+  Busy one;
+  BrokerContext& context = one.lab.context();
+  const Counters before = context.telemetry.counters;
+  const Connection& receiver = *context.clients.connections.find(one.receiver.id());
+  const std::uint64_t sent_before = receiver.sent_count;
+  one.lab.advance_ms(100);
+  one.lab.step(Forwarded{one.publisher.id(), one.publisher.routes[0], 500, 2'000});
+  const Counters& after = context.telemetry.counters;
+  CHECK(after.messages_received[0] - before.messages_received[0] == 500);
+  CHECK(after.messages_sent[0] - before.messages_sent[0] == 500);
+  CHECK(after.bytes_sent - before.bytes_sent == 2'000);
+  CHECK(after.messages_on_route == 500);
+  CHECK(receiver.sent_count - sent_before == 500);
+  CHECK(context.clients.connections.find(one.publisher.id())->received_at == one.lab.now);
+
+  HistoryCursor cursor = context.telemetry.history.walk("receiver", receiver.session);
+  const HistoryRow row = context.telemetry.history.page(cursor, 10, 1).at(0);
+  CHECK(row.what == HistoryKind::publish_out);
+  CHECK(row.text == "hall/t");
+  CHECK(row.number == 0);
+  CHECK(detail_of(row) == "and 499 more");
+}
+
+TEST_CASE("QoS 1 and 2 on a route reach the same receivers in the same way as without it") {
+  using Change = std::function<void(Lab&, Client&)>;
+  const std::vector<Change> changes = {
+      [](Lab&, Client&) {},
+      [](Lab& lab, Client&) { lab.join(v5("new", 1'000)).subscribe(entry("+/t", 1)); },
+      [](Lab&, Client& receiver) { receiver.unsubscribe("hall/#"); },
+      [](Lab&, Client& receiver) { receiver.lose(); },
+      [](Lab& lab, Client&) { lab.join(v5("away", 0, true)); },
+      [](Lab& lab, Client&) { lab.join(v5("publisher")); },
+      [](Lab& lab, Client&) { lab.primary().broker().set_disk_low(true); },
+  };
+  const auto play = [](std::uint8_t qos, const Change& change, bool on_route) {
+    Lab lab;
+    Client& receiver = join_hub(lab, v5("receiver", 1'000));
+    Client& publisher = join_hub(lab, v5("publisher"));
+    Client& away = join_hub(lab, v5("away", 1'000));
+    away.subscribe(entry("hall/+", 2));
+    away.disconnect();
+    receiver.subscribe(entry("hall/#", 1), 7);
+    receiver.subscribe(entry("hall/t", 0), 8);
+    for (int i = 0; i < FastRoutes::kBusyMessages + 2; ++i) publisher.publish("hall/t", "x", qos);
+    REQUIRE(has_route(publisher));
+    receiver.drain();
+    change(lab, receiver);
+    for (std::uint16_t id = 1'000; id < 1'003; ++id) {
+      if (on_route) {
+        send_on_route(lab, publisher, std::to_string(id), id);
+      } else {
+        publisher.send(message("hall/t", std::to_string(id), qos, id));
+      }
+    }
+    CHECK(lab.state().check().empty());
+    const Counters& counters = lab.context().telemetry.counters;
+    return std::pair(counters.messages_on_route,
+                     std::tuple(lab.state().digest(), counters.messages_received,
+                                counters.messages_sent, receiver.drain(), publisher.drain()));
+  };
+  for (const std::uint8_t qos : {std::uint8_t{1}, std::uint8_t{2}}) {
+    CHECK(play(qos, changes[0], true).first == 3);
+    for (std::size_t i = 0; i < changes.size(); ++i) {
+      CAPTURE(i);
+      CHECK((play(qos, changes[i], true).second == play(qos, changes[i], false).second));
+    }
+  }
+}
+
+TEST_CASE("[MQTT-4.3.3-10] a QoS 2 PUBLISH that is repeated on a route is not delivered again") {
+  Lab lab;
+  Client& receiver = join_hub(lab, v5("receiver"));
+  receiver.subscribe("t");
+  Client& publisher = join_hub(lab, v5("publisher", 1'000));
+  for (int i = 0; i < FastRoutes::kBusyMessages + 2; ++i) publisher.publish("t", "x", 2);
+  REQUIRE(has_route(publisher));
+  receiver.drain();
+  lab.holds_commits = true;
+  for (const char* payload : {"1", "1", "2"}) send_on_route(lab, publisher, payload, 1'000);
+  CHECK(receiver.all().empty());
+  lab.commit();
+  CHECK(receiver.all() == std::vector<std::string>{"t 1", "t 2"});
+  CHECK(publisher.all() == std::vector<std::string>(3, "PUBREC #1000"));
+}
+
+TEST_CASE("a message of another QoS revokes the routes of its publisher") {
+  Lab lab;
+  Client& publisher = join_hub(lab, v5("publisher"));
+  for (int i = 0; i < FastRoutes::kBusyMessages + 2; ++i) publisher.publish("t", "x", 1);
+  REQUIRE(has_route(publisher));
+  CHECK(publisher.routes.back()->lease->qos == mqtt::QoS::at_least_once);
+  publisher.send(message("t", "x"));
+  CHECK_FALSE(has_route(publisher));
+}

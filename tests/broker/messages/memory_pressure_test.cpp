@@ -1,0 +1,169 @@
+#include "broker/messages/memory_pressure.hpp"
+
+#include "tests/broker/lab.hpp"
+
+#include <string>
+#include <vector>
+
+using namespace tandemq;
+
+namespace {
+
+constexpr std::uint64_t kMemoryMax = 1'000'000;
+
+PublisherLoad load_of(std::uint32_t number, std::uint64_t bytes) {
+  return {static_cast<ConnectionId>(number), bytes};
+}
+
+std::vector<ConnectionId> connections(std::initializer_list<std::uint32_t> numbers) {
+  std::vector<ConnectionId> all;
+  for (const std::uint32_t number : numbers) all.push_back(static_cast<ConnectionId>(number));
+  return all;
+}
+
+// Percent of what there may be.
+void use_memory(Lab& lab, std::uint64_t percent) {
+  lab.primary().broker().check_memory(percent * 10'000, 1'000'000, lab.now,
+                                      lab.primary().effects());
+  lab.settle();
+}
+
+}  // namespace
+
+TEST_CASE("the pressure rises and falls in steps, each with a gap between them") {
+  struct Row {
+    std::uint64_t percent;
+    Pressure pressure;
+    bool measures;
+  };
+  constexpr Row kRows[] = {
+      {10, Pressure::none, false},       {69, Pressure::none, false},
+      {70, Pressure::none, true},        {79, Pressure::none, true},
+      {80, Pressure::publishers, true},  {76, Pressure::publishers, true},
+      {89, Pressure::publishers, true},  {90, Pressure::connections, true},
+      {86, Pressure::connections, true}, {84, Pressure::publishers, true},
+      {88, Pressure::publishers, true},  {150, Pressure::connections, true},
+      {74, Pressure::none, true},        {79, Pressure::none, true},
+      {95, Pressure::connections, true}, {60, Pressure::none, false},
+  };
+  MemoryPressure memory;
+  for (const Row& row : kRows) {
+    CAPTURE(row.percent);
+    const Pressure before = memory.pressure();
+    CHECK(memory.look(row.percent * kMemoryMax / 100, kMemoryMax) == (before != row.pressure));
+    CHECK(memory.pressure() == row.pressure);
+    CHECK(memory.measures() == row.measures);
+  }
+  CHECK(memory.max_bytes() == kMemoryMax);
+}
+
+TEST_CASE("without a limit there is no pressure, and taking it away ends it") {
+  MemoryPressure memory;
+  CHECK_FALSE(memory.look(UINT64_MAX, 0));
+  CHECK(memory.look(kMemoryMax, kMemoryMax));
+  CHECK(memory.refuses_connections());
+  CHECK(memory.look(kMemoryMax, 0));
+  CHECK(memory.pressure() == Pressure::none);
+  CHECK_FALSE(memory.measures());
+}
+
+TEST_CASE("the heaviest are those that sent half of it, and as few as possible") {
+  CHECK(heaviest({load_of(1, 10), load_of(2, 50), load_of(3, 40)}, kMemoryMax) == connections({2}));
+  CHECK(heaviest({load_of(1, 10), load_of(2, 40), load_of(3, 40)}, kMemoryMax) ==
+        connections({2, 3}));
+  CHECK(heaviest({load_of(1, 5), load_of(2, 5), load_of(3, 5), load_of(4, 5)}, kMemoryMax) ==
+        connections({1, 2}));
+  CHECK(heaviest({load_of(7, 10)}, kMemoryMax) == connections({7}));
+  CHECK(heaviest({load_of(7, 0), load_of(8, 0)}, kMemoryMax).empty());
+  CHECK(heaviest({}, kMemoryMax).empty());
+}
+
+TEST_CASE("nobody is heavy if all together are negligible") {
+  CHECK(heaviest({load_of(1, 4), load_of(2, 5)}, kMemoryMax).empty());
+  CHECK(heaviest({load_of(1, 4), load_of(2, 6)}, kMemoryMax) == connections({2}));
+  CHECK(heaviest({load_of(1, 1)}, 0) == connections({1}));
+}
+
+TEST_CASE("when memory is short, who publishes most is not read from, until there is room") {
+  Lab lab;
+  Client& heavy = lab.join(v5("heavy"));
+  Client& light = lab.join(v311("light"));
+  use_memory(lab, 72);
+  heavy.publish("t", std::string(1'000, 'x'));
+  light.publish("t", "x");
+  use_memory(lab, 79);
+  CHECK(heavy.is_read());
+  heavy.publish("t", std::string(1'000, 'x'));
+  light.publish("t", "x");
+  use_memory(lab, 80);
+  CHECK_FALSE(heavy.is_read());
+  CHECK(light.is_read());
+  CHECK(lab.context().telemetry.limit_hits.count(Limit::memory_publishers) == 1);
+  use_memory(lab, 76);
+  CHECK_FALSE(heavy.is_read());
+  use_memory(lab, 74);
+  CHECK(heavy.is_read());
+}
+
+TEST_CASE("a publisher that is held for memory and has much parked is read from after both") {
+  Config config = quiet();
+  config.limits.max_queued_messages = 1;
+  config.limits.queue_full = QueueFull::block;
+  Lab lab(config);
+  Client& receiver = lab.join(v5("r", 1'000));
+  receiver.subscribe("t", 1);
+  receiver.lose();
+  Client& publisher = lab.join(v5("p"));
+  use_memory(lab, 75);
+  publisher.publish("t", "1234567890", 1);
+  use_memory(lab, 80);
+  publisher.send(message("t", "2", 1, 2));
+  publisher.send(message("t", std::string(70'000, 'x'), 1, 3));
+  CHECK_FALSE(publisher.is_read());
+  use_memory(lab, 81);
+  use_memory(lab, 50);
+  CHECK_FALSE(publisher.is_read());
+  Client& back = lab.join(v5("r", 1'000));
+  CHECK(back.next_acknowledged() == "t 1234567890 q1 #1");
+  CHECK(publisher.is_read());
+}
+
+TEST_CASE("who is held does not lose its keep-alive, and one that goes is forgotten") {
+  Lab lab;
+  mqtt::Connect packet = v5("a");
+  packet.keep_alive_s = 10;
+  Client& patient = lab.join(std::move(packet));
+  Client& gone = lab.join(v5("b"));
+  use_memory(lab, 75);
+  patient.publish("t", "12345");
+  gone.publish("t", "12345");
+  use_memory(lab, 80);
+  CHECK_FALSE(patient.is_read());
+  CHECK(gone.is_read());
+  gone.publish("t", "1234567890");
+  use_memory(lab, 80);
+  CHECK_FALSE(gone.is_read());
+  CHECK(lab.context().backpressure.held.size() == 2);
+  gone.lose();
+  CHECK(lab.context().backpressure.held.size() == 1);
+  lab.advance_s(100);
+  CHECK_FALSE(patient.closed());
+  use_memory(lab, 50);
+  CHECK(patient.is_read());
+  CHECK(lab.context().backpressure.held.empty());
+  lab.advance_s(16);
+  CHECK(patient.closed());
+}
+
+TEST_CASE("what was sent long ago is not held against anybody") {
+  Lab lab;
+  Client& once = lab.join(v5("once"));
+  Client& now = lab.join(v5("now"));
+  once.publish("t", std::string(100'000, 'x'));
+  use_memory(lab, 85);
+  CHECK(once.is_read());
+  now.publish("t", std::string(100, 'x'));
+  use_memory(lab, 85);
+  CHECK(once.is_read());
+  CHECK_FALSE(now.is_read());
+}

@@ -1,0 +1,140 @@
+#include "broker/telemetry/audit.hpp"
+
+#include "broker/messages/route.hpp"
+#include "tests/broker/lab.hpp"
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+using namespace tandemq;
+using What = AuditEvent::What;
+
+namespace {
+
+constexpr Instant kBegin{1'700'000'000'000};
+
+AuditEvent event_of(What what) {
+  AuditEvent event;
+  event.what = what;
+  return event;
+}
+
+Policy with_rules(const std::string& text) {
+  auto acl = Acl::parse(text);
+  REQUIRE(acl);
+  return {Anonymous::everywhere, {}, std::make_shared<const Acl>(*acl)};
+}
+
+// Keeps what is told, as "event client topic line reason".
+class Trail {
+ public:
+  explicit Trail(Lab& lab) {
+    lab.context().telemetry.audit.listen([this](AuditEvent&& event) { take(event); }, true);
+  }
+  std::vector<std::string> take_all() { return std::exchange(lines_, {}); }
+
+ private:
+  void take(const AuditEvent& event) {
+    std::string line = std::string(name(event.what)) + " " + event.client_id;
+    if (!event.topic.empty()) line += " " + event.topic;
+    if (event.rule > 0) line += " line " + std::to_string(event.rule);
+    if (event.reason) line += " reason " + std::to_string(static_cast<int>(*event.reason));
+    if (event.count > 0) line += " count " + std::to_string(event.count);
+    lines_.push_back(line);
+  }
+  std::vector<std::string> lines_;
+};
+
+using Lines = std::vector<std::string>;
+
+}  // namespace
+
+TEST_CASE("who wants warnings only hears of nothing else") {
+  std::vector<What> heard;
+  Audit audit;
+  audit.report(event_of(What::login_paused));  // Nobody listens: nothing happens.
+  audit.listen([&](AuditEvent&& event) { heard.push_back(event.what); }, false);
+  CHECK_FALSE(audit.active());
+  for (const What what :
+       {What::connected, What::login_paused, What::roles_unknown, What::login_repeated})
+    audit.report(event_of(what));
+  CHECK(heard == std::vector<What>{What::login_paused, What::roles_unknown, What::login_repeated});
+  audit.listen([&](AuditEvent&& event) { heard.push_back(event.what); }, true);
+  audit.report(event_of(What::connected));
+  CHECK(heard.size() == 4);
+}
+
+TEST_CASE("denied deliveries to a client are told once a minute, with their number") {
+  Audit audit;
+  std::uint64_t count = 0;
+  CHECK_FALSE(audit.is_due(What::receive_denied, "c", kBegin, count));
+  audit.listen([](AuditEvent&&) {}, true);
+  CHECK(audit.is_due(What::receive_denied, "c", kBegin, count));
+  CHECK(count == 1);
+  for (int i = 0; i < 9; ++i)
+    CHECK_FALSE(audit.is_due(What::receive_denied, "c", kBegin.plus_s(59), count));
+  CHECK(audit.is_due(What::receive_denied, "another", kBegin.plus_s(59), count));
+  CHECK(audit.is_due(What::receive_denied, "c", kBegin.plus_s(60), count));
+  CHECK(count == 10);
+}
+
+TEST_CASE("coming, going and being refused are told, each once") {
+  Lab lab;
+  Trail trail(lab);
+  lab.join(v5("a")).disconnect();
+  CHECK(trail.take_all() == Lines{"connected a", "disconnected a reason 0"});
+  lab.join(v5("b")).lose();
+  CHECK(trail.take_all() == Lines{"connected b", "disconnected b"});
+  lab.join(v5("c"));
+  lab.join(v5("c"));
+  CHECK(trail.take_all() == Lines{"connected c", "disconnected c reason 142", "connected c"});
+  Lab closed(quiet(), {Anonymous::nowhere, {}, {}});
+  Trail refusals(closed);
+  closed.connect(v5("d"));
+  CHECK(refusals.take_all() == Lines{"login_refused d reason 135"});
+}
+
+TEST_CASE("a denied PUBLISH, SUBSCRIBE, delivery and will are told with topic and rule") {
+  Lab lab(quiet(), with_rules("topic read open/#\n"
+                              "topic write in\n"
+                              "topic write open/#\n"
+                              "topic deny open/secret\n"));
+  Client& client = lab.join(v5("c"));
+  Trail trail(lab);
+  client.publish("other", "x", 1);
+  CHECK(trail.take_all() == Lines{"publish_denied c other"});
+  client.subscribe("in");
+  CHECK(trail.take_all() == Lines{"subscribe_denied c in"});
+  client.subscribe("open/#");
+  mqtt::Connect leaves = v5("w");
+  leaves.will = std::make_unique<mqtt::Will>();
+  leaves.will->topic = "open/secret";
+  lab.join(std::move(leaves)).lose();
+  CHECK(trail.take_all() ==
+        Lines{"connected w", "disconnected w", "publish_denied w open/secret line 4"});
+}
+
+TEST_CASE("a fan-out that is denied is one line for each client") {
+  Lab lab(quiet(), with_rules("pattern read #\n"
+                              "pattern deny secret\n"
+                              "user writer\n"
+                              "topic write #\n"));
+  Client& one = lab.join(v5("one"));
+  Client& two = lab.join(v5("two"));
+  one.subscribe("#");
+  two.subscribe("#");
+  Trail trail(lab);
+  Message message;
+  message.topic = "secret";
+  for (int i = 0; i < 5; ++i) {
+    Step step(lab.context(), lab.now, lab.primary().effects());
+    Publication publication;
+    publication.message = std::make_shared<Message>(message);
+    route(step, publication);
+    lab.settle();
+  }
+  CHECK(trail.take_all() == Lines{"receive_denied one secret line 2 count 1",
+                                  "receive_denied two secret line 2 count 1"});
+}

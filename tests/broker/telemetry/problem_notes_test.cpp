@@ -1,0 +1,131 @@
+#include "broker/telemetry/problem_notes.hpp"
+
+#include "config/listener_url.hpp"
+#include "tests/broker/lab.hpp"
+
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+Origin from(const std::string& address, const std::string& listener = "mqtt://0.0.0.0:1883") {
+  Origin origin;
+  origin.address = address;
+  origin.listener = listener;
+  return origin;
+}
+
+Client& join_from(Lab& lab, const std::string& address, mqtt::Connect packet) {
+  Client& client = lab.open(from(address));
+  client.send(std::move(packet));
+  return client;
+}
+
+// The one problem that there is; its text.
+std::string only_problem(Lab& lab, std::string_view who) {
+  const auto all = lab.context().telemetry.notes.problems.list();
+  if (all.size() != 1) return std::to_string(all.size()) + " problems";
+  CHECK(all[0].subject == who);
+  return finding_of(all[0]);
+}
+
+}  // namespace
+
+TEST_CASE("two devices with one client id are a problem, one that moves is none") {
+  Lab lab;
+  join_from(lab, "192.0.2.7:1", v5("press-7"));
+  join_from(lab, "192.0.2.9:1", v5("press-7"));
+  CHECK(lab.context().telemetry.notes.problems.list().empty());
+  join_from(lab, "192.0.2.7:2", v5("press-7"));
+  join_from(lab, "192.0.2.9:2", v5("press-7"));
+  CHECK(only_problem(lab, "press-7") ==
+        "Two devices use this client id: 192.0.2.9 and 192.0.2.7. Each disconnects the other one.");
+}
+
+TEST_CASE("a client that comes back before its old connection was missed is no second device") {
+  Lab lab;
+  for (int i = 1; i <= 3; ++i) {
+    join_from(lab, "192.0.2.7:" + std::to_string(i), v5("press-7"));
+    lab.advance_s(60);
+  }
+  CHECK(only_problem(lab, "press-7").starts_with("Comes back from 192.0.2.7 while its old"));
+}
+
+TEST_CASE("silence is reported with what was promised") {
+  Lab lab;
+  mqtt::Connect packet = v5("press-7");
+  packet.keep_alive_s = 4;
+  join_from(lab, "192.0.2.7:1", std::move(packet));
+  lab.advance_s(7);
+  CHECK(
+      only_problem(lab, "press-7") ==
+      "Was disconnected: it must send something every 4 s (Keep Alive) and was silent for 6 s; it "
+      "has no will, so no other client was notified.");
+}
+
+TEST_CASE("a client whose will is published needs no hint about it") {
+  Lab lab;
+  mqtt::Connect packet = v5("press-7");
+  packet.keep_alive_s = 4;
+  packet.will = std::make_unique<mqtt::Will>();
+  packet.will->topic = "state/press-7";
+  join_from(lab, "192.0.2.7:1", std::move(packet));
+  lab.advance_s(7);
+  CHECK(only_problem(lab, "press-7").ends_with("was silent for 6 s."));
+}
+
+TEST_CASE("a client that speaks TLS on a plain port is sent to the right one") {
+  Config config = quiet();
+  config.listeners = {*parse_listener_url("mqtt://0.0.0.0:1883")};
+  ListenerConfig tls = *parse_listener_url("mqtt://0.0.0.0:8883");
+  tls.tls.emplace();
+  config.listeners.push_back(tls);
+  Lab lab(config);
+  const Client& client = lab.open(from("192.0.2.7:1"));
+  lab.step(Malformed{client.id(), {}, Speaks::tls});
+  CHECK(only_problem(lab, "192.0.2.7") == "Speaks TLS on port 1883, which takes no TLS.");
+  CHECK(remedy_of(lab.context().telemetry.notes.problems.list()[0]) ==
+        "Switch TLS off in the device, or set it to port 8883.");
+  CHECK(client.closed());
+}
+
+TEST_CASE("a handshake that failed is reported for its address") {
+  Lab lab;
+  const auto fail = [&](TurnedAway::Why why) {
+    lab.step(TurnedAway{{}, why, "192.0.2.7:1", "mqtts://0.0.0.0:8883?cert=a", "unknown ca"});
+  };
+  fail(TurnedAway::Why::distrusted);
+  CHECK(only_problem(lab, "192.0.2.7") ==
+        "Does not accept the certificate of port 8883 (unknown ca).");
+  fail(TurnedAway::Why::no_tls);
+  CHECK(lab.context().telemetry.notes.problems.list().size() == 2);
+}
+
+TEST_CASE("a program that publishes what it receives is a loop, one that measures is none") {
+  Lab lab;
+  const auto run = [&](const std::string& client_id, bool same) {
+    Client& client = join_from(lab, "192.0.2.7:1", v5(client_id));
+    client.drain();
+    client.subscribe("line/#");
+    for (int i = 0; i < 300; ++i) {
+      client.publish("line/echo", same ? "on" : std::to_string(i));
+      lab.advance_ms(10);
+    }
+    client.lose();
+  };
+  run("measures", false);
+  CHECK(lab.context().telemetry.notes.problems.list().empty());
+  run("gw-1", true);
+  CHECK(only_problem(lab, "gw-1").starts_with("Publishes to 'line/echo' what it receives"));
+}
+
+TEST_CASE("ten connections that break in a minute are a problem, orderly ones are none") {
+  Lab lab;
+  for (int i = 0; i < 20; ++i) join_from(lab, "192.0.2.7:1", v5("cron")).disconnect();
+  for (int i = 0; i < 9; ++i) join_from(lab, "192.0.2.7:1", v5("press-7")).lose();
+  CHECK(lab.context().telemetry.notes.problems.list().empty());
+  join_from(lab, "192.0.2.7:1", v5("press-7")).lose();
+  CHECK(only_problem(lab, "press-7").starts_with("Connects again and again."));
+}
+
+}  // namespace tandemq

@@ -1,0 +1,154 @@
+#include "broker/telemetry/problems.hpp"
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+constexpr Instant kStart{1'700'000'000'000};
+using Change = Problems::Change;
+
+void see_shared(Problems& problems, Instant now) {
+  problems.see({ProblemKind::shared_client_id, "press-7", "192.0.2.7:5000", {}, "192.0.2.9"}, now);
+}
+
+}  // namespace
+
+TEST_CASE("a problem begins when it was seen often enough in its time, and ends in silence") {
+  Problems problems;
+  see_shared(problems, kStart);
+  see_shared(problems, kStart.plus_s(61));  // Another minute.
+  see_shared(problems, kStart.plus_s(62));
+  CHECK(problems.list().empty());
+  CHECK(problems.look(kStart.plus_s(62)).empty());
+  see_shared(problems, kStart.plus_s(63));
+  auto news = problems.look(kStart.plus_s(63));
+  REQUIRE(news.size() == 1);
+  CHECK(news[0].change == Change::began);
+  CHECK(finding_of(news[0].problem) ==
+        "Two devices use this client id: 192.0.2.7 and 192.0.2.9. Each disconnects the other one.");
+  CHECK(news[0].problem.count == 3);
+  CHECK(problems.look(kStart.plus_s(64)).empty());
+  // One line a minute as long as it goes on.
+  see_shared(problems, kStart.plus_s(123));
+  news = problems.look(kStart.plus_s(123));
+  REQUIRE(news.size() == 1);
+  CHECK(news[0].change == Change::goes_on);
+  CHECK(problems.open_counts()[static_cast<std::size_t>(ProblemKind::shared_client_id)] == 1);
+  news = problems.look(kStart.plus_s(123 + 300));
+  REQUIRE(news.size() == 1);
+  CHECK(news[0].change == Change::ended);
+  CHECK(problems.look(kStart.plus_s(10'000)).empty());
+  REQUIRE(problems.list().size() == 1);
+  CHECK(problems.list()[0].over);
+}
+
+TEST_CASE("the log hides the connections of a client only after it has shown some of them") {
+  Problems problems;
+  for (int i = 0; i < 9; ++i) see_shared(problems, kStart);
+  CHECK_FALSE(problems.hides_connections("press-7"));
+  see_shared(problems, kStart);
+  CHECK(problems.hides_connections("press-7"));
+  CHECK_FALSE(problems.hides_connections("press-8"));
+}
+
+TEST_CASE("a storm of one kind pushes out the quietest row of this kind and no other") {
+  Problems problems;
+  problems.see({ProblemKind::denied, "old", {}, "t", "publish to"}, kStart);
+  for (int i = 0; i < 100'000; ++i) {
+    const std::string client = "c" + std::to_string(i);
+    problems.see({ProblemKind::refused, client}, kStart.plus_ms(i));
+    problems.see({ProblemKind::reconnects, client}, kStart.plus_ms(i));  // Never ten times.
+  }
+  const std::vector<Problem> all = problems.list();
+  CHECK(all.size() == Problems::kRowsMax + 1);
+  CHECK(all.back().subject == "old");
+  CHECK(all.front().subject == "c99999");
+  CHECK(problems.seen_counts()[static_cast<std::size_t>(ProblemKind::refused)] == 100'000);
+}
+
+TEST_CASE("the worst problem that goes on is first, and those that are over are last") {
+  Problems problems;
+  problems.see({ProblemKind::queue_full, "over"}, kStart);
+  static_cast<void>(problems.look(kStart.plus_s(100)));
+  problems.see({ProblemKind::denied, "mild"}, kStart.plus_s(101));
+  problems.see({ProblemKind::loop, "bad", {}, "t", "500", 500}, kStart.plus_s(100));
+  const std::vector<Problem> all = problems.list();
+  REQUIRE(all.size() == 3);
+  CHECK(all[0].subject == "bad");
+  CHECK(all[1].subject == "mild");
+  CHECK(all[2].subject == "over");
+}
+
+TEST_CASE("a kind with many culprits leaves room for the others") {
+  Problems problems;
+  for (int i = 0; i < 50; ++i)
+    problems.see({ProblemKind::distrusted, "192.0.2." + std::to_string(i)}, kStart.plus_s(i));
+  problems.see({ProblemKind::denied, "press-7", {}, "hall/1", "publish to"}, kStart);
+  const std::vector<Problem> first = first_of_each_kind(problems.list());
+  REQUIRE(first.size() == 4);
+  CHECK(first[0].subject == "192.0.2.49");
+  CHECK(first[1].others == 0);
+  CHECK(first[2].others == 47);
+  CHECK(first[3].subject == "press-7");
+  CHECK(remedy_of(first[3]).ends_with(": tandemqctl acl test publish --client=press-7 hall/1"));
+}
+
+TEST_CASE("a standby learns what has changed, in pieces, and bytes that are cut short do no harm") {
+  Problems primary;
+  for (int i = 0; i < 50; ++i) {
+    const std::string client = "c" + std::to_string(i);
+    primary.see({ProblemKind::refused, client, "192.0.2.7:1", "why"}, kStart.plus_s(i));
+  }
+  Problems standby;
+  std::size_t pieces = 0;
+  for (std::string rows = primary.take_unshared(500); !rows.empty();
+       rows = primary.take_unshared(500)) {
+    ++pieces;
+    standby.learn(rows);
+    for (std::size_t size = 0; size < rows.size(); ++size)
+      Problems().learn(ByteView(rows).substr(0, size));
+  }
+  CHECK(pieces > 1);
+  const auto theirs = primary.list();
+  const auto ours = standby.list();
+  REQUIRE(ours.size() == theirs.size());
+  for (std::size_t i = 0; i < ours.size(); ++i) {
+    CHECK(ours[i].subject == theirs[i].subject);
+    CHECK(ours[i].since == theirs[i].since);
+    CHECK(finding_of(ours[i]) == finding_of(theirs[i]));
+  }
+  CHECK(primary.take_unshared(500).empty());
+  primary.see({ProblemKind::refused, "c7"}, kStart.plus_s(100));
+  standby.learn(primary.take_unshared(500));
+  CHECK(standby.list()[0].count == 2);
+  CHECK(standby.look(kStart.plus_s(100)).empty());  // The primary has logged them.
+}
+
+TEST_CASE("no remedy has an unquoted name in a command, or a name that was cut") {
+  for (std::size_t kind = 0; kind < kProblemKinds; ++kind) {
+    const std::string_view remedy = rule_of(static_cast<ProblemKind>(kind)).remedy;
+    INFO(remedy);
+    const std::size_t command = std::min(remedy.find("tandemqctl "), remedy.size());
+    for (const char* field : {"{subject}", "{address}", "{detail}", "{other}"})
+      CHECK(remedy.find(field, command) == remedy.npos);
+    if (remedy.find(" argument}") != remedy.npos) CHECK(remedy.ends_with(" argument}"));
+  }
+  Problem problem;
+  problem.kind = ProblemKind::queue_full;
+  problem.subject = "a b; touch x";
+  CHECK(remedy_of(problem).ends_with(": tandemqctl sessions delete 'a b; touch x'"));
+  problem.subject = std::string(Problems::kTextMax, 'x');
+  CHECK(remedy_of(problem).ends_with(": tandemqctl sessions delete NAME"));
+}
+
+TEST_CASE("why a bridge is down is kept with the advice at its end") {
+  Problems problems;
+  const std::string why = std::string(Problems::kTextMax, 'x') + "; set another client_id";
+  problems.see({ProblemKind::bridge_down, "$bridge/west", {}, why}, Instant{1'000});
+  Problems standby;
+  standby.learn(problems.take_unshared(10'000));
+  CHECK(standby.list().at(0).detail == why);
+}
+
+}  // namespace tandemq
