@@ -2,7 +2,7 @@
 
 #include "base/time_format.hpp"
 #include "broker/clients/admission.hpp"
-#include "broker/problem_watch.hpp"
+#include "diagnostics/problem_watch.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

@@ -4,8 +4,8 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
-#include "broker/inspect.hpp"
 #include "config/ip_network.hpp"
+#include "diagnostics/inspect.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,12 +1,12 @@
 #include "control/commands.hpp"
 
 #include "base/version.hpp"
-#include "broker/inspect.hpp"
 #include "broker/operate.hpp"
 #include "control/ask.hpp"
 #include "control/reports.hpp"
 #include "core/clock.hpp"
 #include "core/disk_guard.hpp"
+#include "diagnostics/inspect.hpp"
 #include "os/process_limits.hpp"
 #include "topic/name.hpp"
 

@@ -5,11 +5,11 @@
 
 #include "admin/http_server.hpp"
 #include "admin/server.hpp"
-#include "broker/inspect.hpp"
 #include "config/config.hpp"
 #include "control/admin_streams.hpp"
 #include "control/metrics.hpp"
 #include "core/runner.hpp"
+#include "diagnostics/inspect.hpp"
 #include "failover/role_event.hpp"
 #include "recovery/backup.hpp"
 #include "replication/comparison.hpp"

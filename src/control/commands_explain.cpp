@@ -3,14 +3,14 @@
 #include "admin/table.hpp"
 #include "base/excerpt.hpp"
 #include "base/time_format.hpp"
-#include "broker/explain.hpp"
-#include "broker/problem_watch.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "config/ip_network.hpp"
 #include "control/ask.hpp"
 #include "control/commands.hpp"
 #include "control/meant_client.hpp"
 #include "core/clock.hpp"
+#include "diagnostics/explain.hpp"
+#include "diagnostics/problem_watch.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

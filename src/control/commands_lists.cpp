@@ -1,13 +1,13 @@
 #include "admin/config_commands.hpp"
 #include "base/time_format.hpp"
-#include "broker/inspect.hpp"
-#include "broker/sparkplug_report.hpp"
 #include "config/options.hpp"
 #include "control/ask.hpp"
 #include "control/client_filter.hpp"
 #include "control/commands.hpp"
 #include "control/reports.hpp"
 #include "core/body_reader.hpp"
+#include "diagnostics/inspect.hpp"
+#include "diagnostics/sparkplug_report.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 // `problems`, `clients top` and `topics list`: what is wrong, and what makes the load.
-#include "broker/topic_branches.hpp"
-#include "broker/traffic.hpp"
 #include "control/ask.hpp"
 #include "control/commands.hpp"
 #include "core/clock.hpp"
+#include "diagnostics/topic_branches.hpp"
+#include "diagnostics/traffic.hpp"
 
 #include <algorithm>
 #include <chrono>

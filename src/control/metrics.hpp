@@ -3,8 +3,8 @@
 #pragma once
 
 #include "bridge/bridge_link.hpp"
-#include "broker/inspect.hpp"
 #include "core/commit_timings.hpp"
+#include "diagnostics/inspect.hpp"
 #include "net/net_figures.hpp"
 #include "pair/node_status.hpp"
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/json.hpp"
-#include "broker/inspect.hpp"
 #include "control/stream_buffer.hpp"
+#include "diagnostics/inspect.hpp"
 
 #include <cstddef>
 

@@ -5,8 +5,8 @@
 
 #include "base/time.hpp"
 #include "broker/context.hpp"
-#include "broker/problem_watch.hpp"
 #include "core/commit_timings.hpp"
+#include "diagnostics/problem_watch.hpp"
 #include "net/net_figures.hpp"
 #include "node/backup_watch.hpp"
 #include "node/limit_log.hpp"

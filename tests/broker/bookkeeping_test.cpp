@@ -1,9 +1,9 @@
 // The bounds of docs/SECURITY.md, "Bookkeeping", in bytes and in work.
 #include "base/excerpt.hpp"
-#include "broker/inspect.hpp"
-#include "broker/problem_watch.hpp"
-#include "broker/topic_branches.hpp"
-#include "broker/traffic.hpp"
+#include "diagnostics/inspect.hpp"
+#include "diagnostics/problem_watch.hpp"
+#include "diagnostics/topic_branches.hpp"
+#include "diagnostics/traffic.hpp"
 #include "mqtt/alias.hpp"
 #include "tests/broker/lab.hpp"
 

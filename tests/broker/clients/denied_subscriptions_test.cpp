@@ -1,6 +1,6 @@
 #include "broker/clients/denied_subscriptions.hpp"
 
-#include "broker/explain.hpp"
+#include "diagnostics/explain.hpp"
 #include "tests/broker/lab.hpp"
 #include "tests/broker/packets.hpp"
 

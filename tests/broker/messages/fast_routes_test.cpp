@@ -1,6 +1,6 @@
 #include "broker/messages/fast_routes.hpp"
 
-#include "broker/explain.hpp"
+#include "diagnostics/explain.hpp"
 #include "tests/broker/lab.hpp"
 
 #include <functional>

@@ -1,5 +1,5 @@
 // The sentences of explain.hpp.
-#include "broker/explain.hpp"
+#include "diagnostics/explain.hpp"
 
 #include "base/shell_word.hpp"
 

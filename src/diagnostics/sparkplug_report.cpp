@@ -1,4 +1,4 @@
-#include "broker/sparkplug_report.hpp"
+#include "diagnostics/sparkplug_report.hpp"
 
 #include "broker/sparkplug/sparkplug.hpp"
 #include "topic/name.hpp"

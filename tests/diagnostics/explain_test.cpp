@@ -1,4 +1,4 @@
-#include "broker/explain.hpp"
+#include "diagnostics/explain.hpp"
 
 #include "config/listener_url.hpp"
 

@@ -3,10 +3,10 @@
 // on any thread. Nothing here changes anything.
 #pragma once
 
-#include "broker/inspect.hpp"
-#include "broker/log_trail.hpp"
 #include "broker/telemetry/history.hpp"
 #include "broker/telemetry/problems.hpp"
+#include "diagnostics/inspect.hpp"
+#include "diagnostics/log_trail.hpp"
 #include "topic/near_miss.hpp"
 
 #include <deque>

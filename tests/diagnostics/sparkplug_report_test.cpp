@@ -1,6 +1,6 @@
-#include "broker/sparkplug_report.hpp"
+#include "diagnostics/sparkplug_report.hpp"
 
-#include "broker/problem_watch.hpp"
+#include "diagnostics/problem_watch.hpp"
 #include "tests/broker/sparkplug_clients.hpp"
 
 using namespace tandemq;

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "broker/inspect.hpp"
+#include "diagnostics/inspect.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "broker/traffic.hpp"
+#include "diagnostics/traffic.hpp"
 
 #include <algorithm>
 #include <unordered_map>

@@ -1,4 +1,4 @@
-#include "broker/traffic.hpp"
+#include "diagnostics/traffic.hpp"
 
 #include "tests/broker/lab.hpp"
 

@@ -1,4 +1,4 @@
-#include "broker/problem_watch.hpp"
+#include "diagnostics/problem_watch.hpp"
 
 #include "tests/broker/lab.hpp"
 

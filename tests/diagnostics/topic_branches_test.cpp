@@ -1,4 +1,4 @@
-#include "broker/topic_branches.hpp"
+#include "diagnostics/topic_branches.hpp"
 
 #include "tests/broker/lab.hpp"
 

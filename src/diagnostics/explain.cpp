@@ -1,7 +1,7 @@
-#include "broker/explain.hpp"
+#include "diagnostics/explain.hpp"
 
 #include "broker/messages/deliver.hpp"
-#include "broker/problem_watch.hpp"
+#include "diagnostics/problem_watch.hpp"
 
 #include <algorithm>
 #include <map>

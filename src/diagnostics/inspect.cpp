@@ -1,4 +1,4 @@
-#include "broker/inspect.hpp"
+#include "diagnostics/inspect.hpp"
 
 #include "base/excerpt.hpp"
 #include "config/queue_full_rule.hpp"

@@ -8,7 +8,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/context.hpp"
-#include "broker/sparkplug_report.hpp"
+#include "diagnostics/sparkplug_report.hpp"
 
 #include <cstddef>
 #include <cstdint>

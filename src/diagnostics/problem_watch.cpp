@@ -1,10 +1,10 @@
-#include "broker/problem_watch.hpp"
+#include "diagnostics/problem_watch.hpp"
 
 #include "base/excerpt.hpp"
-#include "broker/inspect.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "config/options.hpp"
+#include "diagnostics/inspect.hpp"
 #include "topic/name.hpp"
 #include "topic/near_miss.hpp"
 

@@ -1,4 +1,4 @@
-#include "broker/inspect.hpp"
+#include "diagnostics/inspect.hpp"
 
 #include "tests/broker/lab.hpp"
 

@@ -1,4 +1,4 @@
-#include "broker/log_trail.hpp"
+#include "diagnostics/log_trail.hpp"
 
 #include "mqtt/reason.hpp"
 
