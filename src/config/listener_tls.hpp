@@ -1,6 +1,6 @@
 // listener_tls: the files of a listener with TLS, made into a context of OpenSSL. Used where they
-// are served from (net/tls_context), and where they are only looked at: --check-config, the doctor.
-// Plain functions; any thread.
+// are served from (net/tls/tls_context), and where they are only looked at: --check-config, the
+// doctor. Plain functions; any thread.
 #pragma once
 
 #include "base/result.hpp"

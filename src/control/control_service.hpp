@@ -19,7 +19,7 @@
 #include "core/log.hpp"
 #include "core/runner.hpp"
 #include "failover/role_history.hpp"
-#include "net/certificates.hpp"
+#include "net/tls/certificates.hpp"
 #include "pair/node_status.hpp"
 #include "pair/pair_service.hpp"
 #include "replication/feed.hpp"

@@ -1,7 +1,7 @@
 #include "net/client_socket.hpp"
 
-#include "net/tls_stream.hpp"
-#include "net/websocket_stream.hpp"
+#include "net/tls/tls_stream.hpp"
+#include "net/websocket/websocket_stream.hpp"
 
 #include <array>
 #include <cerrno>

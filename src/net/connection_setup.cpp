@@ -1,9 +1,9 @@
 #include "net/connection_setup.hpp"
 
 #include "net/proxy_header.hpp"
-#include "net/tls_stream.hpp"
-#include "net/websocket_stream.hpp"
-#include "net/websocket_upgrade.hpp"
+#include "net/tls/tls_stream.hpp"
+#include "net/websocket/websocket_stream.hpp"
+#include "net/websocket/websocket_upgrade.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,8 +1,8 @@
 #include "net/hub.hpp"
 
 #include "core/time_slice.hpp"
-#include "net/tls_stream.hpp"
-#include "net/websocket_stream.hpp"
+#include "net/tls/tls_stream.hpp"
+#include "net/websocket/websocket_stream.hpp"
 
 #include <utility>
 

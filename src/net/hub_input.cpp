@@ -3,8 +3,8 @@
 #include "mqtt/frame.hpp"
 #include "net/hub.hpp"
 #include "net/mount_point.hpp"
-#include "net/tls_stream.hpp"
-#include "net/websocket_stream.hpp"
+#include "net/tls/tls_stream.hpp"
+#include "net/websocket/websocket_stream.hpp"
 #include "os/local_peer.hpp"
 #include "topic/name.hpp"
 

@@ -3,7 +3,7 @@
 #include "mqtt/encode.hpp"
 #include "net/hub.hpp"
 #include "net/mount_point.hpp"
-#include "net/websocket_stream.hpp"
+#include "net/websocket/websocket_stream.hpp"
 
 #include <utility>
 

@@ -10,7 +10,6 @@
 #include "core/runner.hpp"
 #include "net/acceptor.hpp"
 #include "net/bridges.hpp"
-#include "net/certificates.hpp"
 #include "net/client_roll.hpp"
 #include "net/http_logins.hpp"
 #include "net/hub.hpp"
@@ -19,6 +18,7 @@
 #include "net/net_figures.hpp"
 #include "net/net_thread.hpp"
 #include "net/password_workers.hpp"
+#include "net/tls/certificates.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -5,7 +5,7 @@
 
 #include "base/result.hpp"
 #include "config/file_contents.hpp"
-#include "net/certificates.hpp"
+#include "net/tls/certificates.hpp"
 #include "pair/node_settings.hpp"
 #include "settings/config_history.hpp"
 #include "settings/local_copies.hpp"

@@ -7,7 +7,7 @@
 #include "mqtt/frame.hpp"
 #include "tests/access/scram_client.hpp"
 #include "tests/net/proxy_headers.hpp"
-#include "tests/net/websocket_frames.hpp"
+#include "tests/net/websocket/websocket_frames.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 // The input: u8 how large the pieces are, u8 what it is (even: from the request on, odd: frames
 // only), then the bytes.
 #include "base/ensure.hpp"
-#include "net/websocket_upgrade.hpp"
+#include "net/websocket/websocket_upgrade.hpp"
 #include "transport/websocket_input.hpp"
 
 #include <algorithm>

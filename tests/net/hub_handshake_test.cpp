@@ -1,7 +1,7 @@
 #include "mqtt/encode.hpp"
 #include "net/hub.hpp"
 #include "tests/net/loopback.hpp"
-#include "tests/net/tls_peer.hpp"
+#include "tests/net/tls/tls_peer.hpp"
 #include "tests/replication/certificates.hpp"
 #include "tests/store/samples.hpp"
 

@@ -1,8 +1,8 @@
 #include "mqtt/encode.hpp"
 #include "net/hub.hpp"
 #include "tests/net/loopback.hpp"
-#include "tests/net/tls_peer.hpp"
-#include "tests/net/websocket_frames.hpp"
+#include "tests/net/tls/tls_peer.hpp"
+#include "tests/net/websocket/websocket_frames.hpp"
 #include "tests/replication/certificates.hpp"
 #include "tests/store/samples.hpp"
 

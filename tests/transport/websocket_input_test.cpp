@@ -1,6 +1,6 @@
 #include "transport/websocket_input.hpp"
 
-#include "tests/net/websocket_frames.hpp"
+#include "tests/net/websocket/websocket_frames.hpp"
 
 #include <string>
 

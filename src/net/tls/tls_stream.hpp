@@ -6,7 +6,7 @@
 
 #include "broker/event.hpp"
 #include "net/client_socket.hpp"
-#include "net/tls_context.hpp"
+#include "net/tls/tls_context.hpp"
 
 #include <array>
 #include <memory>

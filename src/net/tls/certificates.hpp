@@ -7,7 +7,7 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "net/net_figures.hpp"
-#include "net/tls_context.hpp"
+#include "net/tls/tls_context.hpp"
 
 #include <memory>
 #include <string>

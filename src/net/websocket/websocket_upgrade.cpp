@@ -1,4 +1,4 @@
-#include "net/websocket_upgrade.hpp"
+#include "net/websocket/websocket_upgrade.hpp"
 
 #include "base/base64.hpp"
 #include "config/ip_network.hpp"

@@ -1,6 +1,6 @@
-#include "net/websocket_output.hpp"
+#include "net/websocket/websocket_output.hpp"
 
-#include "tests/net/websocket_frames.hpp"
+#include "tests/net/websocket/websocket_frames.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "tests/net/websocket_frames.hpp"
+#include "tests/net/websocket/websocket_frames.hpp"
 
 #include "base/wire.hpp"
 

@@ -1,7 +1,7 @@
-#include "net/tls_context.hpp"
+#include "net/tls/tls_context.hpp"
 
 #include "config/tls_files.hpp"
-#include "net/certificate_user.hpp"
+#include "net/tls/certificate_user.hpp"
 
 #include <algorithm>
 #include <chrono>

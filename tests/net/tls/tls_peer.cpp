@@ -1,4 +1,4 @@
-#include "tests/net/tls_peer.hpp"
+#include "tests/net/tls/tls_peer.hpp"
 
 #include <array>
 #include <utility>

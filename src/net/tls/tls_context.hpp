@@ -6,7 +6,7 @@
 #include "base/result.hpp"
 #include "config/listener_config.hpp"
 #include "config/listener_tls.hpp"
-#include "net/ticket_keys.hpp"
+#include "net/tls/ticket_keys.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,7 +1,7 @@
-#include "net/tls_stream.hpp"
+#include "net/tls/tls_stream.hpp"
 
 #include "base/ensure.hpp"
-#include "net/websocket_output.hpp"
+#include "net/websocket/websocket_output.hpp"
 
 #include <algorithm>
 #include <cerrno>

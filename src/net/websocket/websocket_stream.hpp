@@ -2,7 +2,7 @@
 // any, is below it. It decides nothing. Owned by a ClientSocket; its hub's thread.
 #pragma once
 
-#include "net/websocket_output.hpp"
+#include "net/websocket/websocket_output.hpp"
 #include "transport/websocket_input.hpp"
 
 #include <cstdint>

@@ -1,6 +1,6 @@
-#include "net/websocket_upgrade.hpp"
+#include "net/websocket/websocket_upgrade.hpp"
 
-#include "tests/net/websocket_frames.hpp"
+#include "tests/net/websocket/websocket_frames.hpp"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "net/websocket_output.hpp"
+#include "net/websocket/websocket_output.hpp"
 
 #include "base/ensure.hpp"
 #include "base/wire.hpp"

@@ -1,4 +1,4 @@
-#include "net/certificate_user.hpp"
+#include "net/tls/certificate_user.hpp"
 
 #include "base/utf8.hpp"
 

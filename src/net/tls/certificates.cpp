@@ -1,4 +1,4 @@
-#include "net/certificates.hpp"
+#include "net/tls/certificates.hpp"
 
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
