@@ -6,7 +6,7 @@
 #pragma once
 
 #include "failover/witness.hpp"
-#include "transport/http_message.hpp"
+#include "outbound/http_message.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -3,8 +3,8 @@
 #include "config/config.hpp"
 #include "config/text_files.hpp"
 #include "failover/etcd_gateway.hpp"
-#include "transport/client_tls.hpp"
-#include "transport/http_client.hpp"
+#include "outbound/client_tls.hpp"
+#include "outbound/http_client.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,6 @@
 #include "admin/http_connection.hpp"
 
-#include "transport/http_message.hpp"
+#include "outbound/http_message.hpp"
 
 #include <algorithm>
 #include <array>

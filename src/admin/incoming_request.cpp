@@ -1,6 +1,6 @@
 #include "admin/incoming_request.hpp"
 
-#include "transport/http_message.hpp"
+#include "outbound/http_message.hpp"
 
 #include <charconv>
 #include <system_error>

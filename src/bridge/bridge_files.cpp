@@ -2,7 +2,7 @@
 
 #include "config/text_files.hpp"
 #include "config/tls_files.hpp"
-#include "transport/client_tls.hpp"
+#include "outbound/client_tls.hpp"
 
 #include <utility>
 #include <vector>

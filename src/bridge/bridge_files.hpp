@@ -4,7 +4,7 @@
 
 #include "base/result.hpp"
 #include "bridge/bridge_settings.hpp"
-#include "transport/dialer.hpp"
+#include "outbound/dialer.hpp"
 
 #include <cstdint>
 #include <optional>

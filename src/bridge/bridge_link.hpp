@@ -11,7 +11,7 @@
 #include "bridge/bridge_pauses.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "bridge/bridge_suspects.hpp"
-#include "transport/dialer.hpp"
+#include "outbound/dialer.hpp"
 
 #include <cstdint>
 #include <functional>

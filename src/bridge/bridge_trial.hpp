@@ -10,7 +10,7 @@
 #include "bridge/bridge_files.hpp"
 #include "bridge/bridge_publish_check.hpp"
 #include "bridge/bridge_settings.hpp"
-#include "transport/dialer.hpp"
+#include "outbound/dialer.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -2,7 +2,7 @@
 
 #include "base/ensure.hpp"
 #include "os/thread_name.hpp"
-#include "transport/client_tls.hpp"
+#include "outbound/client_tls.hpp"
 
 #include <algorithm>
 #include <string_view>

@@ -10,7 +10,7 @@
 #include "broker/event.hpp"
 #include "config/auth_config.hpp"
 #include "config/service_url.hpp"
-#include "transport/http_client.hpp"
+#include "outbound/http_client.hpp"
 
 #include <chrono>
 #include <cstddef>

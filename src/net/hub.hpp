@@ -17,7 +17,7 @@
 #include "net/net_event.hpp"
 #include "net/poller.hpp"
 #include "net/publish_throttle.hpp"
-#include "transport/websocket_input.hpp"
+#include "outbound/websocket_input.hpp"
 
 #include <array>
 #include <atomic>

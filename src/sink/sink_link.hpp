@@ -6,9 +6,9 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
+#include "outbound/dialer.hpp"
 #include "sink/sink_dialogue.hpp"
 #include "sink/sink_settings.hpp"
-#include "transport/dialer.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -3,8 +3,8 @@
 
 #include "tests/failover/etcd_server.hpp"
 #include "tests/free_port.hpp"
+#include "tests/outbound/fake_http_server.hpp"
 #include "tests/replication/certificates.hpp"
-#include "tests/transport/fake_http_server.hpp"
 
 #include <chrono>
 #include <functional>

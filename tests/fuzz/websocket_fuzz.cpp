@@ -5,7 +5,7 @@
 // only), then the bytes.
 #include "base/ensure.hpp"
 #include "net/websocket/websocket_upgrade.hpp"
-#include "transport/websocket_input.hpp"
+#include "outbound/websocket_input.hpp"
 
 #include <algorithm>
 #include <cstddef>

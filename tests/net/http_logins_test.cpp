@@ -1,6 +1,6 @@
 #include "net/http_logins.hpp"
 
-#include "tests/transport/fake_http_server.hpp"
+#include "tests/outbound/fake_http_server.hpp"
 
 #include <atomic>
 #include <future>

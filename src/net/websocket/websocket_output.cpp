@@ -3,8 +3,8 @@
 #include "base/ensure.hpp"
 #include "base/wire.hpp"
 #include "mqtt/frame.hpp"
-#include "transport/websocket_input.hpp"
-#include "transport/websocket_wire.hpp"
+#include "outbound/websocket_input.hpp"
+#include "outbound/websocket_wire.hpp"
 
 #include <algorithm>
 #include <utility>

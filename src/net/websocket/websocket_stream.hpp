@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/websocket/websocket_output.hpp"
-#include "transport/websocket_input.hpp"
+#include "outbound/websocket_input.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -2,8 +2,8 @@
 
 #include "base/base64.hpp"
 #include "config/ip_network.hpp"
-#include "transport/http_message.hpp"
-#include "transport/websocket_wire.hpp"
+#include "outbound/http_message.hpp"
+#include "outbound/websocket_wire.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -1,6 +1,6 @@
-#include "transport/client_stream.hpp"
+#include "outbound/client_stream.hpp"
 
-#include "transport/websocket_wire.hpp"
+#include "outbound/websocket_wire.hpp"
 
 #include <array>
 #include <memory>

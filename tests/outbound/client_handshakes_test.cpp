@@ -1,4 +1,4 @@
-#include "transport/client_handshakes.hpp"
+#include "outbound/client_handshakes.hpp"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "transport/client_tls.hpp"
+#include "outbound/client_tls.hpp"
 
 #include "base/ensure.hpp"
 #include "config/tls_files.hpp"

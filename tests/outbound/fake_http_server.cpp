@@ -1,4 +1,4 @@
-#include "tests/transport/fake_http_server.hpp"
+#include "tests/outbound/fake_http_server.hpp"
 
 #include <array>
 #include <utility>

@@ -1,6 +1,6 @@
-#include "transport/websocket_wire.hpp"
+#include "outbound/websocket_wire.hpp"
 
-#include "transport/websocket_input.hpp"
+#include "outbound/websocket_input.hpp"
 
 #include <string>
 

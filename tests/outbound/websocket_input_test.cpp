@@ -1,4 +1,4 @@
-#include "transport/websocket_input.hpp"
+#include "outbound/websocket_input.hpp"
 
 #include "tests/net/websocket/websocket_frames.hpp"
 

@@ -5,7 +5,7 @@
 
 #include "base/result.hpp"
 #include "config/host_port.hpp"
-#include "transport/client_stream.hpp"
+#include "outbound/client_stream.hpp"
 
 #include <cstdint>
 #include <functional>

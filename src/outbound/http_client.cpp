@@ -1,7 +1,7 @@
-#include "transport/http_client.hpp"
+#include "outbound/http_client.hpp"
 
 #include "base/ensure.hpp"
-#include "transport/dialer.hpp"
+#include "outbound/dialer.hpp"
 
 #include <array>
 #include <utility>

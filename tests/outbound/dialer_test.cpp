@@ -1,4 +1,4 @@
-#include "transport/dialer.hpp"
+#include "outbound/dialer.hpp"
 
 #include "tests/free_port.hpp"
 

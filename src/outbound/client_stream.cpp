@@ -1,8 +1,8 @@
-#include "transport/client_stream.hpp"
+#include "outbound/client_stream.hpp"
 
 #include "base/base64.hpp"
 #include "base/ensure.hpp"
-#include "transport/websocket_wire.hpp"
+#include "outbound/websocket_wire.hpp"
 
 #include <system_error>
 

@@ -1,8 +1,8 @@
-#include "transport/client_handshakes.hpp"
+#include "outbound/client_handshakes.hpp"
 
 #include "base/base64.hpp"
-#include "transport/http_message.hpp"
-#include "transport/websocket_wire.hpp"
+#include "outbound/http_message.hpp"
+#include "outbound/websocket_wire.hpp"
 
 namespace tandemq {
 namespace {

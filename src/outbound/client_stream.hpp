@@ -3,7 +3,7 @@
 // Made by a Dialer; one io_context, one thread.
 #pragma once
 
-#include "transport/websocket_input.hpp"
+#include "outbound/websocket_input.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "transport/websocket_wire.hpp"
+#include "outbound/websocket_wire.hpp"
 
 #include "base/base64.hpp"
 

@@ -1,8 +1,8 @@
-#include "transport/dialer.hpp"
+#include "outbound/dialer.hpp"
 
-#include "transport/client_handshakes.hpp"
-#include "transport/client_tls.hpp"
-#include "transport/http_message.hpp"
+#include "outbound/client_handshakes.hpp"
+#include "outbound/client_tls.hpp"
+#include "outbound/http_message.hpp"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "transport/http_message.hpp"
+#include "outbound/http_message.hpp"
 
 #include <string>
 

@@ -6,7 +6,7 @@
 
 #include "base/result.hpp"
 #include "config/service_url.hpp"
-#include "transport/http_message.hpp"
+#include "outbound/http_message.hpp"
 
 #include <chrono>
 #include <cstdint>
