@@ -1,7 +1,7 @@
 #include "replication/peer_link_tls.hpp"
 
 #include "base/ensure.hpp"
-#include "config/tls_files.hpp"
+#include "config/tls/tls_files.hpp"
 #include "replication/peer_link.hpp"
 #include "replication/secret_tls.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "access/digest.hpp"
 #include "base/ensure.hpp"
-#include "config/tls_files.hpp"
+#include "config/tls/tls_files.hpp"
 
 #include <algorithm>
 #include <array>

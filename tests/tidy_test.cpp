@@ -127,7 +127,7 @@ TEST_CASE("tidy finds an include that goes up, sideways or nowhere") {
 
 TEST_CASE("tidy finds a library outside its place") {
   const std::string text = "#include <boost/program_options.hpp>\n";
-  CHECK(check_libraries(Source("src/config/options.cpp", text)).empty());
+  CHECK(check_libraries(Source("src/config/options/options.cpp", text)).empty());
   CHECK(check_libraries(Source("src/net/hub.cpp", text)).size() == 1);
 }
 

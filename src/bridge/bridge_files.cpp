@@ -1,7 +1,7 @@
 #include "bridge/bridge_files.hpp"
 
 #include "config/text_files.hpp"
-#include "config/tls_files.hpp"
+#include "config/tls/tls_files.hpp"
 #include "outbound/client_tls.hpp"
 
 #include <utility>

@@ -2,8 +2,8 @@
 
 #include "base/utf8.hpp"
 #include "config/host_port.hpp"
-#include "config/listener_parameters.hpp"
-#include "config/options.hpp"
+#include "config/listeners/listener_parameters.hpp"
+#include "config/options/options.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

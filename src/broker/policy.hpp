@@ -8,7 +8,7 @@
 #include "broker/clients/denied_subscriptions.hpp"
 #include "config/ack_rule.hpp"
 #include "config/config.hpp"
-#include "config/listener_limits.hpp"
+#include "config/listeners/listener_limits.hpp"
 #include "config/sync_policy.hpp"
 
 #include <cstdint>

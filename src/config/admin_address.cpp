@@ -2,7 +2,7 @@
 
 #include "config/config.hpp"
 #include "config/host_port.hpp"
-#include "config/listener_parameters.hpp"
+#include "config/listeners/listener_parameters.hpp"
 
 #include <algorithm>
 #include <string>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/listener_config.hpp"
+#include "config/listeners/listener_config.hpp"
 
 #include <string_view>
 #include <vector>

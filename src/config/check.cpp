@@ -1,10 +1,10 @@
 #include "config/check.hpp"
 
 #include "config/admin_address.hpp"
-#include "config/listener_auth.hpp"
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_auth.hpp"
+#include "config/listeners/listener_url.hpp"
 #include "config/net_threads.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 #include "config/sync_policy.hpp"
 
 #include <algorithm>

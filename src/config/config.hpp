@@ -1,5 +1,5 @@
-// Config: all settings as one tree of plain structs, units in the names. config/options.cpp fills
-// it; every other layer reads the struct it is given at construction. No logic here beyond
+// Config: all settings as one tree of plain structs, units in the names. config/options/options.cpp
+// fills it; every other layer reads the struct it is given at construction. No logic here beyond
 // defaults. Each section has a header of its own. Include only that where one section is enough,
 // and declare `struct Config;` in a header that only takes a reference.
 #pragma once
@@ -8,7 +8,7 @@
 #include "config/auth_config.hpp"
 #include "config/failover_config.hpp"
 #include "config/limits_config.hpp"
-#include "config/listener_config.hpp"
+#include "config/listeners/listener_config.hpp"
 #include "config/mqtt_config.hpp"
 #include "config/replication_config.hpp"
 #include "config/rules_config.hpp"

@@ -2,8 +2,8 @@
 
 #include "config/admin_address.hpp"
 #include "config/config.hpp"
-#include "config/listener_tls.hpp"
 #include "config/settings_file.hpp"
+#include "config/tls/listener_tls.hpp"
 #include "os/path_owner.hpp"
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 
 #include "base/ensure.hpp"
 #include "config/check.hpp"
-#include "config/listener_url.hpp"
-#include "config/options.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "config/options/options.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,6 +1,6 @@
 #include "config/reload.hpp"
 
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 namespace tandemq {
 

@@ -1,7 +1,7 @@
 #include "config/settings.hpp"
 
 #include "config/former_options.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "config/config.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,6 +1,6 @@
 #include "admin/config_commands.hpp"
 #include "base/time_format.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 #include "control/ask.hpp"
 #include "control/client_filter.hpp"
 #include "control/commands.hpp"

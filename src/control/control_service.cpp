@@ -5,7 +5,7 @@
 #include "base/version.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 #include "control/ask.hpp"
 #include "control/health.hpp"
 #include "core/disk_guard.hpp"

@@ -1,10 +1,10 @@
 #include "ctl/config_command.hpp"
 
-#include "config/listener_tls.hpp"
 #include "config/settings.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_files.hpp"
-#include "config/tls_chain.hpp"
+#include "config/tls/listener_tls.hpp"
+#include "config/tls/tls_chain.hpp"
 #include "ctl/config_pull.hpp"
 #include "ctl/printer.hpp"
 #include "ctl/settings_source.hpp"

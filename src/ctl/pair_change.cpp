@@ -2,7 +2,7 @@
 
 #include "config/host_port.hpp"
 #include "config/ip_network.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 #include "config/vip_addresses.hpp"
 #include "ctl/pair_plan.hpp"
 #include "ctl/vip_change.hpp"

@@ -1,7 +1,7 @@
 #include "ctl/pair_command.hpp"
 
 #include "config/files.hpp"
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_files.hpp"
 #include "config/vip_addresses.hpp"

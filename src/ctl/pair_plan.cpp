@@ -1,8 +1,8 @@
 #include "ctl/pair_plan.hpp"
 
 #include "config/ip_network.hpp"
-#include "config/listener_url.hpp"
-#include "config/options.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "config/options/options.hpp"
 #include "config/settings.hpp"
 #include "config/shared_settings.hpp"
 #include "config/vip_addresses.hpp"

@@ -3,7 +3,7 @@
 #include "base/version.hpp"
 #include "config/host_port.hpp"
 #include "config/ip_network.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 #include "ctl/machine_facts.hpp"
 #include "ctl/node_change.hpp"
 #include "ctl/remote_probes.hpp"

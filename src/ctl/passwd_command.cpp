@@ -3,7 +3,7 @@
 #include "access/lines.hpp"
 #include "access/password_edit.hpp"
 #include "access/password_file.hpp"
-#include "config/listener_auth.hpp"
+#include "config/listeners/listener_auth.hpp"
 #include "ctl/client.hpp"
 #include "ctl/config_command.hpp"
 #include "ctl/config_pull.hpp"

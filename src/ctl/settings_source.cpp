@@ -1,6 +1,6 @@
 #include "ctl/settings_source.hpp"
 
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 #include <iterator>
 #include <string>

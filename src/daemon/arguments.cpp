@@ -6,7 +6,7 @@
 #include "bridge/bridge_settings.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"
-#include "config/sample_config.hpp"
+#include "config/options/sample_config.hpp"
 #include "config/service_url.hpp"
 #include "failover/outside_command.hpp"
 #include "net/http_logins.hpp"

@@ -3,7 +3,7 @@
 #include "base/excerpt.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 #include "diagnostics/inspect.hpp"
 #include "topic/name.hpp"
 #include "topic/near_miss.hpp"

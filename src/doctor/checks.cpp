@@ -1,7 +1,7 @@
 #include "doctor/checks.hpp"
 
 #include "base/file_shares.hpp"
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 #include "failover/machine.hpp"
 
 #include <algorithm>

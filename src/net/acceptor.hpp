@@ -7,7 +7,7 @@
 
 #include "base/time.hpp"
 #include "broker/telemetry/sys.hpp"
-#include "config/listener_limits.hpp"
+#include "config/listeners/listener_limits.hpp"
 #include "net/accept_budget.hpp"
 #include "net/hub.hpp"
 #include "os/entropy.hpp"

@@ -8,7 +8,7 @@
 #include "base/four_tuple.hpp"
 #include "broker/event.hpp"
 #include "broker/output.hpp"
-#include "config/listener_limits.hpp"
+#include "config/listeners/listener_limits.hpp"
 #include "net/client_socket.hpp"
 #include "net/connection_setup.hpp"
 #include "net/connection_slots.hpp"

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/listener_config.hpp"
+#include "config/listeners/listener_config.hpp"
 #include "net/acceptor.hpp"
 #include "os/unix_socket_file.hpp"
 

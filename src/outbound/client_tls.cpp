@@ -1,7 +1,7 @@
 #include "outbound/client_tls.hpp"
 
 #include "base/ensure.hpp"
-#include "config/tls_files.hpp"
+#include "config/tls/tls_files.hpp"
 
 #include <cstdint>
 #include <ctime>

@@ -2,8 +2,8 @@
 
 #include "access/digest.hpp"
 #include "config/files.hpp"
-#include "config/listener_url.hpp"
-#include "config/options.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "config/options/options.hpp"
 #include "config/shared_settings.hpp"
 #include "net/access_loader.hpp"
 #include "replication/follower_key.hpp"

@@ -11,7 +11,7 @@
 #include "base/result.hpp"
 #include "config/config.hpp"
 #include "config/file_contents.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 #include <cstdint>
 #include <map>

@@ -1,7 +1,7 @@
 #include "settings/item_diff.hpp"
 
 #include "access/lines.hpp"
-#include "config/tls_chain.hpp"
+#include "config/tls/tls_chain.hpp"
 
 #include <algorithm>
 #include <cstdint>

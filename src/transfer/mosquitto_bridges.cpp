@@ -2,7 +2,7 @@
 
 #include "access/lines.hpp"
 #include "bridge/bridge_settings.hpp"
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #include "transfer/mosquitto_listener.hpp"
 
 #include "access/lines.hpp"
-#include "config/listener_url.hpp"
-#include "config/tls_chain.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "config/tls/tls_chain.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 #include "config/check.hpp"
 
 #include "config/files.hpp"
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 
 #include <string>
 

@@ -1,7 +1,7 @@
 #include "config/former_options.hpp"
 
 #include "config/load.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 #include <string>
 

@@ -1,6 +1,6 @@
 #include "config/reload.hpp"
 
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 
 #include <doctest/doctest.h>
 

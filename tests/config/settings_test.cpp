@@ -1,6 +1,6 @@
 #include "config/settings.hpp"
 
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 #include <string>
 #include <variant>

@@ -1,6 +1,6 @@
 #include "ctl/pair_plan.hpp"
 
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 #include "config/load.hpp"
 
 #include <algorithm>

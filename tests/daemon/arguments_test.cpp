@@ -1,6 +1,6 @@
 #include "daemon/arguments.hpp"
 
-#include "config/sample_config.hpp"
+#include "config/options/sample_config.hpp"
 
 #include <string>
 #include <vector>

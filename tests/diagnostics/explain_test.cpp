@@ -1,6 +1,6 @@
 #include "diagnostics/explain.hpp"
 
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 
 #include "tests/broker/lab.hpp"
 #include "topic/name.hpp"

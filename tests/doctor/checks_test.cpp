@@ -1,6 +1,6 @@
 #include "doctor/checks.hpp"
 
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 
 #include "tests/doctor/sound_facts.hpp"
 

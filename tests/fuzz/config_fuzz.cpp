@@ -2,7 +2,7 @@
 // back: its values, written as a file, give the same configuration.
 #include "base/ensure.hpp"
 #include "config/load.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 #include "config/reload.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "pair/node_settings.hpp"
 
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 #include "replication/follower_key.hpp"
 #include "tests/store/samples.hpp"
 

@@ -9,7 +9,7 @@
 
 #include "base/rate_budget.hpp"
 #include "base/time.hpp"
-#include "config/listener_limits.hpp"
+#include "config/listeners/listener_limits.hpp"
 #include "mqtt/packet.hpp"
 
 #include <array>

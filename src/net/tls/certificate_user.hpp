@@ -2,7 +2,7 @@
 // A plain function; any thread.
 #pragma once
 
-#include "config/listener_config.hpp"
+#include "config/listeners/listener_config.hpp"
 
 #include <string>
 

@@ -1,6 +1,6 @@
 #include "net/tls/tls_context.hpp"
 
-#include "config/tls_files.hpp"
+#include "config/tls/tls_files.hpp"
 #include "net/tls/certificate_user.hpp"
 
 #include <algorithm>

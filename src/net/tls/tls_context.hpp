@@ -4,8 +4,8 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/listener_config.hpp"
-#include "config/listener_tls.hpp"
+#include "config/listeners/listener_config.hpp"
+#include "config/tls/listener_tls.hpp"
 #include "net/tls/ticket_keys.hpp"
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/wire.hpp"
-#include "config/listener_config.hpp"
+#include "config/listeners/listener_config.hpp"
 
 #include <cstddef>
 #include <string>

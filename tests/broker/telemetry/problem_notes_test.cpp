@@ -1,6 +1,6 @@
 #include "broker/telemetry/problem_notes.hpp"
 
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 #include "tests/broker/lab.hpp"
 
 #include <utility>

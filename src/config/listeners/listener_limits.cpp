@@ -1,7 +1,7 @@
-#include "config/listener_limits.hpp"
+#include "config/listeners/listener_limits.hpp"
 
 #include "base/ensure.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 namespace tandemq {
 

@@ -1,4 +1,4 @@
-#include "config/listener_tls.hpp"
+#include "config/tls/listener_tls.hpp"
 
 #include "config/files.hpp"
 #include "tests/replication/certificates.hpp"

@@ -1,8 +1,8 @@
-#include "config/listener_auth.hpp"
+#include "config/listeners/listener_auth.hpp"
 
 #include "config/check.hpp"
 #include "config/config.hpp"
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 
 #include <string>
 #include <vector>

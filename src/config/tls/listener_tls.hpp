@@ -4,8 +4,8 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/ocsp_staple.hpp"
-#include "config/psk_keys.hpp"
+#include "config/tls/ocsp_staple.hpp"
+#include "config/tls/psk_keys.hpp"
 
 #include <cstdint>
 #include <memory>

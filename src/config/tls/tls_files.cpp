@@ -1,4 +1,4 @@
-#include "config/tls_files.hpp"
+#include "config/tls/tls_files.hpp"
 
 #include <array>
 #include <ctime>

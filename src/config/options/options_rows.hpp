@@ -1,7 +1,7 @@
 // What the tables of options share. Each section of the configuration has a table of its own.
 #pragma once
 
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 #include <cstdint>
 #include <span>

@@ -1,4 +1,4 @@
-#include "config/listener_auth.hpp"
+#include "config/listeners/listener_auth.hpp"
 
 #include "config/config.hpp"
 

@@ -1,4 +1,4 @@
-#include "config/options_rows.hpp"
+#include "config/options/options_rows.hpp"
 
 #include <array>
 

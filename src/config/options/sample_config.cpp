@@ -1,6 +1,6 @@
-#include "config/sample_config.hpp"
+#include "config/options/sample_config.hpp"
 
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 #include <algorithm>
 #include <string_view>

@@ -1,8 +1,8 @@
-#include "config/listener_tls.hpp"
+#include "config/tls/listener_tls.hpp"
 
-#include "config/listener_config.hpp"
-#include "config/tls_chain.hpp"
-#include "config/tls_files.hpp"
+#include "config/listeners/listener_config.hpp"
+#include "config/tls/tls_chain.hpp"
+#include "config/tls/tls_files.hpp"
 
 #include <algorithm>
 #include <ctime>

@@ -1,7 +1,7 @@
-#include "config/listener_limits.hpp"
+#include "config/listeners/listener_limits.hpp"
 
 #include "config/config.hpp"
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 
 #include <initializer_list>
 

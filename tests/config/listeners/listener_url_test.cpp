@@ -1,4 +1,4 @@
-#include "config/listener_url.hpp"
+#include "config/listeners/listener_url.hpp"
 
 #include <string>
 #include <vector>

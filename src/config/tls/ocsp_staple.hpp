@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "config/tls_files.hpp"
+#include "config/tls/tls_files.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,4 +1,4 @@
-#include "config/tls_chain.hpp"
+#include "config/tls/tls_chain.hpp"
 
 #include "config/text_files.hpp"
 

@@ -1,4 +1,4 @@
-#include "config/options_rows.hpp"
+#include "config/options/options_rows.hpp"
 #include "config/queue_full_rule.hpp"
 
 #include <array>

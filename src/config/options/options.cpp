@@ -1,10 +1,10 @@
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 
 #include "base/edit_distance.hpp"
 #include "base/utf8.hpp"
 #include "config/ack_rule.hpp"
-#include "config/listener_url.hpp"
-#include "config/options_rows.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "config/options/options_rows.hpp"
 #include "config/queue_full_rule.hpp"
 #include "config/trust_rule.hpp"
 

@@ -4,7 +4,7 @@
 
 #include "base/result.hpp"
 #include "config/host_port.hpp"
-#include "config/listener_config.hpp"
+#include "config/listeners/listener_config.hpp"
 
 #include <cstdint>
 #include <string>

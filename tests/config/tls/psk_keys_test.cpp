@@ -1,4 +1,4 @@
-#include "config/psk_keys.hpp"
+#include "config/tls/psk_keys.hpp"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "config/ocsp_staple.hpp"
+#include "config/tls/ocsp_staple.hpp"
 
 #include <array>
 #include <ctime>

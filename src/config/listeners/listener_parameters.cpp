@@ -1,10 +1,10 @@
-#include "config/listener_parameters.hpp"
+#include "config/listeners/listener_parameters.hpp"
 
 #include "base/utf8.hpp"
 #include "config/ack_rule.hpp"
-#include "config/listener_config.hpp"
-#include "config/listener_url.hpp"
-#include "config/options.hpp"
+#include "config/listeners/listener_config.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "config/options/options.hpp"
 
 #include <algorithm>
 #include <array>

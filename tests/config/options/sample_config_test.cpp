@@ -1,7 +1,7 @@
-#include "config/sample_config.hpp"
+#include "config/options/sample_config.hpp"
 
 #include "config/files.hpp"
-#include "config/options.hpp"
+#include "config/options/options.hpp"
 #include "config/reload.hpp"
 
 #include <sstream>
