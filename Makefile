@@ -149,7 +149,7 @@ SHARED_SOURCES := $(sort $(wildcard $(shell sed -n 's|^.include "\(tests/.*\)\.h
 # headers form one unit, with their support code, whose local names are therefore unique in the group.
 # A folder that is not listed has a unit of its own.
 TEST_GROUPS := broker+diagnostics+journal+mqtt+session+topic access+base+bridge+config+console+settings+sink+tests+tidy \
-               admin+net+os+outbound control+ctl+daemon+node+pair+recovery+transfer \
+               admin+net+os+outbound control+ctl+daemon+node+pair+recovery+migrate \
                core+replication+store
 define UNIT_OF
 BEGIN {

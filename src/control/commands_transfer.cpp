@@ -3,8 +3,8 @@
 #include "control/commands.hpp"
 #include "core/body_reader.hpp"
 #include "core/clock.hpp"
-#include "transfer/export.hpp"
-#include "transfer/import_desk.hpp"
+#include "migrate/export.hpp"
+#include "migrate/import_desk.hpp"
 
 #include <memory>
 #include <utility>

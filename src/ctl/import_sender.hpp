@@ -5,7 +5,7 @@
 
 #include "base/json.hpp"
 #include "ctl/client.hpp"
-#include "transfer/import.hpp"
+#include "migrate/import.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "ctl/client.hpp"
-#include "transfer/mosquitto_conf.hpp"
+#include "migrate/mosquitto/mosquitto_conf.hpp"
 
 #include <string>
 

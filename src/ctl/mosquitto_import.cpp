@@ -6,9 +6,9 @@
 #include "ctl/settings_source.hpp"
 #include "ctl/status.hpp"
 #include "ctl/transfer.hpp"
+#include "migrate/mosquitto/mosquitto_db.hpp"
+#include "migrate/mosquitto/mosquitto_sqlite.hpp"
 #include "os/path_owner.hpp"
-#include "transfer/mosquitto_db.hpp"
-#include "transfer/mosquitto_sqlite.hpp"
 
 #include <algorithm>
 #include <cerrno>

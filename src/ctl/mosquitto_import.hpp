@@ -4,7 +4,7 @@
 
 #include "ctl/client.hpp"
 #include "ctl/command_line.hpp"
-#include "transfer/mosquitto_db_lines.hpp"
+#include "migrate/mosquitto/mosquitto_db_lines.hpp"
 
 #include <string>
 

@@ -8,9 +8,9 @@
 #include "base/result.hpp"
 #include "config/config.hpp"
 #include "core/primary.hpp"
+#include "migrate/import_desk.hpp"
 #include "os/path_owner.hpp"
 #include "store/rocks_store.hpp"
-#include "transfer/import_desk.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -3,9 +3,9 @@
 #include "ctl/printer.hpp"
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
+#include "migrate/line.hpp"
+#include "migrate/line_check.hpp"
 #include "os/path_owner.hpp"
-#include "transfer/line.hpp"
-#include "transfer/line_check.hpp"
 
 #include <array>
 #include <cstdio>

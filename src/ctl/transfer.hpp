@@ -1,6 +1,6 @@
 // transfer: export, import and import mosquitto as tandemqctl does them: files and standard
 // streams, pages to and from a broker, progress on the standard error. What is in the files is
-// judged by src/transfer.
+// judged by src/migrate.
 // Called by main, its thread, which waits; each returns the exit status.
 #pragma once
 

@@ -6,7 +6,7 @@
 #include "ctl/status.hpp"
 #include "ctl/terminal.hpp"
 #include "ctl/transfer.hpp"
-#include "transfer/mosquitto_conf.hpp"
+#include "migrate/mosquitto/mosquitto_conf.hpp"
 
 #include <algorithm>
 #include <charconv>

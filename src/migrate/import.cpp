@@ -1,0 +1,328 @@
+#include "migrate/import.hpp"
+
+#include "access/lines.hpp"
+#include "broker/clients/ending.hpp"
+#include "broker/clients/will.hpp"
+#include "broker/messages/deliver.hpp"
+#include "broker/messages/retain.hpp"
+#include "topic/name.hpp"
+#include "topic/sparkplug_topic.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::string_view kConnected = " is connected here; what it has is not touched.";
+constexpr std::string_view kReplace = " --replace puts the imported one in its place.";
+
+std::string client_of(std::string_view client) {
+  return "The client " + quoted(client);
+}
+
+bool is_connected(const Step& step, const Session& session) {
+  return step.context.clients.connections.of(session.id) != nullptr;
+}
+
+// Why these settings do not grant the subscription; empty if they do.
+std::string objection_to(const Step& step, const Session& session, const SubscriptionLine& line) {
+  const LimitsConfig& limits = step.context.policy.config.limits;
+  const auto shared = split_shared(line.filter);
+  const std::string_view inner = shared ? shared->filter : std::string_view(line.filter);
+  if (!is_valid_filter(inner, {limits.topic_levels_max, UINT16_MAX}))
+    return "The filter has more levels than limits.topic_levels_max.";
+  if (session.filters.size() >= limits.subscriptions_max && !session.filters.contains(line.filter))
+    return client_of(line.client) + " has limits.subscriptions_max subscriptions.";
+  return {};
+}
+
+std::string objection_to(const Step& step, const Session& session, const QueuedLine& line) {
+  const Outgoing& outgoing = session.outgoing;
+  if (static_cast<std::uint8_t>(line.qos) > step.context.policy.config.limits.max_qos)
+    return "mqtt.max_qos does not allow its QoS.";
+  if (line.qos == mqtt::QoS::at_most_once && !step.context.policy.config.mqtt.queue_qos0)
+    return "mqtt.queue_qos0 is off, so a message of QoS 0 does not wait.";
+  if (line.packet_id == 0) return {};
+  if (outgoing.queued_count() > 0) return "What is in flight stands before what waits.";
+  if (outgoing.find_inflight(line.packet_id))
+    return client_of(line.client) + " has a delivery with this packet id already.";
+  return {};
+}
+
+bool has_newer(const Step& step, const Message& retained) {
+  const MessageRef here = step.state.find_retained(retained.topic);
+  return here && here->published_at > retained.published_at;
+}
+
+std::string objection_to(const Step& step, const Message& message) {
+  const Config& config = step.context.policy.config;
+  if (!config.mqtt.retain_available) return "mqtt.retain_available is off.";
+  if (message.payload.empty()) return "An empty message cannot be a retained one.";
+  if (has_newer(step, message))
+    return "The retained message that " + tandemq::quoted(message.topic) +
+           " has here is newer; it stays.";
+  const Limit limit = retain_obstacle(step.context, message.topic, message.size());
+  if (limit != Limit::count) return std::string(full_text(limit)) + ".";
+  return {};
+}
+
+// A delivery that its receiver has already needs no message, but has to have had one.
+void put_released(Step& step, Queued queued) {
+  Message message;
+  message.id = step.state.next_message_id();
+  message.qos = mqtt::QoS::exactly_once;
+  message.published_at = step.now;
+  queued.message = message.id;
+  step.apply(MessageStored{std::make_shared<const Message>(std::move(message))});
+  step.apply(queued);
+  step.apply(Released{queued.session, queued.packet_id});
+}
+
+}  // namespace
+
+Result<ImportReport> Importer::take(Step& step, const std::vector<Line>& page) {
+  if (step.context.backpressure.disk_low) return failure("The disk of the broker is nearly full.");
+  ImportReport report;
+  for (std::size_t i = 0; i < page.size(); ++i) {
+    const auto taken = std::visit([&](const auto& line) { return take_line(step, line); }, page[i]);
+    if (!taken) {
+      report.refused.push_back({i, taken.error().text});
+    } else if (*taken == Taken::expired) {
+      ++report.expired;
+    } else if (*taken == Taken::kept) {
+      ++report.kept;
+    } else {
+      ++report.taken[page[i].index()];
+    }
+  }
+  return report;
+}
+
+// What follows has ids of its own. Sessions of an imported file were opened when it was written, so
+// a second import of it is noticed and repeats no message.
+Result<Importer::Taken> Importer::take_line(Step& step, const HeaderLine& line) {
+  messages_.clear();
+  kept_.clear();
+  kept_bytes_ = 0;
+  if (here_ == SessionHere::merge)
+    step.state.for_each_session([&](const Session& session) {
+      imported_before_ = imported_before_ || session.opened_at == line.exported_at;
+    });
+  return Taken::yes;
+}
+
+bool Importer::is_imported(const Session& session) const {
+  const auto found = sessions_.find(session.id);
+  return found != sessions_.end() && found->second == session.opened_at;
+}
+
+bool Importer::is_merged(const Step& step, const Session& session) const {
+  return merged_.contains(session.id) || is_connected(step, session);
+}
+
+// A session that ends with its connection has ended the old one.
+Importer::Taken Importer::merge(const Session& session) {
+  if (imported_before_ || !session.durable || is_imported(session)) return Taken::kept;
+  sessions_[session.id] = session.opened_at;
+  merged_.insert(session.id);
+  return Taken::yes;
+}
+
+Result<void> Importer::make_room(Step& step, const SessionLine& line) {
+  const Session* session = step.state.find_session(line.client);
+  if (session == nullptr) return {};
+  if (is_connected(step, *session))
+    return failure(client_of(line.client) + std::string(kConnected));
+  if (is_imported(*session)) return failure(client_of(line.client) + " has two session lines.");
+  if (here_ != SessionHere::replace)
+    return failure(client_of(line.client) + " has a session here." + std::string(kReplace));
+  end_session_at_once(step, session->id, DropReason::session_ended);
+  return {};
+}
+
+Result<Importer::Taken> Importer::take_line(Step& step, const SessionLine& line) {
+  if (line.expiry_s == 0)
+    return failure("The session of " + tandemq::quoted(line.client) + " ends with its connection.");
+  const Session* here = step.state.find_session(line.client);
+  if (here != nullptr && here_ == SessionHere::merge) return merge(*here);
+  if (auto made = make_room(step, line); !made) return tl::unexpected(std::move(made.error()));
+  const SessionId id = step.state.free_session_id();
+  // The log cannot hold a time before 1 ms: the standby would read another one.
+  const bool has_time = !line.opened_at.is_never() && line.opened_at.ms > 0;
+  const Instant opened_at = has_time ? line.opened_at : step.now;
+  const std::uint32_t expiry_s =
+      std::min(line.expiry_s, step.context.policy.config.limits.session_expiry_max_s);
+  step.apply(SessionOpened{id, line.client, line.user, expiry_s, opened_at, true});
+  for (const std::uint16_t packet_id : line.incoming)
+    step.apply(IncomingAccepted{id, packet_id, line.digest_of(packet_id)});
+  step.apply(SessionSuspended{id, expiry_s, step.now});
+  step.watch(step.state.session(id)->expires_at(), {Due::Kind::session, index(id), {}});
+  sessions_[id] = opened_at;
+  return Taken::yes;
+}
+
+Result<const Session*> Importer::session_of(const Step& step, std::string_view client) const {
+  const Session* session = step.state.find_session(client);
+  if (session == nullptr)
+    return failure(client_of(client) + " has no session; its line stands before what names it.");
+  if (here_ == SessionHere::merge) return is_imported(*session) ? session : nullptr;
+  if (is_connected(step, *session)) return failure(client_of(client) + std::string(kConnected));
+  if (!is_imported(*session))
+    return failure(client_of(client) + " has a session here that is not of this import.");
+  return session;
+}
+
+Result<Importer::Taken> Importer::take_line(Step& step, const SubscriptionLine& line) {
+  const auto session = session_of(step, line.client);
+  if (!session) return tl::unexpected(session.error());
+  if (*session == nullptr ||
+      (merged_.contains((*session)->id) && (*session)->filters.contains(line.filter)))
+    return Taken::kept;
+  const std::string objection = objection_to(step, **session, line);
+  if (!objection.empty()) return failure(objection);
+  SubscriptionOptions options = line.options;
+  options.qos = std::min(options.qos, step.context.policy.config.limits.max_qos);
+  step.apply(Subscribed{(*session)->id, line.filter, encode_options(options), line.identifier});
+  if (line.retained_from && !is_shared(line.filter))
+    step.apply(RetainedProgress{(*session)->id, line.filter, *line.retained_from, false});
+  return Taken::yes;
+}
+
+Result<Importer::Taken> Importer::take_line(Step& step, const MessageLine& line) {
+  const std::string& topic = line.message->topic;
+  if (!is_valid_name(topic, {step.context.policy.config.limits.topic_levels_max, UINT16_MAX}))
+    return failure("The topic has more levels than limits.topic_levels_max.");
+  if (is_reserved(topic) && birth_of_certificate(topic).empty())
+    return failure(std::string(kReservedWhy) + ".");
+  if (messages_.contains(line.message->id))
+    return failure("The message " + std::to_string(number(line.message->id)) + " has two lines.");
+  keep(line.message);
+  return Taken::yes;
+}
+
+void Importer::keep(const MessageRef& message) {
+  messages_[message->id] = {MessageId::none, message->expires_at, message->size(), message};
+  kept_.push_back(message->id);
+  kept_bytes_ += message->size();
+  while (kept_bytes_ > kKeptBytes && kept_.size() > 1) {
+    const auto oldest = messages_.find(kept_.front());
+    kept_bytes_ -= oldest->second.body->size();
+    oldest->second.body.reset();
+    kept_.pop_front();
+  }
+}
+
+Result<Importer::Known*> Importer::find(MessageId id) {
+  const auto found = messages_.find(id);
+  if (found != messages_.end()) return &found->second;
+  return failure("The message " + std::to_string(number(id)) +
+                 " has no line before this one, or it was refused.");
+}
+
+Result<MessageId> Importer::store(Step& step, Known& known, bool with_body) {
+  if (with_body ? step.state.body(known.stored) != nullptr : step.state.holds(known.stored))
+    return known.stored;
+  // It is new, or all its receivers have acknowledged it since.
+  if (!known.body)
+    return failure("Its message stands more than 64 MB before this line; move it nearer.");
+  auto message = std::make_shared<Message>(*known.body);
+  message->id = known.stored = step.state.next_message_id();
+  step.apply(MessageStored{std::move(message)});
+  return known.stored;
+}
+
+std::string Importer::limit_reached(const Step& step, const Session& session, const Known& known) {
+  if (!is_full(step.context, session, known.size)) return {};
+  return "The queue of " + tandemq::quoted(session.client_id) +
+         " is full, see limits.max_queued_messages and limits.max_queued_bytes.";
+}
+
+Result<Importer::Taken> Importer::take_line(Step& step, const QueuedLine& of_file) {
+  const auto session = session_of(step, of_file.client);
+  if (!session) return tl::unexpected(session.error());
+  if (*session == nullptr) return Taken::kept;
+  QueuedLine line = of_file;
+  if (here_ == SessionHere::merge && is_merged(step, **session)) {
+    if (line.released) return Taken::kept;
+    line.packet_id = 0;
+  }
+  if (std::string objection = objection_to(step, **session, line); !objection.empty())
+    return failure(std::move(objection));
+  Queued queued;
+  queued.session = (*session)->id;
+  queued.sequence = (*session)->outgoing.next_sequence();
+  queued.qos = line.qos;
+  queued.retain = line.retain;
+  queued.packet_id = line.packet_id;
+  queued.share = line.share;
+  queued.subscription_ids = line.identifiers;
+  if (line.released) {
+    put_released(step, std::move(queued));
+    return Taken::yes;
+  }
+  const auto known = find(line.message);
+  if (!known) return tl::unexpected(known.error());
+  if (line.packet_id == 0 && (*known)->expires_at <= step.now) return Taken::expired;
+  if (std::string full = limit_reached(step, **session, **known);
+      line.packet_id == 0 && !full.empty())
+    return failure(std::move(full));
+  const auto stored = store(step, **known, false);
+  if (!stored) return tl::unexpected(stored.error());
+  queued.message = *stored;
+  step.apply(queued);
+  if (Connection* connection = step.context.clients.connections.of((*session)->id);
+      connection != nullptr)
+    pump(step, *connection);
+  return Taken::yes;
+}
+
+Result<Importer::Taken> Importer::take_line(Step& step, const RetainedLine& line) {
+  const auto known = find(line.message);
+  if (!known) return tl::unexpected(known.error());
+  if ((*known)->expires_at <= step.now) return Taken::expired;
+  const MessageRef body = (*known)->body ? (*known)->body : step.state.body((*known)->stored);
+  if (body) {
+    if (here_ == SessionHere::merge && has_newer(step, *body)) return Taken::kept;
+    std::string objection = objection_to(step, *body);
+    if (!objection.empty()) return failure(std::move(objection));
+  }
+  const auto stored = store(step, **known, true);
+  if (!stored) return tl::unexpected(stored.error());
+  step.apply(RetainedSet{*stored});
+  const MessageRef retained = step.state.body(*stored);
+  step.watch(retained->expires_at, {Due::Kind::retained, 0, retained->topic});
+  return Taken::yes;
+}
+
+Result<Importer::Taken> Importer::take_line(Step& step, const WillLine& line) {
+  const std::string& client = line.will.client_id;
+  const Session* session = step.state.find_session(client);
+  if (here_ == SessionHere::merge &&
+      (step.state.wills().contains(client) ||
+       (session != nullptr && (!is_imported(*session) || is_merged(step, *session)))))
+    return Taken::kept;
+  if (session != nullptr && is_connected(step, *session))
+    return failure(client_of(client) + std::string(kConnected));
+  if (session != nullptr && !is_imported(*session))
+    return failure(client_of(client) + " has a session here that is not of this import.");
+  if (step.state.wills().contains(client) && here_ != SessionHere::replace)
+    return failure(client_of(client) + " has a will here." + std::string(kReplace));
+  mqtt::Will will;
+  will.topic = line.will.message->topic;
+  will.qos = line.will.message->qos;
+  will.retain = line.will.message->retain;
+  const mqtt::ReasonCode problem =
+      will_problem(step.context, step.context.policy.config.limits, will);
+  if (problem != mqtt::ReasonCode::success)
+    return failure("The will cannot be accepted: " + std::string(name(problem)) + ".");
+  if (step.state.wills().contains(client)) clear_will(step, client);
+  step.apply(line.will);
+  // Connected clients have lost the connection now, as after a crash.
+  const Instant delayed = session != nullptr ? step.now.plus_s(line.will.delay_s) : step.now;
+  schedule_will(step, client, line.at.is_never() ? delayed : line.at);
+  return Taken::yes;
+}
+
+}  // namespace tandemq

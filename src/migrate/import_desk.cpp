@@ -1,0 +1,92 @@
+#include "migrate/import_desk.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::int64_t kForgottenMs = 60'000;  // Since the last page of an import without an end.
+
+void put_log_time(Line& line, std::int64_t ahead_ms) {
+  if (ahead_ms == 0) return;
+  if (auto* header = std::get_if<HeaderLine>(&line)) {
+    header->exported_at = header->exported_at.plus_ms(ahead_ms);
+  } else if (auto* session = std::get_if<SessionLine>(&line)) {
+    session->opened_at = session->opened_at.plus_ms(ahead_ms);
+    session->suspended_at = session->suspended_at.plus_ms(ahead_ms);
+  } else if (auto* message = std::get_if<MessageLine>(&line)) {
+    const auto copy = std::make_shared<Message>(*message->message);
+    copy->published_at = copy->published_at.plus_ms(ahead_ms);
+    copy->expires_at = copy->expires_at.plus_ms(ahead_ms);
+    message->message = copy;
+  } else if (auto* will = std::get_if<WillLine>(&line)) {
+    will->at = will->at.plus_ms(ahead_ms);
+  }
+}
+
+SessionHere session_here(const Json& arguments) {
+  if (arguments.value("replace", false)) return SessionHere::replace;
+  return arguments.value("merge", false) ? SessionHere::merge : SessionHere::keep;
+}
+
+}  // namespace
+
+Result<ImportPage> read_import_page(const Json& arguments, std::int64_t ahead_ms) {
+  ImportPage page;
+  page.import = arguments.value("import", std::uint32_t{0});
+  page.here = session_here(arguments);
+  page.last = arguments.value("last", false);
+  std::string_view text = arguments.find("lines")->get_ref<const std::string&>();
+  for (std::size_t place = 0; !text.empty(); ++place) {
+    if (place == kImportPageLines) return failure("These are more than 1,000 lines.");
+    const std::size_t end = std::min(text.find('\n'), text.size());
+    auto line = parse_line(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+    if (line) {
+      put_log_time(*line, ahead_ms);
+      page.lines.push_back(std::move(*line));
+      page.places.push_back(place);
+    } else {
+      page.unread.push_back({place, std::move(line.error().text)});
+    }
+  }
+  return page;
+}
+
+Result<ImportAnswer> ImportDesk::take(Step& step, const ImportPage& page) {
+  const bool forgotten = used_at_.plus_ms(kForgottenMs) < step.now;
+  if (page.import != 0 && (!importer_ || number_ != page.import))
+    return failure("Import " + std::to_string(page.import) + " is not under way.");
+  if (page.import == 0 && importer_ && !forgotten)
+    return failure(
+        "Another import is under way. One that has stopped is forgotten after a minute.");
+  if (page.import == 0) {
+    importer_.emplace(page.here);
+    ++number_;
+  }
+  used_at_ = step.now;
+  auto report = importer_->take(step, page.lines);
+  if (!report || page.last) importer_.reset();
+  if (!report) return failure(report.error().text + " Nothing of these lines was imported.");
+  return ImportAnswer{number_, std::move(*report)};
+}
+
+Json to_json(const ImportPage& page, ImportAnswer answer) {
+  Json taken = Json::object();
+  for (std::size_t i = 0; i < answer.report.taken.size(); ++i)
+    taken[std::string(line_type(i))] = answer.report.taken[i];
+  for (RefusedLine& refused : answer.report.refused) refused.line = page.places[refused.line];
+  Json refused = Json::array();
+  const std::vector<RefusedLine>* const kinds[] = {&page.unread, &answer.report.refused};
+  for (const std::vector<RefusedLine>* lines : kinds)
+    for (const RefusedLine& line : *lines)
+      refused.push_back(Json{{"line", line.line + 1}, {"why", line.why}});
+  return {{"import", answer.import},         {"taken", std::move(taken)},
+          {"kept", answer.report.kept},      {"expired", answer.report.expired},
+          {"refused_count", refused.size()}, {"refused", std::move(refused)}};
+}
+
+}  // namespace tandemq

@@ -1,0 +1,45 @@
+// ImportDesk: applies the pages of "import lines" to a broker, one import at a time. It is used by
+// a running broker, and by tandemqctl on an offline store.
+// read_import_page() and to_json() may be called by any thread, take() by the core's.
+#pragma once
+
+#include "base/json.hpp"
+#include "base/result.hpp"
+#include "migrate/import.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace tandemq {
+
+struct ImportPage {
+  std::vector<Line> lines;
+  std::vector<std::size_t> places;  // Of the lines in the request.
+  std::vector<RefusedLine> unread;
+  std::uint32_t import = 0;  // 0: a new one.
+  SessionHere here = SessionHere::keep;
+  bool last = false;
+};
+
+struct ImportAnswer {
+  std::uint32_t import = 0;
+  ImportReport report;
+};
+
+// Files have wall time; the time of the log is `ahead_ms` before it.
+Result<ImportPage> read_import_page(const Json& arguments, std::int64_t ahead_ms);
+Json to_json(const ImportPage& page, ImportAnswer answer);
+
+class ImportDesk {
+ public:
+  Result<ImportAnswer> take(Step& step, const ImportPage& page);
+
+ private:
+  std::uint32_t number_ = 0;  // Of the last import that began.
+  Instant used_at_;
+  std::optional<Importer> importer_;  // Nothing: none is under way.
+};
+
+}  // namespace tandemq

@@ -1,0 +1,43 @@
+// LineCheck: checks that lines are consistent before any is imported. Each item must be defined
+// once, before it is referred to. In-flight deliveries must precede queued ones. A broker may still
+// refuse the lines, depending on its data.
+// One per file; its caller's thread.
+#pragma once
+
+#include "base/result.hpp"
+#include "migrate/line.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_set>
+
+namespace tandemq {
+
+class LineCheck {
+ public:
+  // The error describes the problem. Later lines are checked as if an invalid line were absent.
+  Result<void> take(const Line& line);
+
+ private:
+  struct Queue {
+    std::set<std::uint16_t> packet_ids;
+    bool waits = false;  // A line of it waits.
+  };
+
+  Result<void> take_line(const HeaderLine& line);
+  Result<void> take_line(const SessionLine& line);
+  Result<void> take_line(const SubscriptionLine& line);
+  Result<void> take_line(const MessageLine& line);
+  Result<void> take_line(const QueuedLine& line);
+  Result<void> take_line(const RetainedLine& line);
+  Result<void> take_line(const WillLine& line);
+  Result<Queue*> queue_of(std::string_view client);
+  [[nodiscard]] Result<void> find(MessageId id) const;
+
+  std::map<std::string, Queue, std::less<>> queues_;
+  std::unordered_set<MessageId> messages_;
+};
+
+}  // namespace tandemq

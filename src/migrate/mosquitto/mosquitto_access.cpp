@@ -1,0 +1,248 @@
+#include "migrate/mosquitto/mosquitto_access.hpp"
+
+#include "access/acl.hpp"
+#include "access/lines.hpp"
+#include "access/password_file.hpp"
+#include "migrate/mosquitto/mosquitto_dynsec.hpp"
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+using Kind = MosquittoNote::Kind;
+
+constexpr std::string_view kPasswordPlugin = "mosquitto_password_file.so";
+constexpr std::string_view kAclPlugin = "mosquitto_acl_file.so";
+constexpr std::string_view kDynamicPlugin = "mosquitto_dynamic_security.so";
+// These do not affect access rights.
+constexpr std::array<std::string_view, 2> kOtherPlugins = {"mosquitto_persist_sqlite.so",
+                                                           "mosquitto_sparkplug_aware.so"};
+
+constexpr std::string_view kPasswordSuffix = ".passwd";
+constexpr std::string_view kRuleSuffix = ".acl";
+
+// Mosquitto leaves out lines that it does not understand; here they are an error.
+std::string good_passwords(const std::string& text, std::vector<std::string>& left_out) {
+  std::set<std::string> users;
+  std::set<std::string> twice;
+  const auto user_of = [](std::string_view line) {
+    return std::string(trimmed(line.substr(0, line.find(':'))));
+  };
+  for (LinesView lines(text); lines.next();)
+    if (!users.insert(user_of(lines.line())).second) twice.insert(user_of(lines.line()));
+  std::string good;
+  for (LinesView lines(text); lines.next();) {
+    const std::string user = user_of(lines.line());
+    if (!twice.contains(user) && PasswordFile::parse(lines.line()))
+      good.append(lines.line()).append("\n");
+    else
+      left_out.push_back(user);
+  }
+  return good;
+}
+
+// Where a client id has to be the user name, the client id proves nothing here.
+std::string with_user_names(std::string text) {
+  for (std::size_t at = text.find("%c"); at != std::string::npos; at = text.find("%c", at))
+    text.replace(at, 2, "%u");
+  return text;
+}
+
+class AccessTranslator {
+ public:
+  AccessTranslator(const MosquittoSettings& settings, const MosquittoListener& listener,
+                   MosquittoFiles& files)
+      : settings_(settings), listener_(listener), files_(files) {}
+
+  MosquittoAccess run() {
+    collect(settings_.everywhere);
+    collect(listener_.own);
+    // A client without a certificate must not get in by another kind of login.
+    const bool needs_certificate = listener_.has_users_from_proxy();
+    access_.anonymous = allows_anonymous() && !needs_certificate;
+    const bool combined = passwords_.size() > 1 || rules_.size() > 1 || dynamics_.size() > 1 ||
+                          (!dynamics_.empty() && !(passwords_.empty() && rules_.empty()));
+    if (combined) {
+      access_.refusal =
+          "its users or rules come from several places together, which is not possible here. Put "
+          "them into one password file and one ACL file, then add the listener.";
+      return access_;
+    }
+    if (!passwords_.empty() && !needs_certificate) take_passwords(*passwords_.front());
+    if (!rules_.empty()) take_rules(*rules_.front());
+    if (!dynamics_.empty()) take_dynamic(*dynamics_.front());
+    if (needs_certificate) access_.password_file.clear();
+    if (listener_.own.is_true("use_username_as_clientid")) access_.anonymous = false;
+    if (!unknown_.empty()) close_for_plugin();
+    return access_;
+  }
+
+ private:
+  // listener_allow_anonymous wins. Without any listener every user of this machine may connect.
+  [[nodiscard]] bool allows_anonymous() const {
+    for (const char* option : {"listener_allow_anonymous", "allow_anonymous"})
+      if (listener_.own.find(option) != nullptr) return listener_.own.is_true(option);
+    return settings_.everywhere.find("allow_anonymous") == nullptr
+               ? settings_.is_local_only
+               : settings_.everywhere.is_true("allow_anonymous");
+  }
+
+  void collect(const MosquittoScope& scope) {
+    if (const MosquittoValue* value = scope.find("password_file")) passwords_.push_back(value);
+    if (const MosquittoValue* value = scope.find("acl_file")) rules_.push_back(value);
+    for (const auto& plugin : scope.plugins) {
+      const auto take = [&](const char* option, std::vector<const MosquittoValue*>& to) {
+        const auto found = plugin->options.find(option);
+        if (found == plugin->options.end()) return unknown_.push_back(plugin.get());
+        if (std::find(to.begin(), to.end(), &found->second) == to.end())
+          to.push_back(&found->second);
+      };
+      if (plugin->file == kPasswordPlugin) {
+        take("password_file", passwords_);
+      } else if (plugin->file == kAclPlugin) {
+        take("acl_file", rules_);
+      } else if (plugin->file == kDynamicPlugin) {
+        take("config_file", dynamics_);
+      } else if (std::find(kOtherPlugins.begin(), kOtherPlugins.end(), plugin->file) ==
+                 kOtherPlugins.end()) {
+        unknown_.push_back(plugin.get());
+      }
+    }
+  }
+
+  // A file that cannot be read lets no client in.
+  bool is_readable(const Result<std::string>& text, const MosquittoValue& value) {
+    if (text) return true;
+    access_.refusal = "a file with access rules cannot be read. " + text.error().text;
+    files_.note(Kind::left_out, value.place + text.error().text);
+    return false;
+  }
+
+  void take_passwords(const MosquittoValue& file) {
+    const auto text = files_.read(file.value);
+    if (!is_readable(text, file)) return;
+    if (PasswordFile::parse(*text)) {
+      access_.password_file = *files_.take(file.value, kPasswordSuffix, true);
+      return;
+    }
+    std::vector<std::string> left_out;
+    access_.password_file =
+        files_.add(good_passwords(*text, left_out), kPasswordSuffix, file.value, true);
+    std::string names;
+    for (const std::string& user : left_out) names += (names.empty() ? "" : ", ") + user;
+    files_.note(Kind::left_out, file.place +
+                                    "these users have no password that can be checked, or "
+                                    "stand there twice: " +
+                                    names + ". Add them with 'tandemqctl passwd set'.");
+  }
+
+  void take_rules(const MosquittoValue& file) {
+    auto text = files_.read(file.value);
+    if (!is_readable(text, file)) return;
+    if (const auto parsed = Acl::parse(*text); !parsed) {
+      access_.refusal = "its rules are not understood. " + parsed.error().text;
+      return;
+    }
+    const bool is_user_id = listener_.own.is_true("use_username_as_clientid");
+    const std::string named = is_user_id ? with_user_names(*text) : *text;
+    access_.acl_file = named == *text ? *files_.take(file.value, kRuleSuffix, false)
+                                      : files_.add(named, kRuleSuffix, file.value, false);
+    const auto has = [&](std::string_view word) { return text->find(word) != std::string::npos; };
+    if (has("pattern deny"))
+      files_.note(Kind::differs, file.place +
+                                     "a 'pattern deny' also holds where a rule of the user "
+                                     "allows it; in Mosquitto the rule of the user wins.");
+    if (has("user ") && passwords_.empty() && access_.anonymous)
+      files_.note(Kind::differs,
+                  file.place +
+                      "without a password file a user name proves nothing: clients that "
+                      "send one have the rights of anonymous clients.");
+  }
+
+  void take_dynamic(const MosquittoValue& file) {
+    const auto text = files_.read(file.value);
+    if (!is_readable(text, file)) return;
+    auto users = translate_dynamic_security(text->empty() ? "{}" : *text);
+    if (!users) {
+      access_.refusal = "'" + file.value + "' is not understood: " + users.error().text + ".";
+      return;
+    }
+    access_.password_file = files_.add(users->passwords, kPasswordSuffix, file.value, true);
+    access_.acl_file = files_.add(users->rules, kRuleSuffix, file.value, false);
+    for (const std::string& note : users->notes) files_.note(Kind::left_out, file.place + note);
+  }
+
+  void close_for_plugin() {
+    access_.anonymous = false;
+    const std::string& name = unknown_.front()->file;
+    const std::string unused_rules = access_.acl_file;
+    access_.acl_file = files_.add("# Mosquitto got access rights from its plugin " + name +
+                                      ". Until you write rules here, all access is refused.\n",
+                                  kRuleSuffix, name, false);
+    files_.note(Kind::left_out,
+                unknown_.front()->place + "the plugin " + name +
+                    " is not translated, and it may have controlled logins and access rights. So "
+                    "clients need a password (auth.password_file or auth.http_url), and may do "
+                    "nothing before you write rules into " +
+                    access_.acl_file + ".");
+    if (unused_rules.empty()) return;
+    const MosquittoValue& source = *(rules_.empty() ? dynamics_ : rules_).front();
+    files_.note(Kind::left_out,
+                source.place + "your access rules in " + source.value +
+                    " are left out: NONE of them is in force, and all access is refused. If the "
+                    "plugin " +
+                    name + " does not restrict access, put them in force with: cp " + unused_rules +
+                    " " + access_.acl_file);
+  }
+
+  const MosquittoSettings& settings_;
+  const MosquittoListener& listener_;
+  MosquittoFiles& files_;
+  MosquittoAccess access_;
+  std::vector<const MosquittoValue*> passwords_;  // Files, as the next two.
+  std::vector<const MosquittoValue*> rules_;
+  std::vector<const MosquittoValue*> dynamics_;
+  std::vector<const MosquittoPlugin*> unknown_;
+};
+
+}  // namespace
+
+Result<std::string> MosquittoFiles::read(const std::string& path) {
+  return target_.read ? target_.read(path) : std::string();
+}
+
+Result<std::string> MosquittoFiles::take(const std::string& path, std::string_view suffix,
+                                         bool is_secret) {
+  auto text = read(path);
+  if (!text) return text;
+  return target_.files.empty() ? path : add(std::move(*text), suffix, path, is_secret);
+}
+
+std::string MosquittoFiles::add(std::string text, std::string_view suffix, const std::string& from,
+                                bool is_secret) {
+  std::string& path = taken_[from + std::string(suffix) + text];
+  if (!path.empty()) return path;
+  const std::string stem =
+      target_.files.empty() ? "/etc/tandemq/conf.d/60-mosquitto" : target_.files;
+  const auto is_taken = [&](const std::string& name) {
+    return std::any_of(conf_.files.begin(), conf_.files.end(),
+                       [&](const MosquittoCopy& file) { return file.path == name; });
+  };
+  path = stem + std::string(suffix);
+  for (int number = 2; is_taken(path); ++number)
+    path = stem + "-" + std::to_string(number) + std::string(suffix);
+  conf_.files.push_back({path, std::move(text), from, is_secret});
+  return path;
+}
+
+MosquittoAccess translate_access(const MosquittoSettings& settings,
+                                 const MosquittoListener& listener, MosquittoFiles& files) {
+  return AccessTranslator(settings, listener, files).run();
+}
+
+}  // namespace tandemq

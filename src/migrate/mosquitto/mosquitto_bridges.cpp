@@ -1,0 +1,357 @@
+#include "migrate/mosquitto/mosquitto_bridges.hpp"
+
+#include "access/lines.hpp"
+#include "bridge/bridge_settings.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+using Kind = MosquittoNote::Kind;
+
+// Returns the words of `text` up to one that begins a comment.
+std::vector<std::string> words_before_comment(std::string_view text) {
+  std::vector<std::string> words;
+  while (!(text = trimmed(text)).empty() && !text.starts_with('#')) {
+    const std::size_t end = std::min(text.find_first_of(" \t"), text.size());
+    words.emplace_back(text.substr(0, end));
+    text.remove_prefix(end);
+  }
+  return words;
+}
+
+// A `topic` line of Mosquitto, with its defaults.
+struct TopicLine {
+  std::string filter, direction, qos, here, there, place;
+
+  [[nodiscard]] bool has_prefix() const { return !here.empty() || !there.empty(); }
+};
+
+TopicLine parse_topic_line(const MosquittoValue& given) {
+  // The filter may begin with '#', and holds blanks if it stands in quotation marks.
+  const std::string_view text = given.value;
+  const std::size_t marks = text.starts_with('"') ? 1 : 0;
+  const std::size_t end =
+      std::min(text.find_first_of(marks == 1 ? "\"" : " \t", marks), text.size());
+  std::vector<std::string> words =
+      words_before_comment(text.substr(std::min(end + 1, text.size())));
+  if (words.empty()) words.emplace_back("out");
+  if (words.size() < 2) words.emplace_back("0");
+  words.resize(4);
+  std::ranges::replace(words, std::string("\"\""), std::string());
+  for (char& letter : words[0])
+    letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+  return {std::string(text.substr(marks, end - marks)),
+          words[0],
+          words[1],
+          words[2],
+          words[3],
+          given.place};
+}
+
+// Returns a filter or a prefix as a word of a topic line in bridge.file.
+std::string topic_word(const std::string& text) {
+  const bool is_plain = !text.empty() && text != "demand" && text.find(' ') == std::string::npos;
+  return is_plain ? text : '"' + text + '"';
+}
+
+// Mosquitto writes an IPv6 address without brackets, and its default port is 1883 with TLS, too.
+std::string host_and_port(const std::string& address) {
+  const std::size_t colon = address.rfind(':');
+  if (colon == std::string::npos) return address + ":1883";
+  if (address.find(':') == colon || address.starts_with('[')) return address;
+  return "[" + address.substr(0, colon) + "]" + address.substr(colon);
+}
+
+// A name as bridge.file takes it.
+std::string fit_name(std::string name) {
+  constexpr std::string_view kAllowed =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.";
+  for (char& one : name)
+    if (kAllowed.find(one) == std::string_view::npos) one = '_';
+  return name;
+}
+
+class BridgeTranslator {
+ public:
+  BridgeTranslator(const MosquittoSettings& settings, const MosquittoBridge& bridge,
+                   const std::string& host, MosquittoFiles& files)
+      : settings_(settings),
+        bridge_(bridge),
+        own_(bridge.own),
+        host_(host),
+        files_(files),
+        name_(fit_name(bridge.name)) {
+    for (const MosquittoValue& topic : bridge.topics) topics_.push_back(parse_topic_line(topic));
+  }
+
+  // Returns the lines of the bridge, which must be valid after those in `earlier`. The error says
+  // why the bridge is left out.
+  Result<std::string> run(const std::string& earlier) {
+    if (auto checked = check(); !checked) return tl::unexpected(std::move(checked.error()));
+    text_ = "[" + name_ + "]\n";
+    if (auto added = add_addresses(); !added) return tl::unexpected(std::move(added.error()));
+    add_login();
+    add_protocol();
+    add_session();
+    add_queue();
+    add_state_topic();
+    add_topics();
+    if (auto parsed = parse_bridges(earlier + text_, "bridge.file", "c"); !parsed)
+      return failure(parsed.error().text + ".");
+    for (std::string& text : differences_) files_.note(Kind::differs, std::move(text));
+    return text_;
+  }
+
+  [[nodiscard]] const std::string& name() const { return name_; }
+  [[nodiscard]] std::string client_id() const {
+    const std::string given = value("remote_clientid", "clientid");
+    return given.empty() ? host_ + "." + bridge_.name : given;
+  }
+  [[nodiscard]] std::string local_client_id() const {
+    const std::string given = value("local_clientid");
+    return given.empty() ? "local." + client_id() : given;
+  }
+
+ private:
+  [[nodiscard]] std::string value(std::string_view option, std::string_view older = {}) const {
+    return own_.value(own_.find(option) != nullptr ? option : older);
+  }
+  [[nodiscard]] bool is_v5() const { return value("bridge_protocol_version") == "mqttv50"; }
+  [[nodiscard]] bool sends() const {
+    return std::ranges::any_of(topics_, [](const TopicLine& one) { return one.direction != "in"; });
+  }
+
+  // Reports a difference at the line of `option`, or of `connection` if the option is not set.
+  void differs(std::string_view option, const std::string& text) {
+    const MosquittoValue* given = own_.find(option);
+    differences_.push_back((given != nullptr ? given->place : bridge_.place) + text);
+  }
+
+  void add(std::string_view key, const std::string& text) {
+    text_.append(key).append(" = ").append(text).append("\n");
+  }
+
+  // Adds the number of `option`, if it is set, as the nearest value that `key` takes.
+  void add_number(std::string_view option, const std::string& key, std::uint64_t min,
+                  std::uint64_t max) {
+    if (own_.find(option) == nullptr) return;
+    const auto number = mosquitto_number(value(option));
+    if (!number) return differs(option, "its value is not a decimal number; it is left out.");
+    const std::uint64_t allowed = std::clamp(*number, min, max);
+    if (allowed != *number)
+      differs(option, key + " is " + std::to_string(allowed) + ", the nearest possible value.");
+    add(key, std::to_string(allowed));
+  }
+
+  // The password must not go to a site that Mosquitto would have refused.
+  [[nodiscard]] Result<void> check() const {
+    if (!value("bridge_psk").empty())
+      return failure("bridges have no shared keys (bridge_psk): use certificates.");
+    if (own_.is_true("bridge_require_ocsp"))
+      return failure(
+          "bridges do not check OCSP, so a revoked certificate would be accepted. If that is "
+          "acceptable, remove bridge_require_ocsp and import again.");
+    return own_.check_known();
+  }
+
+  // Returns the path of one file with the authorities of bridge_cafile and bridge_capath.
+  Result<std::string> take_authorities() {
+    const std::string file = value("bridge_cafile");
+    const std::string directory = value("bridge_capath");
+    const std::string suffix = "." + name_ + ".ca";
+    if (directory.empty()) return files_.take(file, suffix, false);
+    auto text = files_.read(directory);
+    if (!text) return text;
+    auto more = file.empty() ? std::string() : files_.read(file);
+    if (!more) return more;
+    return files_.add(*text + *more, suffix, directory, false);
+  }
+
+  Result<void> add_addresses() {
+    std::string query;
+    const auto add_parameter = [&](const std::string& key, const std::string& text) {
+      query += (query.empty() ? "?" : "&") + key + "=" + url_value(text);
+    };
+    const bool has_ca = !value("bridge_cafile", "bridge_capath").empty();
+    const bool has_system_ca = own_.is_true("bridge_tls_use_os_certs");
+    if (has_ca) {
+      const auto path = take_authorities();
+      if (!path) return tl::unexpected(path.error());
+      add_parameter("ca", *path);
+    }
+    for (const std::string key : {"cert", "key"}) {
+      const std::string file = value("bridge_" + key + "file");
+      if (file.empty()) continue;
+      const auto path = files_.take(file, "." + name_ + "." + key, key == "key");
+      if (!path) return tl::unexpected(path.error());
+      add_parameter(key, *path);
+    }
+    const bool tls = has_system_ca || !query.empty();
+    if (tls && !value("bridge_alpn").empty()) add_parameter("alpn", value("bridge_alpn"));
+    if (has_ca && has_system_ca)
+      differs("bridge_tls_use_os_certs",
+              "the bridge trusts only the authorities in its parameter 'ca'. Remove that "
+              "parameter to trust those of the system instead.");
+    if (tls && !has_ca && !has_system_ca)
+      differs("bridge_certfile",
+              "the bridge uses TLS. Mosquitto did not, because no authority is set.");
+    const auto addresses = words_before_comment(value("address", "addresses"));
+    for (const std::string& address : addresses)
+      add("address", (tls ? "mqtts://" : "mqtt://") + host_and_port(address) + query);
+    if (addresses.size() > 1)
+      differs("round_robin",
+              "the bridge uses the first address that responds, and stays there until the "
+              "connection fails.");
+    return {};
+  }
+
+  void add_login() {
+    add("client_id", client_id());
+    if (const std::string user = value("remote_username", "username"); !user.empty())
+      add("user", user);
+    if (const std::string password = value("remote_password", "password"); !password.empty())
+      add("password_file",
+          files_.add(password + "\n", "." + name_ + ".password", bridge_.place, true));
+  }
+
+  void add_protocol() {
+    const std::string version = value("bridge_protocol_version");
+    if (version.empty())
+      differs("bridge_protocol_version",
+              "the bridge uses MQTT 5 if the other site has it, and Mosquitto used 3.1.1. With "
+              "MQTT 5 the properties of messages cross, too, and the other site keeps the session "
+              "for 7 days at most. 'protocol = 3.1.1' prevents that.");
+    else  // parse_bridges() refuses any other version.
+      add("protocol", is_v5()                 ? "5"
+                      : version == "mqttv311" ? "3.1.1"
+                      : version == "mqttv31"  ? "3.1"
+                                              : version);
+    if (value("try_private") == "false") add("try_private", "false");
+    if (value("bridge_outgoing_retain") == "false") add("retain", "false");
+    if (value("bridge_max_packet_size") != "0")
+      add_number("bridge_max_packet_size", "max_packet_size", 128, 256U << 20U);
+    add_number("keepalive_interval", "keep_alive_s", 5, UINT16_MAX);
+  }
+
+  // The session at the other site.
+  void add_clean_session() {
+    add("clean_session", "true");
+    const auto sends_qos2 = [](const TopicLine& one) {
+      return one.direction != "in" && one.qos == "2";
+    };
+    if (std::ranges::any_of(topics_, sends_qos2))
+      differs("cleansession",
+              "with a clean session QoS 2 goes out as QoS 1, so that a lost connection loses no "
+              "message.");
+  }
+
+  void add_session() {
+    constexpr std::string_view kExpiry = "bridge_session_expiry_interval";
+    if (own_.is_true("cleansession")) return add_clean_session();
+    if (is_v5() && (own_.find(kExpiry) == nullptr || value(kExpiry) == "0")) {
+      differs(
+          "bridge_protocol_version",
+          "Mosquitto's MQTT 5 session ended with each connection, so the bridge has "
+          "'clean_session = true'. Remove that line if messages should wait at the other site.");
+      return add_clean_session();
+    }
+    add("resume", "true");
+    if (is_v5()) add_number(kExpiry, "session_expiry_s", 60, UINT32_MAX);
+  }
+
+  // The messages that wait here while the link is down.
+  void add_queue() {
+    if (!sends()) return;
+    const char* const clean =
+        own_.find("local_cleansession") != nullptr ? "local_cleansession" : "cleansession";
+    if (own_.is_true(clean))
+      return differs(clean,
+                     "outgoing messages of QoS 1 and 2 wait while the link is down, and arrive "
+                     "late. Mosquitto dropped them. Give a topic line QoS 0 if its messages must "
+                     "not wait.");
+    if (!settings_.everywhere.is_true("queue_qos0_messages") && value("start_type") != "lazy")
+      return;
+    add("queue.qos0", "true");
+    differs("connection",
+            "messages of QoS 0 wait for the other site as in Mosquitto (queue.qos0), but are sent "
+            "with QoS 1.");
+  }
+
+  void add_state_topic() {
+    if (value("notifications") == "false") return;
+    std::string topic = value("notification_topic");
+    if (topic.empty()) topic = "$SYS/broker/connection/" + client_id() + "/state";
+    const bool is_local = own_.is_true("notifications_local_only");
+    if (!is_local && is_valid_name(topic) && !is_reserved(topic)) {
+      differs("notifications", "the state of the bridge is published with QoS 0, and not 1.");
+      return add("state_topic", topic);
+    }
+    differs(is_local ? "notifications_local_only" : "notification_topic",
+            "the topic " + topic + " is not published, because state_topic " +
+                (is_local ? "publishes at both sites" : "takes only topics that clients may use") +
+                ". 'tandemqctl bridge list' and the metric tandemq_bridge_up show the state.");
+  }
+
+  // Mosquitto also carries the topic `a` for the filter "#" with the prefix "a/".
+  void name_parent_topic(const TopicLine& line, const std::string& prefix) {
+    if (line.filter != "#" || !prefix.ends_with('/')) return;
+    differences_.push_back(line.place + "the topic " +
+                           tandemq::quoted(prefix.substr(0, prefix.size() - 1)) +
+                           " itself does not cross, only those below it. If you use it, add a "
+                           "line for it.");
+  }
+
+  void add_topics() {
+    // Mosquitto takes the name of a topic from the lines with a prefix first.
+    std::ranges::stable_sort(topics_, {}, [](const TopicLine& one) { return !one.has_prefix(); });
+    for (const TopicLine& line : topics_) {
+      std::string text = topic_word(line.filter) + " " + line.direction + " " + line.qos;
+      if (line.has_prefix()) text += " " + topic_word(line.here) + " " + topic_word(line.there);
+      add("topic", text);
+      if (line.direction != "in") name_parent_topic(line, line.here);
+      if (line.direction != "out") name_parent_topic(line, line.there);
+    }
+    if (sends())
+      differs("connection",
+              "the bridge does not send all retained messages again at each connection, as "
+              "Mosquitto did. See 'Topics' in docs/BRIDGES.md.");
+  }
+
+  const MosquittoSettings& settings_;
+  const MosquittoBridge& bridge_;
+  const MosquittoScope& own_;
+  const std::string& host_;
+  MosquittoFiles& files_;
+  const std::string name_;
+  std::vector<TopicLine> topics_;
+  std::vector<std::string> differences_;  // They are reported only if the bridge is not left out.
+  std::string text_;
+};
+
+}  // namespace
+
+MosquittoBridges translate_bridges(const MosquittoSettings& settings, const std::string& host,
+                                   MosquittoFiles& files) {
+  MosquittoBridges translated;
+  for (const MosquittoBridge& bridge : settings.bridges) {
+    BridgeTranslator translator(settings, bridge, host, files);
+    const auto text = translator.run(translated.text);
+    if (!text) {
+      files.note(Kind::left_out, bridge.place + "this bridge is left out: " + text.error().text +
+                                     " See docs/BRIDGES.md");
+      continue;
+    }
+    translated.text += (translated.text.empty() ? "" : "\n") + *text;
+    translated.sessions.emplace(translator.local_client_id(), translator.name());
+  }
+  return translated;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,367 @@
+#include "migrate/mosquitto/mosquitto_conf.hpp"
+
+#include "access/lines.hpp"
+#include "access/password_edit.hpp"
+#include "base/ensure.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "config/options/options.hpp"
+#include "migrate/mosquitto/mosquitto_access.hpp"
+#include "migrate/mosquitto/mosquitto_bridges.hpp"
+#include "migrate/mosquitto/mosquitto_conf_options.hpp"
+#include "migrate/mosquitto/mosquitto_listener.hpp"
+#include "migrate/mosquitto/mosquitto_settings.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+using Kind = MosquittoNote::Kind;
+using Scope = MosquittoOption::Scope;
+using Value = MosquittoOption::Value;
+
+// Of a PUBLISH, beside its payload: fixed header, topic, packet id and a few properties.
+constexpr std::uint64_t kPublishHeaderSize = 5 + 65'537 + 2 + 456;
+constexpr std::uint64_t kNoPacketLimit = 268'435'456;
+constexpr std::string_view kSqlitePlugin = "mosquitto_persist_sqlite.so";
+
+// "2m" and the like, in seconds.
+std::optional<std::uint64_t> duration_of(std::string_view text) {
+  constexpr std::uint64_t kDay = 86'400;
+  static constexpr std::pair<char, std::uint64_t> kUnits[] = {
+      {'s', 1}, {'h', 3600}, {'d', kDay}, {'w', kDay * 7}, {'m', kDay * 30}, {'y', kDay * 365}};
+  if (text.empty()) return std::nullopt;
+  const auto count = mosquitto_number(text.substr(0, text.size() - 1));
+  const auto* unit = std::ranges::find(kUnits, text.back(), &std::pair<char, std::uint64_t>::first);
+  if (!count || *count > UINT32_MAX || unit == std::end(kUnits)) return std::nullopt;
+  return *count * unit->second;
+}
+
+std::string_view first_word(std::string_view text) {
+  return text.substr(0, text.find_first_of(" \t"));
+}
+
+class ConfTranslator {
+ public:
+  ConfTranslator(const std::vector<MosquittoText>& texts, const MosquittoTarget& target)
+      : target_(target),
+        files_(target, conf_),
+        given_(read_mosquitto_settings(texts, conf_.notes)),
+        everywhere_(given_.everywhere) {}
+
+  MosquittoConf run() {
+    translate_listeners();
+    translate_options();
+    translate_window();
+    translate_client_ids();
+    translate_sizes();
+    translate_persistence();
+    translate_connections();
+    name_plugins();
+    // The closest to Mosquitto, which acknowledges what a full queue does not take.
+    if (target_.present.limits.queue_full != QueueFull::drop_oldest)
+      settings_["limits.queue_full"] = "drop_oldest";
+    if (given_.log_level > 0) settings_["log.level"] = kMosquittoLogLevels[given_.log_level];
+    for (const ConfigOption& option : config_options())
+      if (const auto found = settings_.find(option.key); found != settings_.end())
+        conf_.lines.push_back(found->first + " = " + found->second);
+    drop_repeated_notes();
+    return std::move(conf_);
+  }
+
+ private:
+  void note(Kind kind, std::string text) { conf_.notes.push_back({kind, std::move(text)}); }
+
+  void set(std::string_view key, const std::string& value, const std::string& place) {
+    const ConfigOption* option = find_option(key);
+    ENSURE(option != nullptr, "the table of Mosquitto's options names keys that there are");
+    Config scratch;
+    if (const auto done = set_value(scratch, *option, value); !done)
+      return note(Kind::left_out, place + "it is left out: " + done.error().text);
+    settings_.insert_or_assign(std::string(key), value);
+  }
+
+  void set_number(std::string_view key, std::uint64_t value, const std::string& place) {
+    const ConfigOption* option = find_option(key);
+    ENSURE(option != nullptr, "the table of Mosquitto's options names keys that there are");
+    const std::uint64_t allowed = std::clamp(value, option->range.min, option->range.max);
+    if (allowed != value)
+      note(Kind::differs, place + std::string(key) + " is " + allowed_of(*option) + ", so it is " +
+                              std::to_string(allowed) + " and not " + std::to_string(value) + ".");
+    set(key, std::to_string(allowed), place);
+  }
+
+  void translate_listeners() {
+    std::vector<TranslatedListener> served;
+    for (const MosquittoListener& listener : given_.listeners) {
+      auto translated = translate_listener(given_, listener, files_);
+      if (translated) {
+        served.push_back(std::move(*translated));
+        continue;
+      }
+      note(Kind::left_out, listener.place + "the listener on port " + listener.port +
+                               " is left out: " + translated.error().text);
+    }
+    if (served.empty()) {
+      note(Kind::left_out, "No listener could be brought over. Without one tandemqd listens on " +
+                               std::string(kDefaultListener) + ".");
+      settings_["auth.anonymous"] = "false";  // Also on that one.
+      return;
+    }
+    place_access(served);
+    name_lost_users();
+    std::set<std::string> seen;
+    for (const TranslatedListener& listener : served)
+      for (const std::string& url : listener.urls)
+        if (seen.insert(url).second) add_listener(url, listener);
+  }
+
+  // One value for all listeners stands in the setting of the node, which 'tandemqctl passwd' and
+  // later listeners use. The others become parameters. `present` is what the node has now.
+  void place_value(std::vector<TranslatedListener>& served, const std::string& key,
+                   const std::string& present, const std::string MosquittoAccess::*value) {
+    const std::string& first = served.front().access.*value;
+    const bool same = std::ranges::all_of(
+        served, [&](const TranslatedListener& one) { return one.access.*value == first; });
+    if (same && !first.empty()) return set(key, first, key + ": ");
+    if (same && present.empty()) return;
+    for (TranslatedListener& one : served) one.parameters.emplace_back(key, one.access.*value);
+  }
+
+  // Anonymous clients are allowed on the listeners that Mosquitto allows them on, and on no other
+  // that this node has.
+  void place_access(std::vector<TranslatedListener>& served) {
+    place_value(served, "auth.password_file", target_.present.auth.password_file,
+                &MosquittoAccess::password_file);
+    place_value(served, "auth.acl_file", target_.present.auth.acl_file, &MosquittoAccess::acl_file);
+    if (std::ranges::none_of(served, [](const auto& one) { return one.access.anonymous; })) {
+      settings_["auth.anonymous"] = "false";
+      return;
+    }
+    for (TranslatedListener& one : served)
+      one.parameters.emplace_back("auth.anonymous", one.access.anonymous ? "true" : "false");
+  }
+
+  [[nodiscard]] std::set<std::string> users_in(const std::string& path) {
+    const auto copy = std::ranges::find(conf_.files, path, &MosquittoCopy::path);
+    const auto text =
+        copy != conf_.files.end() ? Result<std::string>(copy->text) : files_.read(path);
+    std::set<std::string> names;
+    if (const auto users = text ? password_users(*text) : tl::unexpected(text.error()))
+      for (const PasswordUser& user : *users) names.insert(user.name);
+    return names;
+  }
+
+  // Clients that this node lets in today, and not with the new settings.
+  void name_lost_users() {
+    const AuthConfig& present = target_.present.auth;
+    const auto file = settings_.find("auth.password_file");
+    if (file != settings_.end() && !present.password_file.empty() &&
+        file->second != present.password_file) {
+      const std::set<std::string> users = users_in(file->second);
+      std::string lost;
+      for (const std::string& user : users_in(present.password_file))
+        if (!users.contains(user)) lost += (lost.empty() ? "" : ", ") + user;
+      if (!lost.empty())
+        note(Kind::left_out, "These users of " + present.password_file +
+                                 " can no longer connect: " + lost +
+                                 ". Add them with 'tandemqctl passwd set'.");
+    }
+    if (present.anonymous == "true" && settings_.contains("auth.anonymous"))
+      note(Kind::differs, "Clients without a user name can no longer connect.");
+  }
+
+  void add_listener(std::string url, const TranslatedListener& listener) {
+    char mark = '?';
+    for (const auto& [name, value] : listener.parameters) {
+      url += mark + name + "=" + url_value(value);
+      mark = '&';
+    }
+    if (const auto parsed = parse_listener_url(url); !parsed)
+      return note(Kind::left_out, "A listener is left out: " + parsed.error().text + ".");
+    conf_.lines.push_back("listener = " + url);
+  }
+
+  void translate_options() {
+    for (const MosquittoOption& option : mosquitto_options()) {
+      const MosquittoValue* given = option.key.empty() ? nullptr : everywhere_.find(option.name);
+      if (given == nullptr) continue;
+      const std::string& value = given->value;
+      if (option.value != Value::number) {
+        set(option.key, value, given->place);
+      } else if (const auto number = mosquitto_number(value); !number) {
+        note(Kind::left_out, given->place + "its value is not a number; it is left out.");
+      } else {
+        set_number(option.key, *number == 0 && option.zero_means != 0 ? option.zero_means : *number,
+                   given->place);
+      }
+    }
+    const MosquittoValue* expiry = everywhere_.find("persistent_client_expiration");
+    if (expiry == nullptr) return;
+    if (const auto seconds = duration_of(expiry->value))
+      return set_number("limits.session_expiry_max_s", *seconds, expiry->place);
+    note(Kind::left_out,
+         expiry->place + "its value is not a number with one of s, h, d, w, m, y; it is left out.");
+  }
+
+  // Both what a client may have unanswered and what is sent to it at once.
+  void translate_window() {
+    const MosquittoValue* given = everywhere_.find("max_inflight_messages");
+    if (given == nullptr) return;
+    const auto number = mosquitto_number(given->value);
+    if (!number)
+      return note(Kind::left_out, given->place + "its value is not a number; it is left out.");
+    const std::uint64_t window = *number == 0 ? UINT16_MAX : *number;
+    set_number("limits.max_inflight", window, given->place);
+    set_number("limits.receive_maximum", window, given->place);
+  }
+
+  void translate_client_ids() {
+    const auto refuses = [](const MosquittoScope& scope) {
+      const MosquittoValue* value = scope.find("allow_zero_length_clientid");
+      return value != nullptr && !scope.is_true("allow_zero_length_clientid");
+    };
+    const auto& listeners = given_.listeners;
+    const auto count = std::ranges::count_if(
+        listeners, [&](const MosquittoListener& one) { return refuses(one.own); });
+    if (count == 0 && !refuses(everywhere_)) return;
+    settings_["mqtt.allow_empty_client_id"] = "false";
+    if (count > 0 && static_cast<std::size_t>(count) < listeners.size())
+      note(Kind::differs,
+           "allow_zero_length_clientid: an empty client id is refused on all listeners now.");
+  }
+
+  void translate_sizes() {
+    constexpr std::string_view kKey = "limits.max_packet_size";
+    const MosquittoValue* payload = everywhere_.find("message_size_limit");
+    const auto limit = payload == nullptr ? std::nullopt : mosquitto_number(payload->value);
+    const auto before = settings_.find(kKey);
+    if (limit && *limit > 0) {
+      const std::uint64_t size = std::min<std::uint64_t>(*limit, UINT32_MAX) + kPublishHeaderSize;
+      if (before == settings_.end() || mosquitto_number(before->second).value_or(0) > size)
+        set_number(kKey, size, payload->place);
+      note(Kind::differs,
+           payload->place +
+               "limits.max_packet_size stands for it, with room for topic and properties. A client "
+               "that sends more is disconnected.");
+    } else if (before == settings_.end() && !given_.is_2_1) {
+      settings_[std::string(kKey)] = std::to_string(kNoPacketLimit);  // 2.0 has no limit.
+    }
+  }
+
+  void translate_persistence() {
+    const MosquittoValue* folder = everywhere_.find("persistence_location");
+    std::string place = folder == nullptr ? std::string() : folder->value;
+    if (!place.empty() && !place.ends_with('/')) place += '/';
+    for (const auto& plugin : everywhere_.plugins) {
+      if (plugin->file != kSqlitePlugin) continue;
+      const auto file = plugin->options.find("db_file");
+      conf_.database = folder == nullptr && file != plugin->options.end()
+                           ? file->second.value
+                           : place + "mosquitto.sqlite3";
+      return;
+    }
+    const MosquittoValue* given = everywhere_.find("persistence");
+    if (given != nullptr && !everywhere_.is_true("persistence"))
+      note(Kind::differs,
+           given->place + "sessions and retained messages are kept on the disk, in data.dir.");
+    if (!everywhere_.is_true("persistence")) return;
+    const MosquittoValue* file = everywhere_.find("persistence_file");
+    conf_.database = place + (file == nullptr ? std::string("mosquitto.db") : file->value);
+  }
+
+  void translate_connections() {
+    MosquittoBridges bridges = translate_bridges(given_, target_.host, files_);
+    if (bridges.text.empty()) return;
+    const std::string path =
+        files_.add(std::move(bridges.text), ".bridges", "the connections of Mosquitto", false);
+    conf_.bridge_sessions = std::move(bridges.sessions);
+    if (target_.present.bridge_file.empty() || target_.present.bridge_file == path) {
+      settings_["bridge.file"] = path;
+    } else {
+      note(Kind::left_out, "bridge.file is " + target_.present.bridge_file +
+                               " and stays so: add the lines of " + path + " to it.");
+    }
+  }
+
+  void name_plugins() {
+    static constexpr std::pair<std::string_view, std::string_view> kKnown[] = {
+        {"mosquitto_password_file.so", "is replaced by auth.password_file."},
+        {"mosquitto_acl_file.so", "is replaced by auth.acl_file."},
+        {"mosquitto_dynamic_security.so", "is replaced by auth.password_file and auth.acl_file."},
+        {kSqlitePlugin, "is not needed: sessions and retained messages are kept in data.dir."},
+        {"mosquitto_sparkplug_aware.so",
+         "is not needed: tandemq publishes Sparkplug birth certificates by default "
+         "(mqtt.sparkplug_certificates)."}};
+    for (const auto& plugin : given_.plugins) {
+      std::string_view fate = "has no replacement: tandemq does not load plugins.";
+      for (const auto& [file, text] : kKnown)
+        if (file == plugin->file) fate = text;
+      note(Kind::plugin, plugin->place + plugin->file + " " + std::string(fate));
+    }
+  }
+
+  // What several listeners have in common is said once.
+  void drop_repeated_notes() {
+    std::set<std::string> seen;
+    std::erase_if(conf_.notes,
+                  [&](const MosquittoNote& note) { return !seen.insert(note.text).second; });
+  }
+
+  const MosquittoTarget& target_;
+  MosquittoConf conf_;
+  MosquittoFiles files_;
+  const MosquittoSettings given_;
+  const MosquittoScope& everywhere_;
+  std::map<std::string, std::string, std::less<>> settings_;
+};
+
+}  // namespace
+
+std::vector<std::string> included_folders(std::string_view main_text) {
+  std::vector<std::string> folders;
+  for (LinesView lines(main_text); lines.next();)
+    if (first_word(lines.line()) == "include_dir")
+      folders.emplace_back(trimmed(lines.line().substr(std::string_view("include_dir").size())));
+  return folders;
+}
+
+MosquittoConf translate_mosquitto_conf(const std::vector<MosquittoText>& texts,
+                                       const MosquittoTarget& target) {
+  return ConfTranslator(texts, target).run();
+}
+
+std::string report_of(const MosquittoConf& conf) {
+  std::string report = "CAME OVER\n";
+  for (const std::string& line : conf.lines) report += "  " + line + "\n";
+  for (const MosquittoCopy& file : conf.files)
+    report += "  " + file.path + ", from " + file.from + "\n";
+  const auto list = [&](Kind kind, const char* title) {
+    bool any = false;
+    for (const MosquittoNote& note : conf.notes) {
+      if (note.kind != kind) continue;
+      if (!std::exchange(any, true)) report.append("\n").append(title).append("\n");
+      report += "  [ ] " + note.text + "\n";
+    }
+  };
+  list(Kind::left_out, "LEFT OUT: check whether you need it");
+  list(Kind::differs, "DIFFERENT for clients");
+  list(Kind::plugin, "PLUGINS");
+  std::string names;
+  for (const MosquittoNote& note : conf.notes) {
+    if (note.kind != Kind::not_needed) continue;
+    // "mosquitto.conf:12: pid_file: not needed"
+    const std::size_t end = note.text.rfind(": ", note.text.find(": ", note.text.find(": ") + 1));
+    const std::size_t begin = note.text.find(": ") + 2;
+    names += (names.empty() ? "" : ", ") + note.text.substr(begin, end - begin);
+  }
+  if (!names.empty()) report += "\nNOT NEEDED HERE\n  " + names + "\n";
+  return report;
+}
+
+}  // namespace tandemq

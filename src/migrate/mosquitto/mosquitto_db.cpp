@@ -1,0 +1,58 @@
+#include "migrate/mosquitto/mosquitto_db.hpp"
+
+#include <variant>
+
+namespace tandemq {
+namespace {
+
+constexpr std::uint8_t kMessageIdSize = 8;
+constexpr std::uint64_t kReleaseEvery = 10'000;  // Chunks.
+
+// Takes the chunks that hold no data, and passes the reader on.
+struct ChunkReader {
+  void add(const MosquittoConfiguration& chunk) { configuration = chunk; }
+  void add(const MosquittoDamage&) {
+    lines.notes().lose("Chunk", "its fields do not fit", "damage");
+  }
+  void add(const MosquittoOther& chunk) {
+    lines.notes().lose("Chunk", "its kind is not known", "kind " + std::to_string(chunk.kind));
+  }
+  void add(const auto& chunk) { lines.add(chunk); }
+
+  MosquittoLines& lines;
+  MosquittoConfiguration configuration;
+};
+
+}  // namespace
+
+Result<std::vector<std::string>> read_mosquitto_db(ByteView database, const MosquittoFile& file,
+                                                   const MosquittoSinks& sinks) {
+  auto chunks = MosquittoChunksView::open(database);
+  if (!chunks) return failure(chunks.error().text);
+  MosquittoLines lines(file);
+  ChunkReader reader{lines, {kMessageIdSize, true}};
+  std::uint64_t count = 0;
+  while (const auto chunk = chunks->next()) {
+    if (count++ % kReleaseEvery == 0 && sinks.release) sinks.release();
+    std::visit([&reader](const auto& kind) { reader.add(kind); }, *chunk);
+    if (reader.configuration.message_id_size != kMessageIdSize)
+      return failure("Its message ids do not have 8 bytes.");
+  }
+  const bool has_shared = lines.has_shared_subscriptions();
+  std::vector<std::string> report = lines.finish(sinks);
+  if (chunks->torn_size() > 0)
+    report.push_back("The file ends inside a chunk, " + std::to_string(chunks->torn_size()) +
+                     " bytes after its begin: what followed is lost. Compare it with a backup.");
+  if (!reader.configuration.is_from_stop)
+    report.emplace_back(
+        "Mosquitto saved this file while it ran. What it received later is not in the file.");
+  report.emplace_back(
+      "A mosquitto.db holds no wills, and no sessions that began with a clean start.");
+  if (!has_shared)
+    report.emplace_back(
+        "The file holds no shared subscriptions, because Mosquitto does not save them: clients "
+        "that had some have to subscribe again.");
+  return report;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,299 @@
+#include "migrate/mosquitto/mosquitto_listener.hpp"
+
+#include "access/lines.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "config/tls/tls_chain.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace tandemq {
+namespace {
+
+using Kind = MosquittoNote::Kind;
+
+class ListenerTranslator {
+ public:
+  ListenerTranslator(const MosquittoSettings& settings, const MosquittoListener& listener,
+                     MosquittoFiles& files)
+      : settings_(settings), listener_(listener), own_(listener.own), files_(files) {}
+
+  Result<TranslatedListener> run() {
+    for (const auto step : {&ListenerTranslator::check, &ListenerTranslator::take_tls,
+                            &ListenerTranslator::take_proxy, &ListenerTranslator::take_limits,
+                            &ListenerTranslator::take_versions})
+      if (auto done = (this->*step)(); !done) return tl::unexpected(std::move(done.error()));
+    out_.access = translate_access(settings_, listener_, files_);
+    if (!out_.access.refusal.empty()) return failure(out_.access.refusal);
+    take_addresses();
+    return std::move(out_);
+  }
+
+ private:
+  [[nodiscard]] bool has(std::string_view option) const { return own_.find(option) != nullptr; }
+  [[nodiscard]] std::string value(std::string_view option) const { return own_.value(option); }
+  void add(std::string parameter, std::string text) {
+    out_.parameters.emplace_back(std::move(parameter), std::move(text));
+  }
+  [[nodiscard]] bool is_unix() const { return listener_.port == "0" && !listener_.host.empty(); }
+  [[nodiscard]] bool is_websocket() const { return value("protocol") == "websockets"; }
+
+  // What protects it there must not be gone here.
+  Result<void> check() {
+    for (const MosquittoScope* scope : {&settings_.everywhere, &own_})
+      if (auto known = scope->check_known(); !known) return known;
+    if (has("protocol") && value("protocol") != "mqtt" && !is_websocket())
+      return failure("of the protocols only mqtt and websockets exist here.");
+    if (is_unix() && is_websocket())
+      return failure("WebSocket on a unix socket does not exist here.");
+    if (listener_.port == "0" && !is_unix())
+      return failure("port 0 is for a unix socket, and its path is missing.");
+    if (has("bind_interface") && listener_.host.empty())
+      return failure(
+          "a listener names an address and no interface here. Add it with the address of "
+          "the interface.");
+    if (own_.is_true("proxy_protocol_v2_require_tls") && !listener_.has_users_from_proxy())
+      return failure(
+          "whether a proxy has used TLS is not checked here. Add the listener with "
+          "?proxy=ADDRESS of a proxy that takes TLS only.");
+    return {};
+  }
+
+  [[nodiscard]] bool has_proxy() const {
+    return has("enable_proxy_protocol") && value("enable_proxy_protocol") != "0";
+  }
+
+  // The proxy ends TLS, and its header describes the certificate of the client.
+  Result<void> take_tls_of_proxy() {
+    if (listener_.has_users_from_proxy()) {
+      add("proxy_user", "cn");
+      note(Kind::differs,
+           "the common name of the certificate that the proxy has verified is the user. This "
+           "listener has no password file and no anonymous clients, so that each client needs a "
+           "certificate.");
+    } else if (own_.is_true("require_certificate")) {
+      return failure(
+          "behind a proxy, a certificate can be required only if its common name is the user. Set "
+          "enable_proxy_protocol 2 and use_identity_as_username true, and import again.");
+    } else if (own_.is_true("use_identity_as_username")) {
+      note(Kind::differs,
+           "use_identity_as_username has no effect without require_certificate, as in Mosquitto. "
+           "To take the user from the certificate, add proxy_user=cn to the listener.");
+    }
+    return {};
+  }
+
+  Result<void> take_tls() {
+    if (has_proxy() && !has("certfile") && !has("keyfile") && !has("psk_hint"))
+      return take_tls_of_proxy();
+    const bool has_certificate = has("certfile") && has("keyfile");
+    const bool names_user =
+        own_.is_true("use_identity_as_username") || own_.is_true("use_subject_as_username");
+    const bool wants_tls = has("certfile") || has("keyfile") || has("psk_hint") || names_user ||
+                           own_.is_true("require_certificate");
+    if (!wants_tls) return {};
+    uses_tls_ = true;
+    if (!has_certificate && !has("psk_hint"))
+      return failure(
+          "it asks for TLS, but has no certfile and keyfile. Mosquitto serves it without "
+          "TLS. Add it as mqtts://HOST:PORT?cert=FILE&key=FILE, see docs/SECURITY.md.");
+    if (has("tls_engine") || value("tls_keyform") == "engine")
+      return failure("its key is in an OpenSSL engine. Add it with a key in a file.");
+    if (auto done = has_certificate ? take_certificate(names_user) : take_psk(); !done) return done;
+    const std::string version = value("tls_version");
+    if (version == "tlsv1.3") add("min_version", "1.3");
+    if (version != "tlsv1.3" && version != "tlsv1.2")
+      note(Kind::differs,
+           "clients need TLS 1.2 or later. Mosquitto takes 1.1, too, where OpenSSL "
+           "still has it.");
+    std::string ciphers = value("ciphers");
+    if (has("ciphers_tls1.3")) ciphers += (ciphers.empty() ? "" : ":") + value("ciphers_tls1.3");
+    if (!ciphers.empty()) add("ciphers", ciphers);
+    return {};
+  }
+
+  void note(Kind kind, const std::string& text) { files_.note(kind, place() + text); }
+  [[nodiscard]] std::string place() const {
+    return listener_.place.empty() ? "the default listener: " : listener_.place;
+  }
+
+  // Adds a parameter that names a file.
+  Result<std::string> take_file(std::string_view option, const char* parameter,
+                                std::string_view suffix, bool is_secret) {
+    auto path = files_.take(value(option), suffix, is_secret);
+    if (!path) return failure(std::string(option) + " cannot be used. " + path.error().text);
+    add(parameter, *path);
+    return path;
+  }
+
+  // Those of cafile and capath. Mosquitto knows clients by them, and completes its own chain.
+  Result<std::string> authorities() {
+    std::string text;
+    for (const char* option : {"cafile", "capath"}) {
+      if (!has(option)) continue;
+      auto read = files_.read(value(option));
+      if (!read) return failure(std::string(option) + " cannot be used. " + read.error().text);
+      text += *read;
+      if (!text.empty() && !text.ends_with('\n')) text += '\n';
+    }
+    return text;
+  }
+
+  Result<void> take_certificate(bool names_user) {
+    auto certificate = files_.read(value("certfile"));
+    if (!certificate) return failure("certfile cannot be used. " + certificate.error().text);
+    auto known = authorities();
+    if (!known) return tl::unexpected(std::move(known.error()));
+    const bool required = own_.is_true("require_certificate");
+    const std::string chain = required ? std::string() : missing_chain(*certificate, *known);
+    if (chain.empty()) {
+      if (auto taken = take_file("certfile", "cert", ".crt", false); !taken)
+        return tl::unexpected(std::move(taken.error()));
+    } else {
+      if (!certificate->ends_with('\n')) *certificate += '\n';
+      add("cert", files_.add(*certificate + chain, ".crt", value("certfile"), false));
+    }
+    if (auto taken = take_file("keyfile", "key", ".key", true); !taken)
+      return tl::unexpected(std::move(taken.error()));
+    if (required) return take_client_certificates(*known);
+    if (names_user)
+      return failure(
+          "Mosquitto refuses all its clients: their user name would be that of a "
+          "certificate, and require_certificate is not set.");
+    return {};
+  }
+
+  Result<void> take_client_certificates(const std::string& known) {
+    if (!has("cafile") && !has("capath"))
+      return failure(
+          "Mosquitto refuses all its clients: they need a certificate, and cafile is not "
+          "set.");
+    add("client_cert", "required");
+    if (has("capath")) {
+      add("ca", files_.add(known, ".ca", value("capath"), false));
+    } else if (auto taken = take_file("cafile", "ca", ".ca", false); !taken) {
+      return tl::unexpected(std::move(taken.error()));
+    }
+    add("user_from", own_.is_true("use_identity_as_username")  ? "cn"
+                     : own_.is_true("use_subject_as_username") ? "subject"
+                                                               : "none");
+    if (!has("crlfile")) return {};
+    auto taken = take_file("crlfile", "crl", ".crl", false);
+    return taken ? Result<void>() : tl::unexpected(std::move(taken.error()));
+  }
+
+  Result<void> take_psk() {
+    const MosquittoValue* file = own_.find("psk_file");
+    if (file == nullptr) file = settings_.everywhere.find("psk_file");
+    if (file == nullptr)
+      return failure(
+          "its shared keys come from a plugin. Write them into a file "
+          "and add it as mqtts://HOST:PORT?psk=FILE.");
+    auto path = files_.take(file->value, ".psk", true);
+    if (!path) return failure("psk_file cannot be used. " + path.error().text);
+    add("psk", *path);
+    add("psk_hint", value("psk_hint"));
+    if (!own_.is_true("use_identity_as_username")) add("user_from", "none");
+    return {};
+  }
+
+  Result<void> take_proxy() {
+    if (!has_proxy()) return {};
+    add("proxy", "127.0.0.1");
+    note(Kind::left_out,
+         "only a proxy on this machine may connect (proxy=127.0.0.1). If the proxy runs elsewhere, "
+         "write its address there.");
+    return {};
+  }
+
+  Result<void> take_limits() {
+    constexpr std::pair<const char*, const char*> kLimits[] = {
+        {"max_connections", "max_connections"},
+        {"max_qos", "max_qos"},
+        {"max_topic_alias", "topic_alias_max"}};
+    for (const auto& [option, parameter] : kLimits) {
+      const auto number = mosquitto_number(value(option));
+      const bool is_default =
+          std::string_view(option) == "max_connections" ? number == 0U : !number.has_value();
+      if (has(option) && !number && value(option) != "-1")
+        note(Kind::left_out, std::string(option) + " is not a decimal number; it is left out.");
+      if (number && !is_default) add(parameter, std::to_string(*number));
+    }
+    if (has("mount_point")) add("mount_point", value("mount_point"));
+    if (const MosquittoValue* prefix = settings_.everywhere.find("clientid_prefixes"))
+      add("client_id_prefix", prefix->value);
+    if (is_websocket() && !own_.origins.empty()) take_origins();
+    return {};
+  }
+
+  // Mosquitto compares the whole header, so a value that no browser sends admits no page.
+  void take_origins() {
+    constexpr const char* kNoPage = "https://none.invalid";
+    std::string origins;
+    for (const auto& [origin, line] : own_.origins) {
+      if (origin.find(',') == std::string::npos &&
+          parse_listener_url("ws://127.0.0.1:1?origin=" + url_value(origin)))
+        origins += (origins.empty() ? "" : ",") + origin;
+      else
+        files_.note(Kind::left_out,
+                    line + tandemq::quoted(origin) +
+                        " is left out and admits no web page, because browsers send "
+                        "SCHEME://HOST or SCHEME://HOST:PORT. Write the site in that form into "
+                        "the parameter 'origin' of the listener.");
+    }
+    add("origin", origins.empty() ? kNoPage : origins);
+  }
+
+  // "3, 4, 5" are the levels of the protocol.
+  Result<void> take_versions() {
+    const std::string line = value("accept_protocol_versions");
+    const std::string levels = line.substr(0, line.find('#'));
+    if (levels.empty()) return {};
+    constexpr std::array<std::pair<char, const char*>, 3> kVersions = {
+        {{'3', "3.1"}, {'4', "3.1.1"}, {'5', "5"}}};
+    std::string versions;
+    for (const auto& [level, version] : kVersions)
+      if (levels.find(level) != std::string::npos)
+        versions += (versions.empty() ? "" : ",") + std::string(version);
+    if (versions.empty()) return failure("Mosquitto refuses all its clients: it takes no version.");
+    add("versions", versions);
+    return {};
+  }
+
+  void take_addresses() {
+    if (is_unix()) {
+      // Mosquitto runs in the folder /.
+      const std::string path = (listener_.host.starts_with('/') ? "" : "/") + listener_.host;
+      add("mode", "0770");
+      return out_.urls.push_back("unix://" + path);
+    }
+    std::vector<std::string> hosts = {listener_.host};
+    if (listener_.host.empty()) {
+      const std::string domain = value("socket_domain");
+      hosts = {"0.0.0.0", "::"};
+      if (!domain.empty()) hosts = {domain == "ipv6" ? "::" : "0.0.0.0"};
+    }
+    const std::string scheme = std::string(is_websocket() ? "ws" : "mqtt") + (uses_tls_ ? "s" : "");
+    for (const std::string& host : hosts)
+      out_.urls.push_back(scheme + "://" +
+                          (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" +
+                          listener_.port + (is_websocket() ? "/*" : ""));
+  }
+
+  const MosquittoSettings& settings_;
+  const MosquittoListener& listener_;
+  const MosquittoScope& own_;
+  MosquittoFiles& files_;
+  TranslatedListener out_;
+  bool uses_tls_ = false;
+};
+
+}  // namespace
+
+Result<TranslatedListener> translate_listener(const MosquittoSettings& settings,
+                                              const MosquittoListener& listener,
+                                              MosquittoFiles& files) {
+  return ListenerTranslator(settings, listener, files).run();
+}
+
+}  // namespace tandemq

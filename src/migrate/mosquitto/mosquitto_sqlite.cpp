@@ -1,0 +1,311 @@
+#include "migrate/mosquitto/mosquitto_sqlite.hpp"
+
+#include "base/json.hpp"
+#include "migrate/line_fields.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <deque>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include <sqlite3.h>
+
+namespace tandemq {
+namespace {
+
+using mqtt::PropertyId;
+
+struct NamedProperty {
+  std::string_view name;
+  PropertyId id;
+};
+constexpr std::array kBinaryOrText = {
+    NamedProperty{"content-type", PropertyId::content_type},
+    NamedProperty{"response-topic", PropertyId::response_topic},
+};
+
+std::string from_hex(std::string_view text) {
+  std::string bytes;
+  for (std::size_t i = 0; i + 1 < text.size(); i += 2) {
+    unsigned value = 0;
+    std::from_chars(text.data() + i, text.data() + i + 2, value, 16);
+    bytes += static_cast<char>(value);
+  }
+  return bytes;
+}
+
+void add_property(const Json& item, mqtt::Properties& properties) {
+  const std::string identifier = text_of(item, "identifier");
+  const auto value = item.find("value");
+  if (value == item.end()) return;
+  if (identifier == "payload-format-indicator" && value->is_number_unsigned())
+    return properties.add(PropertyId::payload_format_indicator, *value == 1 ? 1U : 0U);
+  if (!value->is_string()) return;
+  const auto& text = value->get_ref<const std::string&>();
+  if (identifier == "user-property") return properties.add_user(text_of(item, "name"), text);
+  if (identifier == "correlation-data")
+    return properties.add(PropertyId::correlation_data, from_hex(text));
+  for (const NamedProperty& named : kBinaryOrText)
+    if (identifier == named.name) properties.add(named.id, text);
+}
+
+// Parses a JSON array as Mosquitto writes it; an empty text has no properties. Returns nothing if
+// the text is no array or no packet can hold the values: SQLite does not limit their size.
+std::optional<mqtt::Properties> properties_of_json(ByteView text) {
+  mqtt::Properties properties;
+  if (text.empty()) return properties;
+  const Result<Json> list = parse_json(text);
+  if (!list || !list->is_array()) return std::nullopt;
+  for (const Json& item : *list)
+    if (item.is_object()) add_property(item, properties);
+  const bool fit = std::ranges::all_of(properties.list(), [](const mqtt::Property& one) {
+    return one.text.size() <= UINT16_MAX && one.value.size() <= UINT16_MAX;
+  });
+  if (!fit || properties_size(properties) > kVariableU32Max) return std::nullopt;
+  return properties;
+}
+
+std::string encoded(const mqtt::Properties& properties) {
+  std::string bytes;
+  Writer writer(bytes);
+  if (!properties.empty()) write_properties(writer, properties);
+  return bytes;
+}
+
+// The rows of one query; what a column returns is valid until the next row.
+class Rows {
+ public:
+  Rows(sqlite3* database, const char* query) : database_(database) {
+    result_ = sqlite3_prepare_v2(database, query, -1, &statement_, nullptr);
+  }
+  ~Rows() { sqlite3_finalize(statement_); }
+  Rows(const Rows&) = delete;
+  Rows& operator=(const Rows&) = delete;
+
+  bool next() {
+    if (result_ == SQLITE_OK || result_ == SQLITE_ROW) result_ = sqlite3_step(statement_);
+    return result_ == SQLITE_ROW;
+  }
+  [[nodiscard]] Result<void> end() const {
+    if (result_ == SQLITE_DONE) return {};
+    return failure(std::string("SQLite says: ") + sqlite3_errmsg(database_) + ".");
+  }
+  template <class Number>
+  [[nodiscard]] Number number(int column) const {
+    return static_cast<Number>(sqlite3_column_int64(statement_, column));
+  }
+  [[nodiscard]] ByteView bytes(int column) const {
+    const void* data = sqlite3_column_blob(statement_, column);
+    const int size = sqlite3_column_bytes(statement_, column);
+    return data == nullptr
+               ? ByteView()
+               : ByteView(static_cast<const char*>(data), static_cast<std::size_t>(size));
+  }
+  [[nodiscard]] bool is_number(int column) const {
+    const int type = sqlite3_column_type(statement_, column);
+    return type == SQLITE_INTEGER || type == SQLITE_FLOAT;
+  }
+
+ private:
+  sqlite3* database_;
+  sqlite3_stmt* statement_ = nullptr;
+  int result_ = SQLITE_OK;
+};
+
+class SqliteReader {
+ public:
+  SqliteReader(sqlite3* database, const MosquittoFile& file) : database_(database), lines_(file) {}
+
+  Result<std::vector<std::string>> read(bool is_from_stop, const MosquittoSinks& sinks) {
+    // All queries see the same moment, also of a database in use.
+    Result<void> done = run("BEGIN");
+    if (done) done = read_messages();
+    if (done) done = read_clients();
+    if (done) done = read_subscriptions();
+    if (done) done = read_deliveries();
+    if (done) done = read_retained();
+    if (done && has_wills()) done = read_wills(is_from_stop);
+    if (!done) return tl::unexpected(std::move(done.error()));
+    return lines_.finish(sinks);
+  }
+
+ private:
+  ByteView keep(std::string bytes) { return kept_.emplace_back(std::move(bytes)); }
+  ByteView keep(ByteView bytes) { return bytes.empty() ? bytes : keep(std::string(bytes)); }
+
+  mqtt::Properties parse_properties(ByteView text, ByteView topic) {
+    auto properties = properties_of_json(text);
+    if (!properties) lines_.notes().lose("Properties of a message", "they are not valid", topic);
+    return std::move(properties).value_or(mqtt::Properties());
+  }
+
+  Result<void> run(const char* statement) {
+    Rows rows(database_, statement);
+    rows.next();
+    return rows.end();
+  }
+
+  Result<void> read_messages() {
+    Rows rows(database_,
+              "SELECT store_id, expiry_time, qos, retain, source_id, topic, payload, properties "
+              "FROM base_msgs");
+    while (rows.next()) {
+      MosquittoMessage message;
+      message.id = rows.number<std::uint64_t>(0);
+      message.expires_at_s = rows.number<std::int64_t>(1);
+      message.qos = rows.number<std::uint8_t>(2);
+      message.retain = rows.number<int>(3) != 0;
+      message.publisher = keep(rows.bytes(4));
+      const bool is_number = rows.is_number(5);
+      message.topic = keep(rows.bytes(5));
+      message.payload = keep(rows.bytes(6));
+      message.properties = keep(encoded(parse_properties(rows.bytes(7), message.topic)));
+      if (is_number)
+        lines_.notes().add(
+            "Message with a topic that SQLite holds as a number, so that its name may have changed "
+            "(0042 becomes 42)",
+            message.topic);
+      lines_.add(message);
+    }
+    return rows.end();
+  }
+
+  Result<void> read_clients() {
+    Rows rows(database_,
+              "SELECT client_id, username, session_expiry_interval, session_expiry_time "
+              "FROM clients");
+    while (rows.next()) {
+      MosquittoClient client;
+      client.client = rows.bytes(0);
+      client.user = rows.bytes(1);
+      client.expiry_s = rows.number<std::uint32_t>(2);  // -1: never.
+      client.expires_at_s = rows.number<std::int64_t>(3);
+      lines_.add(client);
+    }
+    return rows.end();
+  }
+
+  Result<void> read_subscriptions() {
+    Rows rows(database_,
+              "SELECT client_id, topic, subscription_options, subscription_identifier "
+              "FROM subscriptions");
+    while (rows.next()) {
+      MosquittoSubscription subscription;
+      subscription.client = rows.bytes(0);
+      subscription.filter = rows.bytes(1);
+      subscription.options = rows.number<std::uint8_t>(2);
+      subscription.qos = subscription.options & 0x03U;
+      subscription.identifier = rows.number<std::uint32_t>(3);
+      lines_.add(subscription);
+    }
+    return rows.end();
+  }
+
+  Result<void> read_deliveries() {
+    Rows rows(database_,
+              "SELECT client_id, store_id, mid, qos, state, retain, direction, "
+              "subscription_identifier FROM client_msgs ORDER BY rowid");
+    while (rows.next()) {
+      MosquittoDelivery delivery;
+      delivery.client = rows.bytes(0);
+      delivery.message = rows.number<std::uint64_t>(1);
+      delivery.packet_id = rows.number<std::uint16_t>(2);
+      delivery.qos = rows.number<std::uint8_t>(3);
+      delivery.phase = static_cast<MosquittoPhase>(rows.number<std::uint8_t>(4));
+      delivery.retain = rows.number<int>(5) != 0;
+      delivery.incoming = rows.number<int>(6) == 0;
+      mqtt::Properties properties;
+      if (const auto identifier = rows.number<std::uint32_t>(7); identifier > kVariableU32Max) {
+        lines_.notes().lose("Subscription Identifier", "it is too large", delivery.client);
+      } else if (identifier != 0) {
+        properties.add(PropertyId::subscription_identifier, identifier);
+      }
+      const std::string bytes = encoded(properties);
+      delivery.properties = bytes;
+      lines_.add(delivery);
+    }
+    return rows.end();
+  }
+
+  Result<void> read_retained() {
+    Rows rows(database_, "SELECT store_id FROM retains");
+    while (rows.next()) lines_.add(MosquittoRetained{rows.number<std::uint64_t>(0)});
+    return rows.end();
+  }
+
+  // Version 1.0 of the schema has none.
+  bool has_wills() {
+    return Rows(database_, "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = 'wills'")
+        .next();
+  }
+
+  // Of a client that was connected there is a will only after a crash. An orderly stop publishes
+  // those that wait for their delay, too, but leaves them here.
+  Result<void> read_wills(bool is_from_stop) {
+    Rows rows(database_,
+              "SELECT client_id, username, will_delay_interval, will_delay_time, topic, payload, "
+              "wills.qos, wills.retain, properties FROM wills JOIN clients USING (client_id)");
+    while (rows.next()) {
+      const auto due_s = rows.number<std::int64_t>(3);
+      if (due_s > 0 && is_from_stop) continue;
+      const ByteView client = rows.bytes(0);
+      const std::string topic(rows.bytes(4));
+      const auto qos = rows.number<std::uint8_t>(6);
+      if (!is_importable_client(client) || !is_any_topic(topic) || qos > 2) {
+        lines_.notes().lose("Will", "its client id, topic or QoS is not valid", topic);
+        continue;
+      }
+      auto message = std::make_shared<Message>();
+      message->topic = topic;
+      message->payload = rows.bytes(5);
+      message->qos = static_cast<mqtt::QoS>(qos);
+      message->retain = rows.number<int>(7) != 0;
+      message->forwarded = forwarded_properties(parse_properties(rows.bytes(8), topic));
+      WillLine line;
+      line.will.client_id = client;
+      line.will.user_name = is_any_text(rows.bytes(1)) ? rows.bytes(1) : ByteView();
+      line.will.delay_s = rows.number<std::uint32_t>(2);
+      line.will.message = std::move(message);
+      if (due_s > 0) line.at = Instant{0}.plus_s(due_s);
+      lines_.add(std::move(line));
+    }
+    return rows.end();
+  }
+
+  sqlite3* database_;
+  MosquittoLines lines_;
+  std::deque<std::string> kept_;  // What messages refer to.
+};
+
+}  // namespace
+
+Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
+                                                       const MosquittoFile& file,
+                                                       const MosquittoSinks& sinks) {
+  // An orderly stop leaves one file.
+  std::error_code none;
+  const auto wal_size = std::filesystem::file_size(path + "-wal", none);
+  const bool is_from_stop = none || wal_size == 0;
+  sqlite3* opened = nullptr;
+  const int result = sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READONLY, nullptr);
+  const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> database(opened, &sqlite3_close);
+  if (result != SQLITE_OK)
+    return failure(std::string("SQLite cannot open it: ") + sqlite3_errstr(result) + ".");
+  // The schema comes with the file. A view in place of a table could run a query without an end.
+  for (const int feature : {SQLITE_DBCONFIG_ENABLE_VIEW, SQLITE_DBCONFIG_TRUSTED_SCHEMA})
+    sqlite3_db_config(opened, feature, 0, nullptr);
+  auto report = SqliteReader(opened, file).read(is_from_stop, sinks);
+  if (report && !is_from_stop)
+    report->emplace_back(
+        "Mosquitto was not stopped, or has crashed. What it received in its last 5 seconds, or "
+        "since then, may be missing.");
+  return report;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,19 @@
+// Converts a mosquitto.sqlite3, the alternative store of Mosquitto 2.1, into importable lines.
+// SQLite reads the database and its -wal file in place and changes neither. The messages are held
+// in memory meanwhile. Blocking; any thread.
+#pragma once
+
+#include "base/result.hpp"
+#include "migrate/mosquitto/mosquitto_db_lines.hpp"
+
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+// Returns sentences: what was left out or may have changed.
+Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
+                                                       const MosquittoFile& file,
+                                                       const MosquittoSinks& sinks);
+
+}  // namespace tandemq

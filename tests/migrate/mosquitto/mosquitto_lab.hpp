@@ -1,0 +1,35 @@
+// What the tests of Mosquitto's databases share: what was read from one, and questions about it.
+#pragma once
+
+#include "migrate/mosquitto/mosquitto_db_lines.hpp"
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace tandemq {
+
+struct MosquittoDb {
+  std::vector<Line> lines;
+  std::vector<Line> bridges;
+  std::vector<std::string> report;
+};
+// `read` must succeed.
+MosquittoDb collect(
+    const std::function<Result<std::vector<std::string>>(const MosquittoSinks& sinks)>& read);
+
+template <class Kind>
+std::vector<Kind> all_of(const MosquittoDb& db) {
+  std::vector<Kind> found;
+  for (const Line& line : db.lines)
+    if (const auto* kind = std::get_if<Kind>(&line)) found.push_back(*kind);
+  return found;
+}
+
+bool reports(const MosquittoDb& db, std::string_view part);
+SessionLine session_of(const MosquittoDb& db, std::string_view client);
+// "topic@qos", with what it is in flight as.
+std::vector<std::string> deliveries_of(const MosquittoDb& db, std::string_view client);
+
+}  // namespace tandemq
