@@ -1,7 +1,7 @@
 #include "failover/machine.hpp"
 
 #include "config/config.hpp"
-#include "failover/reach.hpp"
+#include "failover/probes/reach.hpp"
 
 #include <algorithm>
 #include <array>

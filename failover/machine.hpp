@@ -8,7 +8,7 @@
 #include "config/failover_config.hpp"
 #include "failover/rules.hpp"
 #include "failover/standing.hpp"
-#include "failover/witnessed.hpp"
+#include "failover/witness/witnessed.hpp"
 #include "replication/feed.hpp"
 
 #include <cstdint>

@@ -9,13 +9,13 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "failover/gateway_record.hpp"
-#include "failover/heartbeat.hpp"
 #include "failover/log_line.hpp"
 #include "failover/machine.hpp"
 #include "failover/peer_knowledge.hpp"
-#include "failover/reach.hpp"
-#include "failover/witness_dialogue.hpp"
+#include "failover/probes/gateway_record.hpp"
+#include "failover/probes/heartbeat.hpp"
+#include "failover/probes/reach.hpp"
+#include "failover/witness/witness_dialogue.hpp"
 #include "replication/feed.hpp"
 #include "replication/node_file.hpp"
 #include "replication/standby_status.hpp"

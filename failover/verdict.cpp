@@ -1,7 +1,7 @@
 #include "failover/verdict.hpp"
 
 #include "failover/forecast.hpp"
-#include "failover/reach.hpp"
+#include "failover/probes/reach.hpp"
 
 #include <algorithm>
 #include <array>

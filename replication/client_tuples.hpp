@@ -1,7 +1,7 @@
 // ClientTuples and ClientMirror: the clients of the primary as the ends of their TCP connections,
-// there and at the standby, which has them when it takes over (failover/tickle.hpp). They go over
-// the link as Ephemeral frames in pieces, behind what replication has to send, and never into the
-// log. Neither knows more of a client. Pure; core thread.
+// there and at the standby, which has them when it takes over (failover/vip/tickle.hpp). They go
+// over the link as Ephemeral frames in pieces, behind what replication has to send, and never into
+// the log. Neither knows more of a client. Pure; core thread.
 #pragma once
 
 #include "base/four_tuple.hpp"

@@ -4,7 +4,7 @@
 #include "config/host_port.hpp"
 #include "config/ip_network.hpp"
 #include "config/vip_addresses.hpp"
-#include "doctor/keepalived_file.hpp"
+#include "failover/vip/keepalived_file.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -5,7 +5,7 @@
 
 #include "base/result.hpp"
 #include "ctl/network.hpp"
-#include "failover/keepalived_config.hpp"
+#include "failover/vip/keepalived_config.hpp"
 
 #include <cstdint>
 #include <string>

@@ -5,7 +5,7 @@
 #include "config/files.hpp"
 #include "config/host_port.hpp"
 #include "ctl/settings_source.hpp"
-#include "failover/gateway_probe.hpp"
+#include "failover/probes/gateway_probe.hpp"
 
 #include <algorithm>
 #include <array>

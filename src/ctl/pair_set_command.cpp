@@ -7,7 +7,7 @@
 #include "ctl/machine_facts.hpp"
 #include "ctl/node_change.hpp"
 #include "ctl/remote_probes.hpp"
-#include "failover/witness_dialogue.hpp"
+#include "failover/witness/witness_dialogue.hpp"
 #include "replication/peer_link.hpp"
 
 #include <algorithm>

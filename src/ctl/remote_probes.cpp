@@ -1,7 +1,7 @@
 #include "ctl/remote_probes.hpp"
 
 #include "config/text_files.hpp"
-#include "failover/etcd_witness.hpp"
+#include "failover/witness/etcd_witness.hpp"
 #include "os/path_owner.hpp"
 #include "replication/follower_key.hpp"
 #include "replication/peer_link.hpp"

@@ -5,7 +5,7 @@
 
 #include "base/result.hpp"
 #include "config/config.hpp"
-#include "failover/witness.hpp"
+#include "failover/witness/witness.hpp"
 
 #include <string>
 

@@ -2,7 +2,7 @@
 
 #include "config/ip_network.hpp"
 #include "config/vip_addresses.hpp"
-#include "doctor/keepalived_file.hpp"
+#include "failover/vip/keepalived_file.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -5,7 +5,7 @@
 #include "base/utf8.hpp"
 #include "config/files.hpp"
 #include "daemon/arguments.hpp"
-#include "failover/vip.hpp"
+#include "failover/vip/vip.hpp"
 #include "node/log_format.hpp"
 #include "node/node.hpp"
 #include "os/entropy.hpp"

@@ -4,7 +4,7 @@
 
 #include "config/config.hpp"
 #include "config/finding.hpp"
-#include "doctor/keepalived_file.hpp"
+#include "failover/vip/keepalived_file.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,7 +1,7 @@
 #include "node/node.hpp"
 
 #include "config/files.hpp"
-#include "failover/vip.hpp"
+#include "failover/vip/vip.hpp"
 #include "net/bridge_session.hpp"
 #include "node/login_cache.hpp"
 #include "os/entropy.hpp"

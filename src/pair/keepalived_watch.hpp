@@ -8,8 +8,8 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "doctor/keepalived_file.hpp"
-#include "failover/vip.hpp"
+#include "failover/vip/keepalived_file.hpp"
+#include "failover/vip/vip.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -5,9 +5,9 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "failover/gateway_probe.hpp"
-#include "failover/heartbeat_socket.hpp"
 #include "failover/pair_controller.hpp"
+#include "failover/probes/gateway_probe.hpp"
+#include "failover/probes/heartbeat_socket.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/node_status.hpp"
 

@@ -5,7 +5,7 @@
 #include "base/ids.hpp"
 #include "base/json.hpp"
 #include "failover/verdict.hpp"
-#include "failover/witness_record.hpp"
+#include "failover/witness/witness_record.hpp"
 #include "replication/protocol.hpp"
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // node_witness: what the witness says, for `status`. Core thread.
 #pragma once
 
-#include "failover/witness_dialogue.hpp"
+#include "failover/witness/witness_dialogue.hpp"
 #include "pair/node_status.hpp"
 
 namespace tandemq {

@@ -1,8 +1,8 @@
 #include "pair/pair_service.hpp"
 
 #include "config/command_words.hpp"
-#include "failover/etcd_witness.hpp"
 #include "failover/forecast.hpp"
+#include "failover/witness/etcd_witness.hpp"
 #include "net/bridge_session.hpp"
 #include "pair/node_witness.hpp"
 #include "pair/pair_status.hpp"

@@ -1,7 +1,7 @@
 #include "pair/pair_status.hpp"
 
 #include "failover/forecast.hpp"
-#include "failover/reach.hpp"
+#include "failover/probes/reach.hpp"
 
 #include <algorithm>
 #include <string_view>

@@ -1,5 +1,5 @@
 // TANDEMQ_WRITE_DIAGRAM=1 writes failover/README.md anew where it holds what is compared here.
-#include "failover/diagram.hpp"
+#include "tests/failover/diagram.hpp"
 
 #include "config/files.hpp"
 

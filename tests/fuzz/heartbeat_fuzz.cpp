@@ -1,8 +1,8 @@
 // What may come on the second path, and in answer to a ping: bytes of nobody, which must count for
 // nothing, and those of a true peer, changed at a place.
 #include "base/ensure.hpp"
-#include "failover/heartbeat.hpp"
-#include "failover/icmp_echo.hpp"
+#include "failover/probes/heartbeat.hpp"
+#include "failover/probes/icmp_echo.hpp"
 
 #include <cstddef>
 #include <cstdint>

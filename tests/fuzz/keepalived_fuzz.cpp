@@ -1,6 +1,6 @@
 // Input: a keepalived.conf. Whatever it is, it is read, and nothing in it has an empty key.
 #include "base/ensure.hpp"
-#include "doctor/keepalived_file.hpp"
+#include "failover/vip/keepalived_file.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "config/config.hpp"
-#include "failover/witness.hpp"
+#include "failover/witness/witness.hpp"
 #include "journal/committed.hpp"
 #include "journal/record.hpp"
 #include "replication/node_state.hpp"

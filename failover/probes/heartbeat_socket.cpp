@@ -1,0 +1,135 @@
+#include "failover/probes/heartbeat_socket.hpp"
+
+#include "config/host_port.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include <asio/post.hpp>
+
+namespace tandemq {
+
+using asio::ip::udp;
+
+namespace {
+
+constexpr std::int64_t kWarnEvery_ms = 60'000;
+
+}  // namespace
+
+HeartbeatSocket::HeartbeatSocket(asio::io_context& io, Config config, Heartbeat heartbeat,
+                                 Callbacks callbacks)
+    : config_(std::move(config)),
+      heartbeat_(std::move(heartbeat)),
+      callbacks_(std::move(callbacks)),
+      socket_(io),
+      resolver_(io),
+      timer_(io) {}
+
+Result<void> HeartbeatSocket::start() {
+  const auto address = parse_host_port(config_.listen);
+  if (!address) return failure("heartbeat.listen = " + address.error().text);
+  asio::error_code error;
+  const auto found = resolver_.resolve(address->host, std::to_string(address->port),
+                                       udp::resolver::passive, error);
+  if (!error) socket_.open(found.begin()->endpoint().protocol(), error);
+  if (!error) socket_.bind(found.begin()->endpoint(), error);
+  if (!error) socket_.non_blocking(true, error);
+  if (error) return failure("heartbeat.listen = '" + config_.listen + "': " + error.message());
+  receive();
+  send();
+  send_later();
+  return {};
+}
+
+void HeartbeatSocket::stop() {
+  stopped_ = true;
+  asio::error_code ignored;  // Closing is all that can be done.
+  socket_.close(ignored);
+  resolver_.cancel();
+  timer_.cancel();
+}
+
+std::uint16_t HeartbeatSocket::port() const {
+  asio::error_code error;
+  const udp::endpoint endpoint = socket_.local_endpoint(error);
+  return error ? std::uint16_t{0} : endpoint.port();
+}
+
+// ---------------------------------------------------------------- say
+
+void HeartbeatSocket::tell() {
+  if (!stopped_ && peer_ && callbacks_.about_us() != said_) send();
+}
+
+void HeartbeatSocket::send_later() {
+  timer_.expires_after(std::chrono::milliseconds(config_.interval_ms));
+  timer_.async_wait([this](const asio::error_code& error) {
+    if (error || stopped_) return;
+    send();
+    send_later();
+  });
+}
+
+void HeartbeatSocket::send() {
+  if (!peer_) return resolve();
+  said_ = callbacks_.about_us();
+  asio::error_code lost;  // As a datagram may be on its way.
+  socket_.send_to(asio::buffer(heartbeat_.beat(said_, callbacks_.now())), *peer_, 0, lost);
+}
+
+void HeartbeatSocket::resolve() {
+  if (std::exchange(resolving_, true)) return;
+  const auto address = parse_host_port(config_.peer);
+  if (!address) return warn("heartbeat.peer = " + address.error().text);
+  asio::error_code ignored;  // The socket is bound.
+  const udp protocol = socket_.local_endpoint(ignored).protocol();
+  // An address must not wait in the resolver's only thread, behind the lookup of another name.
+  asio::error_code not_numeric;
+  const udp::endpoint numeric(asio::ip::make_address(address->host, not_numeric), address->port);
+  if (!not_numeric && numeric.protocol() == protocol) {
+    peer_ = numeric;
+    return asio::post(socket_.get_executor(), [this] {
+      if (!stopped_) send();
+    });
+  }
+  resolver_.async_resolve(
+      protocol, address->host, std::to_string(address->port),
+      [this](const asio::error_code& error, const udp::resolver::results_type& found) {
+        if (stopped_) return;
+        resolving_ = false;
+        if (error) return warn("heartbeat.peer = '" + config_.peer + "': " + error.message());
+        peer_ = found.begin()->endpoint();
+        send();
+      });
+}
+
+// ---------------------------------------------------------------- hear
+
+void HeartbeatSocket::receive() {
+  socket_.async_receive_from(asio::buffer(input_), sender_,
+                             [this](const asio::error_code& error, std::size_t size) {
+                               if (stopped_) return;
+                               if (!error) take(ByteView(input_.data(), size));
+                               if (!stopped_) receive();
+                             });
+}
+
+void HeartbeatSocket::take(ByteView bytes) {
+  const auto taken = heartbeat_.take(bytes, callbacks_.now());
+  if (!taken)
+    return warn("heartbeat: a datagram from " + sender_.address().to_string() +
+                " is not taken: " + taken.error().text);
+  if (taken->answers) send();
+  if (taken->counts) callbacks_.received();
+}
+
+void HeartbeatSocket::warn(const std::string& sentence) {
+  const Instant now = callbacks_.now();
+  if (sentence == warned_ && ms_between(warned_at_, now) < kWarnEvery_ms) return;
+  warned_ = sentence;
+  warned_at_ = now;
+  callbacks_.warn(sentence);
+}
+
+}  // namespace tandemq

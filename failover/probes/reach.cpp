@@ -1,0 +1,49 @@
+#include "failover/probes/reach.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace tandemq::failover {
+namespace {
+
+constexpr std::array<std::string_view, 4> kReaches = {"no carrier", "no address", "no gateway",
+                                                      "gateway"};
+
+bool is_gone(Instant since, std::int64_t for_ms, Instant now) {
+  return !since.is_never() && ms_between(since, now) >= for_ms;
+}
+
+}  // namespace
+
+Reach reach_of(const Facts& facts, const Settings& settings, Instant now) {
+  if (is_gone(facts.carrier_gone_at, kCarrierGone_ms, now)) return Reach::none;
+  if (is_gone(facts.address_gone_at, kAddressGone_ms, now)) return Reach::lost;
+  const bool answers =
+      !facts.gateway_since.is_never() && ms_between(facts.gateway_at, now) < settings.silent_ms;
+  return answers ? Reach::gateway : Reach::carrier;
+}
+
+// A process that stood still has missed answers: it listens again first.
+bool lacks_reach(const Facts& facts, const Settings& settings, Instant now) {
+  const Reach reach = reach_of(facts, settings, now);
+  if (reach == Reach::carrier)
+    return facts.has_gateways && ms_between(facts.awake_since, now) >= settings.silent_ms;
+  return reach < Reach::carrier;
+}
+
+bool reaches_more(const Facts& facts, const Settings& settings, std::string_view theirs,
+                  Instant now) {
+  Reach ours = reach_of(facts, settings, now);
+  if (!facts.address_gone_at.is_never()) ours = std::min(ours, Reach::lost);
+  if (!facts.carrier_gone_at.is_never()) ours = Reach::none;
+  if (ours == Reach::gateway && ms_between(facts.gateway_since, now) < kSteady_ms)
+    ours = Reach::carrier;
+  const auto* const found = std::find(kReaches.begin(), kReaches.end(), theirs);
+  return found != kReaches.end() && found < kReaches.begin() + static_cast<int>(ours);
+}
+
+std::string_view name_of(Reach reach) {
+  return kReaches[static_cast<std::size_t>(reach)];
+}
+
+}  // namespace tandemq::failover

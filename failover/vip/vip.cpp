@@ -1,0 +1,210 @@
+#include "failover/vip/vip.hpp"
+
+#include "config/config.hpp"
+#include "config/vip_addresses.hpp"
+#include "failover/vip/vip_bid.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <chrono>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <sstream>
+#include <string_view>
+#include <system_error>
+#include <thread>
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr mode_t kFileMode = 0644;
+constexpr std::string_view kYes = "1\n";
+constexpr std::string_view kNo = "0\n";
+constexpr std::chrono::milliseconds kLookEvery{5};
+constexpr std::string_view kVrrpSocket = ":0070";  // IP protocol 112, in hexadecimal.
+constexpr const char* kRoleKey = "vip.role_file";
+constexpr const char* kClaimKey = "vip.claim_file";
+
+std::string named(const char* key, const std::string& path) {
+  return std::string(key) + " = '" + path + "': ";
+}
+
+Result<void> write_new(const std::string& path, std::string_view text) {
+  const int flags = O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC;
+  const int file = ::open(path.c_str(), flags, kFileMode);
+  if (file < 0) return failure(std::strerror(errno));
+  const ssize_t count = ::write(file, text.data(), text.size());
+  const std::string error = count < 0 ? std::strerror(errno) : "the disk is full";
+  ::close(file);
+  if (count != static_cast<ssize_t>(text.size())) return failure(error);
+  return {};
+}
+
+Result<void> replace(const char* key, const std::string& path, std::string_view text) {
+  if (path.empty()) return {};
+  const std::string next = path + ".new";
+  Result<void> result = write_new(next, text);
+  if (result && ::rename(next.c_str(), path.c_str()) != 0) result = failure(std::strerror(errno));
+  if (result) return {};
+  return failure(named(key, path) + "it cannot be written: " + result.error().text +
+                 "; let the user of tandemqd write to " + fs::path(path).parent_path().string() +
+                 ", or name a file elsewhere in tandemq.conf and keepalived.conf");
+}
+
+bool says_yes(const std::string& path) {
+  std::string line;
+  std::ifstream file(path);
+  return std::getline(file, line) && line + "\n" == kYes;
+}
+
+Result<void> check_file(const char* key, const std::string& path) {
+  if (path.empty()) return {};
+  if (!path.starts_with('/'))
+    return failure(named(key, path) + "expected a whole path, the same as in keepalived.conf");
+  const std::string folder = fs::path(path).parent_path().string();
+  std::error_code ignored;  // An inaccessible folder counts as missing.
+  if (fs::is_directory(folder, ignored)) return {};
+  return failure(named(key, path) + "there is no folder " + folder +
+                 "; make it and give it to the user of tandemqd (systemd does for /run/tandemq), "
+                 "then restart keepalived, which looks for it when it starts");
+}
+
+// The bytes of an address as the kernel has them; empty: it is none, or its prefix is too long.
+std::string bytes_of(const std::string& address, std::string_view prefix) {
+  std::array<char, sizeof(in6_addr)> bytes{};
+  std::size_t size = 0;
+  if (::inet_pton(AF_INET, address.c_str(), bytes.data()) == 1) size = sizeof(in_addr);
+  if (size == 0 && ::inet_pton(AF_INET6, address.c_str(), bytes.data()) == 1) size = bytes.size();
+  unsigned bits = 0;
+  const char* const end = prefix.data() + prefix.size();
+  const auto [stop, error] = std::from_chars(prefix.data(), end, bits);
+  if (error != std::errc() || stop != end || bits > size * 8) return {};
+  return {bytes.data(), size};
+}
+
+std::string_view bytes_of(const sockaddr* address) {
+  if (address == nullptr) return {};
+  if (address->sa_family == AF_INET) {
+    const auto* v4 = reinterpret_cast<const sockaddr_in*>(address);
+    return {reinterpret_cast<const char*>(&v4->sin_addr), sizeof(v4->sin_addr)};
+  }
+  if (address->sa_family != AF_INET6) return {};
+  const auto* v6 = reinterpret_cast<const sockaddr_in6*>(address);
+  return {reinterpret_cast<const char*>(&v6->sin6_addr), sizeof(v6->sin6_addr)};
+}
+
+bool same_network(std::string_view one, std::string_view other, std::string_view mask) {
+  if (one.size() != other.size() || one.size() != mask.size()) return false;
+  for (std::size_t i = 0; i < one.size(); ++i)
+    if (((one[i] ^ other[i]) & mask[i]) != 0) return false;
+  return true;
+}
+
+}  // namespace
+
+std::string vrrp_sockets() {
+  constexpr std::size_t kLocalColumn = 1;
+  constexpr std::size_t kColumnsUpToInode = 10;
+  std::string inodes;
+  for (const char* path : {"/proc/self/net/raw", "/proc/self/net/raw6"}) {
+    std::ifstream sockets(path);
+    for (std::string line; std::getline(sockets, line);) {
+      std::istringstream words(line);
+      std::array<std::string, kColumnsUpToInode> columns;
+      for (std::string& column : columns) words >> column;
+      if (columns[kLocalColumn].ends_with(kVrrpSocket)) inodes += columns.back() + " ";
+    }
+  }
+  return inodes;
+}
+
+VipConfig vip_config_of(const Config& config) {
+  const FailoverConfig& failover = config.failover;
+  return {failover.vip_role_file, failover.vip_claim_file, failover.vip_address};
+}
+
+Result<Vip> Vip::open(const VipConfig& config) {
+  if (auto found = check_file(kRoleKey, config.role_file); !found)
+    return tl::unexpected(found.error());
+  if (auto found = check_file(kClaimKey, config.claim_file); !found)
+    return tl::unexpected(found.error());
+  if (!config.claim_file.empty() && config.claim_file == config.role_file)
+    return failure(named(kClaimKey, config.claim_file) + "vip.role_file is the same file");
+  Vip vip;
+  vip.role_file_ = config.role_file;
+  vip.claim_file_ = config.claim_file;
+  for (const std::string& text : vip_addresses(config.address)) {
+    const std::string address = without_prefix(text);
+    const bool has_prefix = address.size() < text.size();
+    vip.addresses_.push_back(bytes_of(address, has_prefix ? text.substr(address.size() + 1) : "0"));
+    if (vip.addresses_.back().empty())
+      return failure("vip.address = '" + text +
+                     "': expected an IPv4 or IPv6 address, with or without a /prefix");
+  }
+  vip.says_held_ = says_yes(config.role_file);
+  if (auto said = vip.set_role(vip.says_held_); !said) return tl::unexpected(said.error());
+  const int claim = vip.says_held_ ? -failover::VipBid::kClaim : 0;
+  if (auto said = vip.set_claim(claim); !said) return tl::unexpected(said.error());
+  return vip;
+}
+
+Result<void> Vip::set_role(bool may_hold) {
+  return replace(kRoleKey, role_file_, may_hold ? kYes : kNo);
+}
+
+Result<void> Vip::set_claim(int claim) {
+  return replace(kClaimKey, claim_file_, std::to_string(claim) + "\n");
+}
+
+std::optional<Vip::Sight> Vip::look() const {
+  ifaddrs* list = nullptr;
+  if (addresses_.empty() || ::getifaddrs(&list) != 0) return std::nullopt;
+  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, ::freeifaddrs);
+  std::size_t found = 0;
+  std::size_t beside = 0;
+  std::size_t running = 0;
+  for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
+    const std::string_view address = bytes_of(one->ifa_addr);
+    if (std::find(addresses_.begin(), addresses_.end(), address) != addresses_.end()) {
+      ++found;
+    } else if (std::any_of(addresses_.begin(), addresses_.end(), [&](const std::string& ours) {
+                 return same_network(ours, address, bytes_of(one->ifa_netmask));
+               })) {
+      ++beside;
+      if ((one->ifa_flags & IFF_RUNNING) != 0) ++running;
+    }
+  }
+  return Sight{found > 0, found >= addresses_.size(), beside == 0 || running > 0,
+               role_file_.empty() || !vrrp_sockets().empty()};
+}
+
+void leave_address(const VipConfig& config) {
+  if (!says_yes(config.role_file)) return;
+  auto vip = Vip::open(config);
+  if (!vip) return;
+  const auto until =
+      std::chrono::steady_clock::now() + std::chrono::milliseconds(failover::VipBid::kYield_ms);
+  const auto is_gone = [&vip] {
+    const auto sight = vip->look();
+    return sight && !sight->any;
+  };
+  while (!is_gone() && std::chrono::steady_clock::now() < until)
+    std::this_thread::sleep_for(kLookEvery);
+  static_cast<void>(vip->set_role(false));  // The next start says what is wrong with the file.
+}
+
+}  // namespace tandemq

@@ -1,0 +1,68 @@
+#include "failover/vip/vip_command.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::chrono::milliseconds kTakePauseMin{250};
+constexpr std::chrono::milliseconds kTakePauseMax{8'000};
+
+}  // namespace
+
+VipCommand::VipCommand(asio::io_context& io, std::vector<std::string> words,
+                       std::vector<std::string> addresses, Ended ended, std::uint32_t timeout_ms)
+    : words_(std::move(words)),
+      addresses_(std::move(addresses)),
+      ended_(std::move(ended)),
+      timeout_ms_(timeout_ms),
+      io_(io),
+      command_(io) {}
+
+void VipCommand::run(Deed deed) {
+  retry_ = nullptr;
+  pause_ = {};
+  if (command_.is_running()) {
+    next_ = deed;
+    return;
+  }
+  start(deed);
+}
+
+bool VipCommand::is_busy() const {
+  return command_.is_running() || retry_ != nullptr;
+}
+
+// The next one begins before the end of this one is reported, so that the callback sees that more
+// follows.
+void VipCommand::start(Deed deed) {
+  std::vector<std::string> words = words_;
+  words.emplace_back(name_of(deed));
+  words.insert(words.end(), addresses_.begin(), addresses_.end());
+  command_.run(words, timeout_ms_, [this, deed](const CommandEnd& end) {
+    const Ended ended = ended_;  // It may let go of us.
+    if (const auto next = std::exchange(next_, std::nullopt)) {
+      start(*next);
+    } else if (deed == Deed::take && !end.succeeded) {
+      repeat_take();
+    }
+    ended(deed, end);
+  });
+}
+
+void VipCommand::repeat_take() {
+  pause_ = std::clamp(2 * pause_, kTakePauseMin, kTakePauseMax);
+  retry_ = std::make_shared<asio::steady_timer>(io_, pause_);
+  retry_->async_wait([this, timer = std::weak_ptr(retry_)](const asio::error_code&) {
+    if (timer.expired()) return;  // Also if the handler was queued already.
+    retry_ = nullptr;
+    start(Deed::take);
+  });
+}
+
+const char* name_of(VipCommand::Deed deed) {
+  return deed == VipCommand::Deed::take ? "take" : "release";
+}
+
+}  // namespace tandemq

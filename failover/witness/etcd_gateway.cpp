@@ -1,0 +1,235 @@
+#include "failover/witness/etcd_gateway.hpp"
+
+#include "base/base64.hpp"
+#include "base/json.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+using Outcome = tl::expected<WitnessOutcome, EtcdRefusal>;
+using Answer = tl::expected<Json, EtcdRefusal>;
+
+constexpr int kOk = 200;
+constexpr int kUnauthorised = 401;
+constexpr std::size_t kReasonMax = 200;  // Bytes of what a server says is wrong.
+
+tl::unexpected<EtcdRefusal> refusal(std::string why, bool needs_token = false, bool full = false) {
+  return tl::unexpected<EtcdRefusal>(EtcdRefusal{std::move(why), needs_token, full});
+}
+
+// Null if there is none of that type.
+const Json* find(const Json& object, const char* name, Json::value_t type) {
+  if (!object.is_object()) return nullptr;
+  const auto found = object.find(name);
+  return found != object.end() && found->type() == type ? &*found : nullptr;
+}
+
+std::string string_in(const Json& object, const char* name) {
+  const Json* field = find(object, name, Json::value_t::string);
+  return field == nullptr ? std::string() : field->get<std::string>();
+}
+
+// 0 means no revision.
+std::uint64_t revision_in(const Json& object, const char* name) {
+  const std::string text = string_in(object, name);
+  std::uint64_t revision = 0;
+  const char* end = text.data() + text.size();
+  const auto parsed = std::from_chars(text.data(), end, revision);
+  return parsed.ec == std::errc() && parsed.ptr == end ? revision : 0;
+}
+
+// What the server says is wrong, fit for a log.
+std::string reason_in(const Json& json, const std::string& body) {
+  std::string reason = string_in(json, "message");
+  if (reason.empty()) reason = string_in(json, "error");
+  if (reason.empty()) reason = body;
+  reason.resize(std::min(reason.size(), kReasonMax));
+  for (char& c : reason)
+    if (c < ' ' || c > '~') c = '.';
+  return reason;
+}
+
+// The object of an answer that etcd has given.
+Answer parse_answer(const HttpAnswer& answer) {
+  Json json = parse_json(answer.body).value_or(Json());
+  if (answer.status != kOk) {
+    const std::string reason = reason_in(json, answer.body);
+    // A token is also refused when users or rights have changed since it was given.
+    const bool token = answer.status == kUnauthorised ||
+                       reason.find("revision of auth store is old") != std::string::npos;
+    const bool full = reason.find("database space exceeded") != std::string::npos;
+    return refusal("HTTP " + std::to_string(answer.status) + ": " + reason, token, full);
+  }
+  const Json* header = find(json, "header", Json::value_t::object);
+  if (header == nullptr || revision_in(*header, "revision") == 0)
+    return refusal("it answers, but not as etcd does");
+  return json;
+}
+
+constexpr const char* kNotUnderstood = "its answer is not as etcd's are";
+
+// What stands there is known by the revision of the record that holds, and by which of the two keys
+// exist; WitnessEntry::revision is both in one number.
+enum class Keys : std::uint8_t { both, primary, heir };
+constexpr std::uint64_t kKeysBits = 2;
+
+std::uint64_t revision_of(std::uint64_t mod_revision, Keys keys) {
+  return mod_revision << kKeysBits | static_cast<std::uint64_t>(keys);
+}
+
+std::string heir_key(const std::string& key) {
+  return key + "/heir";
+}
+
+struct Value {
+  std::uint64_t revision = 0;  // 0: the key does not exist.
+  std::string text;
+};
+
+tl::expected<Value, EtcdRefusal> parse_range(const Json& response, const std::string& key) {
+  const Json* range = find(response, "response_range", Json::value_t::object);
+  if (range == nullptr) return refusal(kNotUnderstood);
+  if (!range->contains("kvs")) return Value{};
+  const Json* kvs = find(*range, "kvs", Json::value_t::array);
+  if (kvs == nullptr || kvs->size() > 1) return refusal(kNotUnderstood);
+  if (kvs->empty()) return Value{};
+  const Json& kv = kvs->front();
+  auto text = decode_base64(string_in(kv, "value"));
+  const std::uint64_t revision = revision_in(kv, "mod_revision");
+  if (revision == 0 || !text || decode_base64(string_in(kv, "key")) != key)
+    return refusal(kNotUnderstood);
+  return Value{revision, std::move(*text)};
+}
+
+// Of the last two responses of a transaction, which read both keys.
+Outcome parse_entry(const Json& responses, const std::string& key, bool conflict) {
+  const std::size_t count = responses.size();
+  if (count < 2) return refusal(kNotUnderstood);
+  const auto primary = parse_range(responses[count - 2], key);
+  const auto heir = parse_range(responses[count - 1], heir_key(key));
+  if (!primary) return tl::unexpected(primary.error());
+  if (!heir) return tl::unexpected(heir.error());
+  WitnessEntry entry;
+  const Value& holds = primary->revision > 0 ? *primary : *heir;
+  if (holds.revision > 0) {
+    const Keys keys = primary->revision == 0 ? Keys::heir
+                      : heir->revision == 0  ? Keys::primary
+                                             : Keys::both;
+    entry.revision = revision_of(holds.revision, keys);
+    Result<WitnessRecord> record = parse_witness_record(holds.text);
+    if (!record) return WitnessUnknown{record.error().text, entry.revision};
+    entry.record = keys == Keys::primary ? without(Struck::heir, *record) : std::move(*record);
+  }
+  if (conflict) return WitnessConflict{std::move(entry)};
+  return WitnessDone{std::move(entry)};
+}
+
+Json range_of(const std::string& key) {
+  return Json{{"request_range", Json{{"key", encode_base64(key)}}}};
+}
+
+Json put_of(const std::string& key, const WitnessRecord& record) {
+  return Json{{"request_put",
+               Json{{"key", encode_base64(key)}, {"value", encode_base64(witness_text(record))}}}};
+}
+
+Json stands_at(const std::string& key, std::uint64_t mod_revision) {
+  return Json{{"key", encode_base64(key)},
+              {"target", "MOD"},
+              {"result", "EQUAL"},
+              {"mod_revision", std::to_string(mod_revision)}};
+}
+
+Json exists(const std::string& key) {
+  return Json{
+      {"key", encode_base64(key)}, {"target", "VERSION"}, {"result", "GREATER"}, {"version", "0"}};
+}
+
+// What has to hold so that nothing has changed since.
+Json unchanged_since(const std::string& key, std::uint64_t revision) {
+  const std::uint64_t mod_revision = revision >> kKeysBits;
+  const auto keys = static_cast<Keys>(revision & ((1U << kKeysBits) - 1));
+  const std::string heir = heir_key(key);
+  if (keys == Keys::heir) return Json::array({stands_at(key, 0), stands_at(heir, mod_revision)});
+  const bool alone = keys == Keys::primary || revision == 0;
+  return Json::array({stands_at(key, mod_revision), alone ? stands_at(heir, 0) : exists(heir)});
+}
+
+}  // namespace
+
+std::string witness_key(const std::string& cluster) {
+  return "/tandemq/" + cluster;
+}
+
+HttpRequest read_request(const std::string& key) {
+  return {"/v3/kv/txn",
+          json_text({{"success", Json::array({range_of(key), range_of(heir_key(key))})}})};
+}
+
+HttpRequest swap_request(const std::string& key, std::uint64_t expected_revision,
+                         const WitnessRecord& record) {
+  const std::string heir = heir_key(key);
+  return {"/v3/kv/txn",
+          json_text({{"compare", unchanged_since(key, expected_revision)},
+                     {"success", Json::array({put_of(key, record), put_of(heir, heir_of(record))})},
+                     {"failure", Json::array({range_of(key), range_of(heir)})}})};
+}
+
+HttpRequest strike_request(const std::string& key, std::uint64_t expected_revision, Struck struck) {
+  const std::string heir = heir_key(key);
+  const std::string& lost = struck == Struck::heir ? heir : key;
+  const Json removal = {{"request_delete_range", Json{{"key", encode_base64(lost)}}}};
+  Json unchanged = unchanged_since(key, expected_revision);
+  unchanged.push_back(exists(key));
+  unchanged.push_back(exists(heir));
+  return {"/v3/kv/txn",
+          json_text({{"compare", std::move(unchanged)},
+                     {"success", Json::array({removal, range_of(key), range_of(heir)})},
+                     {"failure", Json::array({range_of(key), range_of(heir)})}})};
+}
+
+HttpRequest authenticate_request(const std::string& user, const std::string& password) {
+  return {"/v3/auth/authenticate", json_text({{"name", user}, {"password", password}})};
+}
+
+Outcome parse_read(const HttpAnswer& answer, const std::string& key) {
+  const Answer json = parse_answer(answer);
+  if (!json) return tl::unexpected(json.error());
+  const Json* responses = find(*json, "responses", Json::value_t::array);
+  if (responses == nullptr) return refusal(kNotUnderstood);
+  return parse_entry(*responses, key, false);
+}
+
+Outcome parse_change(const HttpAnswer& answer, const std::string& key,
+                     const std::optional<WitnessRecord>& record) {
+  const Answer json = parse_answer(answer);
+  if (!json) return tl::unexpected(json.error());
+  const Json* responses = find(*json, "responses", Json::value_t::array);
+  if (responses == nullptr) return refusal(kNotUnderstood);
+  const Json* succeeded = find(*json, "succeeded", Json::value_t::boolean);
+  const bool done = succeeded != nullptr && succeeded->get<bool>();
+  if (!done || !record) return parse_entry(*responses, key, !done);
+  const bool written = responses->size() == 2 &&
+                       std::all_of(responses->begin(), responses->end(), [](const Json& response) {
+                         return find(response, "response_put", Json::value_t::object) != nullptr;
+                       });
+  if (!written) return refusal(kNotUnderstood);
+  return WitnessDone{
+      {*record, revision_of(revision_in((*json)["header"], "revision"), Keys::both)}};
+}
+
+tl::expected<std::string, EtcdRefusal> parse_token(const HttpAnswer& answer) {
+  const Answer json = parse_answer(answer);
+  if (!json) return tl::unexpected(json.error());
+  const std::string token = string_in(*json, "token");
+  const bool plain =
+      std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c <= '~'; });
+  if (token.empty() || !plain) return refusal("it gives no token");  // It becomes a header.
+  return token;
+}
+
+}  // namespace tandemq
