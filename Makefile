@@ -123,7 +123,7 @@ objects_of = $(patsubst %.cpp,$(B)/obj/%.o,$(1))
 # Of the programs only main() is outside of the library, so that tests reach the rest.
 LIB_SOURCES := $(filter-out %/main.cpp,$(call sources_in,src replication failover))
 DAEMON_SOURCES := $(wildcard src/daemon/main.cpp)
-CTL_SOURCES := $(wildcard src/ctl/main.cpp)
+CTL_SOURCES := $(wildcard src/cli/main.cpp)
 SINK_SOURCES := $(wildcard src/sink/main.cpp)
 UNIT_SOURCES := $(filter-out tests/e2e/% tests/bench/% tests/fuzz/%,$(call sources_in,tests))
 ifeq ($(FLAVOUR),tsan)
@@ -149,7 +149,7 @@ SHARED_SOURCES := $(sort $(wildcard $(shell sed -n 's|^.include "\(tests/.*\)\.h
 # headers form one unit, with their support code, whose local names are therefore unique in the group.
 # A folder that is not listed has a unit of its own.
 TEST_GROUPS := broker+diagnostics+journal+mqtt+session+topic access+base+bridge+config+console+settings+sink+tests+tidy \
-               admin+net+os+outbound control+ctl+daemon+node+pair+recovery+migrate \
+               admin+net+os+outbound control+cli+daemon+node+pair+recovery+migrate \
                core+replication+store
 define UNIT_OF
 BEGIN {

@@ -4,7 +4,7 @@
 #include "admin/console_files.hpp"
 #include "admin/http_loop.hpp"
 #include "admin/http_server.hpp"
-#include "ctl/pair_certificate.hpp"
+#include "cli/setup/pair_certificate.hpp"
 
 #include <chrono>
 #include <future>

@@ -2,7 +2,7 @@
 #include "admin/server.hpp"
 
 #include "admin/command.hpp"
-#include "ctl/client.hpp"
+#include "cli/client.hpp"
 
 #include <atomic>
 #include <cstdio>

@@ -1,0 +1,137 @@
+#include "cli/client.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <utility>
+
+#include <httplib.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+constexpr int kAnyPort = 1;           // A unix socket has none.
+constexpr uid_t kOverflowId = 65534;  // The user and group that own nothing.
+constexpr std::chrono::hours kLive{10 * 365 * 24};
+
+std::string path_of(std::string_view command) {
+  std::string path = "/v1/" + std::string(command);
+  std::replace(path.begin(), path.end(), ' ', '/');
+  return path;
+}
+
+CommandFailure no_broker(const std::string& socket_path) {
+  std::string text = "cannot connect to a broker on '" + socket_path + "'";
+  if (access(socket_path.c_str(), W_OK) != 0) {
+    text += std::string(": ") + std::strerror(errno);
+    if (errno == EACCES) text += ". Run as root, or as a member of the group of the socket";
+  } else {
+    text += ": no broker answers there";
+  }
+  text +=
+      ". Is tandemqd running? --socket=PATH or TANDEMQ_SOCKET names another socket, as "
+      "admin.socket does for the broker.";
+  return {CommandFailure::Kind::no_broker, std::move(text)};
+}
+
+CommandFailure failure_of(int status, const std::string& body) {
+  constexpr int kBadRequest = 400;
+  constexpr int kNotFound = 404;
+  const Result<Json> answer = parse_json(body);
+  const bool has_error = answer && answer->is_object() && answer->contains("error");
+  std::string text = has_error
+                         ? (*answer)["error"].get<std::string>()
+                         : "The broker answered with HTTP status " + std::to_string(status) + ".";
+  const bool usage = status == kBadRequest || status == kNotFound;
+  return {usage ? CommandFailure::Kind::usage : CommandFailure::Kind::refused, std::move(text)};
+}
+
+// Passes on the whole lines of `text` and leaves the rest in it.
+bool pass_lines(std::string& text, const AdminClient::LineReader& read_line) {
+  std::size_t begin = 0;
+  bool goes_on = true;
+  for (std::size_t end = text.find('\n'); goes_on && end != std::string::npos;
+       end = text.find('\n', begin)) {
+    goes_on = read_line(std::string_view(text).substr(begin, end - begin));
+    begin = end + 1;
+  }
+  text.erase(0, begin);
+  return goes_on;
+}
+
+}  // namespace
+
+tl::expected<void, CommandFailure> AdminClient::run(std::string_view command, const Json& arguments,
+                                                    bool live, const LineReader& read_line) const {
+  constexpr int kHttpOk = 200;
+  httplib::Client client(socket_path_, kAnyPort);
+  client.set_address_family(AF_UNIX);
+  if (live) {
+    client.set_read_timeout(kLive);
+  } else {
+    client.set_read_timeout(patience_);
+  }
+  int status = 0;
+  bool stopped = false;  // By the reader.
+  std::string text;
+  httplib::Request request;
+  request.method = "POST";
+  request.path = path_of(command);
+  request.headers.emplace("Host", "localhost");
+  request.headers.emplace("Content-Type", "application/json");
+  request.body = json_text(arguments);
+  // The broker may close the connection while the request is sent. Once the answer begins, a closed
+  // standard output has to end the program again.
+  const auto on_closed_pipe = std::signal(SIGPIPE, SIG_IGN);
+  request.response_handler = [&](const httplib::Response& response) {
+    std::signal(SIGPIPE, on_closed_pipe);
+    status = response.status;
+    return true;
+  };
+  request.content_receiver = [&](const char* data, std::size_t size, std::uint64_t, std::uint64_t) {
+    text.append(data, size);
+    if (status == kHttpOk) stopped = !pass_lines(text, read_line);
+    return !stopped;
+  };
+  const httplib::Result result = client.send(request);
+  std::signal(SIGPIPE, on_closed_pipe);
+  if (stopped) return {};
+  if (status != 0 && status != kHttpOk) return tl::unexpected(failure_of(status, text));
+  if (result) return {};
+  if (result.error() == httplib::Error::Connection) return tl::unexpected(no_broker(socket_path_));
+  if (status == 0)
+    return tl::unexpected(CommandFailure{
+        CommandFailure::Kind::no_broker,
+        "the broker on '" + socket_path_ +
+            "' does not answer. It may be stopping, or reading its data for a new role. Try "
+            "again; 'systemctl status tandemq' shows what it is doing."});
+  return tl::unexpected(CommandFailure{CommandFailure::Kind::refused,
+                                       "The broker ended the answer before it was complete."});
+}
+
+tl::expected<Json, CommandFailure> AdminClient::ask(std::string_view command,
+                                                    const Json& arguments) const {
+  Json answer;
+  const auto done = run(command, arguments, false, [&](std::string_view line) {
+    if (Result<Json> value = parse_json(line)) answer = std::move(*value);
+    return true;
+  });
+  if (!done) return tl::unexpected(done.error());
+  return answer;
+}
+
+// The owner of the directory can replace the socket at any time. In a directory such as /tmp, a
+// broker that has answered can delete its socket, and must not count as root then.
+UnixUser AdminClient::broker_user() const {
+  for (const std::string& path : {socket_path_, parent_directory(socket_path_)})
+    if (UnixUser user = owner_of(path); user.uid != 0) return user;
+  struct stat status = {};
+  const bool is_roots = ::lstat(socket_path_.c_str(), &status) == 0 && status.st_uid == 0;
+  return is_roots ? UnixUser() : UnixUser{kOverflowId, kOverflowId};
+}
+
+}  // namespace tandemq

@@ -1,0 +1,315 @@
+#include "cli/config_command.hpp"
+
+#include "cli/config_pull.hpp"
+#include "cli/printer.hpp"
+#include "cli/settings_source.hpp"
+#include "cli/status.hpp"
+#include "cli/terminal.hpp"
+#include "config/settings.hpp"
+#include "config/shared_settings.hpp"
+#include "config/text_files.hpp"
+#include "config/tls/listener_tls.hpp"
+#include "config/tls/tls_chain.hpp"
+#include "os/files.hpp"
+#include "os/path_owner.hpp"
+#include "settings/config_history.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <iostream>
+#include <set>
+#include <sstream>
+#include <system_error>
+#include <utility>
+
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+constexpr const char* kSettingsFile = "settings.conf";
+
+void print_changes(const Request& request, const std::vector<Json>& rows, Instant now) {
+  Printer printer(*request.command, request.json, false, screen_of_output());
+  for (const Json& row : rows) std::cout << printer.take(json_text(row), now);
+  std::cout << printer.finish(true, now) << std::flush;
+}
+
+int send_change(const AdminClient& client, const Request& request, std::string_view command,
+                const Json& arguments, Instant now) {
+  const auto rows = ask_rows(client, command, arguments);
+  if (!rows) return complain(rows.error());
+  print_changes(request, *rows, now);
+  if (!arguments.value("dry_run", false)) pull_after_change(client);
+  return kDone;
+}
+
+int send_edits(const AdminClient& client, const Request& request,
+               const Result<std::vector<ItemEdit>>& edits, Instant now) {
+  if (!edits) return complain(kRefused, "Nothing was changed. " + edits.error().text);
+  Json arguments = Json::object();
+  for (const char* const name : {"author", "dry_run", "if_version"})
+    if (request.arguments.contains(name)) arguments[name] = request.arguments[name];
+  put_payload(arguments, "payload", encode_edits(*edits));
+  return send_change(client, request, "config commit", arguments, now);
+}
+
+Result<std::string> read_operators_file(const std::string& path) {
+  const OwnedPath file(path);
+  return file.for_root().and_then(read_text_file).map_error([&](const Error& error) {
+    return Error{file.shown(error.text)};
+  });
+}
+
+// ---------------------------------------------------------------- export and apply
+
+// Only values that differ from the default, as in any configuration file.
+std::string setting_lines(const std::string& key, const std::string& values) {
+  if (values == default_of(*find_option(key))) return {};
+  if (values.empty()) return key + " =\n";
+  std::string text;
+  std::istringstream lines(values);
+  for (std::string line; std::getline(lines, line);) text += key + " = " + line + "\n";
+  return text;
+}
+
+// Returns a row for each file. The broker names the items, so only known names become files. A
+// secret file of an earlier export is always renewed, or `apply` would bring old users back.
+Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std::string& directory,
+                                      bool with_secrets) {
+  std::vector<Json> rows;
+  std::string settings = "# Shared settings of tandemq. A missing key has its default value.\n";
+  for (const Json& item : items) {
+    const std::string name = text_of(item, "name");
+    const ItemKind kind = kind_of_item(name);
+    const ItemContent content = make_content(take_payload(item, "payload").value_or(""));
+    std::error_code error;
+    if (is_setting(kind)) {
+      settings += setting_lines(name, *content);
+    } else if (kind == ItemKind::unknown) {
+      rows.push_back({{"change", name + ": left out; this tandemqctl is older than the broker"}});
+    } else if (!item.value("set", false)) {
+      std::filesystem::remove(directory + "/" + name, error);  // Left by an earlier export.
+      if (error) return failure("'" + name + "' cannot be deleted: " + error.message());
+    } else if (is_secret(name, content) && !with_secrets &&
+               !std::filesystem::exists(directory + "/" + name, error)) {
+      rows.push_back({{"change", name + ": left out; it needs --secrets"}});
+    } else {
+      if (auto done = replace_file(directory + "/" + name, *content); !done)
+        return tl::unexpected(std::move(done.error()));
+      rows.push_back({{"change", name + ": written"}});
+    }
+  }
+  const std::uint64_t version = items.empty() ? 0 : items.front().value("version", 0U);
+  rows.push_back({{"change", std::string(kSettingsFile) + ": written"}});
+  rows.push_back({{"change", "exported version " + std::to_string(version)}, {"version", version}});
+  return replace_file(directory + "/" + kSettingsFile, settings).map([&] { return rows; });
+}
+
+int export_config(const AdminClient& client, const Request& request, Instant now) {
+  Json arguments = Json::object();
+  if (request.arguments.contains("at_version"))
+    arguments["at_version"] = request.arguments["at_version"];
+  const auto items = ask_rows(client, "config items", arguments);
+  if (!items) return complain(items.error());
+  const OwnedPath directory(text_of(request.arguments, "directory"));
+  const ActingAs acting(directory.owner());
+  const auto rows = make_private_folder(directory.for_owner()).and_then([&] {
+    return write_items(*items, directory.for_owner(), request.arguments.value("secrets", false));
+  });
+  if (!rows) return complain(kRefused, directory.shown(rows.error().text));
+  print_changes(request, *rows, now);
+  return kDone;
+}
+
+Result<void> add_settings(const std::string& text, const std::string& path,
+                          std::vector<ItemEdit>& edits) {
+  const SettingList list = parse_config_text(text, path);
+  if (any_error(list.findings)) return failure(report_of(list.findings));
+  Config config;
+  std::set<std::string> seen;
+  for (const Setting& one : list.settings) {
+    const ItemKind kind = kind_of_item(one.key);
+    if (!is_setting(kind))
+      return failure(one.place + ": " + one.key + " is not a shared setting. Set it in " +
+                     kConfigFile + " on each node.");
+    if (!seen.insert(one.key).second && kind == ItemKind::value)
+      return failure(one.place + ": " + one.key + " is set twice.");
+    if (auto set = set_value(config, *find_option(one.key), one.value); !set)
+      return failure(one.place + ": " + set.error().text);
+  }
+  for (auto& [name, content] : item_settings(config)) edits.push_back({name, content});
+  return {};
+}
+
+Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
+  std::set<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
+       entry.increment(error))
+    names.insert(entry->path().filename().string());
+  if (error) return failure("'" + directory + "' cannot be read: " + error.message());
+  std::vector<ItemEdit> edits;
+  for (const std::string& name : names) {
+    const ItemKind kind = kind_of_item(name);
+    if (name != kSettingsFile && (kind == ItemKind::unknown || is_setting(kind))) {
+      if (!name.starts_with('.'))
+        inform("'" + name + "' is ignored: no shared file has this name.");
+      continue;
+    }
+    const std::string path = directory + "/" + name;
+    auto text = read_operators_file(path);
+    if (!text) return tl::unexpected(std::move(text.error()));
+    if (name != kSettingsFile) {
+      edits.push_back({name, make_content(std::move(*text))});
+    } else if (auto added = add_settings(*text, path, edits); !added) {
+      return tl::unexpected(std::move(added.error()));
+    }
+  }
+  if (edits.empty())
+    return failure("'" + directory + "' has none of the files that 'config export' writes.");
+  return edits;
+}
+
+// ---------------------------------------------------------------- rollback and tls set
+
+// At a terminal it shows the changes first, and asks.
+int roll_back(const AdminClient& client, const Request& request, Instant now) {
+  Json arguments = request.arguments;
+  if (::isatty(STDIN_FILENO) == 1 && !request.json && !arguments.value("dry_run", false)) {
+    Json trial = arguments;
+    trial["dry_run"] = true;
+    auto rows = ask_rows(client, "config rollback", trial);
+    if (!rows) return complain(rows.error());
+    if (!rows->empty() && rows->back().value("changed", false)) {
+      arguments["if_version"] = rows->back().value("version", 0U);
+      rows->pop_back();
+      print_changes(request, *rows, now);
+      std::cerr << "Apply these changes? [y/N] " << std::flush;
+      std::string answer;
+      std::getline(std::cin, answer);
+      if (answer != "y" && answer != "yes") return complain(kRefused, "Nothing was changed.");
+    }
+  }
+  return send_change(client, request, "config rollback", arguments, now);
+}
+
+// Checks the key, the dates and the chain, as a listener would.
+Result<FileContents> read_certificate(const std::string& cert, const std::string& key) {
+  FileContents files;
+  for (const std::string& path : {cert, key}) {
+    auto text = read_operators_file(path);
+    if (!text) return tl::unexpected(std::move(text.error()));
+    files.put(path, make_content(std::move(*text)));
+  }
+  ListenerConfig listener;
+  listener.tls.emplace().cert = cert;
+  listener.tls->key = key;
+  const auto without_listener = [](std::string text) {
+    const std::string_view prefix = "listener = '': ";
+    for (std::size_t at = 0; (at = text.find(prefix)) != std::string::npos;)
+      text.erase(at, prefix.size());
+    return text;
+  };
+  const auto made = make_listener_context(listener, files);
+  if (!made || !made->warning.empty())
+    return failure(without_listener(made ? made->warning : made.error().text));
+  for (const std::string& note : made->notes) inform("warning: " + without_listener(note));
+  return files;
+}
+
+Result<std::vector<ItemEdit>> certificate_edits(const Config& config, const Json& arguments) {
+  const std::string cert = text_of(arguments, "cert");
+  const std::string key = text_of(arguments, "key");
+  const auto files = read_certificate(cert, key);
+  if (!files) return tl::unexpected(files.error());
+  std::map<std::string, std::string> by_path;
+  for (const ListenerConfig& listener : config.listeners) {
+    if (!listener.tls || listener.tls->cert.empty() || !is_shared(listener, config) ||
+        listener.port != arguments.value("port", listener.port))
+      continue;
+    // CERT may hold the key too, and the listener's certificate file may be readable by all.
+    by_path[listener.tls->cert] = only_certificates(*files->read(cert));
+    const bool is_one_file = listener.tls->key == listener.tls->cert;
+    by_path[listener.tls->key] =
+        (is_one_file ? by_path[listener.tls->cert] : "") + *files->read(key);
+  }
+  if (by_path.empty())
+    return failure(std::string("No listener with a certificate is on a wildcard address or the "
+                               "virtual IP") +
+                   (arguments.contains("port") ? ", and on this port" : "") +
+                   ". For another listener, replace its files and run 'tandemqctl config reload'.");
+  std::vector<ItemEdit> edits;
+  for (const ItemFile& file : item_files(config))
+    if (const auto found = by_path.find(file.path); found != by_path.end())
+      edits.push_back({file.name, make_content(found->second)});
+  return edits;
+}
+
+}  // namespace
+
+tl::expected<std::vector<Json>, CommandFailure> ask_rows(const AdminClient& client,
+                                                         std::string_view command,
+                                                         const Json& arguments) {
+  std::vector<Json> rows;
+  std::string error;
+  const auto done = client.run(command, arguments, false, [&](std::string_view line) {
+    Result<Json> row = parse_json(line);
+    error = row && row->is_object() ? text_of(*row, "error") : "The broker sent no JSON object.";
+    if (error.empty()) rows.push_back(std::move(*row));
+    return error.empty();
+  });
+  if (!error.empty()) return tl::unexpected(CommandFailure{CommandFailure::Kind::refused, error});
+  return done.map([&] { return std::move(rows); });
+}
+
+void add_unapplied_edits(const AdminClient& client, std::vector<Finding>& findings) {
+  const auto rows = ask_rows(client, "config diff", Json::object());
+  if (!rows) {
+    if (rows.error().kind == CommandFailure::Kind::refused)
+      findings.push_back({Finding::Weight::error, rows.error().text});
+    return;
+  }
+  std::set<std::string> seen;
+  for (const Json& row : *rows) {
+    const std::string item = text_of(row, "item");
+    const std::string state = text_of(row, "state");
+    if (!seen.insert(item).second) continue;
+    if (state == "unreadable")
+      findings.push_back({Finding::Weight::error, item + ": " + text_of(row, "change")});
+    if (state == "edited" || state == "conflict")
+      findings.push_back(
+          {Finding::Weight::warning,
+           item + " has an edit that is not in force: see 'tandemqctl config diff'"});
+  }
+}
+
+bool is_config_command(std::string_view name) {
+  return name == "config export" || name == "config apply" || name == "config rollback" ||
+         name == "config pull" || name == "tls set";
+}
+
+int run_config(const AdminClient& client, const Request& request, Instant now) {
+  const std::string_view name = request.command->name;
+  if (name == "config export") return export_config(client, request, now);
+  if (name == "config rollback") return roll_back(client, request, now);
+  if (name == "config apply")
+    return send_edits(client, request, read_directory(text_of(request.arguments, "directory")),
+                      now);
+  if (name == "tls set") {
+    const auto settings = ask_settings(client);
+    if (!settings) return complain(settings.error());
+    return send_edits(client, request, certificate_edits(settings->config, request.arguments), now);
+  }
+  const auto pulled = pull_files(client, !request.arguments.value("keep_edits", false));
+  if (!pulled) return complain(pulled.error());
+  std::vector<Json> rows;
+  for (const std::string& line : pulled->lines) rows.push_back({{"change", line}});
+  if (rows.empty() && pulled->errors.empty())
+    rows.push_back({{"sentence", "No file is outdated."}});
+  if (!rows.empty()) print_changes(request, rows, now);
+  for (const std::string& error : pulled->errors) complain(kRefused, error);
+  return pulled->errors.empty() ? kDone : kRefused;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,107 @@
+#include "cli/config_files.hpp"
+
+#include "cli/service.hpp"
+#include "os/files.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* kAside = ".before-pair";
+
+Error cannot(const std::string& what, const std::string& path, const std::string& why) {
+  return {"'" + path + "' cannot be " + what + ": " + why + "."};
+}
+
+Result<FileRights> rights_of(const ConfigFile& file) {
+  if (file.readers == ConfigFile::Readers::all) return FileRights{.mode = 0644};
+  if (file.readers == ConfigFile::Readers::owner) return FileRights();
+  const passwd* const user = ::getpwnam(kBrokerUser);
+  if (user == nullptr)
+    return failure(std::string("The user ") + kBrokerUser +
+                   " is missing: the package of tandemq creates it.");
+  if (file.path.ends_with(".conf")) return FileRights{.mode = 0640, .gid = user->pw_gid};
+  return FileRights{0600, user->pw_uid, user->pw_gid};
+}
+
+}  // namespace
+
+ConfigFiles::~ConfigFiles() {
+  undo();
+}
+
+Result<void> ConfigFiles::make_folder_of(const std::string& path) {
+  const fs::path folder = fs::path(path).parent_path();
+  std::error_code error;
+  if (fs::exists(folder, error)) return {};
+  if (!fs::create_directory(folder, error) || ::chmod(folder.c_str(), 0755) != 0)
+    return tl::unexpected(cannot("made", folder, error.message()));
+  changes_.push_back({folder, {}});
+  return sync_folder(folder.parent_path());
+}
+
+// A second link, so that the file is never missing.
+Result<void> ConfigFiles::set_aside(const std::string& path) {
+  if (std::ranges::find(changes_, path, &Change::path) != changes_.end()) return {};
+  std::error_code error;
+  const bool was_there = fs::exists(fs::symlink_status(path, error));
+  const std::string aside = was_there ? path + kAside : std::string();
+  if (was_there && ((::unlink(aside.c_str()) != 0 && errno != ENOENT) ||
+                    ::link(path.c_str(), aside.c_str()) != 0))
+    return tl::unexpected(cannot("replaced", path, std::strerror(errno)));
+  changes_.push_back({path, aside});
+  return {};
+}
+
+Result<void> ConfigFiles::put(const std::vector<ConfigFile>& files) {
+  for (const ConfigFile& file : files) {
+    auto done = make_folder_of(file.path)
+                    .and_then([&] { return set_aside(file.path); })
+                    .and_then([&] { return rights_of(file); })
+                    .and_then([&](const FileRights& rights) {
+                      return replace_file(file.path, file.content, rights);
+                    });
+    if (!done) return done;
+  }
+  return {};
+}
+
+Result<void> ConfigFiles::remove(const std::string& path) {
+  std::error_code error;
+  if (!fs::exists(path, error)) return {};
+  if (auto kept = set_aside(path); !kept) return kept;
+  fs::remove(path, error);
+  if (error) return tl::unexpected(cannot("deleted", path, error.message()));
+  return sync_folder(parent_directory(path));
+}
+
+void ConfigFiles::undo() {
+  std::error_code ignored;  // Each is tried, whatever became of the others.
+  for (; !changes_.empty(); changes_.pop_back()) {
+    const Change& change = changes_.back();
+    if (!change.aside.empty()) fs::rename(change.aside, change.path, ignored);
+    // A directory too, when it is empty. rename() leaves both names if they are the same file.
+    fs::remove(change.aside.empty() ? change.path : change.aside, ignored);
+    static_cast<void>(sync_folder(parent_directory(change.path)));
+  }
+}
+
+void ConfigFiles::keep() {
+  std::error_code ignored;
+  for (const Change& change : std::exchange(changes_, {}))
+    if (!change.aside.empty()) fs::remove(change.aside, ignored);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,186 @@
+#include "cli/config_pull.hpp"
+
+#include "access/digest.hpp"
+#include "cli/config_command.hpp"
+#include "cli/service.hpp"
+#include "cli/settings_source.hpp"
+#include "cli/status.hpp"
+#include "os/files.hpp"
+#include "os/path_owner.hpp"
+#include "settings/config_items.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <filesystem>
+#include <set>
+#include <thread>
+
+#include <fcntl.h>
+#include <pwd.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+constexpr int kPullRoundsMax = 10;  // The version may change while files are written.
+constexpr int kLockAttempts = 3'000;
+constexpr std::chrono::milliseconds kLockPause{10};
+constexpr std::size_t kPlainFileMax = 64U << 20U;  // Bytes, as for any configuration file.
+
+// Two pulls at a time could write an older version over a newer one.
+class PullLock {
+ public:
+  explicit PullLock(const std::string& directory)
+      : descriptor_(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {}
+  ~PullLock() {
+    if (descriptor_ >= 0) ::close(descriptor_);
+  }
+  PullLock(const PullLock&) = delete;
+  PullLock& operator=(const PullLock&) = delete;
+
+  // Without the directory there is no socket either, and the command reports that.
+  [[nodiscard]] bool take() const {
+    for (int i = 0; i < kLockAttempts; ++i) {
+      if (descriptor_ < 0 || ::flock(descriptor_, LOCK_EX | LOCK_NB) == 0) return true;
+      std::this_thread::sleep_for(kLockPause);
+    }
+    return false;
+  }
+
+ private:
+  const int descriptor_;
+};
+
+// After root's own symbolic links, such as /etc/tandemq/ssl -> /etc/ssl.
+bool is_below_etc(const std::string& path) {
+  std::error_code error;
+  const std::string etc = std::filesystem::canonical(parent_directory(kConfigFile), error);
+  const std::string directory = std::filesystem::canonical(parent_directory(path), error);
+  return !etc.empty() && (directory + "/").starts_with(etc + "/");
+}
+
+Result<UnixUser> writer_of(const std::string& name, const std::string& path,
+                           const AdminClient& client) {
+  const LoadedConfig own = load_config(kConfigFile, {});
+  const auto is_named = [&](const ItemFile& one) { return one.name == name && one.path == path; };
+  if (!any_error(own.findings) && std::ranges::any_of(item_files(own.config), is_named)) {
+    const ItemKind kind = kind_of_item(name);
+    const bool is_for_root =
+        kind == ItemKind::users || kind == ItemKind::rules || is_below_etc(path);
+    return is_for_root ? UnixUser() : client.broker_user();
+  }
+  // Even as its own user, the broker of the package must not reach beyond the sandbox of its unit.
+  if (std::error_code error; std::filesystem::exists(kConfigFile, error) &&
+                             own.config.admin_socket == client.socket_path())
+    return failure(std::string(kConfigFile) + " does not name this file.");
+  return client.broker_user();
+}
+
+// Returns what became of the file, or nothing if it was left for the next round.
+Result<std::string> write_offered(const Json& row, const std::string& path, bool discard) {
+  if (std::error_code error; std::filesystem::is_symlink(path, error))
+    return std::string("outdated, and left alone because it is a symbolic link");
+  const auto content = take_payload(row, "payload");
+  if (!content) return tl::unexpected(content.error());
+  const auto old = read_plain_file(path);
+  if (!old) return tl::unexpected(old.error());
+  const bool is_as_seen = (*old ? sha256(**old) : "") == take_payload(row, "hash");
+  if (!is_as_seen && !discard) return std::string();
+  const bool saves = *old && !(is_as_seen && row.value("in_history", false));
+  auto done = saves ? replace_broker_file(path + ".old", **old, path) : Result<void>();
+  return done.and_then([&] { return replace_broker_file(path, *content, path); }).map([&] {
+    return "updated to version " + std::to_string(row.value("version", 0U)) +
+           (saves ? "; the earlier content is in " + path + ".old" : "");
+  });
+}
+
+Result<std::string> pull_file(const Json& row, const AdminClient& client, bool discard) {
+  const std::string path = text_of(row, "path");
+  const auto refused = [&](const std::string& why) {
+    return failure(path + " is outdated, and was not updated: " + why);
+  };
+  const auto writer = writer_of(text_of(row, "name"), path, client);
+  if (!writer) return refused(writer.error().text);
+  const ActingAs acting(*writer);
+  const OwnedPath directory(parent_directory(path));
+  const std::string name = std::filesystem::path(path).filename();
+  const auto done = directory.for_root().and_then(
+      [&](const std::string& safe) { return write_offered(row, safe + "/" + name, discard); });
+  if (!done) return refused(directory.shown(done.error().text));
+  return done->empty() ? "" : path + ": " + directory.shown(*done);
+}
+
+}  // namespace
+
+tl::expected<PulledFiles, CommandFailure> pull_files(const AdminClient& client, bool discard) {
+  const PullLock lock(parent_directory(client.socket_path()));
+  if (!lock.take())
+    return tl::unexpected(CommandFailure{CommandFailure::Kind::refused,
+                                         "Another 'tandemqctl config pull' does not end."});
+  PulledFiles pulled;
+  std::set<std::string> tried;  // Path and version.
+  // The last round writes nothing: it lets the broker see the new files.
+  for (int round = 0; round < kPullRoundsMax; ++round) {
+    const bool discards = discard && round == 0;
+    const auto rows = ask_rows(client, "config outdated", Json{{"discard", discards}});
+    if (!rows) return tl::unexpected(rows.error());
+    const std::size_t before = tried.size();
+    for (const Json& row : *rows) {
+      if (!tried.insert(text_of(row, "path") + json_text(part_of(row, "version"))).second) continue;
+      const auto line = pull_file(row, client, discards);
+      if (!line) pulled.errors.push_back(line.error().text);
+      if (line && !line->empty()) pulled.lines.push_back(*line);
+    }
+    if (tried.size() == before) break;
+  }
+  return pulled;
+}
+
+void pull_after_change(const AdminClient& client) {
+  const auto pulled = pull_files(client, false);
+  if (!pulled) return inform("The files of this node were not updated: " + pulled.error().text);
+  for (const std::string& error : pulled->errors) inform(error);
+}
+
+Result<std::optional<std::string>> read_plain_file(const std::string& path) {
+  const auto unreadable = [&](const std::string& why) {
+    return failure("'" + path + "' cannot be read: " + why + ".");
+  };
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+  if (file < 0 && errno == ENOENT) return std::nullopt;
+  if (file < 0) return unreadable(std::strerror(errno));
+  struct stat status = {};
+  const bool is_regular = ::fstat(file, &status) == 0 && S_ISREG(status.st_mode);
+  std::string text;
+  std::array<char, 4'096> part{};
+  ssize_t size = 0;
+  while (is_regular && text.size() <= kPlainFileMax &&
+         (size = ::read(file, part.data(), part.size())) > 0)
+    text.append(part.data(), static_cast<std::size_t>(size));
+  const int error = errno;
+  ::close(file);
+  if (!is_regular) return unreadable("it is not a regular file");
+  if (size != 0) return unreadable(size < 0 ? std::strerror(error) : "it is larger than 64 MB");
+  return text;
+}
+
+Result<void> replace_broker_file(const std::string& path, const std::string& content,
+                                 const std::string& like) {
+  struct stat before = {};
+  const bool exists = ::lstat(like.c_str(), &before) == 0 && S_ISREG(before.st_mode);
+  const bool is_root = ::geteuid() == 0;
+  const bool is_hidden =
+      is_root && before.st_uid == 0 && (before.st_mode & (S_IRGRP | S_IROTH)) == 0;
+  if (exists && !is_hidden)
+    return replace_file(path, content, {before.st_mode & 0666U, before.st_uid, before.st_gid});
+  const passwd* const user = is_root ? ::getpwnam(kBrokerUser) : nullptr;
+  return replace_file(
+      path, content, user == nullptr ? FileRights() : FileRights{0600, user->pw_uid, user->pw_gid});
+}
+
+}  // namespace tandemq

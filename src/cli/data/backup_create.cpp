@@ -1,0 +1,177 @@
+#include "cli/data/backup_create.hpp"
+
+#include "base/base64.hpp"
+#include "cli/data/backup_config.hpp"
+#include "cli/setup/pair_wire.hpp"
+#include "os/files.hpp"
+#include "recovery/backup_file.hpp"
+#include "recovery/reports.hpp"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <system_error>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+namespace fs = std::filesystem;
+
+// A file under a temporary name, which is removed unless the file was renamed.
+class UnfinishedBackup {
+ public:
+  UnfinishedBackup() = default;
+  ~UnfinishedBackup() {
+    if (file_ != nullptr) std::fclose(file_);
+    if (!temporary_.empty()) ::unlink(temporary_.c_str());
+  }
+  UnfinishedBackup(const UnfinishedBackup&) = delete;
+  UnfinishedBackup& operator=(const UnfinishedBackup&) = delete;
+
+  Result<void> open(const std::string& path) {
+    std::error_code ignored;  // Creating the file reports a directory that cannot be used.
+    if (fs::exists(fs::symlink_status(path, ignored)))
+      return failure("the file exists already; choose another name");
+    std::string name = path + ".part-XXXXXX";
+    const int descriptor = ::mkostemp(name.data(), O_CLOEXEC);
+    if (descriptor < 0) return failure(std::strerror(errno));
+    temporary_ = name;
+    file_ = ::fdopen(descriptor, "w+b");
+    if (file_ == nullptr) return failure(std::strerror(errno));
+    return {};
+  }
+
+  Result<void> rename_to(const std::string& path) {
+    if (std::rename(temporary_.c_str(), path.c_str()) != 0) return failure(std::strerror(errno));
+    temporary_.clear();
+    return sync_folder(parent_directory(path));
+  }
+
+  [[nodiscard]] std::FILE* file() const { return file_; }
+
+ private:
+  std::string temporary_;
+  std::FILE* file_ = nullptr;
+};
+
+// Passes the rows of `backup stream` to the writer.
+class StoreReceiver {
+ public:
+  StoreReceiver(BackupWriter& writer, Instant now,
+                const std::function<void(const std::string&)>& progress)
+      : writer_(writer), now_(now), progress_(progress) {}
+
+  Result<void> on_line(std::string_view line) {
+    if (is_interrupted()) return failure("interrupted");
+    const Json row = parse_json(line).value_or(Json());
+    const auto has_text = [&](const char* key) {
+      return row.contains(key) && row[key].is_string();
+    };
+    if (has_text("error")) return failure(text_of(row, "error"));
+    if (has_text("progress")) progress_(text_of(row, "progress"));
+    if (has_text("name") && row.contains("size") && row["size"].is_number_unsigned())
+      return begin(text_of(row, "name"), row["size"].get<std::uint64_t>());
+    if (has_text("data")) {
+      const auto bytes = decode_base64(row["data"].get_ref<const std::string&>());
+      return bytes ? writer_.write(*bytes) : failure("the broker has sent invalid base64");
+    }
+    is_complete_ = row.contains("done");
+    return {};
+  }
+
+  [[nodiscard]] bool is_complete() const { return is_complete_; }
+
+ private:
+  Result<void> begin(const std::string& name, std::uint64_t size) {
+    if (!is_data_name(name))
+      return failure("the broker has sent the name '" + name + "', which is not allowed");
+    TarEntry entry{name, size};
+    entry.modified_s = static_cast<std::uint64_t>(now_.ms / 1'000);
+    return writer_.begin(entry);
+  }
+
+  BackupWriter& writer_;
+  const Instant now_;
+  const std::function<void(const std::string&)>& progress_;
+  bool is_complete_ = false;
+};
+
+Result<void> add_config(BackupWriter& writer) {
+  const auto files = read_config_directory();
+  if (!files)
+    return failure(files.error().text +
+                   (::geteuid() == 0 ? "" : "; run this as root, or add --store-only"));
+  for (const auto& [name, file] : *files) {
+    if (auto begun = writer.begin(file.entry); !begun) return begun;
+    if (auto written = writer.write(file.content); !written) return written;
+  }
+  return {};
+}
+
+// Reads from the disk or the file server, not from the page cache.
+Result<Json> read_back(std::FILE* file, const std::string& path) {
+  const off_t bytes = ::ftello(file);
+  ::posix_fadvise(::fileno(file), 0, 0, POSIX_FADV_DONTNEED);
+  const auto contents = read_backup_file(file, "");
+  if (!contents) return failure("reading it back has failed: " + contents.error().text);
+  Json record{{"file", path}, {"bytes", static_cast<std::uint64_t>(bytes)}};
+  record.update(to_json(contents->backup));
+  record["has_config"] = !contents->config.empty();
+  return record;
+}
+
+}  // namespace
+
+Result<void> check_backup_place(const std::string& path) {
+  std::error_code ignored;  // Writing reports a path that cannot be resolved.
+  const std::string real = fs::weakly_canonical(path, ignored).string() + "/";
+  for (const std::string own :
+       {kConfigDirectory, "/var/lib/tandemq", "/var/log/tandemq", "/run/tandemq"})
+    if (real.starts_with(own + "/"))
+      return failure("'apt purge' deletes " + own +
+                     "; choose another directory, best on another machine");
+  return {};
+}
+
+tl::expected<Json, CommandFailure> create_backup_file(
+    const AdminClient& client, const std::string& path, bool with_config, Instant now,
+    const std::function<void(const std::string&)>& progress) {
+  const OwnedPath directory(parent_directory(path));
+  const auto refused = [&](const Error& error) {
+    std::string text = "No backup was written to " + path + ": " + directory.shown(error.text);
+    return tl::unexpected(
+        CommandFailure{CommandFailure::Kind::refused, text.ends_with('.') ? text : text + "."});
+  };
+  const auto pinned = check_backup_place(path).and_then([&] { return directory.for_root(); });
+  if (!pinned) return refused(pinned.error());
+  const std::string target = *pinned + "/" + fs::path(path).filename().string();
+  catch_interruptions();
+  UnfinishedBackup output;
+  Result<void> done = output.open(target);
+  BackupWriter writer(output.file());
+  if (done && with_config) done = add_config(writer);
+  if (!done) return refused(done.error());
+
+  StoreReceiver receiver(writer, now, progress);
+  const auto streamed =
+      client.run("backup stream", Json::object(), false, [&](std::string_view line) {
+        done = receiver.on_line(line);
+        return done.has_value();
+      });
+  if (!streamed) return tl::unexpected(streamed.error());
+  if (done && !receiver.is_complete()) done = failure("the broker has not sent the whole store");
+  if (done) done = writer.finish();
+  if (!done) return refused(done.error());
+  progress("verifying " + path);
+  const auto record = read_back(output.file(), path);
+  if (!record) return refused(record.error());
+  if (auto renamed = output.rename_to(target); !renamed) return refused(renamed.error());
+  return *record;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,206 @@
+#include "cli/data/mosquitto_import.hpp"
+
+#include "cli/data/import_sender.hpp"
+#include "cli/data/offline_broker.hpp"
+#include "cli/data/transfer.hpp"
+#include "cli/settings_source.hpp"
+#include "cli/status.hpp"
+#include "config/finding.hpp"
+#include "migrate/mosquitto/mosquitto_db.hpp"
+#include "migrate/mosquitto/mosquitto_sqlite.hpp"
+#include "os/path_owner.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <iostream>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::uint64_t kReleaseEvery = 10'000;  // Lines.
+
+// The file as it is on the disk: of any size, and without a copy in memory.
+class MappedFile {
+ public:
+  explicit MappedFile(const std::string& path) {
+    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (file < 0) return;
+    struct stat about {};
+    is_open_ = ::fstat(file, &about) == 0 && S_ISREG(about.st_mode);
+    size_ = is_open_ ? static_cast<std::size_t>(about.st_size) : 0;
+    if (size_ > 0) data_ = ::mmap(nullptr, size_, PROT_READ, MAP_PRIVATE, file, 0);
+    is_open_ = is_open_ && data_ != MAP_FAILED;
+    ::close(file);
+  }
+  ~MappedFile() {
+    if (is_open_ && size_ > 0) ::munmap(data_, size_);
+  }
+  MappedFile(const MappedFile&) = delete;
+  MappedFile& operator=(const MappedFile&) = delete;
+
+  [[nodiscard]] bool is_open() const { return is_open_; }
+  [[nodiscard]] ByteView bytes() const { return {static_cast<const char*>(data_), size_}; }
+  // What was read leaves the memory of this process. It is read again if it is needed.
+  void release() const {
+    if (size_ > 0) ::madvise(data_, size_, MADV_DONTNEED);
+  }
+
+ private:
+  void* data_ = nullptr;
+  std::size_t size_ = 0;
+  bool is_open_ = false;
+};
+
+// When it was written last, with the file that SQLite keeps beside it.
+Instant written_at(const std::string& path, Instant now) {
+  Instant latest{0};
+  for (const std::string& one : {path, path + "-wal"}) {
+    struct stat about {};
+    if (::stat(one.c_str(), &about) != 0) continue;
+    const std::int64_t ms = about.st_mtim.tv_sec * 1'000 + about.st_mtim.tv_nsec / 1'000'000;
+    latest = std::max(latest, Instant{ms});
+  }
+  return std::min(latest, now);
+}
+
+Result<std::vector<std::string>> read_db(const std::string& path, const MosquittoFile& about,
+                                         const MosquittoSinks& sinks) {
+  const MappedFile file(path);
+  if (!file.is_open())
+    return failure("'" + path + "' cannot be read: " + std::strerror(errno) + ".");
+  const bool is_sqlite = file.bytes().starts_with("SQLite format 3");
+  std::uint64_t lines = 0;
+  const auto take = [&](Line&& line) {
+    if (lines++ % kReleaseEvery == 0) file.release();
+    sinks.broker(std::move(line));
+  };
+  auto report = is_sqlite ? read_mosquitto_sqlite(path, about, sinks)
+                          : read_mosquitto_db(file.bytes(), about,
+                                              {take, sinks.bridges, [&] { file.release(); }});
+  if (report) return report;
+  return failure("'" + path + "' cannot be imported: " + report.error().text);
+}
+
+// Where the lines go: a running broker, or the store of one that does not run.
+class ImportTarget {
+ public:
+  // `config`: the configuration of a broker that does not run; empty: take the one that answers.
+  static Result<ImportTarget> find(const AdminClient& client, const std::string& config) {
+    ImportTarget target;
+    const auto status = client.ask("status", Json::object());
+    if (config.empty() && (status || status.error().kind != CommandFailure::Kind::no_broker)) {
+      target.send_ = send_to(client);
+      const auto settings = ask_settings(client);
+      if (!settings) return failure(settings.error().text);
+      target.data_dir_ = settings->config.data_dir;
+      target.user_ = client.broker_user();
+      return target;
+    }
+    const LoadedConfig read = read_settings(config.empty() ? kConfigFile : config);
+    if (any_error(read.findings)) return failure("\n" + report_of(read.findings));
+    auto opened = OfflineBroker::open(read.config);
+    if (!opened) return tl::unexpected(std::move(opened.error()));
+    target.data_dir_ = read.config.data_dir;
+    target.user_ = owner_of(read.config.data_dir);
+    target.offline_ = std::move(*opened);
+    target.send_ = [broker = target.offline_.get()](
+                       const Json& arguments) -> tl::expected<Json, CommandFailure> {
+      auto answer = broker->import_lines(arguments);
+      if (answer) return *std::move(answer);
+      return tl::unexpected(CommandFailure{CommandFailure::Kind::refused, answer.error().text});
+    };
+    return target;
+  }
+
+  [[nodiscard]] const ImportSender::Send& send() const { return send_; }
+  [[nodiscard]] std::string bridges_path() const { return data_dir_ + "/mosquitto-bridges.jsonl"; }
+  void open_bridges(std::ofstream& file) const {
+    const ActingAs acting(user_);
+    file.open(bridges_path(), std::ios::trunc);
+  }
+  [[nodiscard]] bool is_offline() const { return offline_ != nullptr; }
+  Result<void> keep() { return offline_ ? offline_->keep() : Result<void>(); }
+
+ private:
+  std::unique_ptr<OfflineBroker> offline_;
+  ImportSender::Send send_;
+  std::string data_dir_;
+  UnixUser user_;  // The broker's.
+};
+
+// Prints the first refusals in full, and counts the others.
+class Refusals {
+ public:
+  void add(const std::string& why) {
+    constexpr std::uint64_t kShown = 20;
+    if (++count_ <= kShown) inform("refused: " + why);
+    if (count_ == kShown + 1) std::cerr << "More lines were refused; the summary counts them.\n";
+  }
+
+ private:
+  std::uint64_t count_ = 0;
+};
+
+void print_report(const std::vector<std::string>& report) {
+  for (const std::string& sentence : report) inform(sentence);
+}
+
+int check_db(const std::string& path, const MosquittoFile& about) {
+  std::uint64_t count = 0;
+  const auto report = read_db(path, about, {[&](Line&&) { ++count; }, [](Line&&) {}});
+  if (!report) return complain(kRefused, report.error().text);
+  print_report(*report);
+  std::cerr << count << " lines would be imported.\n";
+  return kDone;
+}
+
+}  // namespace
+
+int import_mosquitto_db(const AdminClient& client, const Request& request, const std::string& path,
+                        MosquittoFile about) {
+  about.written_at = written_at(path, about.now);
+  if (request.arguments.value("dry_run", false)) return check_db(path, about);
+  auto target = ImportTarget::find(client, request.arguments.value("config", std::string()));
+  if (!target) return complain(kRefused, target.error().text);
+  Refusals refusals;
+  const bool replace = request.arguments.value("replace", false);
+  ImportSender sender(target->send(), replace ? SessionHere::replace : SessionHere::merge,
+                      [&](std::uint64_t, const std::string& why) { refusals.add(why); });
+  Progress progress("lines sent");
+  ImportSender::Sent sent;
+  const auto to_broker = [&](Line&& line) {
+    if (sent) sent = sender.add(line_text(line));
+    progress.show(sender.lines());
+  };
+  std::ofstream bridges;
+  const auto to_file = [&](Line&& line) {
+    if (!bridges.is_open() && bridges.good()) target->open_bridges(bridges);
+    bridges << line_text(line) << "\n";
+  };
+  const auto report = read_db(path, about, {to_broker, to_file});
+  if (!report) return complain(kRefused, report.error().text);
+  if (sent) sent = sender.finish();
+  if (!sent) return complain(sent.error());
+  if (bridges.is_open() ? !bridges.flush() : bridges.fail())
+    return complain(kRefused, "'" + target->bridges_path() + "' cannot be written.");
+  if (const auto kept = target->keep(); !kept) return complain(kRefused, kept.error().text);
+  print_report(*report);
+  if (bridges.is_open())
+    std::cerr << "The sessions of bridges are in " << target->bridges_path() << ".\n";
+  std::cerr << summary_of(request, sender, about.now);
+  if (target->is_offline())
+    std::cerr << "The import is complete. Start the broker now: systemctl start tandemq\n";
+  return sender.refused_count() == 0 ? kDone : kRefused;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,59 @@
+#include "cli/data/offline.hpp"
+
+#include "base/ensure.hpp"
+#include "os/files.hpp"
+#include "os/path_owner.hpp"
+#include "recovery/reports.hpp"
+
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+using Say = std::function<void(const std::string&)>;
+
+Result<OfflineAnswer> show_store(const std::string& folder) {
+  RocksOptions options;
+  options.folder = folder;
+  options.create_if_missing = false;
+  options.may_rebuild = false;
+  const auto store = RocksStore::open(std::move(options));
+  if (!store) return tl::unexpected(store.error());
+  OfflineAnswer answer{to_json((*store)->info(), tables_at_of(**store)), {}};
+  std::error_code error;
+  const auto space = std::filesystem::space(folder, error);
+  if (!error) answer.record["disk_free_bytes"] = space.available;
+  return answer;
+}
+
+Result<OfflineAnswer> verify(const std::string& folder, const Say& progress) {
+  const auto verified = verify_folder(folder, progress);
+  if (!verified) return tl::unexpected(verified.error());
+  OfflineAnswer answer{to_json(*verified), {}};
+  for (const Damage& damage : verified->damage)
+    answer.findings.push_back("damaged: " + damage.where + ": " + damage.what);
+  for (const std::string& sentence : verified->broken)
+    answer.findings.push_back("broken invariant: " + sentence);
+  return answer;
+}
+
+}  // namespace
+
+Result<OfflineAnswer> answer_offline(const Command& command, const Json& arguments,
+                                     const Say& progress) {
+  const bool shows = command.name == "store info";
+  ENSURE(shows || command.name == "store verify", "every command that is done offline stands here");
+  // RocksDB writes to a store when it opens it.
+  const OwnedPath store(text_of(arguments, "data_dir") + "/store");
+  const std::string folder = store.for_owner();
+  become(store.owner());
+  auto answer = check_no_links(folder).and_then(
+      [&] { return shows ? show_store(folder) : verify(folder, progress); });
+  if (!answer) return failure(store.shown(answer.error().text));
+  for (std::string& finding : answer->findings) finding = store.shown(finding);
+  return answer;
+}
+
+}  // namespace tandemq

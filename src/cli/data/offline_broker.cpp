@@ -1,0 +1,156 @@
+#include "cli/data/offline_broker.hpp"
+
+#include "config/files.hpp"
+#include "failover/standing.hpp"
+#include "os/files.hpp"
+#include "recovery/recover.hpp"
+#include "recovery/restore.hpp"
+#include "replication/node_state.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Only the data of a broker without a standby may change behind its back.
+Result<NodeState> lone_node_state(const std::string& data_dir) {
+  auto found = read_node_state(data_dir);
+  if (!found) return tl::unexpected(std::move(found.error()));
+  NodeState node = std::move(*found).value_or(NodeState{});
+  const bool is_new = node.node.empty();
+  const bool is_lone = node.role == NodeState::Role::solo && node.sync == NodeState::Sync::none &&
+                       node.damage != NodeState::Damage::incomplete;
+  if ((!is_new && !is_lone) || is_restored(data_dir))
+    return failure("The data in " + data_dir +
+                   " belong to a pair, or come from a backup. Start the broker and run this "
+                   "command again: then both nodes get the data.");
+  return node;
+}
+
+// No client waits for them. They are in the store, where the broker finds them.
+Config without_bodies(Config config) {
+  config.memory.bodies_max_bytes = 0;
+  return config;
+}
+
+}  // namespace
+
+OfflineBroker::OfflineBroker(const Config& config)
+    : config_(without_bodies(config)),
+      owner_(owner_of(config.data_dir)),
+      store_folder_(config.data_dir + "/store"),
+      copy_folder_(config.data_dir + "/import.tmp") {}
+
+OfflineBroker::~OfflineBroker() {
+  const ActingAs acting(owner_);
+  primary_.reset();
+  store_.reset();
+  std::error_code ignored;
+  fs::remove_all(copy_folder_, ignored);
+}
+
+Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config) {
+  const ActingAs acting(owner_of(config.data_dir));
+  std::error_code error;
+  fs::create_directories(config.data_dir, error);
+  if (error) return failure(config.data_dir + " cannot be made: " + error.message() + ".");
+  const auto node = lone_node_state(config.data_dir);
+  if (!node) return tl::unexpected(node.error());
+  std::unique_ptr<OfflineBroker> broker(new OfflineBroker(config));
+  broker->ahead_ms_ = node->log_ahead_ms;
+  Result<void> done = broker->copy_store();
+  if (done) done = broker->recover_copy(node->term_seen);
+  if (!done) return tl::unexpected(std::move(done.error()));
+  return broker;
+}
+
+Result<void> OfflineBroker::copy_store() const {
+  std::error_code error;
+  fs::remove_all(copy_folder_, error);  // Of an import that was interrupted.
+  if (error) return failure(copy_folder_ + " cannot be removed: " + error.message() + ".");
+  if (!fs::exists(store_folder_, error)) return {};
+  RocksOptions options;
+  options.folder = store_folder_;
+  const auto store = RocksStore::open(std::move(options));
+  if (!store)
+    return failure(
+        "The store cannot be opened. If a broker is starting, run this command again "
+        "when it serves clients. " +
+        store.error().text);
+  return (*store)->checkpoint(copy_folder_);
+}
+
+Result<void> OfflineBroker::recover_copy(Term term_seen) {
+  RocksOptions options;
+  options.folder = copy_folder_;
+  auto store = RocksStore::open(std::move(options));
+  if (!store) return tl::unexpected(std::move(store.error()));
+  store_ = std::move(*store);
+  RecoverOptions how;
+  how.bodies_max_bytes = config_.memory.bodies_max_bytes;
+  const Recovery recovery = recover(*store_, state_, how);
+  if (!recovery.damage.empty() || !recovery.broken.empty())
+    return failure("A part of the data cannot be read:\n" + report_of(recovery));
+  const std::string node = config_.node_id.empty() ? node_id_of_host() : config_.node_id;
+  const Term term =
+      failover::next_term(std::max(term_seen, recovery.position.term), term_number_of(node), false);
+  primary_ = std::make_unique<Primary>(state_, config_, std::make_shared<const Access>(Policy{}),
+                                       term, recovery.position, recovery.tables_at);
+  primary_->start(now());
+  commit();
+  return {};
+}
+
+Instant OfflineBroker::now() const {
+  const auto since = std::chrono::system_clock::now().time_since_epoch();
+  return Instant{std::chrono::duration_cast<std::chrono::milliseconds>(since).count() + ahead_ms_};
+}
+
+void OfflineBroker::commit() {
+  if (const auto record = primary_->seal(now())) store_->append({&*record, 1});
+  primary_->committed(primary_->position().lsn);
+  primary_->take_outputs();
+  const auto changes = primary_->take_tables();
+  if (!changes) return;
+  store_->write_tables(*changes);
+  primary_->tables_written();
+}
+
+Result<Json> OfflineBroker::import_lines(const Json& arguments) {
+  const ActingAs acting(owner_);
+  const auto page = read_import_page(arguments, ahead_ms_);
+  if (!page) return tl::unexpected(page.error());
+  std::error_code error;
+  const auto space = fs::space(config_.data_dir, error);
+  primary_->broker().set_disk_low(!error && space.available < config_.store.low_bytes);
+  Step step(primary_->broker().context(), now(), primary_->effects());
+  auto answer = desk_.take(step, *page);
+  commit();
+  if (!answer) return tl::unexpected(std::move(answer.error()));
+  return to_json(*page, std::move(*answer));
+}
+
+// A node that starts finishes the last step if this process could not.
+Result<void> OfflineBroker::keep() {
+  const ActingAs acting(owner_);
+  store_->sync();
+  primary_.reset();
+  store_.reset();
+  const std::string fresh = store_folder_ + ".new";
+  const std::string old = copy_folder_ + ".old";
+  std::error_code error;
+  fs::rename(copy_folder_, fresh, error);
+  if (!error && fs::exists(store_folder_)) fs::rename(store_folder_, old, error);
+  if (!error) fs::rename(fresh, store_folder_, error);
+  if (error) return failure("The store cannot be put in place: " + error.message() + ".");
+  fs::remove_all(old, error);
+  return sync_folder(config_.data_dir);
+}
+
+}  // namespace tandemq

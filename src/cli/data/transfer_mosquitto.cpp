@@ -1,0 +1,139 @@
+// import mosquitto: its configuration becomes text; cli/data/mosquitto_import takes its database.
+#include "base/utf8.hpp"
+#include "cli/data/mosquitto_conf_files.hpp"
+#include "cli/data/mosquitto_import.hpp"
+#include "cli/data/transfer.hpp"
+#include "cli/status.hpp"
+#include "cli/terminal.hpp"
+#include "config/files.hpp"
+#include "migrate/mosquitto/mosquitto_conf.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <fstream>
+#include <iostream>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+constexpr const char* kMosquittoConf = "/etc/mosquitto/mosquitto.conf";
+constexpr const char* kTranslatedConf = "/etc/tandemq/conf.d/60-mosquitto.conf";
+
+// The files of a folder that an include_dir takes in, in the order of their names.
+Result<std::vector<MosquittoText>> read_folder(const std::string& folder) {
+  std::vector<std::string> paths;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
+       entry.increment(error))
+    if (entry->path().extension() == ".conf") paths.push_back(entry->path().string());
+  if (error) return failure("The folder '" + folder + "' cannot be read: " + error.message() + ".");
+  std::ranges::sort(paths);
+  std::vector<MosquittoText> texts;
+  for (const std::string& path : paths) {
+    auto text = read_text_file(path);
+    if (!text) return tl::unexpected(std::move(text.error()));
+    texts.push_back({path, std::move(*text), folder});
+  }
+  return texts;
+}
+
+Result<MosquittoConf> read_conf(const std::string& path, const MosquittoTarget& target) {
+  auto main_text = read_text_file(path);
+  if (!main_text) return tl::unexpected(std::move(main_text.error()));
+  const std::vector<std::string> folders = included_folders(*main_text);
+  std::vector<MosquittoText> texts = {{path, std::move(*main_text), {}}};
+  for (const std::string& folder : folders) {
+    auto included = read_folder(folder);
+    if (!included) return tl::unexpected(std::move(included.error()));
+    std::ranges::move(*included, std::back_inserter(texts));
+  }
+  return translate_mosquitto_conf(texts, target);
+}
+
+std::string translated_text(const MosquittoConf& conf, const std::string& path) {
+  std::string text = "# Translated from " + path + ".\n";
+  for (const std::string& line : conf.lines) text += line + "\n";
+  return text;
+}
+
+// Writes the translation to `out`, or prints it.
+Result<void> put_conf(const MosquittoConf& conf, const std::string& path, const std::string& out,
+                      bool is_dry) {
+  std::cerr << harmless_lines(report_of(conf));
+  const std::string text = translated_text(conf, path);
+  if (!out.empty() && !is_dry) return write_mosquitto_conf(conf, out, text);
+  const bool is_terminal = screen_of_output().columns > 0;  // A file needs the exact bytes.
+  std::cout << (is_terminal ? harmless_lines(text) : text) << std::flush;
+  if (out.empty() && !conf.files.empty())
+    std::cerr << "\nSome of these files are new. --out=FILE writes them.\n";
+  return {};
+}
+
+// max_queued_messages of Mosquitto, as far as the configuration changes it.
+std::size_t queue_max_of(const MosquittoConf& conf) {
+  constexpr std::string_view kKey = "limits.max_queued_messages = ";
+  std::size_t count = MosquittoFile().queue_max;
+  for (const std::string& line : conf.lines)
+    if (line.starts_with(kKey))
+      std::from_chars(line.data() + kKey.size(), line.data() + line.size(), count);
+  return count;
+}
+
+// The process of the Mosquitto that uses this configuration; empty: it does not run.
+std::string running_mosquitto(const std::string& conf_path) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
+       entry.increment(error)) {
+    std::ifstream file(entry->path() / "cmdline", std::ios::binary);
+    std::vector<std::string> words;
+    for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
+    if (words.empty() || !words[0].ends_with("mosquitto")) continue;
+    if (std::ranges::find(words, conf_path) != words.end()) return entry->path().filename();
+  }
+  return {};
+}
+
+}  // namespace
+
+int run_import_mosquitto(const AdminClient& client, const Request& request, Instant now) {
+  const Json& arguments = request.arguments;
+  std::string conf_path = arguments.value("conf", std::string());
+  std::string db_path = arguments.value("db", std::string());
+  std::string out = arguments.value("out", std::string());
+  const bool is_dry = arguments.value("dry_run", false);
+  const bool is_whole = conf_path.empty() && db_path.empty();
+  if (is_whole) conf_path = kMosquittoConf;
+  if (is_whole && out.empty()) out = kTranslatedConf;
+  MosquittoFile about;
+  about.now = now;
+  if (!conf_path.empty()) {
+    const auto conf = read_conf(conf_path, mosquitto_target(client, out));
+    if (!conf) return complain(kRefused, conf.error().text);
+    // A translation that is there has been read, and perhaps changed, by a person.
+    if (is_whole && !is_dry && std::filesystem::exists(out))
+      std::cerr << out << " is there already and stays as it is.\n";
+    else if (auto put = put_conf(*conf, conf_path, out, is_dry); !put)
+      return complain(kRefused, put.error().text);
+    if (db_path.empty()) db_path = conf->database;
+    about.queue_max = queue_max_of(*conf);
+    about.bridges = conf->bridge_sessions;
+  }
+  if (arguments.value("no_db", false)) return kDone;
+  if (db_path.empty())
+    return complain(kRefused,
+                    "The configuration names no mosquitto.db: Mosquitto keeps nothing, or --db has "
+                    "to say where it is.");
+  // A database that was named with --db may be a copy.
+  const std::string process =
+      is_dry || arguments.contains("db") ? std::string() : running_mosquitto(conf_path);
+  if (!process.empty())
+    return complain(kRefused, "Mosquitto is running (process " + process +
+                                  "), so its database is not complete. Stop it and run this "
+                                  "command again: systemctl disable --now mosquitto");
+  return import_mosquitto_db(client, request, db_path, about);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,476 @@
+#include "cli/doctor/checks.hpp"
+
+#include "base/file_shares.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "failover/machine.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+namespace tandemq::doctor {
+namespace {
+
+constexpr std::uint64_t kFullPercent = 85;  // Of the connections that are possible.
+constexpr std::int64_t kClocksApart_ms = 1'000;
+constexpr std::int64_t kClocksFarApart_ms = 60'000;
+constexpr std::string_view kNobodyLeads = "nobody leads";  // As status has it.
+
+std::string megabytes(std::uint64_t bytes) {
+  return std::to_string(bytes >> 20U) + " MB";
+}
+
+bool runs(const Facts& facts) {
+  return facts.no_answer.empty();
+}
+
+bool has_peer(const Facts& facts) {
+  return facts.config && !facts.config->replication.peer.empty();
+}
+
+void check_daemon(const Facts& facts, Report& report) {
+  if (!runs(facts))
+    return report.error(
+        facts.no_answer +
+        " Start it with 'systemctl start tandemq'; 'journalctl -u tandemq' says why "
+        "it ended.");
+  if (facts.version != facts.own_version)
+    return report.warning("tandemqd is " + facts.version + ", tandemqctl is " + facts.own_version +
+                          ": restart tandemqd after an upgrade");
+  report.ok("tandemqd " + facts.version + " answers");
+}
+
+void check_configuration(const Facts& facts, Report& report) {
+  for (const Finding& finding : facts.config_findings) {
+    if (finding.weight == Finding::Weight::error) {
+      report.error(finding.text);
+    } else {
+      report.warning(finding.text);
+    }
+  }
+  if (!facts.config) return report.error("no configuration file was found: name it with --config");
+  if (facts.config_findings.empty()) report.ok("the configuration is valid");
+}
+
+void check_data(const Facts& facts, Report& report) {
+  if (!facts.config) return;
+  const StoreConfig& store = facts.config->store;
+  const std::string& folder = facts.config->data_dir;
+  if (!facts.data_dir_exists)
+    return report.error("data.dir = " + folder +
+                        " does not exist or cannot be read: create it for the user of tandemqd, or "
+                        "run doctor as root");
+  const std::string room =
+      "the disk of data.dir = " + folder + " has " + megabytes(facts.disk_free_bytes) + " free";
+  if (facts.disk_free_bytes < store.floor_bytes)
+    return report.error(
+        room + ", store.floor_bytes is " + megabytes(store.floor_bytes) +
+        ": tandemqd does not start; free some space (data.dir/quarantine, old backups)");
+  if (facts.disk_free_bytes < store.low_bytes)
+    return report.error(
+        room + ", store.low_bytes is " + megabytes(store.low_bytes) +
+        ": new messages are refused; free some space (data.dir/quarantine, old backups)");
+  if (facts.disk_free_bytes < 2 * store.low_bytes)
+    return report.warning(room + ", and below " + megabytes(store.low_bytes) +
+                          " (store.low_bytes) new messages are refused: free some space");
+  report.ok(room);
+}
+
+void check_files_max(const Facts& facts, Report& report) {
+  if (!facts.config || facts.files_max == 0) return;
+  const std::uint32_t most = share_files(facts.files_max).clients;
+  const std::uint32_t wanted = facts.config->limits.max_connections;
+  const std::string may = "tandemqd may open " + std::to_string(facts.files_max) +
+                          " files, enough for " + std::to_string(most) + " clients";
+  if (most < wanted)
+    return report.warning(may + ", but limits.max_connections is " + std::to_string(wanted) +
+                          ": raise LimitNOFILE of the service, or lower limits.max_connections");
+  report.ok(may);
+}
+
+// After a failover all clients connect within a second.
+void check_kernel(const Facts& facts, Report& report) {
+  constexpr std::uint64_t kAcceptQueue = 1'024;
+  const KernelFacts& kernel = facts.kernel;
+  if (!kernel.accept_queue) return;
+  const std::size_t before = report.count();
+  if (*kernel.accept_queue < kAcceptQueue)
+    report.warning(
+        "only " + std::to_string(*kernel.accept_queue) +
+        " clients can wait to be accepted: when all of them reconnect at once, some need "
+        "seconds. Set net.core.somaxconn = 4096 in /etc/sysctl.d");
+  if (kernel.tracked && kernel.tracked_max && *kernel.tracked_max > 0 &&
+      *kernel.tracked * 100 >= *kernel.tracked_max * kFullPercent)
+    report.warning("the firewall tracks " + std::to_string(*kernel.tracked) + " of at most " +
+                   std::to_string(*kernel.tracked_max) +
+                   " connections, and then drops new ones: raise net.netfilter.nf_conntrack_max");
+  if (kernel.tracks_others == 0U && facts.config && !facts.config->replication.peer.empty())
+    report.warning(
+        "net.netfilter.nf_conntrack_tcp_loose is 0: if the firewall drops invalid packets, idle "
+        "clients do not notice a failover before their next message. Set it to 1");
+  if (report.count() == before) report.ok("the kernel lets all clients reconnect at once");
+}
+
+void check_connections(const Facts& facts, Report& report) {
+  if (facts.connections_max == 0) return;
+  const std::string are = std::to_string(facts.connections) + " of " +
+                          std::to_string(facts.connections_max) +
+                          " possible clients are connected (limits.max_connections)";
+  constexpr const char* kMore =
+      ": raise limits.max_connections, LimitNOFILE of the service or its memory, or find clients "
+      "that connect without need ('tandemqctl clients list')";
+  const std::string refused =
+      facts.connections_refused == 0
+          ? ""
+          : ", and " + std::to_string(facts.connections_refused) + " connections were refused";
+  if (facts.connections * 100 >= facts.connections_max * kFullPercent)
+    return report.warning(are + refused + kMore);
+  report.ok(are + refused);
+}
+
+void check_memory(const Facts& facts, Report& report) {
+  if (facts.memory_pressure.empty()) return;
+  const std::string most = megabytes(facts.memory_max_bytes) + " (memory.max_bytes)";
+  constexpr const char* kMore =
+      ": find the clients that publish most ('tandemqctl clients top'), give the process more "
+      "memory, or "
+      "lower limits.max_queued_bytes and limits.message_rate";
+  if (facts.memory_pressure == "connections")
+    return report.error("memory use is near " + most + ": new clients are refused" + kMore);
+  if (facts.memory_pressure == "publishers")
+    return report.warning("memory use is near " + most +
+                          ": the broker does not read from the clients that publish most" + kMore);
+  report.ok("memory is well below " + most);
+}
+
+void check_secret_file(const char* key, const std::string& path, const FileFacts& file,
+                       Report& report) {
+  if (path.empty()) return;
+  const std::string named = std::string(key) + " = " + path;
+  if (!file.unreadable.empty())
+    return report.warning(named + " cannot be read: " + file.unreadable + "; run doctor as root");
+  if (!file.exists)
+    return report.error(named +
+                        " does not exist: copy it from the other node, or make one for both with "
+                        "'openssl rand -hex 32'");
+  if (file.readable_by_others)
+    return report.warning(named + " can be read by other users: run 'chmod 600' on it");
+  report.ok(named + " can be read only by its owner");
+}
+
+void check_secrets(const Facts& facts, Report& report) {
+  if (!facts.config) return;
+  const ReplicationConfig& replication = facts.config->replication;
+  check_secret_file("replication.secret_file", replication.secret_file, facts.secret, report);
+  check_secret_file("replication.tls.key", replication.tls_key, facts.key, report);
+}
+
+constexpr std::int64_t kDayS = 86'400;
+constexpr std::int64_t kSoonDays = 14;  // Before a certificate ends.
+
+void check_certificate(const CertificateFacts& facts, Report& report) {
+  constexpr const char* kRenew = ": renew it, then 'tandemqctl tls reload'";
+  const std::string named = "the certificate of " + facts.listener;
+  const std::int64_t days = facts.expires_in_s / kDayS;
+  if (!facts.problem.empty())
+    return report.error(facts.problem + "; tandemqd does not start with it");
+  if (facts.key_readable_by_all)
+    report.warning(facts.key + " can be read by every user of this machine: run 'chmod 640' on it");
+  for (const std::string& note : facts.notes) report.warning(note);
+  if (facts.expires_in_s <= 0)
+    return report.error(named + " has expired, so clients refuse it" + kRenew);
+  if (days < kSoonDays)
+    return report.warning(named + " expires in " + std::to_string(days) + " days" + kRenew);
+  report.ok(named + " is valid for " + std::to_string(days) + " days");
+}
+
+void check_certificates(const Facts& facts, Report& report) {
+  for (const CertificateFacts& certificate : facts.certificates)
+    check_certificate(certificate, report);
+}
+
+void check_bridge(const BridgeFacts& facts, Report& report) {
+  const std::string named = "bridge '" + facts.name + "' to " + facts.address;
+  const std::int64_t days = facts.expires_in_s / kDayS;
+  if (!facts.problem.empty())
+    return report.error(named + " could not connect from this node: " + facts.problem);
+  if (facts.expires_in_s == 0) return report.ok(named + " has the files that it needs");
+  if (facts.expires_in_s < 0)
+    return report.error(named +
+                        ": our certificate has expired: renew it. The bridge reads it again "
+                        "when it connects");
+  if (days < kSoonDays)
+    return report.warning(named + ": our certificate expires in " + std::to_string(days) +
+                          " days: renew it, on both nodes");
+  report.ok(named + ": our certificate is valid for " + std::to_string(days) + " days");
+}
+
+void check_bridges(const Facts& facts, Report& report) {
+  for (const BridgeFacts& bridge : facts.bridges) check_bridge(bridge, report);
+  for (const std::string& sentence : facts.unreached_sites)
+    report.warning(sentence +
+                   ". After a failover this bridge would not work: 'tandemqctl bridge "
+                   "test NAME' shows all steps");
+}
+
+void check_peer(const Facts& facts, Report& report) {
+  if (!facts.config || !facts.config->follower.of.empty()) return;
+  const std::string& peer = facts.config->replication.peer;
+  if (peer.empty())
+    return report.ok(
+        "this is a single node (replication.peer is not set): no other node can take over");
+  if (facts.peer_is_self)
+    return report.error("replication.peer = " + peer +
+                        " is the address of this node: set the address of the other one");
+  if (!runs(facts)) return;
+  if (facts.peer_connected) return report.ok("the other node at " + peer + " is connected");
+  if (facts.phase == kNobodyLeads) return report.ok("the other node at " + peer + " answers");
+  const bool has_problem = !facts.peer_problem.empty();
+  report.error(
+      "the other node at " + peer + " is not connected" +
+      (has_problem
+           ? ": " + facts.peer_problem
+           : std::string(": check that tandemqd is running there, and that its firewall allows " +
+                         peer)));
+}
+
+void check_pair(const Facts& facts, Report& report) {
+  if (!has_peer(facts) || !runs(facts)) return;
+  if (!facts.waits.empty()) return report.error(facts.waits);
+  if (facts.phase == kNobodyLeads)
+    return report.error(
+        "neither node leads: compare 'tandemqctl status' on both, and run 'tandemqctl promote' on "
+        "the one with the higher log position");
+  const TakeoverFacts& takeover = facts.takeover;
+  const std::string why_not =
+      "the standby could not take over: " + takeover.reason + ". " + takeover.remedy;
+  if (takeover.state == "blocked") return report.error(why_not);
+  if (facts.failover_role == "stalled")
+    return report.error(
+        "the standby is lost, and clients wait for their acknowledgements: start it, or see "
+        "'tandemqctl status' for what the primary waits for");
+  if (takeover.state.empty())
+    return report.warning(
+        "this version of tandemqd does not say whether the standby could take over: run "
+        "'tandemqctl restart'");
+  if (takeover.state != "ready" && takeover.state != "manual") return report.warning(why_not);
+  report.ok("both nodes have the same data, and the standby could take over");
+}
+
+void check_versions(const Facts& facts, Report& report) {
+  if (facts.peer_version.empty()) return;
+  if (facts.peer_version != facts.version)
+    return report.warning("the other node runs " + facts.peer_version + ", this one " +
+                          facts.version + ": upgrade the older one, the standby first");
+  report.ok("both nodes run " + facts.version);
+}
+
+void check_clocks(const Facts& facts, Report& report) {
+  if (!facts.clock_offset_ms) return;
+  const std::int64_t apart_ms = std::abs(*facts.clock_offset_ms);
+  if (apart_ms < kClocksApart_ms)
+    return report.ok("the clocks of both nodes are within a second of each other");
+  const std::string text =
+      "the clock of the other node is " + std::to_string(apart_ms) + " ms " +
+      (*facts.clock_offset_ms > 0 ? "ahead of" : "behind") +
+      " the one here, so messages and sessions would expire at the wrong time after a failover: "
+      "set both with NTP (chrony), then restart tandemqd on the node whose clock was wrong";
+  if (apart_ms < kClocksFarApart_ms) return report.warning(text);
+  report.error(text);
+}
+
+void check_witness(const Facts& facts, Report& report) {
+  if (!facts.witness_answers) return;
+  if (*facts.witness_answers && !facts.witness_trouble.empty())
+    return report.error(facts.witness_trouble);
+  if (*facts.witness_answers) return report.ok("the witness answers");
+  report.error("the witness does not work, so after a failure neither node would serve clients: " +
+               (facts.witness_trouble.empty() ? "it has not answered yet" : facts.witness_trouble));
+}
+
+// What two nodes alone cannot guarantee.
+void check_policy(const Facts& facts, Report& report) {
+  if (!has_peer(facts) || !facts.config->witness.etcd.empty()) return;
+  switch (failover::settings_of(*facts.config).policy) {
+    case FailoverPolicy::automatic:
+    case FailoverPolicy::heartbeat:
+      return report.ok(
+          "failover.policy heartbeat: if the connection between the nodes is cut and both are "
+          "alive, both lead until it is back");
+    case FailoverPolicy::gateway:
+      return report.ok(
+          "failover.policy gateway: if the nodes lose each other and both still reach a gateway, "
+          "both lead until they meet again");
+    case FailoverPolicy::fence:
+      return report.ok(
+          "failover.policy fence: the standby takes over only if failover.fence_command succeeds; "
+          "test the command");
+    case FailoverPolicy::manual:
+      break;
+  }
+  report.ok("failover.policy manual: the standby takes over only after 'tandemqctl promote'");
+}
+
+void check_wake(const Facts& facts, Report& report) {
+  if (!has_peer(facts) || !facts.net_raw) return;
+  if (*facts.net_raw) return report.ok("tandemqd has CAP_NET_RAW and can wake idle clients");
+  report.warning(
+      "tandemqd has no CAP_NET_RAW: after a failover idle clients reconnect at their next "
+      "keep-alive and not at once; add it to AmbientCapabilities and CapabilityBoundingSet of the "
+      "service");
+}
+
+void check_alike(const Facts& facts, Report& report) {
+  if (!facts.peer_connected) return;
+  std::string keys;
+  for (const std::string& key : facts.different_settings) keys += (keys.empty() ? "" : ", ") + key;
+  if (keys.empty())
+    return report.ok("both nodes have the same users, listeners and failover settings");
+  report.warning("these settings, or the files that they name, are different on the other node: " +
+                 keys + ": make them the same in the files of both nodes");
+}
+
+void check_queues(const Facts& facts, Report& report) {
+  if (!runs(facts) || !facts.leads) return;
+  for (const std::string& queue : facts.full_queues)
+    report.warning(queue +
+                   ": reconnect the client, or delete its session with 'tandemqctl sessions delete "
+                   "CLIENT'. limits.session_expiry_max_s deletes forgotten sessions");
+  if (facts.full_queues.empty()) report.ok("no queue of a session is half full");
+}
+
+void check_sessions(const Facts& facts, Report& report) {
+  constexpr std::uint64_t kMany = 1'000;
+  if (!runs(facts) || !facts.leads) return;
+  if (facts.idle_sessions == 0)
+    return report.ok(std::string("every session has been used within ") + kIdle);
+  std::string text = std::to_string(facts.idle_sessions) + " sessions have not been used for " +
+                     kIdle + ", and " + std::to_string(facts.idle_messages) +
+                     " messages wait in them";
+  if (facts.idle_messages > 0) text += ", most for client '" + facts.idle_client + "'";
+  if (facts.idle_messages == 0 && facts.idle_sessions < kMany) return report.ok(text);
+  report.warning(text + ": 'tandemqctl sessions list --idle=" + kIdle +
+                 "' lists them, 'tandemqctl sessions delete CLIENT' deletes one. They expire after "
+                 "limits.session_expiry_v3_s, or after the time that their client has asked for");
+}
+
+void check_problems(const Facts& facts, Report& report) {
+  constexpr std::size_t kShown = 5;
+  if (!facts.problems) return;
+  for (std::size_t i = 0; i < std::min(facts.problems->size(), kShown); ++i)
+    report.warning((*facts.problems)[i]);
+  if (facts.problems->size() > kShown)
+    report.warning(std::to_string(facts.problems->size() - kShown) +
+                   " more problems: 'tandemqctl problems' lists them");
+  if (facts.problems->empty())
+    report.ok(facts.full_queues.empty() ? "no client or address has a problem"
+                                        : "no client or address has any other problem");
+}
+
+void check_logins(const Facts& facts, Report& report) {
+  constexpr std::int64_t kLongWaitMs = 1'000;
+  constexpr std::uint64_t kOften = 10;
+  if (!facts.login_wait_ms) return;
+  if (facts.repeated_logins >= kOften)
+    report.warning("client '" + facts.repeated_client + "' from " + facts.repeated_address +
+                   " keeps trying the same wrong password of user '" + facts.repeated_user + "', " +
+                   std::to_string(facts.repeated_logins) +
+                   " times so far: give the device its new password, or set the old one again "
+                   "with 'tandemqctl passwd set'");
+  if (*facts.login_wait_ms >= kLongWaitMs)
+    return report.warning(
+        "logins wait " + std::to_string(*facts.login_wait_ms) +
+        " ms for a password check: after a reboot of both nodes this is normal for a while; "
+        "otherwise look for wrong logins in the log, or add processors");
+  report.ok("logins are checked without delay");
+}
+
+void check_cold_start(const Facts& facts, Report& report) {
+  constexpr std::uint64_t kLoginWaitS = 25;  // Then a waiting client is disconnected.
+  const ColdStartFacts& cold = facts.cold_start;
+  if (cold.users == 0) return;
+  const std::uint64_t threads = std::max<std::uint64_t>(cold.threads, 1);
+  const std::uint64_t seconds = cold.cpu_ms / threads / 1'000;
+  const std::string takes =
+      "after a power cut, checking the passwords of all users (" + std::to_string(cold.users) +
+      ") takes " +
+      (seconds == 0 ? "less than a second" : "about " + std::to_string(seconds) + " s");
+  if (seconds < kLoginWaitS) return report.ok(takes);
+  report.warning(takes +
+                 ", so some clients have to try again: give devices passwords that need no "
+                 "slow hash, with 'tandemqctl passwd generate --replace'");
+}
+
+// Behind a proxy on this machine every client looks local.
+void check_anonymous(const Facts& facts, Report& report) {
+  if (!facts.config || facts.config->auth.anonymous != "loopback") return;
+  const auto& listeners = facts.config->listeners;
+  const auto open = std::find_if(listeners.begin(), listeners.end(), [](const auto& listener) {
+    return listener.unix_path.empty() && is_local(listener);
+  });
+  if (open == listeners.end()) return;
+  const std::string url = open->url.substr(0, open->url.find('?'));
+  if (facts.proxy.empty()) return report.ok("clients on this machine need no password at " + url);
+  report.warning(facts.proxy + " runs on this machine. If it forwards connections to " + url +
+                 ", all its clients get in without a password: add ?proxy=127.0.0.1 to that "
+                 "listener and let the proxy send the PROXY protocol, or set auth.anonymous = "
+                 "false");
+}
+
+struct Check {
+  std::string_view name;
+  void (*judge)(const Facts& facts, Report& report);
+};
+
+constexpr Check kChecks[] = {
+    {"daemon", check_daemon},
+    {"configuration", check_configuration},
+    {"data", check_data},
+    {"files", check_files_max},
+    {"kernel", check_kernel},
+    {"secrets", check_secrets},
+    {"certificates", check_certificates},
+    {"bridges", check_bridges},
+    {"anonymous", check_anonymous},
+    {"peer", check_peer},
+    {"pair", check_pair},
+    {"followers", check_followers},
+    {"alike", check_alike},
+    {"versions", check_versions},
+    {"clocks", check_clocks},
+    {"vip", check_vip},
+    {"keepalived", check_keepalived},
+    {"policy", check_policy},
+    {"witness", check_witness},
+    {"wake", check_wake},
+    {"memory", check_memory},
+    {"connections", check_connections},
+    {"queues", check_queues},
+    {"sessions", check_sessions},
+    {"logins", check_logins},
+    {"passwords", check_cold_start},
+    {"problems", check_problems},
+};
+
+}  // namespace
+
+void Report::add(Verdict::Level level, std::string text) {
+  std::replace(text.begin(), text.end(), '\n', ' ');
+  verdicts_.push_back({check_, level, std::move(text)});
+}
+
+std::string_view name_of(Verdict::Level level) {
+  constexpr std::string_view kNames[] = {"ok", "warning", "error"};
+  return kNames[static_cast<std::size_t>(level)];
+}
+
+std::vector<Verdict> examine(const Facts& facts) {
+  Report report;
+  for (const Check& check : kChecks) {
+    report.begin(check.name);
+    check.judge(facts, report);
+  }
+  return report.take();
+}
+
+}  // namespace tandemq::doctor

@@ -1,0 +1,452 @@
+#include "cli/config_command.hpp"
+#include "cli/doctor/doctor.hpp"
+
+#include "access/argon2.hpp"
+#include "access/digest.hpp"
+#include "base/version.hpp"
+#include "bridge/bridge_files.hpp"
+#include "broker/telemetry/problems.hpp"
+#include "cli/doctor/checks.hpp"
+#include "cli/printer.hpp"
+#include "cli/settings_source.hpp"
+#include "cli/setup/network.hpp"
+#include "cli/status.hpp"
+#include "cli/terminal.hpp"
+#include "config/admin_address.hpp"
+#include "config/files.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "config/tls/listener_tls.hpp"
+#include "os/path_owner.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include <netdb.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::int64_t kMsPerSecond = 1'000;
+
+template <class Value>
+std::optional<Value> maybe(const Json& object, const char* name) {
+  const auto found = object.find(name);
+  if (found == object.end()) return std::nullopt;
+  return found->template get<Value>();
+}
+
+doctor::FileFacts look_at(const std::string& path) {
+  doctor::FileFacts facts;
+  if (path.empty()) return facts;
+  std::error_code error;
+  const fs::file_status status = fs::status(path, error);
+  facts.exists = fs::exists(status);
+  if (error && status.type() != fs::file_type::not_found) facts.unreadable = error.message();
+  using fs::perms;
+  facts.readable_by_others =
+      (status.permissions() & (perms::group_read | perms::others_read)) != perms::none;
+  return facts;
+}
+
+doctor::FileFacts look_at_folder_of(const std::string& path) {
+  return look_at(path.empty() ? path : fs::path(path).parent_path().string());
+}
+
+// The addresses of a name; none if it has none.
+std::vector<std::string> addresses_of(const std::string& host) {
+  std::vector<std::string> all;
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* list = nullptr;
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &list) != 0) return all;
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(list, ::freeaddrinfo);
+  for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    if (::getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0,
+                      NI_NUMERICHOST) == 0)
+      all.emplace_back(text.data());
+  }
+  return all;
+}
+
+// Whether replication.peer is an address of this node.
+bool is_self(const ReplicationConfig& config) {
+  const auto peer = parse_host_port(config.peer);
+  const auto listen = parse_host_port(config.listen);
+  const auto here = network_addresses();
+  if (!peer || !listen || !here || peer->port != listen->port) return false;
+  const std::vector<std::string> ours = addresses_of(listen->host);
+  const bool everywhere = std::any_of(ours.begin(), ours.end(), [](const std::string& one) {
+    return same_address(one, "0.0.0.0") || same_address(one, "::");
+  });
+  for (const std::string& address : addresses_of(peer->host)) {
+    const auto is_it = [&](const auto& one) { return same_address(one, address); };
+    const auto is_here = [&](const NetworkAddress& one) { return is_it(one.address); };
+    if (std::any_of(ours.begin(), ours.end(), is_it)) return true;
+    if (everywhere && std::any_of(here->begin(), here->end(), is_here)) return true;
+  }
+  return false;
+}
+
+// The first of `names` that a process of this machine has; empty: none.
+std::string running_one(std::initializer_list<std::string_view> names) {
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator("/proc", error)) {
+    const auto text = read_text_file(entry.path().string() + "/comm");
+    for (const std::string_view name : names)
+      if (text && *text == std::string(name) + "\n") return std::string(name);
+  }
+  return {};
+}
+
+// Returns the processor time of `work`, in milliseconds.
+template <class Work>
+double cpu_ms_of(const Work& work) {
+  const std::clock_t began = std::clock();
+  work();
+  return static_cast<double>(std::clock() - began) * kMsPerSecond / CLOCKS_PER_SEC;
+}
+
+// Times one hash of each slow kind on this machine, and scales it to the work that the broker
+// reports.
+doctor::ColdStartFacts estimate_cold_start(const Json& work) {
+  constexpr double kLoginMs = 0.2;  // Without its hash.
+  constexpr std::uint32_t kIterations = 2'000;
+  constexpr std::string_view kSample = "sixteen bytes...";
+  const auto users = work.value("users", std::uint64_t{0});
+  double ms = static_cast<double>(users) * kLoginMs;
+  if (const double kib = work.value("argon2_kib", 0.0); kib > 0) {
+    const Argon2Cost cost;
+    const auto hash = [&] { argon2id(kSample, kSample, cost, kSha256Size); };
+    hash();  // The first hash of a thread also pays for its memory.
+    ms += cpu_ms_of(hash) * kib / (cost.memory_kib * cost.passes);
+  }
+  if (const double iterations = work.value("pbkdf2_iterations", 0.0); iterations > 0) {
+    const auto hash = [&] { pbkdf2_sha256(kSample, kSample, kIterations); };
+    hash();  // The first hash also loads OpenSSL's algorithms.
+    ms += cpu_ms_of(hash) * iterations / kIterations;
+  }
+  return {users, static_cast<std::uint64_t>(ms), work.value("threads", std::uint64_t{1})};
+}
+
+void take_status(const Json& status, doctor::Facts& facts) {
+  facts.version = text_of(status, "version");
+  facts.leads = text_of(status, "role") == "primary";
+  const Json peer = part_of(status, "peer");
+  facts.failover_role = text_of(part_of(status, "failover"), "role");
+  facts.waits = text_of(part_of(status, "failover"), "waits");
+  facts.phase = text_of(part_of(status, "replication"), "phase");
+  facts.in_sync = peer.value("in_sync", false);
+  const Json takeover = part_of(part_of(status, "failover"), "verdict");
+  facts.takeover = {text_of(takeover, "state"), text_of(takeover, "reason"),
+                    text_of(takeover, "remedy")};
+  facts.peer_connected = peer.value("connected", false);
+  facts.peer_problem = text_of(peer, "problem");
+  facts.vip_here = maybe<bool>(part_of(status, "vip"), "here");
+  const Json witness = part_of(status, "witness");
+  facts.witness_answers = maybe<bool>(witness, "answers");
+  facts.witness_trouble = text_of(witness, "trouble");
+  const Json process = part_of(status, "process");
+  facts.files_max = process.value("files_max", std::uint64_t{0});
+  facts.net_raw = maybe<bool>(process, "net_raw");
+  facts.connections = status.value("connections", std::uint64_t{0});
+  facts.connections_max = status.value("connections_max", std::uint64_t{0});
+  facts.connections_refused = part_of(status, "limits").value("max_connections", std::uint64_t{0});
+  const Json memory = part_of(status, "memory");
+  facts.memory_pressure = text_of(memory, "pressure");
+  facts.memory_max_bytes = memory.value("max_bytes", std::uint64_t{0});
+  for (const Json& queue : part_of(status, "queues").value("fullest", Json::array()))
+    facts.full_queues.push_back(text_of(queue, "finding"));
+  const Json logins = part_of(status, "logins");
+  facts.login_wait_ms = maybe<std::int64_t>(logins, "wait_ms");
+  facts.cold_start = estimate_cold_start(part_of(logins, "cold_start"));
+  const Json repeated = part_of(logins, "wrong_again");
+  facts.repeated_logins = repeated.value("count", std::uint64_t{0});
+  facts.repeated_client = text_of(repeated, "client");
+  facts.repeated_user = text_of(repeated, "user");
+  facts.repeated_address = text_of(repeated, "address");
+  for (const Json& one : status.value("followers", Json::array()))
+    facts.followers.push_back({text_of(one, "node"), one.value("connected", false),
+                               one.value("lag_records", std::uint64_t{0}),
+                               one.value("lag_ms", std::int64_t{0}),
+                               one.contains("leads_in_term")});
+  facts.other_site = text_of(part_of(status, "other_site"), "leads_too");
+  facts.unreached_sites = status.value("unreached_sites", std::vector<std::string>());
+  if (!facts.peer_connected) return;  // What it said before may be true no more.
+  facts.peer_version = text_of(peer, "version");
+  facts.clock_offset_ms = maybe<std::int64_t>(peer, "clock_offset_ms");
+  facts.peer_vip_here = maybe<bool>(peer, "vip_here");
+  facts.different_settings = peer.value("different_settings", std::vector<std::string>());
+}
+
+// The broker that runs has ignored them. Only its file still names them.
+std::vector<Finding> former_options_in(const std::string& path) {
+  std::error_code error;
+  if (!fs::exists(path, error)) return {};
+  std::vector<Finding> findings = load_config(path, {}).findings;
+  std::erase_if(findings, [](const Finding& finding) { return !finding.former_option; });
+  return findings;
+}
+
+// The settings of the broker; or those of the file that is named, or of the usual one.
+void take_settings(const AdminClient& client, const std::string& file, doctor::Facts& facts) {
+  if (file.empty() && facts.no_answer.empty()) {
+    auto asked = ask_settings(client);
+    if (asked) facts.config = std::move(asked->config);
+    facts.config_findings = former_options_in(kConfigFile);
+    add_unapplied_edits(client, facts.config_findings);
+    return;
+  }
+  std::error_code error;
+  const std::string path = file.empty() ? kConfigFile : file;
+  if (file.empty() && !fs::exists(path, error)) return;
+  LoadedConfig read = read_settings(path);
+  facts.config_findings = std::move(read.findings);
+  if (!any_error(facts.config_findings)) facts.config = std::move(read.config);
+}
+
+bool may_all_read(const std::string& path) {
+  std::error_code unseen;
+  const fs::perms permissions = fs::status(path, unseen).permissions();
+  return !unseen && (permissions & fs::perms::others_read) != fs::perms::none;
+}
+
+// Those that the broker shows.
+void take_certificates(const AdminClient& client, const UnixUser& user, Instant now,
+                       doctor::Facts& facts) {
+  const auto take = [&](std::string_view line) {
+    const Result<Json> row = parse_json(line);
+    if (!row || !row->is_object()) return true;
+    doctor::CertificateFacts& one = facts.certificates.emplace_back();
+    one.listener = text_of(*row, "listener");
+    one.expires_in_s = (row->value("expires_at", std::int64_t{0}) - now.ms) / kMsPerSecond;
+    one.key = text_of(*row, "key");
+    return true;
+  };
+  // An older broker does not know them.
+  static_cast<void>(client.run("tls list", Json::object(), false, take));
+  const ActingAs acting(user);
+  for (doctor::CertificateFacts& one : facts.certificates)
+    one.key_readable_by_all = may_all_read(one.key);
+}
+
+void take_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
+  std::uint64_t most = 0;
+  const auto take = [&](std::string_view line) {
+    const Result<Json> row = parse_json(line);
+    if (!row || !row->is_object() || !row->contains("client")) return true;
+    const std::uint64_t queued = row->value("queued", std::uint64_t{0});
+    ++facts.idle_sessions;
+    facts.idle_messages += queued;
+    if (queued > most) facts.idle_client = text_of(*row, "client");
+    most = std::max(most, queued);
+    return true;
+  };
+  // An older broker does not know the argument.
+  static_cast<void>(client.run("sessions list", Json{{"idle", doctor::kIdle}}, false, take));
+}
+
+// The check of the queues reports the fullest ones.
+bool is_among_fullest(const Json& problem, const Json& status) {
+  const std::string kind = text_of(problem, "kind");
+  if (kind != "queue_full" && kind != "queue_filling") return false;
+  const Json fullest = part_of(status, "queues").value("fullest", Json::array());
+  return std::any_of(fullest.begin(), fullest.end(), [&](const Json& queue) {
+    return Problems::cut(text_of(queue, "client")) == text_of(problem, "who");
+  });
+}
+
+// An older broker does not know the command.
+void take_problems(const AdminClient& client, const Json& status, doctor::Facts& facts) {
+  std::vector<std::string> lines;
+  const auto take = [&](std::string_view line) {
+    const Result<Json> row = parse_json(line);
+    if (row && row->is_object() && row->contains("who") && !row->value("over", true) &&
+        !is_among_fullest(*row, status))
+      lines.push_back(text_of(*row, "who") + ": " + text_of(*row, "text"));
+    return true;
+  };
+  if (client.run("problems", Json::object(), false, take)) facts.problems = std::move(lines);
+}
+
+// Those that it would show.
+std::vector<doctor::CertificateFacts> look_at_certificates(const Config& config,
+                                                           const UnixUser& user, Instant now) {
+  const ActingAs acting(user);
+  std::vector<doctor::CertificateFacts> all;
+  for (const ListenerConfig& listener : tls_listeners(config)) {
+    doctor::CertificateFacts& facts = all.emplace_back();
+    facts.listener = listener.url.substr(0, listener.url.find('?'));
+    facts.key = listener.tls->key;
+    facts.key_readable_by_all = may_all_read(facts.key);
+    const auto made = make_listener_context(listener);
+    if (!made) facts.problem = made.error().text;
+    if (made) facts.expires_in_s = made->expires_at_s - now.ms / kMsPerSecond;
+    if (made) facts.notes = made->notes;
+    if (made && made->certificate.empty()) all.pop_back();  // It has shared keys only.
+  }
+  return all;
+}
+
+std::optional<std::uint64_t> kernel_setting(const std::string& name) {
+  std::ifstream file("/proc/sys/net/" + name);
+  std::uint64_t value = 0;
+  return file >> value ? std::optional(value) : std::nullopt;
+}
+
+// Returns the bridges in force, or nothing if the broker does not respond.
+std::optional<std::string> ask_bridges(const AdminClient& client) {
+  std::string text;
+  const auto take = [&](std::string_view line) {
+    if (const Result<Json> row = parse_json(line); row && row->is_object())
+      text += text_of(*row, "sentence") + "\n";
+    return true;
+  };
+  if (client.run("bridge settings", Json::object(), false, take)) return text;
+  return std::nullopt;
+}
+
+// Of this node. Each node has its own certificates and passwords.
+std::vector<doctor::BridgeFacts> look_at_bridges(const std::optional<std::string>& in_force,
+                                                 const Config& config, Instant now) {
+  std::vector<doctor::BridgeFacts> all;
+  const Result<std::string> text = in_force || config.bridge_file.empty()
+                                       ? in_force.value_or("")
+                                       : read_text_file(config.bridge_file);
+  const auto bridges = text ? parse_bridges(*text, config.bridge_file, config.cluster_id)
+                            : tl::unexpected(text.error());
+  if (!bridges) return {{"?", config.bridge_file, bridges.error().text}};
+  for (const BridgeSettings& bridge : *bridges) {
+    for (const BridgeAddress& address : bridge.addresses) {
+      doctor::BridgeFacts& facts = all.emplace_back();
+      facts.name = bridge.name;
+      facts.address = address.text;
+      const auto files = read_bridge_files(bridge, address);
+      if (!files) facts.problem = files.error().text;
+      if (files && files->own_expires_at_s != 0)
+        facts.expires_in_s = files->own_expires_at_s - now.ms / kMsPerSecond;
+    }
+  }
+  return all;
+}
+
+// Inspects the files and addresses that the settings name.
+void take_named_files(doctor::Facts& facts) {
+  const Config& config = *facts.config;
+  std::error_code error;
+  facts.data_dir_exists = fs::is_directory(config.data_dir, error);
+  const fs::space_info space = fs::space(config.data_dir, error);
+  if (!error) facts.disk_free_bytes = space.available;
+  facts.secret = look_at(config.replication.secret_file);
+  facts.key = look_at(config.replication.tls_key);
+  facts.role_folder = look_at_folder_of(config.failover.vip_role_file);
+  facts.claim_folder = look_at_folder_of(config.failover.vip_claim_file);
+  if (!config.replication.peer.empty()) facts.peer_is_self = is_self(config.replication);
+}
+
+void take_machine(const std::string& keepalived_file, doctor::Facts& facts) {
+  const Config& config = *facts.config;
+  std::error_code error;
+  facts.kernel = {kernel_setting("core/somaxconn"), kernel_setting("netfilter/nf_conntrack_count"),
+                  kernel_setting("netfilter/nf_conntrack_max"),
+                  kernel_setting("netfilter/nf_conntrack_tcp_loose")};
+  facts.proxy = running_one({"haproxy", "nginx", "stunnel4", "stunnel", "envoy", "traefik"});
+  if (config.failover.vip_role_file.empty()) return;
+  facts.keepalived_runs = !running_one({"keepalived"}).empty();
+  facts.keepalived_path = keepalived_file;
+  if (keepalived_file.empty())
+    facts.keepalived_path = fs::exists(doctor::kOwnKeepalivedFile, error)
+                                ? doctor::kOwnKeepalivedFile
+                                : doctor::kSystemKeepalivedFile;
+  const auto text = read_text_file(facts.keepalived_path);
+  if (text) {
+    facts.keepalived = doctor::read_keepalived_file(*text);
+  } else {
+    facts.keepalived_unreadable = text.error().text;
+  }
+}
+
+Json to_json(const doctor::Verdict& verdict) {
+  return {{"check", verdict.check},
+          {"state", doctor::name_of(verdict.level)},
+          {"finding", verdict.text}};
+}
+
+}  // namespace
+
+std::vector<doctor::Verdict> diagnose(const std::string& socket, const Json& arguments,
+                                      Instant now) {
+  doctor::Facts facts;
+  facts.own_version = kVersion;
+  const AdminClient client(socket);
+  const auto status = client.ask("status", Json::object());
+  if (status) {
+    take_status(*status, facts);
+  } else {
+    facts.no_answer = status.error().text;
+  }
+  take_settings(client, text_of(arguments, "config"), facts);
+  if (facts.config) take_machine(text_of(arguments, "keepalived_conf"), facts);
+  const bool asks = status && text_of(arguments, "config").empty();
+  // The broker may have named the files, so they are opened with its rights.
+  const UnixUser user =
+      asks || !facts.config ? client.broker_user() : owner_of(facts.config->data_dir);
+  if (facts.config) {
+    const std::optional<std::string> in_force = asks ? ask_bridges(client) : std::nullopt;
+    const ActingAs acting(user);
+    take_named_files(facts);
+    facts.bridges = look_at_bridges(in_force, *facts.config, now);
+  }
+  if (asks) {
+    take_certificates(client, user, now, facts);
+    if (facts.leads) take_idle_sessions(client, facts);
+    take_problems(client, *status, facts);
+  } else if (facts.config) {
+    facts.certificates = look_at_certificates(*facts.config, user, now);
+  }
+  return doctor::examine(facts);
+}
+
+int run_doctor(const std::string& socket, const Request& request, Instant now) {
+  const Screen screen = screen_of_output();
+  Printer printer(*request.command, request.json, false, screen);
+  const bool shows_all =
+      request.json || screen.columns == 0 || request.arguments.value("all", false);
+  bool good = true;
+  std::size_t shown = 0;
+  std::size_t hidden = 0;
+  Json all = Json::array();
+  for (const doctor::Verdict& verdict : diagnose(socket, request.arguments, now)) {
+    all.push_back(to_json(verdict));
+    good = good && verdict.level != doctor::Verdict::Level::error;
+    const bool is_shown = shows_all || verdict.level != doctor::Verdict::Level::ok;
+    ++(is_shown ? shown : hidden);
+    if (is_shown) std::cout << printer.take(json_text(to_json(verdict)), now);
+  }
+  // Other users see less. Without a broker, or with an older one, they are not kept.
+  if (::geteuid() == 0 && !request.arguments.contains("config"))
+    static_cast<void>(AdminClient(socket).ask("findings take", Json{{"findings", json_text(all)}}));
+  const std::string count = std::to_string(hidden);
+  const std::string rest = shown == 0 ? "All " + count + " checks are in order. To list them, run"
+                                      : count + " more checks are in order. To list them, run";
+  if (hidden > 0)
+    std::cout << printer.take(json_text(Json{{"sentence", rest + ": tandemqctl doctor --all"}}),
+                              now);
+  std::cout << printer.finish(true, now) << std::flush;
+  return good ? kDone : kRefused;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,20 @@
+// doctor: `tandemqctl doctor`: collects what src/cli/doctor judges: from the broker, if one
+// answers, from the settings, and from this machine. It decides nothing. Called by main, its
+// thread, which waits; returns the exit status: 1 if there is an error.
+#pragma once
+
+#include "base/time.hpp"
+#include "cli/command_line.hpp"
+#include "cli/doctor/checks.hpp"
+
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+// `arguments` are those of the command.
+std::vector<doctor::Verdict> diagnose(const std::string& socket, const Json& arguments,
+                                      Instant now);
+int run_doctor(const std::string& socket, const Request& request, Instant now);
+
+}  // namespace tandemq

@@ -1,0 +1,324 @@
+#include "cli/passwd_command.hpp"
+
+#include "access/lines.hpp"
+#include "access/password_edit.hpp"
+#include "access/password_file.hpp"
+#include "cli/client.hpp"
+#include "cli/config_command.hpp"
+#include "cli/config_pull.hpp"
+#include "cli/printer.hpp"
+#include "cli/settings_source.hpp"
+#include "cli/status.hpp"
+#include "cli/terminal.hpp"
+#include "config/listeners/listener_auth.hpp"
+#include "os/path_owner.hpp"
+#include "settings/config_history.hpp"
+#include "settings/config_items.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <iostream>
+#include <span>
+#include <string>
+
+#include <fmt/format.h>
+#include <openssl/rand.h>
+#include <termios.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kNewSaltSize = 16;
+constexpr std::size_t kGeneratedBytes = 16;  // Of a password, which has them as hex digits.
+constexpr std::uint32_t kNewScramIterations = 15'000;  // RFC 7677 wants 4,096 at least.
+
+// The terminal shows nothing of what is typed meanwhile.
+class Unseen {
+ public:
+  Unseen() {
+    if (::tcgetattr(STDIN_FILENO, &before_) != 0) return;
+    termios quiet = before_;
+    quiet.c_lflag &= ~static_cast<tcflag_t>(ECHO);
+    changed_ = ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet) == 0;
+  }
+  ~Unseen() {
+    if (changed_) ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
+  }
+  Unseen(const Unseen&) = delete;
+  Unseen& operator=(const Unseen&) = delete;
+
+ private:
+  termios before_{};
+  bool changed_ = false;
+};
+
+std::string ask(const char* prompt) {
+  std::cerr << prompt << std::flush;
+  std::string line;
+  std::getline(std::cin, line);
+  std::cerr << "\n";
+  return line;
+}
+
+Result<std::string> read_password() {
+  std::string password;
+  if (::isatty(STDIN_FILENO) == 1) {
+    const Unseen unseen;
+    password = ask("Password: ");
+    if (ask("Again: ") != password) return failure("The two passwords differ; nothing is changed.");
+  } else {
+    std::getline(std::cin, password);
+  }
+  if (password.empty()) return failure("The password is empty; nothing is changed.");
+  return password;
+}
+
+// A file that is not there is an empty one if one may be made.
+Result<std::string> read_password_file(const std::string& path, bool may_be_missing) {
+  if (std::error_code error; std::filesystem::is_symlink(path, error))
+    return failure("'" + path + "' is a symbolic link. Name its target with --password-file.");
+  auto text = read_plain_file(path);
+  if (!text) return tl::unexpected(std::move(text.error()));
+  if (*text || may_be_missing) return text->value_or("");
+  return failure("'" + path + "' cannot be read: " + std::strerror(ENOENT) + ".");
+}
+
+Result<std::string> secret_bytes(std::size_t count) {
+  std::string bytes(count, '\0');
+  if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(count)) != 1)
+    return failure("OpenSSL has no random bytes.");
+  return bytes;
+}
+
+struct GeneratedUsers {
+  UserLines lines;
+  std::vector<Json> rows;  // With the passwords.
+};
+
+Result<GeneratedUsers> generate_users(const Request& request) {
+  auto users = request.arguments.value("user", std::vector<std::string>());
+  if (users.empty() && ::isatty(STDIN_FILENO) != 1)
+    for (std::string line; std::getline(std::cin, line);)
+      if (!trimmed(line).empty()) users.emplace_back(trimmed(line));
+  if (users.empty())
+    return failure("No user is named. Give the names as arguments, or on the standard input.");
+  GeneratedUsers generated;
+  for (const std::string& user : users) {
+    const auto random = secret_bytes(kGeneratedBytes + kNewSaltSize);
+    if (!random) return tl::unexpected(random.error());
+    std::string password;
+    for (const char byte : random->substr(0, kGeneratedBytes))
+      password += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+    auto line = make_sha512_entry(user, password, random->substr(kGeneratedBytes));
+    if (!line) return tl::unexpected(std::move(line.error()));
+    if (!generated.lines.emplace(user, std::move(*line)).second)
+      return failure("The user " + tandemq::quoted(user) + " is named twice; nothing is changed.");
+    generated.rows.push_back({{"user", user}, {"password", password}});
+  }
+  return generated;
+}
+
+// What a command does to a password file.
+struct UserChange {
+  std::string user;
+  std::string kind;  // Of the hash. This and `line` are empty if the user is deleted.
+  std::string line;
+
+  [[nodiscard]] Json row(const std::string& done) const {
+    return line.empty() ? Json{{"user", user}, {"done", done}}
+                        : Json{{"user", user}, {"kind", kind}, {"done", done}};
+  }
+};
+
+Result<UserChange> change_of(const Request& request) {
+  const std::string user = text_of(request.arguments, "user");
+  if (request.command->name != "passwd set") return UserChange{user, {}, {}};
+  const auto password = read_password();
+  if (!password) return tl::unexpected(password.error());
+  const auto salt = secret_bytes(kNewSaltSize);
+  if (!salt) return tl::unexpected(salt.error());
+  const bool scram = text_of(request.arguments, "kind") == "scram";
+  auto line = scram ? make_entry(user, *password, *salt, kNewScramIterations)
+                    : make_argon2id_entry(user, *password, *salt);
+  if (!line) return tl::unexpected(std::move(line.error()));
+  return UserChange{user, scram ? "scram-sha-256" : "argon2id", std::move(*line)};
+}
+
+Result<std::vector<Json>> user_rows(const std::string& file) {
+  return password_users(file).map([](const std::vector<PasswordUser>& users) {
+    std::vector<Json> rows;
+    for (const PasswordUser& one : users) rows.push_back({{"user", one.name}, {"kind", one.kind}});
+    return rows;
+  });
+}
+
+Result<std::vector<Json>> generate_in_file(const Request& request, const std::string& path) {
+  auto users = generate_users(request);
+  if (!users) return tl::unexpected(users.error());
+  return read_password_file(path, true)
+      .and_then([&](const std::string& text) {
+        return add_users(text, std::move(users->lines), request.arguments.value("replace", false));
+      })
+      .and_then([&](const std::string& text) { return replace_broker_file(path, text, path); })
+      .map([&] { return std::move(users->rows); });
+}
+
+Result<std::vector<Json>> rows_of(const Request& request, const std::string& path) {
+  if (request.command->name == "passwd generate") return generate_in_file(request, path);
+  const auto text = read_password_file(path, request.command->name == "passwd set");
+  if (!text) return tl::unexpected(text.error());
+  if (request.command->name == "passwd list") return user_rows(*text);
+  const auto change = change_of(request);
+  if (!change) return tl::unexpected(change.error());
+  const auto edit = change_user(*text, change->user, change->line);
+  if (!edit) return tl::unexpected(edit.error());
+  return replace_broker_file(path, edit->file, path).map([&] {
+    return std::vector<Json>{change->row(std::string(edit->done))};
+  });
+}
+
+struct EditedFile {
+  std::string path;
+  UnixUser editor;
+  std::string item{};  // Its name in the log of a running broker. Empty: the file itself is edited.
+};
+
+// Returns the file of the running broker, otherwise that of the configuration. Root edits it with
+// its own rights only if /etc/tandemq names it. The broker may name any file, so
+// others are edited as the broker's user.
+Result<EditedFile> file_in_force(const AdminClient& client) {
+  const LoadedConfig loaded = load_config(kConfigFile, {});
+  const Config& own = loaded.config;
+  auto settings = ask_settings(client);
+  const bool runs = settings.has_value();
+  const UnixUser broker = settings ? client.broker_user() : owner_of(own.data_dir);
+  if (!settings) {
+    if (settings.error().kind != CommandFailure::Kind::no_broker)
+      return failure(settings.error().text);
+    if (any_error(loaded.findings)) return failure("\n" + report_of(loaded.findings));
+    settings = loaded;
+  }
+  const std::vector<std::string> files = password_files(settings->config);
+  if (files.size() == 1) {
+    for (const ItemFile& file : item_files(settings->config))
+      if (runs && file.path == files.front()) return EditedFile{file.path, broker, file.name};
+    const std::vector<std::string> configured = password_files(own);
+    const bool is_configured = std::ranges::find(configured, files.front()) != configured.end();
+    return EditedFile{files.front(), is_configured ? UnixUser() : broker};
+  }
+  if (files.empty())
+    return failure(std::string("auth.password_file is not set. Set it in ") + kConfigFile +
+                   ", or name a file with --password-file.");
+  std::string all;
+  for (const std::string& file : files) all += (all.empty() ? "" : ", ") + file;
+  return failure("The listeners have different password files: " + all +
+                 ". Name one with --password-file, and run 'tandemqctl config reload' afterwards.");
+}
+
+// For a file that is not in the log. Returns where the change is in force, as a sentence.
+Result<std::string> put_in_force(const AdminClient& client) {
+  const auto reloaded = ask_rows(client, "config reload", Json::object());
+  if (reloaded) return std::string("In force on this node.");
+  if (reloaded.error().kind == CommandFailure::Kind::no_broker)
+    return std::string(
+        "No broker runs here, so only the file has changed. It applies when this broker starts. In "
+        "a pair, run the command on the other node too.");
+  return failure("The file is changed, but not in force: " + reloaded.error().text);
+}
+
+Result<Json> ask_password_item(const AdminClient& client, const std::string& item) {
+  auto rows = ask_rows(client, "config items", Json{{"name", item}});
+  if (!rows || rows->empty())
+    return failure(rows ? "No password file is in force." : rows.error().text);
+  return rows->front();
+}
+
+// All users are added in one version, which is refused if another one has been committed meanwhile.
+Result<std::vector<Json>> generate_in_item(const AdminClient& client, const Request& request,
+                                           const std::string& item, const std::string& author) {
+  auto users = generate_users(request);
+  if (!users) return tl::unexpected(users.error());
+  const auto in_force = ask_password_item(client, item);
+  if (!in_force) return tl::unexpected(in_force.error());
+  auto file = take_payload(*in_force, "payload").and_then([&](const std::string& text) {
+    return add_users(text, std::move(users->lines), request.arguments.value("replace", false));
+  });
+  if (!file) return tl::unexpected(file.error());
+  Json arguments{{"author", author}, {"if_version", in_force->value("version", std::uint64_t{0})}};
+  put_payload(arguments, "payload", encode_edits({{item, make_content(std::move(*file))}}));
+  const auto rows = ask_rows(client, "config commit", arguments);
+  if (!rows) return failure(rows.error().text);
+  pull_after_change(client);
+  if (!request.json && !rows->empty()) inform(text_of(rows->back(), "change"));
+  return std::move(users->rows);
+}
+
+Result<std::vector<Json>> edit_item(const AdminClient& client, const Request& request,
+                                    const std::string& item, const std::string& author) {
+  if (request.command->name == "passwd generate")
+    return generate_in_item(client, request, item, author);
+  if (request.command->name == "passwd list")
+    return ask_password_item(client, item)
+        .and_then([](const Json& row) { return take_payload(row, "payload"); })
+        .and_then(user_rows);
+  const auto change = change_of(request);
+  if (!change) return tl::unexpected(change.error());
+  const auto rows = ask_rows(
+      client, "passwd change",
+      Json{{"name", item}, {"user", change->user}, {"payload", change->line}, {"author", author}});
+  if (!rows || rows->empty())
+    return failure(rows ? "The broker's answer is empty." : rows.error().text);
+  pull_after_change(client);
+  if (!request.json)
+    for (const Json& row : std::span(*rows).subspan(1)) inform(text_of(row, "change"));
+  return std::vector<Json>{change->row(text_of(rows->back(), "done"))};
+}
+
+Result<std::vector<Json>> edit_file(const Request& request, const EditedFile& file) {
+  const ActingAs acting(file.editor);
+  const OwnedPath directory(parent_directory(file.path));
+  const auto safe = directory.for_root();
+  if (!safe) return tl::unexpected(safe.error());
+  auto rows = rows_of(request, *safe + "/" + std::filesystem::path(file.path).filename().string());
+  if (rows) return rows;
+  std::string text = directory.shown(rows.error().text);
+  if (file.editor.uid != ::getuid())
+    text += std::string(" The broker names this file, but ") + kConfigFile +
+            " does not, so only the rights of the broker's user apply. If the file is the right "
+            "one, name it with --password-file.";
+  return failure(std::move(text));
+}
+
+}  // namespace
+
+int run_passwd(const AdminClient& client, const Request& request, const std::string& author,
+               Instant now) {
+  const std::string named = text_of(request.arguments, "password_file");
+  const auto file = named.empty() ? file_in_force(client) : EditedFile{named, {}};
+  if (!file) return complain(kRefused, file.error().text);
+  const auto rows = file->item.empty() ? edit_file(request, *file)
+                                       : edit_item(client, request, file->item, author);
+  if (!rows) return complain(kRefused, rows.error().text);
+  Printer printer(*request.command, request.json, false, screen_of_output());
+  for (const Json& row : *rows) std::cout << printer.take(json_text(row), now);
+  std::cout << printer.finish(true, now) << std::flush;
+  if (!std::cout && request.command->name == "passwd generate")
+    return complain(kRefused,
+                    "The passwords are stored, but could not be written to the output. Make room "
+                    "there, and repeat the command with --replace.");
+  if (request.command->name == "passwd list" || !file->item.empty()) return kDone;
+  if (!named.empty()) {
+    if (!request.json)
+      std::cerr << "To apply this to a running broker, run 'tandemqctl config reload'.\n";
+    return kDone;
+  }
+  const auto where = put_in_force(client);
+  if (!where) return complain(kRefused, where.error().text);
+  inform(*where);
+  return kDone;
+}
+
+}  // namespace tandemq

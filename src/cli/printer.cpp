@@ -1,0 +1,61 @@
+#include "cli/printer.hpp"
+
+#include <cstddef>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kGathered = 1'000;  // Rows whose columns are made to fit together.
+
+}  // namespace
+
+std::string Printer::take(std::string_view line, Instant now) {
+  Result<Json> value = parse_json(line);
+  if (!value || !value->is_object()) {
+    error_ = "The broker sent a line that is not a JSON object.";
+    return {};
+  }
+  if (value->contains("error")) {
+    error_ = (*value)["error"].get<std::string>();
+    return {};
+  }
+  if (json_) return harmless_json(line) + "\n";
+  if (value->contains("left_out")) {
+    const std::string count = show_count((*value)["left_out"].get<std::uint64_t>());
+    return flush(now) + "(" + count + " left out: they came faster than they were taken)\n";
+  }
+  if (value->contains("sentence")) {
+    // An answer of sentences alone has no titles.
+    const bool is_first = sentences_++ == 0 && (printed_ || !rows_.empty());
+    const std::string rows = is_first ? flush(now) + "\n" : std::string();
+    printed_ = true;
+    return rows + wrap(harmless((*value)["sentence"].get<std::string>()), screen_.columns) + "\n";
+  }
+  if (command_.answer == Command::Answer::record)
+    return show_record(command_.columns, *value, now, screen_);
+  const std::string heading = live_ && command_.name == "clients top" ? begin_second(*value) : "";
+  rows_.push_back(std::move(*value));
+  return live_ || rows_.size() == kGathered ? heading + flush(now) : std::string();
+}
+
+// Each measurement is a table of its own, below its time.
+std::string Printer::begin_second(const Json& row) {
+  const std::int64_t at_ms = row.value("at", std::int64_t{0});
+  if (std::exchange(second_ms_, at_ms) == at_ms) return {};
+  table_ = RowTable(command_.columns, screen_);
+  return (printed_ ? "\n" : "") + show_time(at_ms) + "\n";
+}
+
+std::string Printer::finish(bool whole, Instant now) {
+  const bool is_table = !json_ && command_.answer != Command::Answer::record;
+  const bool only_titles = is_table && whole && error_.empty() && !printed_;
+  return only_titles || !rows_.empty() ? flush(now) : std::string();
+}
+
+std::string Printer::flush(Instant now) {
+  printed_ = true;
+  return table_.add(std::exchange(rows_, {}), now);
+}
+
+}  // namespace tandemq

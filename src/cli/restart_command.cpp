@@ -1,0 +1,151 @@
+#include "cli/restart_command.hpp"
+
+#include "cli/client.hpp"
+#include "cli/printer.hpp"
+#include "cli/restart.hpp"
+#include "cli/service.hpp"
+#include "cli/status.hpp"
+#include "cli/terminal.hpp"
+#include "cli/wanted_state.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <iostream>
+#include <optional>
+#include <thread>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+using std::chrono::milliseconds;
+
+constexpr milliseconds kLookEvery{100};
+constexpr milliseconds kAwayPatience{30'000};  // The other node may be restarting, too.
+constexpr int kRefusalsMax = 7;                // The pauses double, and add up to 13 s.
+constexpr int kMovesMax = 2;
+
+class RestartRun {
+ public:
+  RestartRun(const std::string& socket, milliseconds timeout, const BeforeRestart& before)
+      : client_(socket), timeout_(timeout), before_(before) {}
+
+  // What was done. The error: the node was not restarted, or is not back as it should be.
+  Result<std::string> run() {
+    while (true) {
+      const auto status = await_status(client_, before_ ? timeout_ - waited() : milliseconds(0));
+      if (!status && !before_) return restart_silent();
+      if (!status) return failure("Not restarted: " + status.error().text);
+      const RestartStep step = restart_step(*status);
+      if (!checked_ && !check_config())
+        return failure("Not restarted: the broker would not start with this configuration.");
+      checked_ = true;
+      if (step == RestartStep::restart) return restart();
+      if (step == RestartStep::switchover) {
+        if (auto moved = switch_over(); !moved) return tl::unexpected(moved.error());
+      } else if (waited() >= (step == RestartStep::keep ? away_patience() : timeout_)) {
+        return failure(restart_refusal(*status));
+      } else if (!std::exchange(waits_, true)) {
+        std::cerr << "Waiting for the other node, which cannot take over yet." << std::endl;
+      }
+      std::this_thread::sleep_for(kLookEvery);
+    }
+  }
+
+ private:
+  [[nodiscard]] milliseconds waited() const {
+    return std::chrono::duration_cast<milliseconds>(Clock::now() - began_);
+  }
+
+  [[nodiscard]] milliseconds away_patience() const { return std::min(kAwayPatience, timeout_); }
+
+  // Each attempt makes clients wait, so there are few. A standby that has just started may decline
+  // the first ones.
+  Result<void> switch_over() {
+    if (waited() < next_attempt_ && waited() < timeout_) return {};
+    if (moves_ == kMovesMax)
+      return failure(
+          "Not restarted: the other node gives the lead back after each switchover. The old "
+          "program goes on. Run 'tandemqctl doctor' there.");
+    const auto moved = client_.ask("switchover", Json::object());
+    if (moved) ++moves_;
+    if (!moved && (++refusals_ == kRefusalsMax || waited() >= timeout_))
+      return failure("Not restarted, because the switchover was refused: " + moved.error().text +
+                     "\nThe old program goes on. Run 'tandemqctl doctor' on both nodes.");
+    if (!moved) next_attempt_ = waited() + kLookEvery * (1 << refusals_);
+    return {};
+  }
+
+  // One that does not answer may have no admin.socket, so its answer is not waited for.
+  static Result<std::string> restart_silent() {
+    if (!systemctl({"is-active", "--quiet", kBrokerUnit}))
+      return failure("Not restarted: the broker does not run. To start it, run 'systemctl start " +
+                     std::string(kBrokerUnit) + "'.");
+    if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
+      return tl::unexpected(done.error());
+    return std::string("restarted");
+  }
+
+  Result<std::string> restart() {
+    if (auto done = before_ ? before_() : Result<void>(); !done)
+      return tl::unexpected(done.error());
+    if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
+      return tl::unexpected(done.error());
+    return await_pair(client_, timeout_ - waited()).map([this] {
+      return std::string(moves_ > 0 ? "restarted, after the other node took over" : "restarted");
+    });
+  }
+
+  const AdminClient client_;
+  const milliseconds timeout_;
+  const BeforeRestart& before_;
+  const Clock::time_point began_ = Clock::now();
+  bool checked_ = false;
+  bool waits_ = false;
+  int moves_ = 0;
+  int refusals_ = 0;
+  milliseconds next_attempt_{0};  // The time of the next switchover, counted from began_.
+};
+
+}  // namespace
+
+Result<Json> await_status(const AdminClient& client, milliseconds timeout) {
+  const auto end = Clock::now() + timeout;
+  while (true) {
+    auto status = client.ask("status", Json::object());
+    if (status) return std::move(*status);
+    if (Clock::now() >= end) return failure(status.error().text);
+    std::this_thread::sleep_for(kLookEvery);
+  }
+}
+
+Result<void> await_pair(const AdminClient& client, milliseconds timeout) {
+  const auto began = Clock::now();
+  while (true) {
+    const auto status = client.ask("status", Json::object());
+    const RestartLack lack = restart_lack(status ? &*status : nullptr);
+    if (lack == RestartLack::nothing) return {};
+    const bool is_away = lack == RestartLack::other_node;
+    if (Clock::now() - began >= (is_away ? std::min(kAwayPatience, timeout) : timeout))
+      return failure(sentence_of(lack));
+    std::this_thread::sleep_for(kLookEvery);
+  }
+}
+
+Result<std::string> restart_node(const std::string& socket, milliseconds timeout,
+                                 const BeforeRestart& before) {
+  return RestartRun(socket, timeout, before).run();
+}
+
+int run_restart(const std::string& socket, const Request& request, Instant now) {
+  const auto timeout = parse_duration(request.arguments.value("timeout", std::string("5m")));
+  if (!timeout) return complain(kWrongUse, timeout.error().text);
+  const auto done = restart_node(socket, *timeout, nullptr);
+  if (!done) return complain(kRefused, done.error().text);
+  Printer printer(*request.command, request.json, false, screen_of_output());
+  std::cout << printer.take(json_text(Json{{"done", *done}}), now) << std::flush;
+  return kDone;
+}
+
+}  // namespace tandemq

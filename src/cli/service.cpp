@@ -1,0 +1,56 @@
+#include "cli/service.hpp"
+
+#include "cli/settings_source.hpp"
+
+#include <cerrno>
+#include <cstring>
+
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace tandemq {
+
+namespace {
+
+// The error is a clause that goes on after the command.
+Result<void> run_program(std::vector<std::string> words) {
+  std::vector<char*> arguments;
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  // Ctrl-C is for us: a service is not left half restarted. Without our terminal, a program
+  // that runs as the broker's user cannot type commands into root's shell.
+  posix_spawnattr_t attributes{};
+  ::posix_spawnattr_init(&attributes);
+  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
+  pid_t process = 0;
+  const int error =
+      ::posix_spawnp(&process, arguments[0], nullptr, &attributes, arguments.data(), ::environ);
+  ::posix_spawnattr_destroy(&attributes);
+  if (error != 0) return failure(std::string("cannot be run: ") + std::strerror(error));
+  int status = 0;
+  while (::waitpid(process, &status, 0) < 0)
+    if (errno != EINTR) return failure("is lost");
+  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
+  return failure("has failed");
+}
+
+}  // namespace
+
+Result<void> systemctl(std::vector<std::string> words) {
+  std::string command = "systemctl";
+  for (const std::string& word : words) command += " " + word;
+  const std::string unit = words.back();
+  words.insert(words.begin(), "systemctl");
+  const Result<void> done = run_program(std::move(words));
+  if (done) return done;
+  return failure("'" + command + "' " + done.error().text + "; 'journalctl -u " + unit +
+                 "' says why.");
+}
+
+Result<void> check_config() {
+  return run_program({"runuser", "-u", kBrokerUser, "--", "tandemqd", "--check-config",
+                      std::string("--config=") + kConfigFile});
+}
+
+}  // namespace tandemq

@@ -1,0 +1,206 @@
+#include "cli/setup/add_follower.hpp"
+
+#include "cli/client.hpp"
+#include "cli/service.hpp"
+#include "cli/settings_source.hpp"
+#include "cli/setup/follower_wait.hpp"
+#include "cli/setup/invitation.hpp"
+#include "cli/setup/pair_files.hpp"
+#include "cli/setup/pair_plan.hpp"
+#include "cli/status.hpp"
+#include "config/files.hpp"
+#include "config/host_port.hpp"
+#include "config/vip_addresses.hpp"
+
+#include <chrono>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr std::uint16_t kNextFollowerPort = 7403;  // The broker has follower.listen.
+constexpr std::chrono::seconds kSayEvery{10};
+constexpr std::chrono::milliseconds kFollowerLook{200};
+
+// FollowerPort: this node takes followers. Undone unless kept.
+class FollowerPort {
+ public:
+  explicit FollowerPort(const AdminClient& client) : client_(client) {}
+  ~FollowerPort() {
+    if (!changed_) return;
+    files_.undo();
+    static_cast<void>(reload());
+  }
+  FollowerPort(const FollowerPort&) = delete;
+  FollowerPort& operator=(const FollowerPort&) = delete;
+
+  Result<void> open() {
+    const std::string before = read_text_file(kPairConf).value_or("");
+    const std::string line = "follower.listen = " + with_port("0.0.0.0", kFollowerPort) + "\n";
+    if (auto put = files_.put({{kPairConf, before + line}}); !put) return put;
+    const LoadedConfig read = read_settings(kConfigFile);
+    if (any_error(read.findings)) return failure(report_of(read.findings));
+    if (read.config.follower.listen.empty())
+      return failure(std::string(kPairConf) +
+                     " is not read: add the line 'include conf.d/*.conf' to " + kConfigFile + ".");
+    changed_ = true;
+    return reload();
+  }
+  void keep() {
+    files_.keep();
+    changed_ = false;
+  }
+
+ private:
+  [[nodiscard]] Result<void> reload() const {
+    const auto done =
+        client_.run("config reload", Json::object(), false, [](std::string_view) { return true; });
+    if (!done) return failure(done.error().text);
+    return {};
+  }
+
+  const AdminClient& client_;
+  ConfigFiles files_;
+  bool changed_ = false;
+};
+
+// The virtual one, which leads to the primary also after a failover.
+std::string shown_address(const Config& config) {
+  const std::vector<std::string> virtual_ones = vip_addresses(config.failover.vip_address);
+  if (!virtual_ones.empty()) return without_prefix(virtual_ones.front());
+  for (const NetworkAddress& one : network_addresses().value_or(std::vector<NetworkAddress>()))
+    if (!is_loopback(one.address)) return one.address;
+  return config.node_id;
+}
+
+class AddFollower {
+ public:
+  AddFollower(const std::string& socket, Config config)
+      : socket_(socket), client_(socket), config_(std::move(config)) {}
+
+  int run();
+
+ private:
+  Result<std::string> add(PairWire& wire, const JoiningMachine& follower,
+                          const MachineFacts& first);
+  Result<void> send_files(PairWire& wire, const JoiningMachine& follower, const MachineFacts& first,
+                          const std::vector<std::string>& followed);
+  Result<void> await_sync(PairWire& wire, const std::string& node, FollowerWait& wait);
+
+  const std::string& socket_;
+  const AdminClient client_;
+  const Config config_;
+  std::string other_node_;
+};
+
+int AddFollower::run() {
+  if (config_.replication.peer.empty())
+    return complain(kRefused,
+                    "This machine is not a node of a pair: 'tandemqctl pair create' makes "
+                    "one.");
+  if (!config_.replication.tls_cert.empty())
+    return complain(kRefused,
+                    "The pair has certificates of its own (replication.tls.*), and this command "
+                    "cannot make one for the follower. 'A follower at another site' in "
+                    "docs/REPLICATION.md says how to set it up by hand.");
+  const auto status = client_.ask("status", Json::object());
+  if (!status) return complain(status.error());
+  const Json peer = part_of(*status, "peer");
+  other_node_ = text_of(peer, "node");
+  if (text_of(*status, "role") != "primary")
+    return complain(kRefused, other_node_ + " leads: run this command there.");
+  if (!peer.value("in_sync", false))
+    return complain(kRefused, "The nodes of the pair are not in sync: try again when they are.");
+  if (const auto fit = follower_settings("", {}, config_); !fit)
+    return complain(kRefused, fit.error().text);
+
+  MachineFacts first;
+  const auto check = [&](const JoiningMachine& follower) {
+    first = look_at_machine(socket_, config_.node_id, {});
+    return follower_objections(first, other_node_, follower.facts, follower.discard);
+  };
+  return invite(
+      {shown_address(config_), config_.follower.listen.empty() ? kFollowerPort : kNextFollowerPort,
+       check,
+       [&](PairWire& wire, const JoiningMachine& follower) { return add(wire, follower, first); }});
+}
+
+Result<std::string> AddFollower::add(PairWire& wire, const JoiningMachine& follower,
+                                     const MachineFacts& first) {
+  const std::string& node = follower.facts.node;
+  const auto listen_at = parse_host_port(config_.follower.listen);
+  const std::vector<std::string> followed = followed_addresses(
+      follower.host, listen_at ? listen_at->port : kFollowerPort, first, config_);
+  FollowerWait wait(node, client_.ask("status", Json::object()).value_or(Json::object()));
+  FollowerPort port(client_);
+  Result<void> done;
+  if (!listen_at) done = port.open();
+  if (done) done = send_files(wire, follower, first, followed);
+  if (done) done = await_sync(wire, node, wait);
+  const std::string text = node + " follows the pair and has all its data. If this site is lost, " +
+                           "run 'tandemqctl promote' on " + node + ".";
+  if (done) done = wire.finish(text);
+  if (!done) {
+    // Tell the other side before this one is undone.
+    static_cast<void>(wire.send({{"failed", done.error().text}}));
+    return tl::unexpected(done.error());
+  }
+  port.keep();
+  return text;
+}
+
+Result<void> AddFollower::send_files(PairWire& wire, const JoiningMachine& follower,
+                                     const MachineFacts& first,
+                                     const std::vector<std::string>& followed) {
+  const std::string& node = follower.facts.node;
+  auto files = follower_files(config_, {first.node, node});
+  if (!files) return tl::unexpected(files.error());
+  auto settings = follower_settings(node, followed, config_);
+  if (!settings) return tl::unexpected(settings.error());
+  const auto offer = make_offer(*settings, *files);
+  if (!offer) return tl::unexpected(offer.error());
+  if (auto sent = wire.send(*offer); !sent) return sent;
+  say(node + " has joined, and gets its configuration.");
+  const auto ready = wire.receive(kStepPatience);
+  if (!ready) return tl::unexpected(ready.error());
+  if (!ready->value("ready", false)) return failure(node + ": " + text_of(*ready, "failed"));
+  return {};
+}
+
+// All data go over the line first, which may take hours.
+Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, FollowerWait& wait) {
+  const Clock::time_point began = Clock::now();
+  Clock::time_point said_at = Clock::now();
+  bool is_first = true;
+  while (!is_interrupted()) {
+    const auto status = client_.ask("status", Json::object());
+    if (auto good = wire.check_waiting(); !good) return good;
+    const auto elapsed =
+        std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began);
+    const auto in_sync = wait.poll(status.value_or(Json::object()), elapsed);
+    if (!in_sync) return tl::unexpected(in_sync.error());
+    if (*in_sync) return {};
+    if (Clock::now() - said_at > kSayEvery) {
+      said_at = Clock::now();
+      if (auto sent = wire.send({{"waits", true}}); !sent) return sent;
+      if (std::exchange(is_first, false))
+        say(node + " fetches the data of the pair. 'tandemqctl status --all' shows how far it is.");
+    }
+    std::this_thread::sleep_for(kFollowerLook);
+  }
+  return failure("Interrupted.");
+}
+
+}  // namespace
+
+int run_add_follower(const std::string& socket) {
+  LoadedConfig read = read_settings(kConfigFile);
+  if (any_error(read.findings)) return complain(kRefused, "\n" + report_of(read.findings));
+  return AddFollower(socket, std::move(read.config)).run();
+}
+
+}  // namespace tandemq

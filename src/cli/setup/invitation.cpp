@@ -1,0 +1,93 @@
+#include "cli/setup/invitation.hpp"
+
+#include "cli/setup/pair_code.hpp"
+#include "cli/setup/pair_plan.hpp"
+
+#include <array>
+#include <set>
+
+#include <openssl/rand.h>
+
+namespace tandemq {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr std::chrono::minutes kJoinPatience{30};
+constexpr std::size_t kStrangersShownMax = 10;
+
+Result<std::string> random_pair_code() {
+  std::array<std::uint8_t, kPairCodeSize> random{};
+  if (RAND_bytes(random.data(), static_cast<int>(random.size())) != 1)
+    return failure("OpenSSL has no random bytes.");
+  return make_pair_code(random);
+}
+
+// Fails, on both machines, if the machine cannot be added.
+Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitation) {
+  const auto hello = wire.receive(kStepPatience);
+  if (!hello) return tl::unexpected(hello.error());
+  auto facts = machine_facts_of(part_of(*hello, "facts"));
+  if (!facts) return tl::unexpected(facts.error());
+  JoiningMachine machine{std::move(*facts), text_of(*hello, "host"),
+                         hello->value("discard", false)};
+  const std::vector<std::string> blockers = invitation.check(machine);
+  if (blockers.empty()) return machine;
+  static_cast<void>(wire.send({{"objections", blockers}}));
+  std::string text;
+  for (const std::string& one : blockers) text += (text.empty() ? "" : "\n") + one;
+  return failure(text);
+}
+
+}  // namespace
+
+// Wrong codes are not limited, because any limit lets a stranger end the command. A code has 75
+// bits: a million guesses a second for 30 minutes succeed with a probability below 10^-13.
+int invite(const Invitation& invitation) {
+  const Clock::time_point deadline = Clock::now() + kJoinPatience;
+  const std::string place =
+      invitation.port == kPairPort ? invitation.host : with_port(invitation.host, invitation.port);
+  std::set<std::string> strangers;
+  const auto on_wrong_code = [&](const std::string& address) {
+    if (strangers.size() < kStrangersShownMax && strangers.insert(address).second)
+      complain(kRefused, address + " tried to join: The code is wrong.");
+  };
+  std::string code;  // Empty: the last code is used up.
+  const auto await_join = [&]() -> Result<PairWire> {
+    const auto listener = listen_for_join(invitation.port);  // The broker needs the port later.
+    if (!listener) return tl::unexpected(listener.error());
+    if (code.empty()) {
+      auto fresh = random_pair_code();
+      if (!fresh) return tl::unexpected(fresh.error());
+      code = std::move(*fresh);
+      const auto left = std::chrono::ceil<std::chrono::minutes>(deadline - Clock::now());
+      invitation.print("On the other machine, within " + std::to_string(left.count()) +
+                       " minutes:   tandemqctl pair join " + place + " " + code);
+    }
+    return PairWire::accept(*listener, code, deadline, on_wrong_code);
+  };
+  while (true) {
+    auto wire = await_join();
+    if (!wire) return refuse({wire.error().text});
+    const auto machine = receive_machine(*wire, invitation);
+    if (machine) code.clear();
+    const Result<std::string> done =
+        machine ? invitation.add(*wire, *machine) : tl::unexpected(machine.error());
+    if (done) {
+      invitation.print(*done);
+      return kDone;
+    }
+    complain(kRefused, done.error().text);
+    if (machine)
+      complain(kRefused, machine->facts.node +
+                             " may have received secrets of this machine. If you did not run 'pair "
+                             "join' there, change them: see docs/REPLICATION.md.");
+    if (is_interrupted()) return refuse({"Interrupted."});
+    invitation.print(
+        std::string(
+            "Nothing was changed. When this is corrected, run 'tandemqctl pair join' again") +
+        (machine ? " with the new code" : "") + ". Ctrl-C ends this command.");
+  }
+}
+
+}  // namespace tandemq

@@ -1,0 +1,43 @@
+// invitation: shows a code and waits for a machine that runs `pair join` with it. Used by the
+// commands that add a machine: `pair create`, `pair replace` and `pair add-follower`. Called by
+// main, its thread, which waits.
+#pragma once
+
+#include "base/result.hpp"
+#include "cli/setup/machine_facts.hpp"
+#include "cli/setup/pair_wire.hpp"
+#include "cli/status.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+// To write the files, restart and be in sync.
+inline constexpr std::chrono::seconds kStepPatience{120};
+
+// The first message of the machine that joins.
+struct JoiningMachine {
+  MachineFacts facts;
+  std::string host;      // Where it has found this machine.
+  bool discard = false;  // Its data may be deleted.
+};
+
+struct Invitation {
+  std::string host;        // An address of this machine.
+  std::uint16_t port = 0;  // A free port.
+  // Returns the reasons why the machine cannot be added. The code stays valid if there are any.
+  std::function<std::vector<std::string>(const JoiningMachine&)> check;
+  // Adds the machine, and returns a message for the operator. It sends secrets, so it is called at
+  // most once for each code.
+  std::function<Result<std::string>(PairWire&, const JoiningMachine&)> add;
+  std::function<void(const std::string&)> print = say;  // Prints a line for the operator.
+};
+
+// Waits at most 30 minutes, and returns the exit status. If `add` fails, a new code is shown.
+int invite(const Invitation& invitation);
+
+}  // namespace tandemq

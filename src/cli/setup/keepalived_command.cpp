@@ -1,0 +1,95 @@
+#include "cli/setup/keepalived_command.hpp"
+
+#include "cli/settings_source.hpp"
+#include "cli/setup/keepalived_choice.hpp"
+#include "cli/status.hpp"
+#include "config/text_files.hpp"
+
+#include <filesystem>
+#include <iostream>
+#include <system_error>
+#include <vector>
+
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+// keepalived runs as root and creates the directories of these files, so the word of a broker with
+// fewer rights is not enough.
+bool are_files_confirmed(const AdminClient& client, const FailoverConfig& named) {
+  if (::geteuid() != 0 || client.broker_user().uid == 0) return true;
+  const FailoverConfig own = load_config(kConfigFile, {}).config.failover;
+  return own.vip_role_file == named.vip_role_file && own.vip_claim_file == named.vip_claim_file;
+}
+
+tl::expected<Config, CommandFailure> settings_of(const std::string& socket,
+                                                 const std::string& file) {
+  if (file.empty()) {
+    const AdminClient client(socket);
+    auto asked = ask_settings(client);
+    if (!asked) return tl::unexpected(asked.error());
+    if (!are_files_confirmed(client, asked->config.failover))
+      return tl::unexpected(CommandFailure{
+          CommandFailure::Kind::refused,
+          std::string("The broker's vip.role_file or vip.claim_file is not the one in ") +
+              kConfigFile + ". Restart the broker, or name its configuration with --config=FILE."});
+    return std::move(asked->config);
+  }
+  LoadedConfig read = read_settings(file);
+  if (any_error(read.findings))
+    return tl::unexpected(
+        CommandFailure{CommandFailure::Kind::refused, "\n" + report_of(read.findings)});
+  return std::move(read.config);
+}
+
+std::string keepalived_beside(const std::string& config_file) {
+  return parent_directory(config_file) + "/keepalived.conf";
+}
+
+// With '> keepalived.conf' the shell empties the installed file before this program can read it.
+void warn_if_emptied(const std::string& config_file, std::uint32_t router_id) {
+  const std::string path = keepalived_beside(config_file);
+  std::error_code error;
+  if (std::filesystem::file_size(path, error) != 0) return;
+  inform(path + " is empty, so virtual_router_id is the default, " + std::to_string(router_id) +
+         ". If the other node has another id, run this command again with --router-id.");
+}
+
+}  // namespace
+
+Result<std::uint32_t> installed_router_id(const std::string& config_file, const Config& config) {
+  std::vector<std::string> paths = {keepalived_beside(config_file)};
+  if (config_file == kConfigFile) paths.emplace_back("/etc/keepalived/keepalived.conf");
+  for (const std::string& path : paths) {
+    std::error_code error;
+    if (!std::filesystem::exists(path, error) && !error) continue;
+    const auto text = read_text_file(path);
+    if (!text) return failure("The router id of this pair is unknown: " + text.error().text);
+    if (const std::uint32_t id = router_id_in(*text, config.failover.vip_role_file)) return id;
+  }
+  return 0U;
+}
+
+int run_keepalived_config(const std::string& socket, const Request& request) {
+  const Json& arguments = request.arguments;
+  const auto config = settings_of(socket, text_of(arguments, "config"));
+  if (!config) return complain(config.error());
+  const auto here = network_addresses();
+  if (!here) return complain(kRefused, here.error().text);
+  const std::string file = arguments.value("config", std::string(kConfigFile));
+  const auto named_id = arguments.value("router_id", std::uint32_t{0});
+  const auto router_id = named_id != 0 ? named_id : installed_router_id(file, *config);
+  if (!router_id) return complain(kRefused, router_id.error().text + "; name it with --router-id");
+  const KeepalivedWords words{text_of(arguments, "interface"), text_of(arguments, "own_ip"),
+                              text_of(arguments, "peer_ip"), *router_id};
+  const auto choice = keepalived_choice(*config, words, *here);
+  if (!choice) return complain(kRefused, choice.error().text);
+  const auto text = keepalived_config(*choice);
+  if (!text) return complain(kRefused, text.error().text);
+  if (*router_id == 0) warn_if_emptied(file, choice->router_id);
+  std::cout << (request.json ? json_text(Json{{"config", *text}}) + "\n" : *text) << std::flush;
+  return kDone;
+}
+
+}  // namespace tandemq

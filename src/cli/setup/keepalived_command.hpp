@@ -1,0 +1,20 @@
+// keepalived_command: `tandemqctl keepalived-config`. Called by main, its thread, which waits;
+// returns the exit status.
+#pragma once
+
+#include "cli/command_line.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace tandemq {
+
+struct Config;
+
+// Returns the VRRP router id that this node uses now, from the keepalived.conf beside `config_file`
+// or from keepalived's own. Returns 0 if neither has one, and fails if one cannot be read.
+Result<std::uint32_t> installed_router_id(const std::string& config_file, const Config& config);
+
+int run_keepalived_config(const std::string& socket, const Request& request);
+
+}  // namespace tandemq

@@ -1,0 +1,195 @@
+#include "cli/setup/machine_facts.hpp"
+
+#include "base/version.hpp"
+#include "cli/settings_source.hpp"
+#include "config/admin_address.hpp"
+#include "config/files.hpp"
+#include "config/host_port.hpp"
+#include "failover/probes/gateway_probe.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <thread>
+
+#include <arpa/inet.h>
+#include <asio/io_context.hpp>
+#include <net/if_arp.h>
+#include <netinet/in.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+namespace fs = std::filesystem;
+using Clock = std::chrono::steady_clock;
+using std::chrono::milliseconds;
+
+constexpr std::uint16_t kDiscardPort = 9;  // RFC 863, discard: a datagram without an effect.
+constexpr milliseconds kNeighbourPatience{500};
+constexpr milliseconds kNeighbourLook{50};
+
+// The routers of /proc/net/route, whose addresses are hexadecimal numbers in network order.
+std::vector<std::string> default_gateways() {
+  std::vector<std::string> all;
+  std::ifstream table("/proc/net/route");
+  std::string line;
+  std::getline(table, line);  // The titles.
+  while (std::getline(table, line)) {
+    std::istringstream fields(line);
+    std::string interface;
+    std::uint32_t network = 0;
+    std::uint32_t router = 0;
+    fields >> interface >> std::hex >> network >> router;
+    std::array<char, INET_ADDRSTRLEN> text{};
+    if (!fields.fail() && network == 0 && router != 0 &&
+        ::inet_ntop(AF_INET, &router, text.data(), text.size()) != nullptr)
+      all.emplace_back(text.data());
+  }
+  return all;
+}
+
+bool is_port_free(std::uint16_t port) {
+  const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (socket < 0) return true;
+  const int yes = 1;
+  ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  const bool bound =
+      ::bind(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  ::close(socket);
+  return bound;
+}
+
+bool listens(const Config& config, std::uint16_t port) {
+  if (const auto own = parse_admin_address(config.admin_http); own && own->port == port)
+    return true;
+  if (const auto own = parse_host_port(config.replication.listen); own && own->port == port)
+    return true;
+  return std::any_of(config.listeners.begin(), config.listeners.end(),
+                     [&](const ListenerConfig& one) { return one.port == port; });
+}
+
+void look_at_broker(const std::string& socket, const std::vector<std::uint16_t>& ports,
+                    MachineFacts& facts) {
+  const AdminClient client(socket);
+  const auto status = client.ask("status", Json::object());
+  const auto settings = ask_settings(client);
+  if (!status || !settings) {
+    const CommandFailure& why = status ? settings.error() : status.error();
+    facts.obstacles.push_back("tandemqd does not answer: " + why.text);
+    return;
+  }
+  facts.sessions = status->value("sessions", std::uint64_t{0});
+  facts.messages = part_of(*status, "retained").value("count", std::uint64_t{0});
+  facts.peer = settings->config.replication.peer;
+  if (!settings->config.follower.of.empty()) facts.peer = settings->config.follower.of.front();
+  for (const std::uint16_t port : ports)
+    if (!listens(settings->config, port) && !is_port_free(port))
+      facts.obstacles.push_back("another program has port " + std::to_string(port) +
+                                "; 'ss -ltnp' names it. Stop it first.");
+}
+
+}  // namespace
+
+Json to_json(const MachineFacts& facts) {
+  Json addresses = Json::array();
+  for (const NetworkAddress& one : facts.addresses)
+    addresses.push_back({one.interface, one.address, one.prefix});
+  return {{"node", facts.node},           {"version", facts.version},
+          {"clock_ms", facts.clock_ms},   {"addresses", addresses},
+          {"gateways", facts.gateways},   {"sessions", facts.sessions},
+          {"messages", facts.messages},   {"peer", facts.peer},
+          {"obstacles", facts.obstacles}, {"keepalived", facts.has_keepalived}};
+}
+
+Result<MachineFacts> machine_facts_of(const Json& object) {
+  try {
+    MachineFacts facts;
+    object.at("node").get_to(facts.node);
+    object.at("version").get_to(facts.version);
+    object.at("clock_ms").get_to(facts.clock_ms);
+    for (const Json& one : object.at("addresses"))
+      facts.addresses.push_back({one.at(0), one.at(1), one.at(2)});
+    object.at("gateways").get_to(facts.gateways);
+    object.at("sessions").get_to(facts.sessions);
+    object.at("messages").get_to(facts.messages);
+    object.at("peer").get_to(facts.peer);
+    object.at("obstacles").get_to(facts.obstacles);
+    object.at("keepalived").get_to(facts.has_keepalived);
+    return facts;
+  } catch (const Json::exception& error) {
+    return failure(std::string("The other machine has another version of tandemqctl: ") +
+                   error.what());
+  }
+}
+
+MachineFacts look_at_machine(const std::string& socket, const std::string& node,
+                             const std::vector<std::uint16_t>& ports) {
+  MachineFacts facts;
+  facts.node = node.empty() ? node_id_of_host() : node;
+  facts.version = kVersion;
+  const auto since = std::chrono::system_clock::now().time_since_epoch();
+  facts.clock_ms = std::chrono::duration_cast<milliseconds>(since).count();
+  if (auto here = network_addresses()) facts.addresses = std::move(*here);
+  facts.gateways = default_gateways();
+  std::erase_if(facts.gateways, [](const std::string& one) { return !answers_ping(one); });
+  std::error_code error;
+  facts.has_keepalived = fs::exists("/usr/sbin/keepalived", error);
+  look_at_broker(socket, ports, facts);
+  return facts;
+}
+
+// The kernel asks the network for the machine that has an address before it sends there.
+bool answers_ping(const std::string& address) {
+  asio::io_context io;
+  constexpr std::uint32_t kEvery_ms = 100;
+  const auto now = [] {
+    const auto since = Clock::now().time_since_epoch();
+    return Instant{std::chrono::duration_cast<milliseconds>(since).count()};
+  };
+  GatewayProbe probe(io, {{address}, kEvery_ms, kEvery_ms, 0}, {now, [](const std::string&) {}});
+  if (!probe.start()) return false;
+  io.run_for(kNeighbourPatience);
+  probe.stop();
+  return probe.record().answered_at() > Instant{};
+}
+
+bool is_address_taken(const std::string& address) {
+  sockaddr_in to{};
+  to.sin_family = AF_INET;
+  to.sin_port = htons(kDiscardPort);
+  if (::inet_pton(AF_INET, address.c_str(), &to.sin_addr) != 1) return false;
+  const int socket = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (socket < 0) return false;
+  arpreq known{};  // What was true a minute ago.
+  std::memcpy(&known.arp_pa, &to, sizeof to);
+  ::ioctl(socket, SIOCDARP, &known);
+  static_cast<void>(::sendto(socket, "", 0, 0, reinterpret_cast<const sockaddr*>(&to), sizeof to));
+  ::close(socket);
+  for (milliseconds waited{0}; waited < kNeighbourPatience; waited += kNeighbourLook) {
+    std::this_thread::sleep_for(kNeighbourLook);
+    std::ifstream table("/proc/net/arp");
+    std::string line;
+    while (std::getline(table, line)) {
+      constexpr const char* kComplete = "0x2";
+      std::istringstream fields(line);
+      std::string ip;
+      std::string type;
+      std::string flags;
+      fields >> ip >> type >> flags;
+      if (ip == address && flags == kComplete) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace tandemq

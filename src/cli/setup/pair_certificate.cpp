@@ -1,0 +1,239 @@
+#include "cli/setup/pair_certificate.hpp"
+
+#include "config/ip_network.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include <arpa/inet.h>
+#include <openssl/bio.h>
+#include <openssl/bn.h>
+#include <openssl/ec.h>
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+#include <openssl/x509.h>
+#include <openssl/x509v3.h>
+
+namespace tandemq {
+namespace {
+
+constexpr long kDay_s = 24L * 3'600;
+constexpr long kValid_s = 20 * 365 * kDay_s;  // As long as a plant; a device may have no other way.
+constexpr int kSerialBits = 127;
+constexpr std::size_t kCommonNameSizeMax = 64;
+constexpr std::size_t kHostNameSizeMax = 253;
+
+template <auto Free>
+struct Freer {
+  template <class Value>
+  void operator()(Value* value) const {
+    Free(value);
+  }
+};
+using Key = std::unique_ptr<EVP_PKEY, Freer<EVP_PKEY_free>>;
+using Certificate = std::unique_ptr<X509, Freer<X509_free>>;
+using Buffer = std::unique_ptr<BIO, Freer<BIO_free_all>>;
+
+Buffer buffer_of(const std::string& pem) {
+  return Buffer(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+}
+
+// Both return null for a text that they cannot parse, and never ask for a password.
+Certificate parse_certificate(const std::string& pem) {
+  char password = '\0';
+  return Certificate(PEM_read_bio_X509(buffer_of(pem).get(), nullptr, nullptr, &password));
+}
+
+Key parse_key(const std::string& pem) {
+  char password = '\0';
+  return Key(PEM_read_bio_PrivateKey(buffer_of(pem).get(), nullptr, nullptr, &password));
+}
+
+bool add(X509* certificate, X509* issuer, int kind, const std::string& value) {
+  X509V3_CTX context{};
+  X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
+  const std::unique_ptr<X509_EXTENSION, Freer<X509_EXTENSION_free>> extension(
+      X509V3_EXT_conf_nid(nullptr, &context, kind, value.c_str()));
+  return extension != nullptr && X509_add_ext(certificate, extension.get(), -1) == 1;
+}
+
+bool set_serial(X509* certificate) {
+  const std::unique_ptr<BIGNUM, Freer<BN_free>> number(BN_new());
+  return number != nullptr &&
+         BN_rand(number.get(), kSerialBits, BN_RAND_TOP_ANY, BN_RAND_BOTTOM_ANY) == 1 &&
+         BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr;
+}
+
+// Sets the fields that both kinds have. Strict clients require the key identifiers.
+bool fill(X509* certificate, X509* issuer, EVP_PKEY* key, const std::string& common_name) {
+  X509_NAME* const subject = X509_get_subject_name(certificate);
+  const auto* const common = reinterpret_cast<const unsigned char*>(common_name.c_str());
+  // The clocks of clients may be behind, so the certificate is valid since yesterday.
+  return X509_set_version(certificate, X509_VERSION_3) == 1 && set_serial(certificate) &&
+         X509_gmtime_adj(X509_getm_notBefore(certificate), -kDay_s) != nullptr &&
+         X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, common, -1, -1, 0) == 1 &&
+         X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
+         X509_set_pubkey(certificate, key) == 1 &&
+         add(certificate, issuer, NID_subject_key_identifier, "hash") &&
+         add(certificate, issuer, NID_authority_key_identifier, "keyid");
+}
+
+std::string pem_text(const Buffer& buffer) {
+  char* bytes = nullptr;
+  const long size = BIO_get_mem_data(buffer.get(), &bytes);
+  return {bytes, static_cast<std::size_t>(size)};
+}
+
+Result<CertificatePair> with_key(std::string certificate, EVP_PKEY* key) {
+  const Buffer pem(BIO_new(BIO_s_mem()));
+  if (pem == nullptr ||
+      PEM_write_bio_PKCS8PrivateKey(pem.get(), key, nullptr, nullptr, 0, nullptr, nullptr) != 1)
+    return failure("OpenSSL cannot write a key.");
+  return CertificatePair{std::move(certificate), pem_text(pem)};
+}
+
+// A host name may begin with "*.". Node names may contain '_'.
+bool is_host_name(std::string_view name) {
+  if (name.size() > kHostNameSizeMax) return false;
+  if (name.starts_with("*.")) name.remove_prefix(2);
+  const auto is_allowed = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
+  };
+  const bool is_broken_address = name.find('.') != std::string_view::npos &&
+                                 name.find_first_not_of("0123456789.") == std::string_view::npos;
+  return !name.empty() && name.front() != '.' && name.back() != '.' && !is_broken_address &&
+         name.find("..") == std::string_view::npos && std::ranges::all_of(name, is_allowed);
+}
+
+// mbedTLS 2.28 compares only DNS names, so each address is listed as a DNS name, too.
+Result<std::string> subject_alt_names(const std::vector<std::string>& names) {
+  if (names.empty()) return failure("A certificate needs at least one name.");
+  std::string all;
+  for (const std::string& name : names) {
+    const bool is_address = parse_ip_address(name).has_value();
+    if (!is_address && !is_host_name(name))
+      return failure("'" + name + "' is not a name for a certificate: expected a host name or " +
+                     "an IP address, such as mqtt.example.com or 192.0.2.10.");
+    all += (all.empty() ? "DNS:" : ",DNS:") + name + (is_address ? ",IP:" + name : "");
+  }
+  return all;
+}
+
+Result<std::string> issue(const CertificatePair& ca, EVP_PKEY* key,
+                          const std::vector<std::string>& names) {
+  const auto alt_names = subject_alt_names(names);
+  if (!alt_names) return alt_names;
+  const Certificate issuer = parse_certificate(ca.certificate);
+  const Key issuer_key = parse_key(ca.key);
+  const bool match = issuer != nullptr && issuer_key != nullptr &&
+                     X509_check_private_key(issuer.get(), issuer_key.get()) == 1;
+  ERR_clear_error();
+  if (!match)
+    return failure("ca.key is not the key of ca.crt: copy both files from the other node.");
+  const ASN1_TIME* const end = X509_get0_notAfter(issuer.get());
+  if (X509_cmp_current_time(end) <= 0)
+    return failure("ca.crt has expired. Check the clock of this machine.");
+  const Certificate certificate(X509_new());
+  X509* const made = certificate.get();
+  const Buffer pem(BIO_new(BIO_s_mem()));
+  const bool fits = names.front().size() <= kCommonNameSizeMax;
+  const bool done = made != nullptr && pem != nullptr && key != nullptr &&
+                    fill(made, issuer.get(), key, fits ? names.front() : "tandemq") &&
+                    X509_set1_notAfter(made, end) == 1 &&
+                    add(made, issuer.get(), NID_basic_constraints, "critical,CA:FALSE") &&
+                    add(made, issuer.get(), NID_ext_key_usage, "serverAuth") &&
+                    add(made, issuer.get(), NID_subject_alt_name, *alt_names) &&
+                    X509_sign(made, issuer_key.get(), EVP_sha256()) > 0 &&
+                    PEM_write_bio_X509(pem.get(), made) == 1 &&
+                    PEM_write_bio_X509(pem.get(), issuer.get()) == 1;
+  if (!done) return failure("OpenSSL cannot make a certificate for '" + names.front() + "'.");
+  return pem_text(pem);
+}
+
+std::string address_text(bool is_v6, const unsigned char* bytes) {
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  ::inet_ntop(is_v6 ? AF_INET6 : AF_INET, bytes, text.data(), text.size());
+  return text.data();
+}
+
+}  // namespace
+
+Result<CertificatePair> make_pair_ca() {
+  const Key key(EVP_EC_gen("P-256"));
+  const Certificate certificate(X509_new());
+  X509* const made = certificate.get();
+  const Buffer pem(BIO_new(BIO_s_mem()));
+  // Clients find a CA by its name, and one client may trust several pairs.
+  std::uint32_t number = 0;
+  const bool done = key != nullptr && made != nullptr && pem != nullptr &&
+                    RAND_bytes(reinterpret_cast<unsigned char*>(&number), sizeof number) == 1 &&
+                    fill(made, made, key.get(), "tandemq CA " + std::to_string(number)) &&
+                    X509_gmtime_adj(X509_getm_notAfter(made), kValid_s) != nullptr &&
+                    add(made, made, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
+                    add(made, made, NID_key_usage, "critical,keyCertSign,cRLSign") &&
+                    X509_sign(made, key.get(), EVP_sha256()) > 0 &&
+                    PEM_write_bio_X509(pem.get(), made) == 1;
+  if (!done) return failure("OpenSSL cannot make a certificate authority.");
+  return with_key(pem_text(pem), key.get());
+}
+
+Result<CertificatePair> make_pair_certificate(const CertificatePair& ca,
+                                              const std::vector<std::string>& names) {
+  const Key key(EVP_EC_gen("P-256"));
+  auto certificate = issue(ca, key.get(), canonical_names(names));
+  if (!certificate) return tl::unexpected(certificate.error());
+  return with_key(std::move(*certificate), key.get());
+}
+
+Result<std::string> reissue_certificate(const CertificatePair& ca, const std::string& certificate,
+                                        const std::vector<std::string>& names) {
+  const Certificate old = parse_certificate(certificate);
+  return issue(ca, old == nullptr ? nullptr : X509_get0_pubkey(old.get()), canonical_names(names));
+}
+
+Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,
+                                              const std::string& certificate) {
+  const Certificate issuer = parse_certificate(ca_certificate);
+  const Certificate server = parse_certificate(certificate);
+  const bool is_signed = issuer != nullptr && server != nullptr &&
+                         X509_check_ca(server.get()) == 0 &&
+                         X509_verify(server.get(), X509_get0_pubkey(issuer.get())) == 1;
+  ERR_clear_error();
+  if (!is_signed) return failure("it is not a server certificate of this CA");
+  const std::unique_ptr<GENERAL_NAMES, Freer<GENERAL_NAMES_free>> list(static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(server.get(), NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<std::string> names;
+  for (int i = 0; i < sk_GENERAL_NAME_num(list.get()); ++i) {
+    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(list.get(), i);
+    if (name->type != GEN_DNS && name->type != GEN_IPADD) continue;
+    const ASN1_STRING* const value = name->type == GEN_DNS ? name->d.dNSName : name->d.iPAddress;
+    const unsigned char* const bytes = ASN1_STRING_get0_data(value);
+    const auto size = static_cast<std::size_t>(ASN1_STRING_length(value));
+    if (name->type == GEN_DNS) {
+      names.emplace_back(reinterpret_cast<const char*>(bytes), size);
+    } else if (size == sizeof(in_addr) || size == sizeof(in6_addr)) {
+      names.push_back(address_text(size == sizeof(in6_addr), bytes));
+    }
+  }
+  return canonical_names(names);
+}
+
+std::vector<std::string> canonical_names(const std::vector<std::string>& names) {
+  std::vector<std::string> all;
+  for (std::string name : names) {
+    if (const auto address = parse_ip_address(name))
+      name = address_text(address->is_v6, address->bytes.data());
+    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    if (std::ranges::find(all, name) == all.end()) all.push_back(std::move(name));
+  }
+  return all;
+}
+
+}  // namespace tandemq

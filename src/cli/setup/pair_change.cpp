@@ -1,0 +1,201 @@
+#include "cli/setup/pair_change.hpp"
+
+#include "cli/setup/pair_plan.hpp"
+#include "cli/setup/vip_change.hpp"
+#include "config/host_port.hpp"
+#include "config/ip_network.hpp"
+#include "config/options/options.hpp"
+#include "config/vip_addresses.hpp"
+
+#include <algorithm>
+#include <sstream>
+#include <string_view>
+#include <utility>
+
+#include <asio/ip/address.hpp>
+
+namespace tandemq {
+namespace {
+
+// Empty: the text is not HOST:PORT.
+std::string host_in(const std::string& address) {
+  return parse_host_port(address).value_or(HostPort{}).host;
+}
+
+std::string with_host(const std::string& address, const std::string& host) {
+  return with_port(host, parse_host_port(address).value_or(HostPort{}).port);
+}
+
+bool is_among(const std::vector<NetworkAddress>& here, const std::string& host) {
+  return std::ranges::any_of(
+      here, [&](const NetworkAddress& one) { return same_address(one.address, host); });
+}
+
+std::string key_of_line(const std::string& line) {
+  std::string key;
+  std::istringstream(line.substr(0, line.find('='))) >> key;
+  return key;
+}
+
+// Replaces the first word after `keyword` if that is an address in the network of `address`.
+// Returns whether it is.
+bool renumber_after(std::string& keepalived_conf, std::string_view keyword,
+                    const std::string& address, unsigned prefix) {
+  const std::size_t at = keepalived_conf.find(keyword);
+  if (at == std::string::npos) return false;
+  const std::size_t begin = keepalived_conf.find_first_not_of(" \t\n{", at + keyword.size());
+  if (begin == std::string::npos) return false;
+  const std::size_t size = keepalived_conf.find_first_of(" \t\n}", begin) - begin;
+  if (!same_network(keepalived_conf.substr(begin, size), address, prefix)) return false;
+  keepalived_conf.replace(begin, size, address);
+  return true;
+}
+
+// Returns the prefix length of the network that `address` is in.
+Result<unsigned> check_new_address(const Config& config, bool is_own, const std::string& address,
+                                   const std::vector<NetworkAddress>& here) {
+  if (!parse_ip_address(address))
+    return failure("'" + address + "' is not an IP address, such as 192.0.2.7.");
+  if (lists_vip(config.failover.vip_address, address))
+    return failure(address + " is a virtual address: each node needs an address of its own.");
+  if (is_among(here, address) != is_own)
+    return failure(is_own ? "This machine does not have the address " + address + ": add it first."
+                          : address + " is an address of this machine, not of the other one.");
+  for (const NetworkAddress& one : here) {
+    if (!same_network(one.address, address, one.prefix)) continue;
+    for (const ListenerConfig& listener : config.listeners)
+      if (is_own && same_network(listener.host, address, one.prefix) &&
+          !same_address(listener.host, address) &&
+          !lists_vip(config.failover.vip_address, listener.host))
+        return failure("The listener " + listener.url + " has the old address: change it first.");
+    return one.prefix;
+  }
+  return failure(address + " is in no network of this machine.");
+}
+
+bool is_one_remote_host(const std::string& host) {
+  asio::error_code is_name;
+  const asio::ip::address ip = asio::ip::make_address(host, is_name);
+  return is_name || !(ip.is_loopback() || ip.is_unspecified() || ip.is_multicast());
+}
+
+// The addresses that this node has listened on, as far as the machine still has them.
+void keep_old_listeners(const Config& config, const std::vector<NetworkAddress>& here,
+                        SettingValues& settings) {
+  std::vector<std::string> all = std::exchange(settings["replication.fallback_listen"], {});
+  all.insert(all.end(), config.replication.fallback_listen.begin(),
+             config.replication.fallback_listen.end());
+  all.push_back(config.replication.listen);
+  std::erase_if(all, [&](const std::string& one) {
+    return one == settings.at("replication.listen").front() || !is_among(here, host_in(one));
+  });
+  std::ranges::sort(all);
+  all.erase(std::unique(all.begin(), all.end()), all.end());
+  settings["replication.fallback_listen"] = std::move(all);
+}
+
+}  // namespace
+
+std::string with_settings(const std::string& text, const SettingValues& values) {
+  std::string next;
+  SettingValues unwritten = values;
+  const auto write = [&](const std::string& key) {
+    for (const std::string& value : std::exchange(unwritten.at(key), {}))
+      next += key + " = " + value + "\n";
+  };
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    if (const std::string key = key_of_line(line); values.contains(key)) {
+      write(key);
+    } else {
+      next += line + "\n";
+    }
+  }
+  for (const auto& one : values) write(one.first);
+  return next;
+}
+
+std::vector<std::string> values_in(const Config& config, const std::string& key) {
+  std::vector<std::string> values = values_of(config, *find_option(key));
+  std::erase(values, std::string());
+  return values;
+}
+
+Result<AddressChange> plan_address(const Config& config, const std::string& keepalived_conf,
+                                   bool is_own, const std::string& address,
+                                   const std::vector<NetworkAddress>& here) {
+  const auto prefix = check_new_address(config, is_own, address, here);
+  if (!prefix) return tl::unexpected(prefix.error());
+  AddressChange change{{}, keepalived_conf};
+  bool is_used = renumber_after(change.keepalived_conf, is_own ? "unicast_src_ip" : "unicast_peer",
+                                address, *prefix);
+  for (const char* group : {"replication.", "replication.fallback_", "heartbeat."}) {
+    const std::string key = std::string(group) + (is_own ? "listen" : "peer");
+    std::vector<std::string>& values = change.settings[key] = values_in(config, key);
+    for (std::string& value : values) {
+      if (!same_network(host_in(value), address, *prefix)) continue;
+      value = with_host(value, address);
+      is_used = true;
+    }
+  }
+  if (!is_used)
+    return failure("The pair does not use the network of " + address +
+                   ". 'tandemqctl pair set network' moves replication there.");
+  if (is_own) keep_old_listeners(config, here, change.settings);
+  return change;
+}
+
+Result<SettingValues> plan_network(const Config& config, const std::string& network,
+                                   const std::string& peer,
+                                   const std::vector<NetworkAddress>& here) {
+  const auto parsed = parse_ip_network(network);
+  if (!parsed || network == without_prefix(network))
+    return failure("'" + network + "' is not a network, such as 10.9.0.0/24.");
+  const auto is_inside = [&](const std::string& host) {
+    const auto one = parse_ip_address(host);
+    return one && parsed->contains(*one) && !lists_vip(config.failover.vip_address, host);
+  };
+  const auto first_inside = [&](const std::vector<std::string>& hosts) {
+    const auto found = std::ranges::find_if(hosts, is_inside);
+    return found == hosts.end() ? std::string() : *found;
+  };
+  const ReplicationConfig& old = config.replication;
+  std::vector<std::string> hosts = {host_in(old.listen), host_in(config.failover.heartbeat_listen)};
+  for (const NetworkAddress& one : here) hosts.push_back(one.address);
+  const std::string own = first_inside(hosts);
+  if (own.empty()) return failure("This machine has no address in " + network + ": add one first.");
+  if (!is_among(here, host_in(old.listen)))
+    return failure("replication.listen = " + old.listen +
+                   " is not an IP address of this machine, so it cannot become the fallback.");
+  hosts = {host_in(old.peer), host_in(config.failover.heartbeat_peer)};
+  for (const std::string& one : old.fallback_peer) hosts.push_back(host_in(one));
+  const std::string other = peer.empty() ? first_inside(hosts) : peer;
+  if (!is_inside(other) || is_among(here, other) || !is_one_remote_host(other))
+    return failure("Name the address of the other node in " + network + " with --peer=ADDRESS.");
+  SettingValues values = {{"replication.listen", {with_host(old.listen, own)}},
+                          {"replication.peer", {with_host(old.peer, other)}}};
+  if (is_inside(host_in(old.listen))) return values;
+  keep_old_listeners(config, here, values);
+  std::vector<std::string>& peers = values["replication.fallback_peer"] = old.fallback_peer;
+  std::erase_if(peers, [&](const auto& one) { return one == old.peer || is_inside(host_in(one)); });
+  peers.push_back(old.peer);
+  const std::string& second_path = config.failover.heartbeat_listen;
+  if (!second_path.empty() && !is_inside(host_in(second_path))) return values;
+  values["heartbeat.listen"] = {old.listen};
+  values["heartbeat.peer"] = {old.peer};
+  return values;
+}
+
+bool is_third_machine(const std::string& address, const Config& config,
+                      const std::string& keepalived_conf, const std::vector<NetworkAddress>& here) {
+  if (!is_one_remote_host(address)) return false;
+  std::vector<std::string> taken;
+  for (const NetworkAddress& own : here) taken.push_back(own.address);
+  for (const char* key : {"replication.peer", "replication.fallback_peer", "heartbeat.peer"})
+    for (const std::string& value : values_in(config, key)) taken.push_back(host_in(value));
+  std::istringstream words(keepalived_conf);  // It has the virtual addresses and unicast_peer.
+  for (std::string word; words >> word;) taken.push_back(word.substr(0, word.find('/')));
+  return std::ranges::none_of(taken, [&](const auto& one) { return same_address(one, address); });
+}
+
+}  // namespace tandemq

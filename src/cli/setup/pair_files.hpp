@@ -1,0 +1,39 @@
+// pair_files: the files that each machine gets that becomes part of a pair, and their form on a
+// PairWire. Reads the files of this machine. Called by main, its thread.
+#pragma once
+
+#include "base/json.hpp"
+#include "base/result.hpp"
+#include "cli/config_files.hpp"
+#include "cli/setup/machine_facts.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace tandemq {
+
+struct Config;
+
+// Secrets, CA, certificate, users, rules and what else the settings name. Those that exist are
+// taken as they are. A new certificate is for `names`.
+Result<std::vector<ConfigFile>> common_files(const Config& config,
+                                             const std::vector<std::string>& names);
+// Returns those files for a follower: the follower key replaces the secret, the token is new, and
+// the key of the CA is left out.
+Result<std::vector<ConfigFile>> follower_files(const Config& config,
+                                               const std::vector<std::string>& names);
+
+// Returns the message for the joining machine: its `settings`, and those of `files` that they need.
+// `router_id` is as for pair_plan().
+Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFile>& files,
+                        std::uint32_t router_id = 0);
+// Returns the files that the joining machine `own` writes for that message. kPairConf and
+// kKeepalivedConf are made here, from checked values. Fails if the message has a setting or a file
+// that parse_offered_settings() does not allow.
+Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFacts& own);
+// Fails if one of `files` would replace a different file that belongs neither to a pair nor to the
+// shared settings in `own`, such as a script of the administrator.
+Result<void> check_replaceable(const std::vector<ConfigFile>& files, const Config& own);
+
+}  // namespace tandemq

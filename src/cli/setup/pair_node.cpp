@@ -1,0 +1,118 @@
+#include "cli/setup/pair_node.hpp"
+
+#include "cli/client.hpp"
+#include "cli/service.hpp"
+#include "cli/settings_source.hpp"
+#include "cli/setup/pair_plan.hpp"
+#include "cli/setup/pair_wire.hpp"
+#include "cli/wanted_state.hpp"
+#include "config/finding.hpp"
+#include "os/path_owner.hpp"
+
+#include <array>
+#include <filesystem>
+#include <system_error>
+#include <thread>
+
+namespace tandemq {
+namespace {
+
+namespace fs = std::filesystem;
+using Clock = std::chrono::steady_clock;
+
+constexpr std::chrono::milliseconds kSyncEvery{100};
+// The files that belong to one node and cluster. A node without replication.secret_file, such as
+// a follower, keeps its own keys in the last two.
+constexpr std::array kData = {"store", "node.state", "config.bases", "console", "decoy.key"};
+constexpr const char* kDataAside = "/before-pair/";
+
+// In sync, and clients reach the node that leads.
+bool is_ready(const Json& status) {
+  const bool has_address = part_of(status, "vip").value("here", false);
+  return meets(status, {"", true}) && (has_address || text_of(status, "role") != "primary");
+}
+
+}  // namespace
+
+PairNode::~PairNode() {
+  files_.undo();
+  if (!restarted_ && data_dir_.empty()) return;
+  static_cast<void>(systemctl({"stop", kBrokerUnit}));
+  put_data_back();
+  static_cast<void>(systemctl({"start", kBrokerUnit}));
+  static_cast<void>(systemctl({"restart", kVipUnit}));
+}
+
+Result<void> PairNode::restart(bool empty) {
+  const LoadedConfig read = read_settings(kConfigFile);
+  if (any_error(read.findings))
+    return failure("The new configuration is wrong:\n" + report_of(read.findings));
+  if (read.config.admin_http_token_file != kPairToken)
+    return failure(std::string(kPairConf) +
+                   " is not read: add the line 'include conf.d/*.conf' to " + kConfigFile + ".");
+  if (empty) {
+    data_dir_ = read.config.data_dir;
+    if (auto stopped = systemctl({"stop", kBrokerUnit}); !stopped) return stopped;
+    if (auto done = set_data_aside(); !done) return done;
+  }
+  restarted_ = true;
+  if (auto done = systemctl({"restart", kBrokerUnit}); !done) return done;
+  return systemctl({"restart", kVipUnit});
+}
+
+Result<void> PairNode::set_data_aside() {
+  const ActingAs acting(owner_of(data_dir_));
+  const std::string aside = data_dir_ + kDataAside;
+  std::error_code error;
+  fs::create_directory(aside, error);
+  for (const char* const name : kData)
+    if (!error && fs::exists(data_dir_ + "/" + name))
+      fs::rename(data_dir_ + "/" + name, aside + name, error);
+  if (error) return failure("The data of " + data_dir_ + " cannot be moved: " + error.message());
+  return {};
+}
+
+void PairNode::put_data_back() {
+  if (data_dir_.empty()) return;
+  const ActingAs acting(owner_of(data_dir_));
+  std::error_code ignored;  // Each is tried.
+  for (const char* const name : kData) {
+    if (restarted_) fs::remove_all(data_dir_ + "/" + name, ignored);  // Of the pair.
+    fs::rename(data_dir_ + kDataAside + name, data_dir_ + "/" + name, ignored);
+  }
+  fs::remove(data_dir_ + kDataAside, ignored);
+}
+
+Result<void> PairNode::await_pair(std::chrono::milliseconds patience,
+                                  const std::function<Result<void>()>& check) {
+  const AdminClient client(socket_);
+  const Clock::time_point end = Clock::now() + patience;
+  while (!is_interrupted()) {
+    const auto status = client.ask("status", Json::object());
+    if (status && is_ready(*status)) return {};
+    if (auto good = check(); !good) return good;
+    if (Clock::now() >= end) {
+      if (!status) return failure(status.error().text);
+      if (meets(*status, {"", true}))
+        return failure("keepalived does not take the virtual address: 'journalctl -u " +
+                       std::string(kVipUnit) + "' says why.");
+      const std::string problem = text_of(part_of(*status, "peer"), "problem");
+      return failure("The nodes are not in sync" + (problem.empty() ? "" : ": " + problem) + ".");
+    }
+    std::this_thread::sleep_for(kSyncEvery);
+  }
+  return failure("Interrupted.");
+}
+
+void PairNode::keep() {
+  files_.keep();
+  std::error_code ignored;
+  if (!data_dir_.empty()) {
+    const ActingAs acting(owner_of(data_dir_));
+    fs::remove_all(data_dir_ + kDataAside, ignored);
+  }
+  restarted_ = false;
+  data_dir_.clear();
+}
+
+}  // namespace tandemq

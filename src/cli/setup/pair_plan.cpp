@@ -1,0 +1,462 @@
+#include "cli/setup/pair_plan.hpp"
+
+#include "cli/setup/keepalived_choice.hpp"
+#include "cli/setup/vip_change.hpp"
+#include "config/ip_network.hpp"
+#include "config/listeners/listener_url.hpp"
+#include "config/options/options.hpp"
+#include "config/settings.hpp"
+#include "config/shared_settings.hpp"
+#include "config/vip_addresses.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <span>
+#include <string_view>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::uint16_t kClients = 1883;
+constexpr std::uint16_t kSecureClients = 8883;
+constexpr std::uint16_t kMetrics = 9883;  // And the web console.
+constexpr std::int64_t kClocksApartMax_ms = 1'000;
+constexpr const char* kFolder = "/etc/tandemq/";
+
+unsigned prefix_of(const std::string& vip) {
+  const std::size_t slash = vip.find('/');
+  return slash == std::string::npos ? 0 : static_cast<unsigned>(std::atoi(&vip[slash + 1]));
+}
+
+// That of the machine in the network of the virtual one; null: it has none.
+const NetworkAddress* beside(const std::string& vip, const MachineFacts& machine) {
+  const std::string address = without_prefix(vip);
+  const auto found = std::find_if(
+      machine.addresses.begin(), machine.addresses.end(), [&](const NetworkAddress& one) {
+        const unsigned bits = prefix_of(vip) == 0 ? one.prefix : prefix_of(vip);
+        return !lists_vip(vip, one.address) && same_network(one.address, address, bits);
+      });
+  return found == machine.addresses.end() ? nullptr : &*found;
+}
+
+std::string addresses_of(const MachineFacts& machine) {
+  std::string text;
+  for (const NetworkAddress& one : machine.addresses)
+    if (!is_loopback(one.address))
+      text += (text.empty() ? "" : ", ") + one.address + "/" + std::to_string(one.prefix) + " on " +
+              one.interface;
+  return text.empty() ? "none" : text;
+}
+
+// A network that both have besides that of the clients: the addresses of a second path.
+std::pair<std::string, std::string> second_path(const NetworkAddress& first_own,
+                                                const MachineFacts& first,
+                                                const MachineFacts& second) {
+  for (const NetworkAddress& one : first.addresses) {
+    if (is_loopback(one.address) || one.interface == first_own.interface) continue;
+    const bool is_link_local = same_network(one.address, "fe80::", 10);
+    for (const NetworkAddress& other : second.addresses)
+      if (!is_link_local && !same_address(one.address, other.address) &&
+          same_network(one.address, other.address, one.prefix))
+        return {one.address, other.address};
+  }
+  return {};
+}
+
+bool is_open(const Config& config, bool secure) {
+  return std::any_of(config.listeners.begin(), config.listeners.end(),
+                     [&](const ListenerConfig& one) {
+                       return !is_local(one) && !one.websocket && one.tls.has_value() == secure;
+                     });
+}
+
+std::string line_of(std::string_view key, const std::string& value) {
+  return std::string(key) + " = " + value + "\n";
+}
+
+// What the pair needs and the settings of the first node do not have.
+std::string additions(const Config& config) {
+  std::string text;
+  if (!is_open(config, false))
+    text += line_of("listener", "mqtt://" + with_port("0.0.0.0", kClients));
+  if (!is_open(config, true))
+    text += line_of("listener", "mqtts://" + with_port("0.0.0.0", kSecureClients) +
+                                    "?cert=" + kPairCert + "&key=" + kPairKey);
+  const AuthConfig& auth = config.auth;
+  if (auth.password_file.empty() && auth.jwt_keys.empty() && auth.http_url.empty())
+    text += line_of("auth.password_file", kPairUsers);
+  if (auth.acl_file.empty()) text += line_of("auth.acl_file", kPairRules);
+  return text;
+}
+
+template <class Wanted>
+std::string option_lines(const Config& config, Wanted wanted) {
+  std::string text;
+  for (const ConfigOption& option : config_options()) {
+    if (!wanted(option) || value_of(config, option) == default_of(option)) continue;
+    for (const std::string& value : values_of(config, option)) text += line_of(option.key, value);
+  }
+  return text;
+}
+
+// Those of the first node that the second one has to have, too.
+std::string shared_lines(const Config& config) {
+  std::string text;
+  for (const ListenerConfig& listener : config.listeners)
+    if (!is_local(listener)) text += line_of("listener", listener.url);
+  return text + option_lines(config, [](const ConfigOption& option) {
+           const bool is_ours = option.key == "vip.address" || option.key == "failover.gateway";
+           return option.key == "cluster.id" || (is_shared(option) && !is_ours);
+         });
+}
+
+constexpr std::array<std::string_view, 3> kAddressKeys = {"replication.", "heartbeat.",
+                                                          "failover.gateway"};
+constexpr std::array<std::string_view, 6> kPairKeys = {"replication.", "heartbeat.", "failover.",
+                                                       "vip.",         "follower.",  "witness."};
+
+// Those that begin with one of the keys, or all others.
+std::string lines_with(std::string_view text, bool wanted, std::span<const std::string_view> keys) {
+  std::string kept;
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
+    const bool has_key = std::any_of(keys.begin(), keys.end(),
+                                     [&](std::string_view key) { return line.starts_with(key); });
+    if (has_key == wanted) kept += line;
+    text.remove_prefix(line.size());
+  }
+  return kept;
+}
+
+struct Side {
+  const MachineFacts& machine;
+  std::string address;
+  std::string second_path;
+};
+
+constexpr const char* kHeader =
+    "# Written by 'tandemqctl pair'. Put settings of your own into 90-local.conf, which wins.\n";
+
+// Of monitoring and the web console.
+std::string metrics_lines() {
+  return line_of("admin.http", "https://" + with_port("0.0.0.0", kMetrics) + "?cert=" + kPairCert +
+                                   "&key=" + kPairKey) +
+         line_of("admin.http_token_file", kPairToken);
+}
+
+std::string vip_file_lines() {
+  return line_of("vip.role_file", "/run/tandemq/role") +
+         line_of("vip.claim_file", "/run/tandemq/claim");
+}
+
+std::string settings_of(const std::string& vip, const Side& own, const Side& other,
+                        const std::string& gateway, const std::string& lines) {
+  std::string text = kHeader + line_of("node.id", own.machine.node) + lines + metrics_lines();
+  text += line_of("replication.listen", with_port(own.address, kPairPort));
+  text += line_of("replication.peer", with_port(other.address, kPairPort));
+  text += line_of("replication.secret_file", kPairSecret);
+  if (!own.second_path.empty()) {
+    text += line_of("heartbeat.listen", with_port(own.second_path, kPairPort));
+    text += line_of("heartbeat.peer", with_port(other.second_path, kPairPort));
+  }
+  if (!gateway.empty()) text += line_of("failover.gateway", gateway);
+  return text + vip_file_lines() + line_of("vip.address", vip);
+}
+
+Result<std::string> keepalived_of(const std::string& vip, const MachineFacts& machine,
+                                  const std::string& own_address, const std::string& peer_address,
+                                  std::uint32_t router_id) {
+  Config config;
+  config.node_id = machine.node;
+  config.replication.peer = with_port(peer_address, kPairPort);
+  config.failover.vip_address = vip;
+  config.failover.vip_role_file = "/run/tandemq/role";
+  config.failover.vip_claim_file = "/run/tandemq/claim";
+  const KeepalivedWords words{.own_ip = own_address, .router_id = router_id};
+  const auto choice = keepalived_choice(config, words, machine.addresses);
+  if (!choice) return tl::unexpected(choice.error());
+  return keepalived_config(*choice);
+}
+
+Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Side& other,
+                               const std::string& gateway, const std::string& lines,
+                               std::uint32_t router_id) {
+  auto keepalived = keepalived_of(vip, own.machine, own.address, other.address, router_id);
+  if (!keepalived) return tl::unexpected(keepalived.error());
+  return PairPlan::Node{own.address, settings_of(vip, own, other, gateway, lines),
+                        std::move(*keepalived)};
+}
+
+// ConfigFiles uses the suffixes .new and .before-pair while it replaces a file.
+bool is_free_place(const std::string& path) {
+  const auto has = [&](const char* part) { return path.find(part) != std::string::npos; };
+  if (!path.starts_with(kFolder) || has("//") || has("/./") || has("/../") ||
+      std::any_of(path.begin(), path.end(), [](unsigned char c) { return c < ' '; }))
+    return false;
+  const std::string name = path.substr(std::string_view(kFolder).size());
+  return name != "tandemq.conf" && name != "keepalived.conf" && name != "sink-postgresql.conf" &&
+         path != kPairCaKey && !(name.starts_with("conf.d/") && name.ends_with(".conf")) &&
+         !name.ends_with(".new") && !name.ends_with(".before-pair");
+}
+
+Result<void> check_places(const Config& config) {
+  for (const std::string& path : shared_files(config)) {
+    if (!path.starts_with(kFolder))
+      return failure("'" + path + "' is not below " + kFolder +
+                     ": move it there and change the setting, so that all machines have it in the "
+                     "same place.");
+    if (!is_free_place(path))
+      return failure("'" + path + "' cannot be copied to another machine: give it a plain path " +
+                     "that tandemq does not use itself, and change the setting.");
+  }
+  return {};
+}
+
+// Settings that run a program or name another path stay with the administrator of each machine.
+bool may_be_offered(const Setting& setting) {
+  constexpr std::array<std::string_view, 9> kKeys = {
+      "node.id",          "cluster.id",          "listener",         "replication.listen",
+      "replication.peer", "replication.encrypt", "heartbeat.listen", "heartbeat.peer",
+      "follower.of"};
+  const std::string fixed = "\n" + metrics_lines() + vip_file_lines() +
+                            line_of("replication.secret_file", kPairSecret) +
+                            line_of("follower.key_file", kFollowerKey);
+  if (setting.key == "listener" &&
+      !parse_listener_url(setting.value).value_or(ListenerConfig()).unix_path.empty())
+    return false;
+  return is_shared(*find_option(setting.key)) ||
+         std::find(kKeys.begin(), kKeys.end(), setting.key) != kKeys.end() ||
+         fixed.find("\n" + line_of(setting.key, setting.value)) != std::string::npos;
+}
+
+// What speaks against any machine that joins `first`.
+std::vector<std::string> joining_objections(const MachineFacts& first, const MachineFacts& second,
+                                            bool discard) {
+  std::vector<std::string> all;
+  if (second.node.empty() || second.node.size() > kNodeIdSizeMax ||
+      !std::all_of(second.node.begin(), second.node.end(),
+                   [](char c) { return is_alphanumeric_or("-_", c); }))
+    all.emplace_back(
+        "The name of the joining machine must have 1 to 32 letters, digits, '-' or '_': set it "
+        "with 'pair join --node=NAME'.");
+  if (first.node == second.node)
+    all.push_back("Both machines are called " + first.node +
+                  ": name the second one with 'pair join --node=NAME'.");
+  if (first.version != second.version)
+    all.push_back(first.node + " has tandemq " + first.version + ", " + second.node + " has " +
+                  second.version + ": install the same version on both.");
+  const std::int64_t apart_ms = std::abs(first.clock_ms - second.clock_ms);
+  if (apart_ms > kClocksApartMax_ms)
+    all.push_back("The clocks of the two machines are " + std::to_string(apart_ms / 1'000) +
+                  " s apart: set them with NTP, such as with 'apt install chrony'.");
+  if (!second.peer.empty())
+    all.push_back(second.node + " is a node of a pair already, with " + second.peer +
+                  ": run 'tandemqctl pair leave' there first.");
+  if (!discard && second.sessions + second.messages > 0)
+    all.push_back(second.node + " holds " + std::to_string(second.sessions) + " sessions and " +
+                  std::to_string(second.messages) +
+                  " retained messages, which the pair would replace by those of " + first.node +
+                  ": 'pair join --discard' deletes them.");
+  return all;
+}
+
+// Those that the first node has at every address. Other addresses do not exist at another site, so
+// if there are no others, they are opened at every address, too.
+std::string listeners_elsewhere(const Config& config) {
+  std::string everywhere;
+  std::string moved;
+  std::vector<std::uint16_t> ports;
+  for (const ListenerConfig& listener : config.listeners) {
+    if (is_local(listener)) continue;
+    if (is_shared(listener, Config{})) {
+      everywhere += line_of("listener", listener.url);
+    } else if (std::find(ports.begin(), ports.end(), listener.port) == ports.end()) {
+      std::string url = listener.url;
+      const bool is_v6 = listener.host.find(':') != std::string::npos;
+      url.replace(url.find(listener.host), listener.host.size(), is_v6 ? "::" : "0.0.0.0");
+      moved += line_of("listener", url);
+      ports.push_back(listener.port);
+    }
+  }
+  return everywhere.empty() ? moved : everywhere;
+}
+
+}  // namespace
+
+std::string with_port(const std::string& host, std::uint16_t port) {
+  const bool is_v6 = host.find(':') != std::string::npos;
+  return (is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+}
+
+std::vector<std::uint16_t> pair_ports() {
+  return {kClients, kSecureClients, kMetrics, kPairPort};
+}
+
+std::string address_beside(const std::string& vip, const MachineFacts& machine) {
+  const NetworkAddress* const found = beside(vip, machine);
+  return found == nullptr ? std::string() : found->address;
+}
+
+std::vector<std::string> machine_objections(const std::string& vip, const MachineFacts& machine) {
+  std::vector<std::string> all;
+  for (const std::string& obstacle : machine.obstacles)
+    all.push_back(machine.node + ": " + obstacle);
+  if (!machine.has_keepalived)
+    all.push_back(machine.node +
+                  ": keepalived is missing: install it, such as with 'apt install keepalived'.");
+  const std::string address = without_prefix(vip);
+  const NetworkAddress* const own = beside(vip, machine);
+  const auto has = [&](const NetworkAddress& one) { return same_address(one.address, address); };
+  if (machine.peer.empty() &&
+      std::any_of(machine.addresses.begin(), machine.addresses.end(), has)) {
+    all.push_back(address + " is an address of " + machine.node +
+                  " itself. The virtual address has to be another one that is free.");
+  } else if (own == nullptr) {
+    all.push_back(machine.node + " has no address of its own in the network of " + vip +
+                  "; its addresses: " + addresses_of(machine) + ".");
+  } else if (!is_host_address(address, own->prefix)) {
+    all.push_back(address + " stands for the whole network of " + machine.node + " (" +
+                  own->address + "/" + std::to_string(own->prefix) +
+                  ") and not for one machine: choose a free address in it.");
+  }
+  return all;
+}
+
+std::vector<std::string> pair_objections(const std::string& vip, const MachineFacts& first,
+                                         const MachineFacts& second, bool discard) {
+  std::vector<std::string> all = machine_objections(vip, first);
+  for (std::string& one : machine_objections(vip, second)) all.push_back(std::move(one));
+  for (std::string& one : joining_objections(first, second, discard)) all.push_back(std::move(one));
+  return all;
+}
+
+std::vector<std::string> follower_objections(const MachineFacts& first,
+                                             const std::string& other_node,
+                                             const MachineFacts& follower, bool discard) {
+  std::vector<std::string> all;
+  for (const std::string& obstacle : follower.obstacles)
+    all.push_back(follower.node + ": " + obstacle);
+  if (follower.node == other_node)
+    all.push_back("The other node of the pair is called " + other_node +
+                  ", too: name this machine with 'pair join --node=NAME'.");
+  for (std::string& one : joining_objections(first, follower, discard))
+    all.push_back(std::move(one));
+  return all;
+}
+
+Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
+                           const MachineFacts& second, const Config& first_config,
+                           std::uint32_t router_id) {
+  if (auto fit = check_places(first_config); !fit) return tl::unexpected(fit.error());
+  const NetworkAddress* const own = beside(vip, first);
+  const NetworkAddress* const other = beside(vip, second);
+  if (own == nullptr || other == nullptr)
+    return failure("No address of both machines is in the network of " + vip + ".");
+  const std::string address = without_prefix(vip);
+  // A running pair may have further addresses.
+  const std::string whole =
+      address + "/" + std::to_string(own->prefix) + vip.substr(std::min(vip.find(' '), vip.size()));
+  const auto paths = second_path(*own, first, second);
+  const Side a{first, own->address, paths.first};
+  const Side b{second, other->address, paths.second};
+  std::string gateway;
+  for (const std::string& one : first.gateways)
+    if (std::find(second.gateways.begin(), second.gateways.end(), one) != second.gateways.end())
+      gateway = one;
+  const std::string added = additions(first_config);
+  auto of_first = node_of(whole, a, b, gateway, added, router_id);
+  if (!of_first) return tl::unexpected(of_first.error());
+  auto of_second = node_of(whole, b, a, gateway, shared_lines(first_config) + added, router_id);
+  if (!of_second) return tl::unexpected(of_second.error());
+  return PairPlan{address, std::move(*of_first), std::move(*of_second)};
+}
+
+std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,
+                                            const MachineFacts& first, const Config& config) {
+  std::vector<std::string> all = {with_port(host, port)};
+  const std::vector<std::string> virtual_ones = vip_addresses(config.failover.vip_address);
+  const auto is_host = [&](const std::string& one) {
+    return same_address(without_prefix(one), host);
+  };
+  const bool is_virtual = std::any_of(virtual_ones.begin(), virtual_ones.end(), is_host);
+  const bool is_own = std::any_of(first.addresses.begin(), first.addresses.end(),
+                                  [&](const NetworkAddress& one) { return is_host(one.address); });
+  const auto other = parse_host_port(config.replication.peer);
+  if (is_own && !is_virtual && other) all.push_back(with_port(other->host, port));
+  return all;
+}
+
+Result<std::string> follower_settings(const std::string& node,
+                                      const std::vector<std::string>& followed,
+                                      const Config& config) {
+  if (auto fit = check_places(config); !fit) return tl::unexpected(fit.error());
+  std::string text = kHeader + line_of("node.id", node) + listeners_elsewhere(config) +
+                     option_lines(config,
+                                  [](const ConfigOption& option) {
+                                    return option.key == "cluster.id" ||
+                                           option.key == "replication.encrypt" ||
+                                           (is_shared(option) && !is_of_pair(option.key));
+                                  }) +
+                     metrics_lines() + line_of("follower.key_file", kFollowerKey);
+  for (const std::string& address : followed) text += line_of("follower.of", address);
+  return text + line_of("follower.listen", with_port("0.0.0.0", kFollowerPort));
+}
+
+Result<OfferedSettings> parse_offered_settings(const std::string& text) {
+  const SettingList list = parse_config_text(text, "the settings of the other machine");
+  if (any_error(list.findings)) return failure(report_of(list.findings));
+  OfferedSettings offered{{}, kHeader, {}};
+  for (const Setting& setting : list.settings) {
+    if (!may_be_offered(setting))
+      return failure("The other machine may not set " + setting.key + " = '" + setting.value +
+                     "' on this one.");
+    if (auto set = set_value(offered.config, *find_option(setting.key), setting.value); !set)
+      return tl::unexpected(set.error());
+    offered.text += line_of(setting.key, setting.value);
+  }
+  if (auto fit = check_places(offered.config); !fit) return tl::unexpected(fit.error());
+  offered.files = shared_files(offered.config);
+  offered.files.insert(offered.files.end(),
+                       {offered.config.follower.of.empty() ? kPairSecret : kFollowerKey, kPairToken,
+                        kPairCert, kPairKey, kPairCaCert, kPairUsers, kPairRules});
+  if (offered.config.follower.of.empty()) offered.files.emplace_back(kPairCaKey);
+  return offered;
+}
+
+Result<std::string> offered_keepalived(const Config& offered, const MachineFacts& own,
+                                       std::uint32_t router_id) {
+  const std::string& vip = offered.failover.vip_address;
+  const NetworkAddress* const here = beside(vip, own);
+  const auto peer = parse_host_port(offered.replication.peer);
+  const auto is_address = [](const std::string& one) {
+    const auto address = parse_ip_address(without_prefix(one));
+    return address && prefix_of(one) <= (address->is_v6 ? 128U : 32U) &&
+           one == without_prefix(one) + "/" + std::to_string(prefix_of(one));
+  };
+  if (here == nullptr || !peer || !std::ranges::all_of(vip_addresses(vip), is_address))
+    return failure("The other machine has sent vip.address = '" + vip +
+                   "' and replication.peer = '" + offered.replication.peer +
+                   "': expected addresses in a network of this machine.");
+  return keepalived_of(vip, own, here->address, peer->host, router_id);
+}
+
+std::string with_addresses_of(const std::string& fresh, const std::string& before) {
+  const std::string addresses = lines_with(fresh, true, kAddressKeys);
+  if (lines_with(before, true, kAddressKeys) == addresses) return before;
+  return lines_with(before, false, kAddressKeys) + addresses;
+}
+
+std::string with_rest_of(const std::string& before, const std::string& fresh) {
+  std::vector<std::string_view> keys = {"#"};
+  for (const Setting& setting : parse_config_text(fresh, kPairConf).settings)
+    if (setting.key != "listener") keys.push_back(find_option(setting.key)->key);
+  return fresh + lines_with(without_pair(before), false, keys);
+}
+
+std::string without_pair(const std::string& before) {
+  return lines_with(before, false, kPairKeys);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,235 @@
+#include "cli/setup/pair_set_command.hpp"
+
+#include "base/version.hpp"
+#include "cli/setup/machine_facts.hpp"
+#include "cli/setup/node_change.hpp"
+#include "cli/setup/remote_probes.hpp"
+#include "config/host_port.hpp"
+#include "config/ip_network.hpp"
+#include "config/options/options.hpp"
+#include "failover/witness/witness_dialogue.hpp"
+#include "replication/peer_link.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <functional>
+#include <thread>
+#include <utility>
+
+#include <asio/io_context.hpp>
+
+namespace tandemq {
+namespace {
+
+constexpr std::uint32_t kPeerConnect_ms = 3'000;
+constexpr std::chrono::milliseconds kLeavePoll{50};
+constexpr int kLeavePollsMax = 200;
+// The options of `witness add`, and their settings.
+constexpr std::array<std::pair<const char*, const char*>, 5> kWitnessOptions = {
+    {{"user", "witness.etcd_user"},
+     {"password_file", "witness.etcd_password_file"},
+     {"ca", "witness.etcd_ca"},
+     {"cert", "witness.etcd_cert"},
+     {"key", "witness.etcd_key"}}};
+
+Json peer_status(const NodeBefore& before) {
+  return part_of(before.status.value_or(Json::object()), "peer");
+}
+
+// --alone has no effect while the peer is connected.
+bool is_without_peer(const Json& arguments, const NodeBefore& before) {
+  return arguments.value("alone", false) && !peer_status(before).value("connected", false);
+}
+
+// The words become lines of a file.
+Result<std::vector<std::string>> words_at(const Json& arguments, const char* name) {
+  if (!arguments.contains(name)) return std::vector<std::string>();
+  const Json& given = arguments.at(name);
+  const auto words =
+      (given.is_array() ? given : Json::array({given})).get<std::vector<std::string>>();
+  for (const std::string& word : words)
+    if (word.empty() || word.find_first_of(" \t\r\n#") != std::string::npos)
+      return failure("'" + word + "': expected a value without blanks and #.");
+  return words;
+}
+
+Result<void> check_connects(const std::string& address, const std::string& node) {
+  asio::io_context io;
+  PeerDialler dialler(io);
+  Result<void> outcome;
+  dialler.dial(address, kPeerConnect_ms, [&](const Result<asio::ip::tcp::socket>& socket) {
+    if (!socket)
+      outcome = failure(socket.error().text + ". Run this command on " + node + " first.");
+    io.stop();
+  });
+  io.run();
+  return outcome;
+}
+
+Result<void> check_pings(const std::string& address) {
+  if (answers_ping(address)) return {};
+  return failure(address + " does not answer a ping from this machine.");
+}
+
+Result<NodeChange> set_address(const Json& arguments, const NodeBefore& before) {
+  const std::string node = text_of(arguments, "node");
+  const std::string address = text_of(arguments, "address");
+  const bool is_own = node == before.config.node_id;
+  const std::string peer = text_of(peer_status(before), "node");
+  if (!is_own && !peer.empty() && node != peer)
+    return failure("The nodes of this pair are " + before.config.node_id + " and " + peer +
+                   ", not " + node + ".");
+  auto plan =
+      plan_address(before.config, before.files.keepalived_conf, is_own, address, before.addresses);
+  if (!plan) return tl::unexpected(plan.error());
+  NodeChange change{node + " has the address " + address + " in the settings of this node",
+                    std::move(plan->settings), std::move(plan->keepalived_conf), !is_own};
+  change.is_complete = [is_own] { return is_own ? std::nullopt : std::optional(true); };
+  if (is_own || is_without_peer(arguments, before)) return change;
+  change.check = [node, address, link = change.settings.at("replication.peer").front()] {
+    const bool has_link = same_address(parse_host_port(link).value_or(HostPort{}).host, address);
+    return has_link ? check_connects(link, node) : check_pings(address);
+  };
+  return change;
+}
+
+Result<NodeChange> set_network(const Json& arguments, const NodeBefore& before) {
+  auto plan = plan_network(before.config, text_of(arguments, "network"), text_of(arguments, "peer"),
+                           before.addresses);
+  if (!plan) return tl::unexpected(plan.error());
+  const std::string peer = plan->at("replication.peer").front();
+  NodeChange change{
+      "this node replicates between " + plan->at("replication.listen").front() + " and " + peer,
+      std::move(*plan)};
+  change.is_complete = [] { return std::nullopt; };
+  if (!is_without_peer(arguments, before))
+    change.check = [peer] { return check_pings(parse_host_port(peer).value_or(HostPort{}).host); };
+  return change;
+}
+
+Result<NodeChange> set_gateway(const Json& arguments, const NodeBefore& before) {
+  auto gateways = words_at(arguments, "address");
+  if (!gateways) return tl::unexpected(gateways.error());
+  if (*gateways == std::vector<std::string>{"none"}) gateways->clear();
+  std::string names;
+  for (const std::string& one : *gateways) {
+    if (!is_third_machine(one, before.config, before.files.keepalived_conf, before.addresses))
+      return failure(one + " cannot be a gateway: name a third machine, such as the router.");
+    names += (names.empty() ? "" : ", ") + one;
+  }
+  NodeChange change{names.empty() ? "this node has no gateway" : "this node pings " + names,
+                    {{"failover.gateway", *gateways}}};
+  change.check = [all = *gateways]() -> Result<void> {
+    for (const std::string& one : all)
+      if (auto answered = check_pings(one); !answered) return answered;
+    return {};
+  };
+  return change;
+}
+
+// An older version would take over without regard to the change.
+Result<void> check_same_version(const NodeBefore& before) {
+  const std::string version = text_of(peer_status(before), "version");
+  if (version.empty() || version == kVersion) return {};
+  return failure("The other node runs version " + version + ": finish the upgrade first.");
+}
+
+Result<void> check_new_witness(const NodeBefore& before, const SettingValues& settings) {
+  if (auto same = check_same_version(before); !same) return same;
+  Config config = before.config;
+  config.witness = {};
+  for (const auto& [key, values] : settings)
+    for (const std::string& value : values)
+      if (auto set = set_value(config, *find_option(key), value); !set) return set;
+  const auto entry = probe_witness(config);
+  if (!entry) return tl::unexpected(entry.error());
+  const bool was_set = !before.config.witness.etcd.empty();
+  if (!entry->record && was_set && before.config.witness.etcd != config.witness.etcd)
+    return failure(
+        "The pair has a witness, and this etcd does not have its record. To move to another "
+        "etcd, run 'tandemqctl witness remove' on both nodes first.");
+  const std::string peer = text_of(peer_status(before), "node");
+  if (entry->record && !peer.empty() && entry->record->primary != config.node_id &&
+      entry->record->primary != peer)
+    return failure(std::string(failover::kForeignRecord) + ".");
+  return {};
+}
+
+Result<NodeChange> add_witness(const AdminClient& client, const Json& arguments,
+                               const NodeBefore& before) {
+  const auto urls = words_at(arguments, "url");
+  if (!urls) return tl::unexpected(urls.error());
+  NodeChange change{"this node has the witness " + urls->front(), {{"witness.etcd", *urls}}};
+  for (const auto& [option, key] : kWitnessOptions) {
+    auto values = words_at(arguments, option);
+    if (!values) return tl::unexpected(values.error());
+    change.settings[key] = std::move(*values);
+  }
+  change.check = [&before, settings = change.settings] {
+    return check_new_witness(before, settings);
+  };
+  if (!before.config.witness.etcd.empty()) return change;
+  if (!before.status) return failure("The broker is not running. Run 'systemctl start tandemq'.");
+  // Otherwise a node that restarts without its peer would wait for a record that no node writes.
+  change.before_install = [&client]() -> Result<void> {
+    const auto left = client.ask("witness leave", Json::object());
+    return left ? Result<void>() : failure(left.error().text);
+  };
+  return change;
+}
+
+// A primary whose witness is down stops when its standby restarts. So the standby first releases
+// the primary from the witness.
+Result<void> release_primary(const AdminClient& client) {
+  for (int poll = 0; poll < kLeavePollsMax; ++poll) {
+    const auto left = client.ask("witness leave", Json::object());
+    if (left && !left->value("primary_uses_witness", true)) return {};
+    std::this_thread::sleep_for(kLeavePoll);
+  }
+  return failure(
+      "The primary still uses the witness, so this node was not restarted. Run 'tandemqctl "
+      "doctor' there, then run this command again.");
+}
+
+// A primary cannot hand over to a standby that needs a witness which is down.
+Result<void> check_removal(const NodeBefore& before) {
+  const Json status = before.status.value_or(Json::object());
+  const Json peer = peer_status(before);
+  const Json differences = peer.value("different_settings", Json::array());
+  if (text_of(status, "role") == "primary" && peer.value("connected", false) &&
+      !part_of(status, "witness").value("answers", true) &&
+      std::ranges::count(differences, Json("witness.etcd")) == 0)
+    return failure("The witness does not answer. Run this command on the standby first.");
+  return check_same_version(before);
+}
+
+Result<NodeChange> remove_witness(const AdminClient& client, const NodeBefore& before) {
+  NodeChange change{"this node has no witness", {{"witness.etcd", {}}}};
+  for (const auto& option : kWitnessOptions) change.settings[option.second] = {};
+  change.check = [&before] { return check_removal(before); };
+  const Json peer = peer_status(before);
+  if (peer.value("connected", false) && text_of(peer, "role") == "primary")
+    change.before_restart = [&client] { return release_primary(client); };
+  return change;
+}
+
+}  // namespace
+
+bool is_pair_setting(std::string_view command) {
+  return command.starts_with("pair set ") || command == "witness add" ||
+         command == "witness remove";
+}
+
+int run_pair_setting(const AdminClient& client, const Request& request) {
+  return run_node_change(client, request, [&](const NodeBefore& before) {
+    const std::string_view name = request.command->name;
+    if (name == "pair set address") return set_address(request.arguments, before);
+    if (name == "pair set network") return set_network(request.arguments, before);
+    if (name == "pair set gateway") return set_gateway(request.arguments, before);
+    if (name == "witness add") return add_witness(client, request.arguments, before);
+    return remove_witness(client, before);
+  });
+}
+
+}  // namespace tandemq

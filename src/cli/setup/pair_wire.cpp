@@ -1,0 +1,290 @@
+#include "cli/setup/pair_wire.hpp"
+
+#include "replication/secret_tls.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+using std::chrono::milliseconds;
+using Clock = std::chrono::steady_clock;
+
+constexpr milliseconds kHandshakePatience{10'000};
+constexpr milliseconds kLastWords{1'000};
+constexpr std::size_t kMessageSizeMax = 64 * 1'024 * 1'024;  // Users, rules and certificates.
+constexpr std::size_t kHandshakesMax = 128;
+
+volatile std::sig_atomic_t interrupted = 0;
+
+std::string system_text() {
+  return std::strerror(errno);
+}
+
+// False: the time is over, or a signal came.
+bool wait_for(int socket, short what, milliseconds timeout, bool interruptible = true) {
+  const Clock::time_point end = Clock::now() + timeout;
+  while (!interruptible || !is_interrupted()) {
+    const auto left = std::chrono::duration_cast<milliseconds>(end - Clock::now());
+    pollfd one{socket, what, 0};
+    const int ready = ::poll(&one, 1, static_cast<int>(std::max(left, milliseconds{0}).count()));
+    if (ready > 0) return true;
+    if (ready == 0) return false;
+    if (errno != EINTR) return false;
+  }
+  return false;
+}
+
+// Does `step` of TLS again until it is done; the socket does not block. 0: time is over or the
+// connection has ended.
+template <class Step>
+int repeat(SSL* tls, int socket, milliseconds timeout, bool interruptible, Step step) {
+  while (true) {
+    ERR_clear_error();
+    const int done = step();
+    if (done > 0) return done;
+    const int why = SSL_get_error(tls, done);
+    const bool reads = why == SSL_ERROR_WANT_READ;
+    if (!reads && why != SSL_ERROR_WANT_WRITE) return 0;
+    if (!wait_for(socket, reads ? POLLIN : POLLOUT, timeout, interruptible)) return 0;
+  }
+}
+
+Error no_answer() {
+  return {is_interrupted() ? "Interrupted." : "The other machine does not answer any more."};
+}
+
+using TlsSettings = std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)>;
+
+// Returns null if OpenSSL has no memory, as does begin_tls().
+TlsSettings make_tls_settings() {
+  TlsSettings context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+  if (context != nullptr) use_secrets(context.get());
+  return context;
+}
+
+std::shared_ptr<SSL> begin_tls(const TlsSettings& context, const Descriptor& socket,
+                               const std::string& code) {
+  std::shared_ptr<SSL> tls(context == nullptr ? nullptr : SSL_new(context.get()), SSL_free);
+  if (tls == nullptr || SSL_set_fd(tls.get(), socket.number()) != 1) return nullptr;
+  set_tls_secrets(tls.get(), {code});
+  return tls;
+}
+
+// An accepted connection that has not proven the code yet.
+struct JoinHandshake {
+  enum class Progress : std::uint8_t { waiting, proven, refused, closed };
+
+  Progress advance() {
+    ERR_clear_error();
+    const int done = SSL_accept(tls.get());
+    if (done == 1) return Progress::proven;
+    const int why = SSL_get_error(tls.get(), done);
+    events = why == SSL_ERROR_WANT_WRITE ? POLLOUT : POLLIN;
+    if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) return Progress::waiting;
+    const bool refused = why == SSL_ERROR_SSL &&
+                         ERR_GET_REASON(ERR_peek_error()) != SSL_R_UNEXPECTED_EOF_WHILE_READING;
+    return refused ? Progress::refused : Progress::closed;
+  }
+
+  Descriptor socket;
+  std::shared_ptr<SSL> tls;
+  std::string address;
+  short events = POLLIN;  // The event that the handshake waits for.
+};
+
+// Closes the oldest connection of the address that has the most. Connections whose first message
+// had the right key come last.
+void evict_handshake(std::vector<JoinHandshake>& handshakes) {
+  std::map<std::string, std::size_t> counts;
+  for (const JoinHandshake& one : handshakes) ++counts[one.address];
+  const auto rank = [&](const JoinHandshake& one) {
+    return std::pair(SSL_session_reused(one.tls.get()) == 0, counts[one.address]);
+  };
+  handshakes.erase(std::max_element(handshakes.begin(), handshakes.end(),
+                                    [&](const JoinHandshake& one, const JoinHandshake& other) {
+                                      return rank(one) < rank(other);
+                                    }));
+}
+
+void accept_handshake(const Descriptor& listener, const TlsSettings& context,
+                      const std::string& code, std::vector<JoinHandshake>& handshakes) {
+  sockaddr_in6 caller{};
+  socklen_t size = sizeof caller;
+  Descriptor socket(::accept4(listener.number(), reinterpret_cast<sockaddr*>(&caller), &size,
+                              SOCK_CLOEXEC | SOCK_NONBLOCK));
+  if (socket.number() < 0) return;  // The caller has already left.
+  auto tls = begin_tls(context, socket, code);
+  if (tls == nullptr) return;
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  ::inet_ntop(AF_INET6, &caller.sin6_addr, text.data(), text.size());
+  std::string address = text.data();
+  if (IN6_IS_ADDR_V4MAPPED(&caller.sin6_addr)) address.erase(0, address.rfind(':') + 1);
+  if (handshakes.size() == kHandshakesMax) evict_handshake(handshakes);
+  handshakes.push_back({std::move(socket), std::move(tls), std::move(address), POLLIN});
+}
+
+}  // namespace
+
+void catch_interruptions() {
+  struct sigaction action = {};
+  action.sa_handler = [](int) { interrupted = 1; };  // Without SA_RESTART.
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(signal, &action, nullptr);
+  ::signal(SIGPIPE, SIG_IGN);
+}
+
+bool is_interrupted() {
+  return interrupted != 0;
+}
+
+Descriptor::~Descriptor() {
+  if (number_ >= 0) ::close(number_);
+}
+
+Result<PairWire> PairWire::open(Descriptor socket, const std::string& code) {
+  auto tls = begin_tls(make_tls_settings(), socket, code);
+  if (tls == nullptr) return failure("OpenSSL has no memory.");
+  const int done = repeat(tls.get(), socket.number(), kHandshakePatience, true,
+                          [&] { return SSL_connect(tls.get()); });
+  if (done == 1) return PairWire(std::move(socket), std::move(tls));
+  if (ERR_peek_error() == 0) return tl::unexpected(no_answer());
+  return failure("The code is wrong. Use the last one that the other machine has shown.");
+}
+
+Result<PairWire> PairWire::accept(const Descriptor& listener, const std::string& code,
+                                  Clock::time_point deadline,
+                                  const std::function<void(const std::string&)>& on_wrong_code) {
+  using Outcome = JoinHandshake::Progress;
+  const TlsSettings context = make_tls_settings();
+  if (context == nullptr) return failure("OpenSSL has no memory.");
+  std::vector<JoinHandshake> handshakes;  // The oldest is first.
+  while (!is_interrupted()) {
+    const auto left = std::chrono::ceil<milliseconds>(deadline - Clock::now());
+    if (left.count() <= 0) return failure("No machine has joined in time.");
+    std::vector<pollfd> polled;
+    for (const JoinHandshake& one : handshakes)
+      polled.push_back({one.socket.number(), one.events, 0});
+    polled.push_back({listener.number(), POLLIN, 0});
+    // A signal that comes just before poll() is noticed within a second.
+    const auto timeout_ms = static_cast<int>(std::min(left, milliseconds{1'000}).count());
+    if (::poll(polled.data(), polled.size(), timeout_ms) <= 0) continue;
+    for (std::size_t i = handshakes.size(); i-- > 0;) {
+      JoinHandshake& one = handshakes[i];
+      const Outcome progress = polled[i].revents == 0 ? Outcome::waiting : one.advance();
+      if (progress == Outcome::waiting) continue;
+      if (progress == Outcome::proven) return PairWire(std::move(one.socket), std::move(one.tls));
+      if (progress == Outcome::refused) on_wrong_code(one.address);
+      handshakes.erase(handshakes.begin() + static_cast<std::ptrdiff_t>(i));
+    }
+    if (polled.back().revents != 0) accept_handshake(listener, context, code, handshakes);
+  }
+  return failure("Interrupted.");
+}
+
+Result<void> PairWire::send(const Json& message) {
+  const std::string line = json_text(message) + "\n";
+  std::size_t sent = 0;
+  while (sent < line.size()) {
+    const int size = repeat(tls_.get(), socket_.number(), kHandshakePatience, interruptible_, [&] {
+      return SSL_write(tls_.get(), &line[sent], static_cast<int>(line.size() - sent));
+    });
+    if (size == 0) return tl::unexpected(no_answer());
+    sent += static_cast<std::size_t>(size);
+  }
+  return {};
+}
+
+Result<Json> PairWire::receive(milliseconds timeout) {
+  while (true) {
+    if (const std::size_t end = input_.find('\n'); end != std::string::npos) {
+      const std::string line = input_.substr(0, end);
+      input_.erase(0, end + 1);
+      return parse_json(line);
+    }
+    std::array<char, 16'384> bytes{};
+    const int size = repeat(tls_.get(), socket_.number(), timeout, interruptible_, [&] {
+      return SSL_read(tls_.get(), bytes.data(), static_cast<int>(bytes.size()));
+    });
+    if (size == 0 || input_.size() > kMessageSizeMax) return tl::unexpected(no_answer());
+    input_.append(bytes.data(), static_cast<std::size_t>(size));
+  }
+}
+
+Result<void> PairWire::check_waiting() {
+  pollfd one{socket_.number(), POLLIN, 0};
+  if (input_.empty() && SSL_pending(tls_.get()) == 0 && ::poll(&one, 1, 0) <= 0) return {};
+  const auto message = receive(kLastWords);
+  if (!message) return tl::unexpected(message.error());
+  return failure(text_of(*message, "failed"));
+}
+
+Result<void> PairWire::finish(const std::string& text) {
+  interruptible_ = false;
+  static_cast<void>(send({{"done", text}}));
+  const auto decision = receive(kHandshakePatience);
+  if (decision && decision->contains("failed")) return failure(text_of(*decision, "failed"));
+  return {};
+}
+
+Result<Descriptor> listen_for_join(std::uint16_t port) {
+  Descriptor socket(::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  sockaddr_in6 address{};
+  address.sin6_family = AF_INET6;
+  address.sin6_addr = in6addr_any;
+  address.sin6_port = htons(port);
+  const int yes = 1;
+  const int no = 0;
+  ::setsockopt(socket.number(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+  ::setsockopt(socket.number(), IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no);  // IPv4, too.
+  if (::bind(socket.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
+      ::listen(socket.number(), SOMAXCONN) == 0)
+    return socket;
+  return failure("Port " + std::to_string(port) + " cannot be opened: " + system_text() + ".");
+}
+
+Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* list = nullptr;
+  const std::string place = host + ", port " + std::to_string(port);
+  if (const int error = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &list);
+      error != 0)
+    return failure("'" + host + "' has no address: " + ::gai_strerror(error) + ".");
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(list, ::freeaddrinfo);
+  std::string why = "no answer";
+  for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
+    Descriptor socket(::socket(one->ai_family, one->ai_socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    if (::connect(socket.number(), one->ai_addr, one->ai_addrlen) != 0 && errno != EINPROGRESS) {
+      why = system_text();
+      continue;
+    }
+    if (!wait_for(socket.number(), POLLOUT, kHandshakePatience)) continue;
+    int error = 0;
+    socklen_t size = sizeof error;
+    ::getsockopt(socket.number(), SOL_SOCKET, SO_ERROR, &error, &size);
+    if (error == 0) return socket;
+    why = std::strerror(error);
+  }
+  return failure(
+      "No connection to " + place + ": " + why +
+      ". Is the command that showed the code waiting there, and does a firewall let the port "
+      "through?");
+}
+
+}  // namespace tandemq

@@ -1,0 +1,243 @@
+#include "cli/setup/site_command.hpp"
+
+#include "cli/config_files.hpp"
+#include "cli/restart_command.hpp"
+#include "cli/service.hpp"
+#include "cli/settings_source.hpp"
+#include "cli/setup/pair_plan.hpp"
+#include "cli/setup/remote_probes.hpp"
+#include "cli/setup/site_plan.hpp"
+#include "cli/status.hpp"
+#include "config/settings_file.hpp"
+#include "config/text_files.hpp"
+#include "os/path_owner.hpp"
+#include "replication/peer_link.hpp"
+
+#include <chrono>
+#include <csignal>
+#include <thread>
+#include <utility>
+
+#include <asio/io_context.hpp>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::chrono::minutes kSiteSyncTimeout{5};
+constexpr std::chrono::seconds kSiteRoleTimeout{30};
+constexpr std::chrono::milliseconds kSitePoll{50};
+constexpr const char* kSiteDryRun = "Dry run: the change is possible, and nothing was changed.";
+
+// Defers Ctrl-C and a lost terminal until the end of the scope.
+class DeferredSignals {
+ public:
+  DeferredSignals() {
+    sigset_t signals{};
+    ::sigemptyset(&signals);
+    for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP})
+      ::sigaddset(&signals, signal);
+    ::pthread_sigmask(SIG_BLOCK, &signals, &before_);
+  }
+  ~DeferredSignals() { ::pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+  DeferredSignals(const DeferredSignals&) = delete;
+  DeferredSignals& operator=(const DeferredSignals&) = delete;
+
+ private:
+  sigset_t before_{};
+};
+
+// Returns the configuration with this kFollowConf, or an error if the broker would not start.
+Result<Config> config_with(const std::string& text) {
+  LoadedConfig loaded = with_follow_conf(read_settings_file(kConfigFile), text);
+  if (loaded.config.node_id.empty()) loaded.config.node_id = node_id_of_host();
+  if (!any_error(loaded.findings)) loaded.findings = check_files(loaded.config);
+  if (any_error(loaded.findings))
+    return failure("The broker would not start with this change:\n" + report_of(loaded.findings));
+  return std::move(loaded.config);
+}
+
+Result<Config> config_in_pair() {
+  auto config = config_with({});
+  if (!config || !config->replication.peer.empty()) return config;
+  return failure("This machine is not a node of a pair: apart from " + std::string(kFollowConf) +
+                 ", replication.peer is not set. Run this command at the old site.");
+}
+
+// ---------------------------------------------------------------- follow
+
+Result<void> check_site(const Config& config, const std::string& address) {
+  const auto term = probe_site(config, address);
+  if (!term)
+    return failure("No site accepts this node as a follower: " + term.error().text +
+                   ". Check that 'tandemqctl promote' was run there, and that its firewall lets "
+                   "this machine connect to " +
+                   address + ".");
+  const ActingAs broker(owner_of(config.data_dir));
+  const auto state = read_node_state(config.data_dir);
+  if (!state) return tl::unexpected(state.error());
+  return check_site_term(state->value_or(NodeState()), *term);
+}
+
+Result<void> start_following(const std::string& text) {
+  ConfigFiles files;
+  if (auto put = files.put({{kFollowConf, text}}); !put) return put;
+  files.keep();
+  // The operator may have disabled the broker, so that it would not lead after the disaster.
+  return systemctl({"enable", "--quiet", kBrokerUnit}).and_then([] {
+    return systemctl({"restart", kBrokerUnit});
+  });
+}
+
+Result<std::string> follow_site(const AdminClient& client, const Json& arguments) {
+  const auto address = site_address(text_of(arguments, "host"));
+  if (!address) return address;
+  if (const auto pair = config_in_pair(); !pair) return tl::unexpected(pair.error());
+  const std::string text = follow_conf(*address);
+  const auto config = config_with(text);
+  if (!config) return tl::unexpected(config.error());
+  const Json status = client.ask("status", Json::object()).value_or(Json::object());
+  const bool follows = runs_as_follower(status);
+  if (follows && text_of(status, "role") == "primary")
+    return failure("This node has taken over. Run 'tandemqctl site switchover' to finish that.");
+  const bool is_unchanged = follows && read_text_file(kFollowConf).value_or("") == text &&
+                            part_of(status, "peer").value("connected", false);
+  if (auto fit = is_unchanged ? Result<void>() : check_site(*config, *address); !fit)
+    return tl::unexpected(fit.error());
+  if (arguments.value("dry_run", false)) return std::string(kSiteDryRun);
+  if (auto done = is_unchanged ? Result<void>() : start_following(text); !done)
+    return tl::unexpected(done.error());
+  if (!await_pair(client, kSiteSyncTimeout))
+    return failure("This node follows " + *address +
+                   ", but does not have all data yet. 'tandemqctl status' shows why; 'tandemqctl "
+                   "wait --in-sync' waits for it.");
+  return std::string(is_unchanged ? "Unchanged: this" : "Now this") + " node follows " + *address +
+         " and has all its data. When both nodes do, run 'tandemqctl site switchover'.";
+}
+
+// ---------------------------------------------------------------- switchover
+
+bool uses_keepalived(const Config& config) {
+  return !config.failover.vip_address.empty() && config.failover.vip_command.empty();
+}
+
+// Finds the faults that would appear only after the other site has stopped.
+Result<void> check_home(const Config& config, const Json& status) {
+  if (uses_keepalived(config) && !systemctl({"is-active", "--quiet", kVipUnit}) &&
+      !systemctl({"is-active", "--quiet", "keepalived.service"}))
+    return failure("keepalived is not running, so " + config.failover.vip_address +
+                   " would not come. Run 'systemctl enable --now tandemq-vip'.");
+  asio::io_context io;
+  PeerListener listener(io, [](asio::ip::tcp::socket) {});
+  if (const auto opened = listener.open(config.replication.listen); !opened)
+    return failure("The broker would not start in its pair: " + opened.error().text + ".");
+  if (config.witness.etcd.empty()) return {};
+  const auto entry = probe_witness(config);
+  if (!entry)
+    return failure(entry.error().text +
+                   "\nStart etcd. If it is lost, delete the witness lines in " + kPairConf +
+                   " on both nodes.");
+  if (entry->record && entry->record->term.counter > status.value("term", std::uint64_t{0}))
+    return failure(
+        "The witness has a newer term than the other site: a node of the pair has led since, or "
+        "another pair uses this cluster.id.");
+  return {};
+}
+
+Result<void> take_lead(const AdminClient& client) {
+  const auto moved = client.ask("site handover", Json::object());
+  if (moved) return {};
+  return failure(moved.error().text +
+                 "\nNo file was changed. Run this command again: it continues from where it is.");
+}
+
+// No node has the virtual IP address between the handover and the restart.
+Result<void> return_to_pair(const AdminClient& client, SiteStep step) {
+  const DeferredSignals deferred;
+  ConfigFiles files;
+  auto done = step == SiteStep::take_over ? take_lead(client) : Result<void>();
+  if (done) done = files.remove(kFollowConf);
+  files.keep();
+  return done ? systemctl({"restart", kBrokerUnit}) : done;
+}
+
+Result<void> await_serving(const AdminClient& client, const Config& config) {
+  const auto end = std::chrono::steady_clock::now() + kSiteRoleTimeout;
+  while (std::chrono::steady_clock::now() < end) {
+    const Json status = client.ask("status", Json::object()).value_or(Json::object());
+    const bool has_address = !uses_keepalived(config) || part_of(status, "vip").value("here", true);
+    if (text_of(status, "role") == "primary" && has_address) return {};
+    std::this_thread::sleep_for(kSitePoll);
+  }
+  return failure(
+      "The other site has handed over, but this node does not serve clients. Run 'tandemqctl "
+      "doctor'.");
+}
+
+PeerPort look_at_peer(const Config& config, Term term) {
+  const auto listens = probe_port(config.replication.peer);
+  if (!listens) return PeerPort::unreachable;
+  if (!*listens) return PeerPort::closed;
+  return probe_peer(config).value_or(Term{}).counter > term.counter ? PeerPort::has_taken_over
+                                                                    : PeerPort::open;
+}
+
+Result<std::string> switch_site(const AdminClient& client, const Json& arguments) {
+  const auto config = config_in_pair();
+  if (!config) return tl::unexpected(config.error());
+  const auto status = await_status(client, kSiteRoleTimeout);
+  if (!status) return tl::unexpected(status.error());
+  const Term term{status->value("term", std::uint64_t{0}), 0};
+  const auto step =
+      next_site_step(*status, look_at_peer(*config, term), arguments.value("alone", false));
+  if (!step) return tl::unexpected(step.error());
+  if (*step == SiteStep::none && read_text_file(kFollowConf))
+    return failure("'tandemqctl site follow' has not finished on this node: run it again.");
+  if (*step == SiteStep::none)
+    return std::string("Unchanged: this node is in its pair, and follows no other site.");
+  if (auto fit = *step == SiteStep::take_over ? check_home(*config, *status) : Result<void>(); !fit)
+    return tl::unexpected(fit.error());
+  if (arguments.value("dry_run", false)) return std::string(kSiteDryRun);
+  const bool joins = *step == SiteStep::join;
+  // By the record from before the disaster, a peer that has not followed could lead on old data.
+  const bool resets = *step == SiteStep::take_over && !config->witness.etcd.empty();
+  auto done = resets ? reset_witness(*config, term) : Result<void>();
+  if (done) done = return_to_pair(client, *step);
+  if (done) done = joins ? await_pair(client, kSiteSyncTimeout) : await_serving(client, *config);
+  if (!done) return tl::unexpected(done.error());
+  return std::string(joins ? "Now this node is the standby of its pair, and in sync."
+                           : "Now this node serves the clients, without a standby. Run the same "
+                             "command on the other node.");
+}
+
+Result<std::string> hand_over_only(const AdminClient& client, const Json& arguments) {
+  const auto status = client.ask("status", Json::object());
+  if (!status) return failure(status.error().text);
+  const auto step = next_site_step(*status, PeerPort::closed, false);
+  if (!step) return tl::unexpected(step.error());
+  if (*step == SiteStep::none)
+    return failure("This node does not follow another site: follower.of is not set.");
+  if (arguments.value("dry_run", false)) return std::string(kSiteDryRun);
+  if (auto done = *step == SiteStep::take_over ? take_lead(client) : Result<void>(); !done)
+    return tl::unexpected(done.error());
+  return std::string(
+      "This node leads. Restart it with the settings of its pair, then the other node.");
+}
+
+}  // namespace
+
+int run_site(const AdminClient& client, const Request& request) {
+  const Json& arguments = request.arguments;
+  const bool is_handover = arguments.value("handover_only", false);
+  if (!is_handover && ::geteuid() != 0)
+    return complain(kRefused, "Run this as root: it writes to /etc/tandemq.");
+  const auto run = is_handover                              ? hand_over_only
+                   : request.command->name == "site follow" ? follow_site
+                                                            : switch_site;
+  const auto done = run(client, arguments);
+  if (!done) return complain(kRefused, done.error().text);
+  say(request.json ? json_text(Json{{"done", *done}}) : *done);
+  return kDone;
+}
+
+}  // namespace tandemq

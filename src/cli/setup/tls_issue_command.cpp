@@ -1,0 +1,127 @@
+#include "cli/setup/tls_issue_command.hpp"
+
+#include "cli/config_command.hpp"
+#include "cli/config_pull.hpp"
+#include "cli/printer.hpp"
+#include "cli/settings_source.hpp"
+#include "cli/setup/pair_certificate.hpp"
+#include "cli/status.hpp"
+#include "cli/terminal.hpp"
+#include "config/admin_address.hpp"
+#include "config/text_files.hpp"
+#include "os/path_owner.hpp"
+
+#include <iostream>
+#include <set>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+struct Reissue {
+  std::string path;
+  UnixUser user;  // The owner of the directory, as which root reads and writes the file.
+  std::string before;
+  std::string after;
+  std::vector<std::string> names;
+};
+
+Result<CertificatePair> read_pair_ca(const std::string& directory) {
+  auto certificate = read_text_file(directory + "/ca.crt");
+  auto key = read_text_file(directory + "/ca.key");
+  if (certificate && key) return CertificatePair{std::move(*certificate), std::move(*key)};
+  return failure((certificate ? key : certificate).error().text +
+                 ". Run this command as root on a node that 'pair create' or 'pair join' has set "
+                 "up. A follower does not have the key of the CA.");
+}
+
+std::vector<std::string> requested_names(const Json& arguments) {
+  std::vector<std::string> names;
+  if (!arguments.contains("name")) return names;
+  std::istringstream list(text_of(arguments, "name") + ",");
+  for (std::string name; std::getline(list, name, ',');) names.push_back(name);
+  return names;
+}
+
+// Returns the new content of each certificate file of a listener that the CA has signed.
+Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
+  const std::string file = arguments.value("config", std::string(kConfigFile));
+  const LoadedConfig loaded = load_config(file, {});
+  if (any_error(loaded.findings)) return failure("\n" + report_of(loaded.findings));
+  const std::string directory = parent_directory(file) + "/pair";
+  const auto ca = read_pair_ca(directory);
+  if (!ca) return tl::unexpected(ca.error());
+  std::set<std::string> paths;
+  for (const ListenerConfig& listener : tls_listeners(loaded.config))
+    if (!listener.tls->cert.empty()) paths.insert(listener.tls->cert);
+  std::vector<Reissue> all;
+  for (const std::string& path : paths) {
+    const UnixUser user = owner_of(parent_directory(path));
+    const ActingAs acting(user);
+    auto before = read_text_file(path);
+    if (!before) return tl::unexpected(before.error());
+    auto names = issued_names(ca->certificate, *before);
+    if (!names) {
+      inform("'" + path + "' stays unchanged: " + names.error().text + ".");
+      continue;
+    }
+    if (arguments.value("only", false)) names->clear();
+    for (std::string& name : requested_names(arguments)) names->push_back(std::move(name));
+    auto after = reissue_certificate(*ca, *before, *names);
+    if (!after) return tl::unexpected(after.error());
+    all.push_back({path, user, std::move(*before), std::move(*after), canonical_names(*names)});
+  }
+  if (all.empty())
+    return failure("No listener has a certificate of the CA in " + directory +
+                   ". Ask the CA that has signed your certificate for a new one.");
+  return all;
+}
+
+Result<void> write_certificate(const Reissue& one, const std::string& content) {
+  const ActingAs acting(one.user);
+  return replace_broker_file(one.path, content, one.path);
+}
+
+// Writes the files and has the broker reload them. After a failure the old files are restored.
+Result<void> apply_reissues(const AdminClient& client, const std::vector<Reissue>& all) {
+  Result<void> done;
+  std::size_t written = 0;
+  while (written < all.size() && (done = write_certificate(all[written], all[written].after)))
+    ++written;
+  if (done) {
+    const auto reloaded = ask_rows(client, "config reload", Json::object());
+    if (reloaded) {
+      // The reload also applies other edits that were waiting.
+      for (const Json& row : *reloaded) inform(text_of(row, "change"));
+      return {};
+    }
+    done = failure("The reload has failed: " + reloaded.error().text);
+  }
+  for (std::size_t i = 0; i < written; ++i)
+    if (const auto restored = write_certificate(all[i], all[i].before); !restored)
+      return failure(done.error().text +
+                     "\nThe old certificate is not restored: " + restored.error().text);
+  return failure(done.error().text + "\nThe certificate files are unchanged.");
+}
+
+}  // namespace
+
+int run_tls_issue(const AdminClient& client, const Request& request, Instant now) {
+  if (request.arguments.contains("only") && !request.arguments.contains("name"))
+    return complain(kWrongUse, "--only needs at least one --name.");
+  pull_after_change(client);  // The other node may have changed the certificate.
+  const auto all = plan_reissues(request.arguments);
+  if (!all) return complain(kRefused, all.error().text);
+  if (const auto applied = apply_reissues(client, *all); !applied)
+    return complain(kRefused, applied.error().text);
+  Printer printer(*request.command, request.json, false, screen_of_output());
+  for (const Reissue& one : *all)
+    std::cout << printer.take(json_text({{"certificate", one.path}, {"names", one.names}}), now);
+  std::cout << printer.finish(true, now) << std::flush;
+  return kDone;
+}
+
+}  // namespace tandemq

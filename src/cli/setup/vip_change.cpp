@@ -1,0 +1,118 @@
+#include "cli/setup/vip_change.hpp"
+
+#include "config/ip_network.hpp"
+#include "config/vip_addresses.hpp"
+#include "failover/vip/keepalived_file.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+
+namespace tandemq {
+namespace {
+
+constexpr std::string_view kVipKey = "\nvip.address = ";
+constexpr const char* kEditByHand =
+    " Set vip.address by hand, and see 'tandemqctl keepalived-config --help'.";
+
+struct TextRange {
+  std::size_t begin = 0;
+  std::size_t size = 0;
+};
+
+// The value of vip.address.
+Result<TextRange> vip_value_in(const std::string& pair_conf) {
+  const std::size_t key = pair_conf.find(kVipKey);
+  if (key == std::string::npos)
+    return failure(std::string("50-pair.conf has no line 'vip.address = ...'.") + kEditByHand);
+  const std::size_t begin = key + kVipKey.size();
+  return TextRange{begin, std::min(pair_conf.find('\n', begin), pair_conf.size()) - begin};
+}
+
+// The line of a virtual_ipaddress block that begins with the address, with its end.
+std::optional<TextRange> vip_line_in(const std::string& keepalived_conf,
+                                     const std::string& address) {
+  std::size_t begin = keepalived_conf.find("virtual_ipaddress");
+  for (std::size_t end = 0; (end = keepalived_conf.find('\n', begin)) != std::string::npos;
+       begin = end + 1) {
+    const auto words = vip_addresses(keepalived_conf.substr(begin, end - begin));
+    if (!words.empty() && lists_vip(words.front(), address))
+      return TextRange{begin, end + 1 - begin};
+  }
+  return std::nullopt;
+}
+
+// Another address of the same family, which keepalived has in the same block.
+std::string vip_beside(const std::string& vip_address, const std::string& address) {
+  for (const std::string& one : vip_addresses(vip_address))
+    if (!lists_vip(one, address) && same_network(without_prefix(one), without_prefix(address), 0))
+      return one;
+  return {};
+}
+
+Result<std::string> with_own_prefix(const std::string& address, const std::string& keepalived_conf,
+                                    const std::vector<NetworkAddress>& here) {
+  const std::string bare = without_prefix(address);
+  const doctor::KeepalivedFile file = doctor::read_keepalived_file(keepalived_conf);
+  if (file.instances.size() != 1)
+    return failure(std::string("keepalived.conf does not have exactly one instance.") +
+                   kEditByHand);
+  const std::string& interface = file.instances.front().interface;
+  for (const NetworkAddress& own : here) {
+    if (own.interface != interface || !same_network(own.address, bare, own.prefix)) continue;
+    const std::string whole = bare + "/" + std::to_string(own.prefix);
+    if (address != bare && address != whole)
+      return failure(address + " has another prefix than the network of " + interface + ": use " +
+                     whole + ".");
+    if (!is_host_address(bare, own.prefix))
+      return failure(bare + " stands for the whole network: choose a free address in it.");
+    return whole;
+  }
+  return failure(bare + " is in no network of " + interface + ", where the clients are.");
+}
+
+}  // namespace
+
+Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
+                           const std::vector<NetworkAddress>& here) {
+  if (!parse_ip_address(without_prefix(address)))
+    return failure("'" + address + "' is not an IP address, such as 192.0.2.20/24.");
+  const auto value = vip_value_in(files.pair_conf);
+  if (!value) return tl::unexpected(value.error());
+  const std::string before = files.pair_conf.substr(value->begin, value->size);
+  const auto whole = with_own_prefix(address, files.keepalived_conf, here);
+  if (!whole) return tl::unexpected(whole.error());
+  NodeFiles next = files;
+  if (!lists_vip(before, address)) next.pair_conf.insert(value->begin + value->size, " " + *whole);
+  if (vip_line_in(files.keepalived_conf, address)) return next;
+  const auto beside = vip_line_in(files.keepalived_conf, vip_beside(before, address));
+  if (!beside)
+    return failure(std::string("keepalived.conf has no virtual address of this family.") +
+                   kEditByHand);
+  const std::string line = files.keepalived_conf.substr(beside->begin, beside->size);
+  next.keepalived_conf.insert(beside->begin + beside->size,
+                              line.substr(0, line.find_first_not_of(" \t")) + *whole + "\n");
+  return next;
+}
+
+Result<NodeFiles> without_vip(const NodeFiles& files, const std::string& address) {
+  if (!parse_ip_address(without_prefix(address)))
+    return failure("'" + address + "' is not an IP address, such as 192.0.2.10.");
+  const auto value = vip_value_in(files.pair_conf);
+  if (!value) return tl::unexpected(value.error());
+  const std::string before = files.pair_conf.substr(value->begin, value->size);
+  if (lists_vip(before, address) && vip_beside(before, address).empty())
+    return failure(
+        without_prefix(address) +
+        " is the last virtual address of its family. Add the new one first: 'tandemqctl vip add'.");
+  std::string rest;
+  for (const std::string& one : vip_addresses(before))
+    if (!lists_vip(one, address)) rest += (rest.empty() ? "" : " ") + one;
+  NodeFiles next = files;
+  next.pair_conf.replace(value->begin, value->size, rest);
+  if (const auto line = vip_line_in(files.keepalived_conf, address))
+    next.keepalived_conf.erase(line->begin, line->size);
+  return next;
+}
+
+}  // namespace tandemq

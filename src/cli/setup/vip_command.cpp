@@ -1,0 +1,68 @@
+#include "cli/setup/vip_command.hpp"
+
+#include "cli/config_command.hpp"
+#include "cli/setup/machine_facts.hpp"
+#include "cli/setup/node_change.hpp"
+#include "cli/setup/pair_plan.hpp"
+#include "cli/setup/vip_change.hpp"
+#include "config/vip_addresses.hpp"
+
+#include <algorithm>
+
+namespace tandemq {
+namespace {
+
+// `on_primary`: the rows of `vip list`.
+Result<void> check_free(const std::string& address, const std::vector<Json>& on_primary,
+                        const std::vector<NetworkAddress>& here) {
+  for (const Json& row : on_primary)
+    if (lists_vip(text_of(row, "address"), address)) return {};  // The other node came first.
+  const auto is_it = [&](const NetworkAddress& own) { return same_address(own.address, address); };
+  if (std::ranges::none_of(here, is_it) && !is_address_taken(address)) return {};
+  return failure("A machine has the address " + address + " already.");
+}
+
+Result<void> check_unused(const std::string& address, const std::vector<Json>& on_primary,
+                          const Config& config, bool force) {
+  for (const ListenerConfig& listener : config.listeners)
+    if (same_address(listener.host, address))
+      return failure("The listener " + listener.url + " needs " + address + ": change it first.");
+  for (const Json& row : on_primary)
+    if (!force && lists_vip(text_of(row, "address"), address) && row.value("connections", 0U) > 0)
+      return failure(std::to_string(row.value("connections", 0U)) + " connections still use " +
+                     address + ", from " + text_of(row, "from") +
+                     ". Move these clients to another address, or add --force.");
+  return {};
+}
+
+Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
+                            const NodeBefore& before) {
+  const bool adds = request.command->name == "vip add";
+  const std::string wanted = text_of(request.arguments, "address");
+  const std::string address = without_prefix(wanted);
+  const auto next =
+      adds ? with_vip(before.files, wanted, before.addresses) : without_vip(before.files, wanted);
+  if (!next) return tl::unexpected(next.error());
+  NodeChange change{address + (adds ? " is" : " is not") + " a virtual address of this node",
+                    {},
+                    next->keepalived_conf};
+  for (const Setting& one : parse_config_text(next->pair_conf, kPairConf).settings)
+    if (one.key == "vip.address") change.settings[one.key] = {one.value};
+  change.check = [&, adds, address]() -> Result<void> {
+    const auto on_primary = ask_rows(client, "vip list", Json::object());
+    if (!on_primary) return failure(on_primary.error().text);
+    return adds ? check_free(address, *on_primary, before.addresses)
+                : check_unused(address, *on_primary, before.config,
+                               request.arguments.value("force", false));
+  };
+  return change;
+}
+
+}  // namespace
+
+int run_vip_change(const AdminClient& client, const Request& request) {
+  return run_node_change(
+      client, request, [&](const NodeBefore& before) { return plan_vip(client, request, before); });
+}
+
+}  // namespace tandemq

@@ -1,0 +1,22 @@
+#include "cli/terminal.hpp"
+
+#include <cstdlib>
+#include <string_view>
+
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+namespace tandemq {
+
+Screen screen_of_output() {
+  constexpr std::size_t kUsualColumns = 80;
+  if (::isatty(STDOUT_FILENO) == 0) return {};
+  winsize size{};
+  const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
+  const char* term = std::getenv("TERM");
+  const char* plain = std::getenv("NO_COLOR");
+  const bool dumb = term == nullptr || std::string_view(term) == "dumb";
+  return {known ? size.ws_col : kUsualColumns, !dumb && (plain == nullptr || *plain == '\0')};
+}
+
+}  // namespace tandemq

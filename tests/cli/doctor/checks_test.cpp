@@ -1,0 +1,300 @@
+#include "cli/doctor/checks.hpp"
+
+#include "config/listeners/listener_url.hpp"
+
+#include "tests/cli/doctor/sound_facts.hpp"
+
+#include <algorithm>
+#include <string>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+using namespace tandemq::doctor;
+using tests::found;
+using tests::sound_facts;
+
+namespace {
+
+bool all_ok(const Facts& facts) {
+  const auto verdicts = examine(facts);
+  return std::all_of(verdicts.begin(), verdicts.end(), [](const Verdict& verdict) {
+    return verdict.level == Verdict::Level::ok && !verdict.text.empty();
+  });
+}
+
+}  // namespace
+
+TEST_CASE("of a pair in order every check says so, in one line, and none is left out") {
+  const auto verdicts = examine(sound_facts());
+  CHECK(all_ok(sound_facts()));
+  for (const char* check : {"daemon", "configuration", "data", "files", "secrets", "peer", "pair",
+                            "versions", "clocks", "vip", "keepalived", "policy", "wake", "logins"})
+    CHECK_MESSAGE(std::any_of(verdicts.begin(), verdicts.end(),
+                              [&](const Verdict& verdict) { return verdict.check == check; }),
+                  check);
+  for (const Verdict& verdict : verdicts) CHECK(verdict.text.find('\n') == std::string::npos);
+}
+
+TEST_CASE("a broker that does not answer is an error that says how to start it") {
+  Facts facts = sound_facts();
+  facts.no_answer = "Nobody answers.";
+  CHECK(found(facts, "daemon", Verdict::Level::error, "systemctl start tandemq"));
+  CHECK_FALSE(found(facts, "pair", Verdict::Level::ok, ""));
+}
+
+TEST_CASE("a bridge that would fail, here or on the standby, is named before it is needed") {
+  constexpr std::int64_t kDay = 86'400;
+  Facts facts = sound_facts();
+  facts.bridges = {{"west", "mqtts://w", "", 14 * kDay}, {"east", "mqtt://e", "", 0}};
+  CHECK(found(facts, "bridges", Verdict::Level::ok, "'west' to mqtts://w: our certificate is"));
+  CHECK(found(facts, "bridges", Verdict::Level::ok, "'east' to mqtt://e has the files"));
+  facts.bridges[0].expires_in_s = 13 * kDay;
+  CHECK(found(facts, "bridges", Verdict::Level::warning, "expires in 13 days"));
+  facts.bridges[0].expires_in_s = -1;
+  CHECK(found(facts, "bridges", Verdict::Level::error, "has expired"));
+  facts.bridges[1].problem = "ca = 'x' cannot be read";
+  CHECK(found(facts, "bridges", Verdict::Level::error, "could not connect from this node: ca"));
+  facts.unreached_sites = {"the standby does not reach mqtts://w"};
+  CHECK(found(facts, "bridges", Verdict::Level::warning, "After a failover"));
+}
+
+TEST_CASE("logins that wait, and a device with an old password, are named") {
+  Facts facts = sound_facts();
+  facts.login_wait_ms = 999;
+  facts.repeated_logins = 9;
+  CHECK(found(facts, "logins", Verdict::Level::ok, "without delay"));
+  facts.login_wait_ms = 1'000;
+  CHECK(found(facts, "logins", Verdict::Level::warning, "logins wait 1000 ms"));
+  facts.repeated_logins = 10;
+  facts.repeated_client = "pump";
+  facts.repeated_user = "hall 3";
+  facts.repeated_address = "192.0.2.7:1";
+  CHECK(found(
+      facts, "logins", Verdict::Level::warning,
+      "client 'pump' from 192.0.2.7:1 keeps trying the same wrong password of user 'hall 3'"));
+}
+
+TEST_CASE("a proxy before a listener that asks local clients for no password is a warning") {
+  Facts facts = sound_facts();
+  facts.proxy = "haproxy";
+  facts.config->listeners = {*parse_listener_url("mqtt://0.0.0.0:1883"),
+                             *parse_listener_url("mqtt://127.0.0.1:1884?proxy=127.0.0.1")};
+  CHECK_FALSE(found(facts, "anonymous", Verdict::Level::warning, ""));
+  facts.config->listeners.push_back(*parse_listener_url("mqtt://127.0.0.1:1885"));
+  CHECK(found(facts, "anonymous", Verdict::Level::warning, "haproxy runs on this machine"));
+  facts.config->auth.anonymous = "false";
+  CHECK_FALSE(found(facts, "anonymous", Verdict::Level::warning, ""));
+}
+
+TEST_CASE("a node that could not take over is an error on both, settings that differ are named") {
+  Facts facts = sound_facts();
+  facts.takeover = {"blocked", "port 1883 is in use", "Free it"};
+  CHECK(found(facts, "pair", Verdict::Level::error,
+              "the standby could not take over: port 1883 is in use. Free it"));
+  CHECK(found(facts, "alike", Verdict::Level::ok, "the same users"));
+  facts.different_settings = {"auth.acl_file", "limits.sessions_max"};
+  CHECK(found(facts, "alike", Verdict::Level::warning, "auth.acl_file, limits.sessions_max:"));
+}
+
+TEST_CASE("a broker of another version than tandemqctl has not been restarted") {
+  Facts facts = sound_facts();
+  facts.own_version = "2";
+  CHECK(found(facts, "daemon", Verdict::Level::warning, "restart tandemqd"));
+}
+
+TEST_CASE("what is wrong with the settings is passed on, and without settings little is known") {
+  Facts facts = sound_facts();
+  facts.config_findings = {{Finding::Weight::warning, "one"}, {Finding::Weight::error, "two\nx"}};
+  CHECK(found(facts, "configuration", Verdict::Level::warning, "one"));
+  CHECK(found(facts, "configuration", Verdict::Level::error, "two x"));
+  Facts none = sound_facts();
+  none.config.reset();
+  CHECK(found(none, "configuration", Verdict::Level::error, "--config"));
+  CHECK(examine(none).size() <= 10);
+}
+
+TEST_CASE("a data.dir that is not there, and a disk that is nearly full, are told") {
+  Facts facts = sound_facts();
+  facts.data_dir_exists = false;
+  CHECK(found(facts, "data", Verdict::Level::error, "does not exist"));
+  facts.data_dir_exists = true;
+  facts.disk_free_bytes = facts.config->store.low_bytes + 1;
+  CHECK(found(facts, "data", Verdict::Level::warning, "free some space"));
+  facts.disk_free_bytes = facts.config->store.low_bytes - 1;
+  CHECK(found(facts, "data", Verdict::Level::error, "new messages are refused"));
+  facts.disk_free_bytes = facts.config->store.floor_bytes - 1;
+  CHECK(found(facts, "data", Verdict::Level::error, "does not start"));
+}
+
+TEST_CASE("too few files for the connections are a warning, and if unknown nothing is said") {
+  Facts facts = sound_facts();
+  facts.config->limits.max_connections = 1'000;
+  facts.files_max = 1'000;
+  CHECK(found(facts, "files", Verdict::Level::warning, "LimitNOFILE"));
+  facts.files_max = 0;
+  CHECK_FALSE(found(facts, "files", Verdict::Level::ok, ""));
+}
+
+TEST_CASE("settings of the kernel that delay clients after a failover are a warning") {
+  Facts facts = sound_facts();
+  facts.kernel.accept_queue = 128;
+  CHECK(found(facts, "kernel", Verdict::Level::warning, "only 128 clients can wait"));
+  facts.kernel = {4'096, 60'000, 65'536, 0};
+  CHECK(found(facts, "kernel", Verdict::Level::warning, "60000 of at most 65536 connections"));
+  CHECK(found(facts, "kernel", Verdict::Level::warning, "nf_conntrack_tcp_loose is 0"));
+  facts.config->replication.peer = "";
+  CHECK_FALSE(found(facts, "kernel", Verdict::Level::warning, "nf_conntrack_tcp_loose"));
+  facts.kernel = {};
+  CHECK_FALSE(found(facts, "kernel", Verdict::Level::ok, ""));
+}
+
+TEST_CASE("memory that is short is told, and if unknown nothing is said") {
+  Facts facts = sound_facts();
+  CHECK(found(facts, "memory", Verdict::Level::ok, "1024 MB"));
+  facts.memory_pressure = "publishers";
+  CHECK(found(facts, "memory", Verdict::Level::warning, "not read from"));
+  facts.memory_pressure = "connections";
+  CHECK(found(facts, "memory", Verdict::Level::error, "new clients are refused"));
+  facts.memory_pressure = "";
+  CHECK_FALSE(found(facts, "memory", Verdict::Level::ok, ""));
+}
+
+TEST_CASE("a secret that others may read, that is missing or that cannot be seen is told") {
+  Facts facts = sound_facts();
+  facts.secret.readable_by_others = true;
+  CHECK(found(facts, "secrets", Verdict::Level::warning, "chmod 600"));
+  facts.secret = {};
+  CHECK(found(facts, "secrets", Verdict::Level::error, "copy it from the other node"));
+  facts.secret.unreadable = "Permission denied";
+  CHECK(found(facts, "secrets", Verdict::Level::warning, "as root"));
+  facts = sound_facts();
+  facts.config->replication.tls_key = "/etc/key";
+  facts.key = {true, true, ""};
+  CHECK(found(facts, "secrets", Verdict::Level::warning, "replication.tls.key"));
+}
+
+TEST_CASE("a certificate of a listener that is bad, or will soon be, is told with the remedy") {
+  Facts facts = sound_facts();
+  facts.certificates = {{"mqtts://h:1", "", 100 * 86'400, "/etc/key", false}};
+  CertificateFacts& one = facts.certificates.front();
+  CHECK(found(facts, "certificates", Verdict::Level::ok, "mqtts://h:1 is valid for 100 days"));
+  one.notes = {"the certificate lacks its chain"};
+  CHECK(found(facts, "certificates", Verdict::Level::warning, "lacks its chain"));
+  one.key_readable_by_all = true;
+  CHECK(
+      found(facts, "certificates", Verdict::Level::warning, "/etc/key can be read by every user"));
+  one.expires_in_s = 14 * 86'400 - 1;
+  CHECK(found(facts, "certificates", Verdict::Level::warning, "expires in 13 days"));
+  one.expires_in_s = -1;
+  CHECK(found(facts, "certificates", Verdict::Level::error, "tandemqctl tls reload"));
+  one.problem = "cert = '/a': cannot be read";
+  CHECK(found(facts, "certificates", Verdict::Level::error, "cannot be read; tandemqd does not"));
+}
+
+TEST_CASE("a peer that is this node itself is told before all else of it") {
+  Facts facts = sound_facts();
+  facts.peer_is_self = true;
+  facts.no_answer = "Nobody answers.";
+  CHECK(found(facts, "peer", Verdict::Level::error, "is the address of this node"));
+}
+
+TEST_CASE("a peer that is not connected is told with the reason, or with where to look") {
+  Facts facts = sound_facts();
+  facts.peer_connected = false;
+  facts.peer_problem = "the peer 'a' has our own node.id";
+  CHECK(found(facts, "peer", Verdict::Level::error, "has our own node.id"));
+  facts.peer_problem.clear();
+  CHECK(found(facts, "peer", Verdict::Level::error, "firewall"));
+  facts.phase = "nobody leads";
+  CHECK(found(facts, "peer", Verdict::Level::ok, "answers"));
+}
+
+TEST_CASE("a node alone has nothing that is about a pair") {
+  Facts facts = sound_facts();
+  facts.config->replication = {};
+  facts.config->failover = {};
+  CHECK(found(facts, "peer", Verdict::Level::ok, "single node"));
+  for (const char* check : {"pair", "policy", "vip", "keepalived", "wake", "secrets"})
+    CHECK_FALSE(found(facts, check, Verdict::Level::ok, ""));
+}
+
+TEST_CASE("a pair without a leader, without a standby in sync or with held acknowledgements") {
+  Facts facts = sound_facts();
+  facts.takeover = {};
+  CHECK(found(facts, "pair", Verdict::Level::warning, "does not say whether"));
+  facts.takeover = {"behind", "it is not in sync yet", "Wait"};
+  CHECK(found(facts, "pair", Verdict::Level::warning, "not in sync"));
+  facts.failover_role = "stalled";
+  CHECK(found(facts, "pair", Verdict::Level::error, "clients wait for their acknowledgements"));
+  facts.phase = "nobody leads";
+  CHECK(found(facts, "pair", Verdict::Level::error, "neither node leads"));
+  facts.waits = "This node has no data";
+  CHECK(found(facts, "pair", Verdict::Level::error, "has no data"));
+}
+
+TEST_CASE("two versions are a warning, and one that is not known is nothing") {
+  Facts facts = sound_facts();
+  facts.peer_version = "0.9";
+  CHECK(found(facts, "versions", Verdict::Level::warning, "upgrade the older one"));
+  facts.peer_version.clear();
+  CHECK_FALSE(found(facts, "versions", Verdict::Level::ok, ""));
+}
+
+TEST_CASE("clocks a second apart are a warning, a minute apart an error") {
+  Facts facts = sound_facts();
+  facts.clock_offset_ms = -1'000;
+  CHECK(found(facts, "clocks", Verdict::Level::warning, "1000 ms behind"));
+  facts.clock_offset_ms = 60'000;
+  CHECK(found(facts, "clocks", Verdict::Level::error, "60000 ms ahead of"));
+  facts.clock_offset_ms.reset();
+  CHECK_FALSE(found(facts, "clocks", Verdict::Level::ok, ""));
+}
+
+TEST_CASE("of each policy it is said what it cannot promise") {
+  Facts facts = sound_facts();
+  FailoverConfig& failover = facts.config->failover;
+  CHECK(found(facts, "policy", Verdict::Level::ok, "both lead until it is back"));
+  failover.gateways = {"192.0.2.1"};
+  CHECK(found(facts, "policy", Verdict::Level::ok, "both still reach a gateway"));
+  failover.policy = FailoverPolicy::heartbeat;
+  CHECK(found(facts, "policy", Verdict::Level::ok, "policy heartbeat"));
+  failover.policy = FailoverPolicy::fence;
+  CHECK(found(facts, "policy", Verdict::Level::ok, "only if failover.fence_command succeeds"));
+  failover.policy = FailoverPolicy::gateway;
+  CHECK(found(facts, "policy", Verdict::Level::ok, "both still reach a gateway"));
+  failover.policy = FailoverPolicy::manual;
+  CHECK(found(facts, "policy", Verdict::Level::ok, "only after 'tandemqctl promote'"));
+  facts.config->witness.etcd = {"http://192.0.2.3:2379"};
+  CHECK_FALSE(found(facts, "policy", Verdict::Level::ok, ""));
+}
+
+TEST_CASE("a broker that may not send what wakes idle clients is told") {
+  Facts facts = sound_facts();
+  facts.net_raw = false;
+  CHECK(found(facts, "wake", Verdict::Level::warning, "CAP_NET_RAW"));
+}
+
+TEST_CASE("a witness that does not answer, or has no record, is an error") {
+  Facts facts = sound_facts();
+  CHECK_FALSE(found(facts, "witness", Verdict::Level::ok, ""));
+  facts.witness_answers = true;
+  CHECK(found(facts, "witness", Verdict::Level::ok, "answers"));
+  facts.witness_trouble = "it takes no writes";
+  CHECK(found(facts, "witness", Verdict::Level::error, "takes no writes"));
+  facts.witness_trouble.clear();
+  facts.witness_answers = false;
+  CHECK(found(facts, "witness", Verdict::Level::error, "has not answered yet"));
+  facts.witness_trouble = "connection refused";
+  CHECK(found(facts, "witness", Verdict::Level::error, "connection refused"));
+}
+
+TEST_CASE("a cold start that outlasts the wait of a login is a warning") {
+  Facts facts = sound_facts();
+  facts.cold_start = {5'000, 900, 2};
+  CHECK(found(facts, "passwords", Verdict::Level::ok, "(5000) takes less than a second"));
+  facts.cold_start = {5'000, 170'000, 8};
+  CHECK(found(facts, "passwords", Verdict::Level::ok, "about 21 s"));
+  facts.cold_start.threads = 2;
+  CHECK(found(facts, "passwords", Verdict::Level::warning, "about 85 s"));
+}

@@ -1,0 +1,59 @@
+#include "cli/manual.hpp"
+
+#include "admin/command.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+#include <iterator>
+#include <sstream>
+#include <string>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+
+namespace {
+
+std::size_t longest_line(const std::string& text) {
+  std::istringstream lines(text);
+  std::size_t longest = 0;
+  for (std::string line; std::getline(lines, line);) longest = std::max(longest, line.size());
+  return longest;
+}
+
+}  // namespace
+
+TEST_CASE("help lists every command in a group, in lines of 80 columns") {
+  const std::string help = help_text("");
+  for (const Command& command : commands()) {
+    INFO(command.name);
+    CHECK(help.find("  " + std::string(command.name) + " ") != std::string::npos);
+    CHECK(longest_line(help_text(command.name)) <= 80);
+  }
+  CHECK(longest_line(help) <= 80);
+  CHECK(help.find("Other:") == std::string::npos);
+  CHECK(help.find("Exit status: 0 done, 1 the broker says no, 2 wrong usage or no broker.") !=
+        std::string::npos);
+}
+
+TEST_CASE("help about the first word lists its commands, about a command all it takes") {
+  const std::string clients = help_text("clients");
+  CHECK(clients.find("clients kick ") != std::string::npos);
+  CHECK(clients.find("sessions") == std::string::npos);
+  const std::string peek = help_text("queue peek");
+  CHECK(peek.starts_with("Usage: tandemqctl queue peek CLIENT [--limit=NUMBER] [--skip=NUMBER]\n"));
+  CHECK(peek.find("  --skip            Skip this many messages first.\n") != std::string::npos);
+  CHECK(help_text("dance").empty());
+}
+
+TEST_SUITE("generated") {
+  TEST_CASE("docs/man/tandemqctl.1 is what the command table says") {
+    constexpr const char* kPath = "docs/man/tandemqctl.1";
+    if (std::getenv("TANDEMQ_WRITE_DOCS") != nullptr) std::ofstream(kPath) << man_page();
+    std::ifstream file(kPath);
+    const std::string checked_in((std::istreambuf_iterator<char>(file)),
+                                 std::istreambuf_iterator<char>());
+    CHECK_MESSAGE(checked_in == man_page(), "make docs writes it anew");
+  }
+}

@@ -1,0 +1,57 @@
+#include "cli/restart.hpp"
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+RestartStep step(const char* role, bool connected, bool in_sync) {
+  return restart_step({{"role", role}, {"peer", {{"connected", connected}, {"in_sync", in_sync}}}});
+}
+
+}  // namespace
+
+TEST_CASE("a broker that is alone and a standby restart at once") {
+  CHECK(restart_step({{"role", "primary"}}) == RestartStep::restart);
+  CHECK(step("standby", true, true) == RestartStep::restart);
+  CHECK(step("standby", false, false) == RestartStep::restart);
+}
+
+TEST_CASE("a primary restarts after its standby has taken over") {
+  CHECK(step("primary", true, true) == RestartStep::switchover);
+  CHECK(step("primary", true, false) == RestartStep::wait);
+}
+
+TEST_CASE("a primary whose standby is away is not restarted") {
+  CHECK(step("primary", false, false) == RestartStep::keep);
+}
+
+TEST_CASE("the verdict decides about a standby that is in sync") {
+  Json status = {{"role", "primary"}, {"peer", {{"connected", true}, {"in_sync", true}}}};
+  Json& verdict = status["failover"]["verdict"];
+  verdict = {{"state", "blocked"},
+             {"may_switch", false},
+             {"reason", "no cable"},
+             {"remedy", "Plug it in"}};
+  CHECK(restart_step(status) == RestartStep::keep);
+  CHECK(restart_refusal(status).find("take over: no cable. Plug it in. ") != std::string::npos);
+  verdict["may_switch"] = true;
+  CHECK(restart_step(status) == RestartStep::switchover);
+}
+
+TEST_CASE("a restart is complete when the node answers and is in sync again") {
+  const auto lack = [](bool connected, bool in_sync) {
+    const Json status = {{"peer", {{"connected", connected}, {"in_sync", in_sync}}}};
+    return restart_lack(&status);
+  };
+  const Json alone = {{"role", "primary"}};
+  CHECK(restart_lack(&alone) == RestartLack::nothing);
+  CHECK(lack(true, true) == RestartLack::nothing);
+  CHECK(lack(true, false) == RestartLack::sync);
+  CHECK(lack(false, false) == RestartLack::other_node);
+  CHECK(restart_lack(nullptr) == RestartLack::answer);
+  for (const RestartLack one : {RestartLack::sync, RestartLack::other_node, RestartLack::answer})
+    CHECK(sentence_of(one).starts_with("Restarted, but "));
+}
+
+}  // namespace tandemq
