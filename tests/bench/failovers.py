@@ -1,6 +1,6 @@
 """Failovers of every kind under load: two hosts in network namespaces with the real keepalived, and
 clients that know the virtual IP only. Prints what was lost or doubled, and how long nothing was
-delivered, by kind. `make long` runs it; tests/e2e/test_net_kinds.py plays a short round. It needs
+delivered, by kind. `make long` runs it; tests/e2e/pair/test_net_kinds.py plays a short round. It needs
 root."""
 
 import argparse

@@ -15,7 +15,7 @@ process.env.NODE_PATH = '/usr/share/nodejs';  // MQTT.js as a package of Debian.
 Module._initPaths();
 export const debian = createRequire(import.meta.url);
 const PATIENCE_MS = 60_000;  // As in tests/e2e/support/wait.py.
-// tests/e2e/test_console.py gives the ports of its worker and the strict profile.
+// tests/e2e/admin/test_console.py gives the ports of its worker and the strict profile.
 export const given = JSON.parse(process.env.TANDEMQ_GIVEN ?? '{"options": []}');
 
 export async function until(condition, what) {

@@ -1,4 +1,4 @@
-"""20 rounds of what tests/e2e/test_bridge.py does in two, with Mosquitto's own timeouts; and
+"""20 rounds of what tests/e2e/bridges/test_bridge.py does in two, with Mosquitto's own timeouts; and
 Node-RED, which is too large for CI. The times are printed."""
 
 import itertools

@@ -1,5 +1,5 @@
 // etc/keepalived.conf.a and .b are the golden texts: compared here, or written anew by `make docs`,
-// which sets TANDEMQ_WRITE_DOCS. tests/e2e/test_vip.py gives them to keepalived.
+// which sets TANDEMQ_WRITE_DOCS. tests/e2e/pair/test_vip.py gives them to keepalived.
 #include "failover/vip/keepalived_config.hpp"
 
 #include "tests/tidy/source.hpp"

@@ -17,7 +17,7 @@ from support.fortress import CONNECT_TIMEOUT_MS, RETAINED_MAX, Fortress
 from support.scale import scaled
 from support.wait import wait_until
 
-HOSTILE = pathlib.Path(__file__).with_name("hostile.py")
+HOSTILE = pathlib.Path(__file__).parents[1] / "hostile.py"
 
 
 @pytest.mark.scaled

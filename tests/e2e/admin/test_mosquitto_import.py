@@ -15,7 +15,7 @@ from support.paths import DAEMON
 from support.rule import BOTH, rule
 from support.sessions import keep, resume
 
-MOVE = str(pathlib.Path(__file__).with_name("move.py"))
+MOVE = str(pathlib.Path(__file__).parents[1] / "move.py")
 
 
 def test_a_store_without_a_broker_takes_every_session(daemon, mosquitto):
