@@ -1,4 +1,4 @@
-# tandemq. `make help` lists the targets. One flavour a build folder: build/release, build/asan,
+# tandemq. `make help` lists the targets. One flavour a build directory: build/release, build/asan,
 # build/tsan, build/fuzz. Say V=1 to see whole commands, FLAVOUR=... to choose a flavour by hand,
 # UNITY=0 to compile each source by itself and without a precompiled header.
 
@@ -79,7 +79,7 @@ export CCACHE_DEPEND := true
 CPPFLAGS := -Isrc -I. -DASIO_STANDALONE -DASIO_SEPARATE_COMPILATION \
             -DSPDLOG_SHARED_LIB -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL \
             -DCPPHTTPLIB_OPENSSL_SUPPORT -DCPPHTTPLIB_ZLIB_SUPPORT -DCPPHTTPLIB_BROTLI_SUPPORT
-# Debug information names sources relative to this folder, so that each folder builds the same.
+# Debug information names sources relative to this directory, so that each directory builds the same.
 CXXFLAGS := -std=c++20 $(FLAVOUR_FLAGS) -pthread -ffile-prefix-map=$(CURDIR)=. \
             -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror
 # g++ 12 sees overlaps in operator+ of strings that are not there (its bug 105651), and 14 takes each
@@ -138,16 +138,16 @@ SHARED_SOURCES := $(sort $(wildcard $(shell sed -n 's|^.include "\(tests/.*\)\.h
                     tests/fuzz/*.?pp)))
 
 # Most of the time goes into headers, so many sources are compiled as one unit. What is local to a
-# source therefore has a name that no other source of its folder gives to something else.
+# source therefore has a name that no other source of its directory gives to something else.
 #
-# In the release build a unit has about 20 sources of a folder. A checksum of its name says which unit
-# a source belongs to, so a new file changes one unit. Only each 26th file of a folder brings a new
-# unit, which divides the folder again. The sanitizer builds, which are seldom made after a small
-# change, have one unit for a folder.
+# In the release build a unit has about 20 sources of a directory. A checksum of its name says which unit
+# a source belongs to, so a new file changes one unit. Only each 26th file of a directory brings a new
+# unit, which divides the directory again. The sanitizer builds, which are seldom made after a small
+# change, have one unit for a directory.
 #
-# Tests are quick to compile once their headers are read, so the folders of tests that need the same
+# Tests are quick to compile once their headers are read, so the directories of tests that need the same
 # headers form one unit, with their support code, whose local names are therefore unique in the group.
-# A folder that is not listed has a unit of its own.
+# A directory that is not listed has a unit of its own.
 TEST_GROUPS := broker+diagnostics+journal+mqtt+session+topic access+base+bridge+config+console+settings+sink+tests+tidy \
                admin+net+os+outbound control+cli+daemon+node+pair+recovery+migrate \
                core+replication+store
@@ -159,20 +159,20 @@ BEGIN {
 }
 {
   depth = split($$0, parts, "/");
-  folder = depth > 2 && /^(src|tests)/ ? parts[1] "/" parts[2] : parts[1];
+  directory = depth > 2 && /^(src|tests)/ ? parts[1] "/" parts[2] : parts[1];
   if (/_test.cpp$$/ || (/^tests/ && !/^tests.(sim|bench)/)) {
-    sub(".*/", "", folder);
-    folder = "tests/" (folder in group ? group[folder] : folder) "_test";
+    sub(".*/", "", directory);
+    directory = "tests/" (directory in group ? group[directory] : directory) "_test";
   } else if (!"$(SANITIZED)") {
-    ++count[folder];
+    ++count[directory];
   }
-  folders[NR] = folder; names[NR] = $$0;
+  directories[NR] = directory; names[NR] = $$0;
   for (i = 1; i <= length($$0); ++i) sum[NR] = (sum[NR] * 31 + code[substr($$0, i, 1)]) % 65521;
 }
 END {
   for (i = 1; i <= NR; ++i) {
-    units = int(1 + count[folders[i]] / 26);
-    print folders[i] "." (1 + sum[i] % units) ":" names[i];
+    units = int(1 + count[directories[i]] / 26);
+    print directories[i] "." (1 + sum[i] % units) ":" names[i];
   }
 }
 endef
@@ -628,7 +628,7 @@ SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2> /dev/null || stat -c %Y 
 packaged = $(Q)export SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH); unset MAKEFLAGS MAKELEVEL; \
            { $(1); } > build/$@.log 2>&1 || { cat build/$@.log; exit 1; }
 
-# `debian` has to be at the top of a folder, so it gets one of its own.
+# `debian` has to be at the top of a directory, so it gets one of its own.
 deb:
 	@$(MAKE) LINK=static all
 	$(call say,DEB,build/deb)
@@ -643,7 +643,7 @@ rpm:
 	$(call packaged,rpmbuild -bb --define '_topdir $(CURDIR)/build/rpm' --define '_rpmdir %{_topdir}' \
 	  --define 'version $(VERSION)' packaging/rpm/tandemq.spec)
 
-# Adds the packages to a folder that apt and dnf install from, signed with a key that gpg has.
+# Adds the packages to a directory that apt and dnf install from, signed with a key that gpg has.
 REPO ?= build/repo
 repo:
 	@test -n '$(KEY)' || { echo 'make repo needs KEY=, the name of a key of gpg'; exit 1; }
@@ -692,7 +692,7 @@ define HELP
   make install-sink-postgresql  the same for the program that writes to PostgreSQL
   make deb        the Debian packages, in build/deb; ARCH=arm64 for ARM
   make rpm        the same for RHEL, in build/rpm
-  make repo KEY=  both in a signed folder for apt and dnf; REPO=build/repo
+  make repo KEY=  both in a signed directory for apt and dnf; REPO=build/repo
   make clean      remove build/
 endef
 export HELP

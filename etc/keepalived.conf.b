@@ -10,8 +10,8 @@ global_defs {
     # Before all others when the machine is busy: it works with tenths of a second.
     vrrp_priority -20
 
-    # Where the folder of the role file does not exist when keepalived starts, keepalived forgets
-    # the file and takes the virtual IP whatever tandemqd says. So it makes the folder.
+    # Where the directory of the role file does not exist when keepalived starts, keepalived forgets
+    # the file and takes the virtual IP whatever tandemqd says. So it makes the directory.
     script_user root
     enable_script_security
     startup_script "/usr/bin/mkdir -p -m 0755 /run/tandemq"

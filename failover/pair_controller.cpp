@@ -18,7 +18,7 @@ PairController::PairController(Config config, NodeFile& file, std::function<Pair
     : config_(std::move(config)), file_(file), see_(std::move(see)), machine_(config_.settings) {
   if (!config_.settings.witness) return;
   machine_.use_witness(rules().uses_witness());
-  dialogue_.emplace(config_.us, config_.mode).set_needs_record(uses_witness());
+  protocol_.emplace(config_.us, config_.mode).set_needs_record(uses_witness());
 }
 
 // What is out of date by now is left out.
@@ -94,7 +94,7 @@ Action PairController::change(Event event) {
     proof_.under_way = witness_.awaits_verdict = witness_.admits = false;
     const bool gives_up = before == Role::claiming && role != Role::promoting &&
                           !witness_.promotes && !witness_.offered;
-    if (dialogue_ && gives_up) dialogue_->watch();
+    if (protocol_ && gives_up) protocol_->watch();
     log(Severity::info, "failover: " + text(name_of(before)) + " -> " + text(name_of(role)) + " (" +
                             text(name_of(event)) + "): " + text(rule_for(before, event).why));
     actions_.emplace_back(RoleChanged{machine_.changes().back()});
@@ -116,7 +116,7 @@ void PairController::act(Action action) {
       return;
     case Action::pair:
       witness_.admits = uses_witness();
-      if (witness_.admits) return dialogue_->admit(standby(), now());
+      if (witness_.admits) return protocol_->admit(standby(), now());
       [[fallthrough]];
     case Action::go_alone:
       permitted_ = action == Action::pair ? QuorumChange::pair : QuorumChange::alone;
@@ -146,7 +146,7 @@ void PairController::prove() {
   proof_ = {proof_.number + 1, true};
   if (uses_witness()) {
     witness_.awaits_verdict = true;
-    if (machine_.role() == Role::stalled) return dialogue_->alone();
+    if (machine_.role() == Role::stalled) return protocol_->alone();
     return begin_claim(false);
   }
   if (!fences) return proven(proof_.number, true, "nothing else is asked for");
@@ -245,7 +245,7 @@ void PairController::led(const Result<void>& done) {
     log(Severity::error, noted.error().text);
     return take(Event::failed);
   }
-  if (uses_witness()) dialogue_->hold();
+  if (uses_witness()) protocol_->hold();
   look();
 }
 

@@ -15,7 +15,7 @@
 #include "failover/probes/gateway_record.hpp"
 #include "failover/probes/heartbeat.hpp"
 #include "failover/probes/reach.hpp"
-#include "failover/witness/witness_dialogue.hpp"
+#include "failover/witness/witness_protocol.hpp"
 #include "replication/feed.hpp"
 #include "replication/node_file.hpp"
 #include "replication/standby_status.hpp"
@@ -41,7 +41,7 @@ struct PairView {
   Instant input_at;  // When the link last had input from the primary, perhaps not processed yet.
   bool takes_snapshot = false;  // A full sync is under way.
   bool restored = false;        // Its data are from a backup, and the operator has not decided yet.
-  std::string obstacle;         // Why its listeners cannot be opened. Empty: they can be.
+  std::string blocker;          // Why its listeners cannot be opened. Empty: they can be.
   bool lacked_address = false;  // The virtual IP did not come to this node when it led last.
   // ---- Of both.
   bool serves = false;                     // Its listeners are open.
@@ -86,7 +86,7 @@ struct Restart {  // Call end_run(), stop serving, and start another run of the 
 };
 struct RunFence {};  // failover.fence_command, then fence_ended().
 struct AskWitness {  // Then witness_answered().
-  WitnessDialogue::Request request;
+  WitnessProtocol::Request request;
 };
 struct NearMiss {  // See RoleCounts::near_misses.
   std::int64_t silent_ms = 0;
@@ -213,7 +213,7 @@ class PairController {
   [[nodiscard]] const Settings& settings() const { return machine_.settings(); }
   [[nodiscard]] const PeerKnowledge& peer() const { return peer_; }
   // Null: no witness.etcd.
-  [[nodiscard]] const WitnessDialogue* witness() const { return dialogue_ ? &*dialogue_ : nullptr; }
+  [[nodiscard]] const WitnessProtocol* witness() const { return protocol_ ? &*protocol_ : nullptr; }
   // Virtual for the simulator, which removes rules to see that it notices.
   [[nodiscard]] virtual Facts facts() const;
 
@@ -302,7 +302,7 @@ class PairController {
   NodeFile& file_;
   const std::function<PairView()> see_;
   Machine machine_;
-  std::optional<WitnessDialogue> dialogue_;
+  std::optional<WitnessProtocol> protocol_;
   PeerKnowledge peer_;
   std::deque<PairAction> actions_;
   Asking witness_;

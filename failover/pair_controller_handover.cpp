@@ -71,7 +71,7 @@ void PairController::handover_failed() {
 
 std::string PairController::objection_to_offer(const std::string& reach) const {
   const PairView view = see_();
-  if (!view.obstacle.empty()) return "it could not serve clients: " + view.obstacle;
+  if (!view.blocker.empty()) return "it could not serve clients: " + view.blocker;
   const Facts seen = facts();
   // The offer may have been under way for long, and the peer may have restarted and lead again.
   if (machine_.role() != Role::insync || !seen.standing.in_sync)
@@ -147,12 +147,12 @@ void PairController::decide_on_offer() {
   }
   if (!uses_witness()) return accept_offer();
   const Standing standing = facts().standing;
-  WitnessDialogue::Claim claim = claim_of(*dialogue_, standing, config_.term_number);
+  WitnessProtocol::Claim claim = claim_of(*protocol_, standing, config_.term_number);
   claim.offered = standing.end.term;
   claim.peer_dead = true;  // What it renews means nothing any more.
   witness_.term = claim.term;
   witness_.offered = true;
-  dialogue_->claim(claim);
+  protocol_->claim(claim);
 }
 
 // The primary gets its answer when the new term is on the disk here: from then on the old term

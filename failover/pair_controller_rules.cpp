@@ -22,7 +22,7 @@ void PairController::take_rules(const Readiness& readiness) {
 }
 
 Result<void> PairController::leave_witness() {
-  if (!dialogue_) return set_suspended(true);
+  if (!protocol_) return set_suspended(true);
   if (left_witness_) return {};
   const Role role = machine_.role();
   if ((role != Role::insync && role != Role::syncing) || witness_.offered || witness_.promotes)
@@ -51,15 +51,15 @@ void PairController::follow_peer_rules() {
 // The record comes first, so a node that uses the witness always finds one. It lists only this
 // node, which is true because no standby is admitted meanwhile.
 void PairController::adopt_witness() {
-  using Verdict = WitnessDialogue::Verdict;
-  const bool has_asked = dialogue_->want() != WitnessDialogue::Want::watch;
-  if (has_asked && dialogue_->verdict() == Verdict::done) {
+  using Verdict = WitnessProtocol::Verdict;
+  const bool has_asked = protocol_->want() != WitnessProtocol::Want::watch;
+  if (has_asked && protocol_->verdict() == Verdict::done) {
     static_cast<void>(set_suspended(false));
-  } else if (has_asked && dialogue_->verdict() == Verdict::refused) {
+  } else if (has_asked && protocol_->verdict() == Verdict::refused) {
     witness_.again_at = now().plus_ms(kAdoptAgain_ms);
-    dialogue_->watch();
+    protocol_->watch();
   } else if (!has_asked && now() >= witness_.again_at) {
-    dialogue_->adopt(first_record(config_.us, file_.state().term_seen, config_.mode), peer_.node);
+    protocol_->adopt(first_record(config_.us, file_.state().term_seen, config_.mode), peer_.node);
   }
 }
 
@@ -69,14 +69,14 @@ Result<void> PairController::set_suspended(bool suspended) {
       file_.change([suspended](NodeState& state) { state.witness_suspended = suspended; });
   if (!written) return written;
   actions_.emplace_back(ReportRules{});
-  if (!dialogue_) return {};
+  if (!protocol_) return {};
   log(suspended ? Severity::warning : Severity::info,
       suspended ? "witness: not in use until both nodes have witness.etcd"
                 : "witness: in use, because both nodes have witness.etcd");
   machine_.use_witness(!suspended);
-  dialogue_->set_needs_record(!suspended);
+  protocol_->set_needs_record(!suspended);
   if (!suspended) return {};
-  dialogue_->watch();
+  protocol_->watch();
   proof_.under_way = witness_.awaits_verdict = false;
   witness_.term.reset();
   if (std::exchange(witness_.admits, false)) act(Action::pair);

@@ -147,7 +147,7 @@ Standing PairController::standing(const PairView& view) const {
   // Records from a damaged peer count only on the disk: a claim at the witness outlasts a crash.
   standing.whole =
       !view.standby.differs && !view.takes_snapshot && (view.standby.flushed || !peer_.damaged);
-  standing.can_serve = view.obstacle.empty();
+  standing.can_serve = view.blocker.empty();
   standing.follows = view.has_link && !view.standby.greeting;
   standing.in_sync = view.standby.in_sync && !peer_.may_lead;
   standing.term_seen = file_.state().term_seen;
@@ -231,7 +231,7 @@ Facts PairController::facts() const {
   facts.may_offer = view.now >= offer_.again_at || offer_.disk < view.disk ||
                     reach_of(facts, settings(), view.now) < offer_.reach;
   if (uses_witness())
-    facts.witness = witnessed(*dialogue_, facts.standing, config_.term_number, view.now);
+    facts.witness = witnessed(*protocol_, facts.standing, config_.term_number, view.now);
   return facts;
 }
 

@@ -26,8 +26,8 @@ PromotionStep step_against(const PromotionView& view) {
 }
 
 PromotionStep first_step(const PromotionView& view) {
-  if (!view.obstacle.empty())
-    return refuse_promotion("This node could not serve clients: " + view.obstacle);
+  if (!view.blocker.empty())
+    return refuse_promotion("This node could not serve clients: " + view.blocker);
   if (view.objection != Objection::none && !view.forced) return step_against(view);
   if (view.differs)
     return refuse_promotion("What is in memory is not what the log says: restart this node first.");

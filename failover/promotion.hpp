@@ -20,7 +20,7 @@ struct PromotionView {
   bool leads = false;     // Its term has begun,
   bool serves = false;    // and its listeners are open.
   bool differs = false;   // Its State is not what its log says.
-  std::string obstacle;   // Why its listeners cannot be opened. Empty: they can be.
+  std::string blocker;    // Why its listeners cannot be opened. Empty: they can be.
   Objection objection{};  // See PairController::objection().
   std::string refusal;    // Of the witness. Empty: it has not refused.
 };

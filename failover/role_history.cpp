@@ -40,9 +40,9 @@ void RoleCounts::add(const RoleEvent& event) {
   if (event.event == name_of(Event::serves)) ++leads;
 }
 
-RoleHistory::RoleHistory(const std::string& folder,
+RoleHistory::RoleHistory(const std::string& directory,
                          std::function<void(const std::string&)> complain, Run run)
-    : path_(folder + "/role.events"), complain_(std::move(complain)), run_(std::move(run)) {
+    : path_(directory + "/role.events"), complain_(std::move(complain)), run_(std::move(run)) {
   read();
 }
 

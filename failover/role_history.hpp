@@ -37,7 +37,8 @@ class RoleHistory {
 
   // `complain` gets sentences for the log, also on the thread of `run`. Before the first add()
   // nothing is written.
-  RoleHistory(const std::string& folder, std::function<void(const std::string&)> complain, Run run);
+  RoleHistory(const std::string& directory, std::function<void(const std::string&)> complain,
+              Run run);
 
   void add(RoleEvent event);
   // The other node was noticed last at `at`, and this one takes over; zero: it never was.

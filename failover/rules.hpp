@@ -1,7 +1,7 @@
 // rules: the rules of failover: one row for every role and event, with the next role, what the
 // shell has to do, and why. The facts are judged before (machine.hpp: classify), never here. That
 // each pair of role and event has exactly one row, and the safety rules below the table, are proven
-// when this is compiled. diagram.hpp prints the table; README.md of this folder holds it.
+// when this is compiled. diagram.hpp prints the table; README.md of this directory holds it.
 // Constants only.
 #pragma once
 

@@ -98,13 +98,13 @@ std::string mismatch(const Greeting& theirs, const Reader& rest, Channel::Side s
   if (theirs.nonce == us.nonce)
     return "sent our own greeting back to us: something reflects the connection";
   if (theirs.cluster != us.cluster)
-    return "belongs to the cluster " + quoted(theirs.cluster) + ", we belong to " +
-           quoted(us.cluster) +
+    return "belongs to the cluster " + in_quotes(theirs.cluster) + ", we belong to " +
+           in_quotes(us.cluster) +
            ": set the same cluster.id on both nodes, or put the address of the right node into "
            "replication.peer";
-  if (!is_node_id(theirs.node)) return "has a node.id that is not valid: " + quoted(theirs.node);
+  if (!is_node_id(theirs.node)) return "has a node.id that is not valid: " + in_quotes(theirs.node);
   if (theirs.node == us.node)
-    return "has our own node.id, " + quoted(us.node) +
+    return "has our own node.id, " + in_quotes(us.node) +
            ": if replication.peer is an address of this node, put the other node's there; "
            "otherwise give the two nodes different ones";
   if (theirs.side != static_cast<std::uint8_t>(other(side)))
@@ -289,7 +289,7 @@ std::array<char, Channel::kTagBytes> Channel::Tags::next(ByteView frame) {
 }
 
 Result<void> Channel::fail(const std::string& why) {
-  error_ = "the peer " + (peer_.empty() ? std::string() : quoted(peer_) + " ") + why;
+  error_ = "the peer " + (peer_.empty() ? std::string() : in_quotes(peer_) + " ") + why;
   phase_ = Phase::failed;
   return failure(error_);
 }

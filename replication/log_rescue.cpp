@@ -23,7 +23,7 @@ LogRescue::Log log_of(const Store& store) {
 LogRescue::Log log_in(const std::string& directory, ReadAt read_at) {
   const auto has_damage = std::make_shared<bool>(false);
   LogFiles::Options options;
-  options.folder = directory;
+  options.directory = directory;
   options.skipped = [has_damage](const std::string&) { *has_damage = true; };
   options.keeps_tail = true;
   options.read_at = std::move(read_at);

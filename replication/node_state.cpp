@@ -24,8 +24,8 @@ constexpr std::uint8_t kSuspendedFlag = 2;
 constexpr mode_t kFileMode = 0640;
 constexpr const char* kBootIdFile = "/proc/sys/kernel/random/boot_id";
 
-std::string path_in(const std::string& folder) {
-  return folder + "/node.state";
+std::string path_in(const std::string& directory) {
+  return directory + "/node.state";
 }
 
 tl::unexpected<Error> failed(const std::string& path, const char* what) {
@@ -50,11 +50,11 @@ Result<void> write_new(const std::string& path, std::string_view bytes) {
   return end({});
 }
 
-Result<void> sync_entries(const std::string& folder) {
-  const int file = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (file < 0) return failed(folder, "opened");
+Result<void> sync_entries(const std::string& directory) {
+  const int file = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (file < 0) return failed(directory, "opened");
   const bool synced = ::fsync(file) == 0;
-  const Result<void> result = synced ? Result<void>() : failed(folder, "forced to the disk");
+  const Result<void> result = synced ? Result<void>() : failed(directory, "forced to the disk");
   ::close(file);
   return result;
 }
@@ -134,8 +134,8 @@ Result<NodeState> decode_node_state(ByteView bytes) {
   return state;
 }
 
-Result<std::optional<NodeState>> read_node_state(const std::string& folder) {
-  const std::string path = path_in(folder);
+Result<std::optional<NodeState>> read_node_state(const std::string& directory) {
+  const std::string path = path_in(directory);
   std::error_code error;
   const auto status = std::filesystem::status(path, error);
   if (status.type() == std::filesystem::file_type::not_found) return std::nullopt;
@@ -145,23 +145,23 @@ Result<std::optional<NodeState>> read_node_state(const std::string& folder) {
   const Result<NodeState> state = decode_node_state(*bytes);
   if (state) return *state;
   return failure(path + " cannot be used: " + state.error().text +
-                 "; if the other node is the primary, move " + folder +
+                 "; if the other node is the primary, move " + directory +
                  " aside and start this one, which gets a copy of everything; if there is no "
                  "primary, remove this file alone, and this node goes on with what its log says");
 }
 
-bool is_node_state_damaged(const std::string& folder) {
-  const Result<std::string> bytes = read_text_file(path_in(folder));
+bool is_node_state_damaged(const std::string& directory) {
+  const Result<std::string> bytes = read_text_file(path_in(directory));
   if (bytes) return !check_seal(*bytes);
   return bytes.error().text.ends_with(std::generic_category().message(EIO));
 }
 
-Result<void> write_node_state(const std::string& folder, const NodeState& state) {
-  const std::string path = path_in(folder);
+Result<void> write_node_state(const std::string& directory, const NodeState& state) {
+  const std::string path = path_in(directory);
   const std::string next = path + ".new";
   if (Result<void> written = write_new(next, encode(state)); !written) return written;
   if (::rename(next.c_str(), path.c_str()) != 0) return failed(path, "replaced");
-  return sync_entries(folder);
+  return sync_entries(directory);
 }
 
 std::uint64_t term_number_of(const std::string& node) {

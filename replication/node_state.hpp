@@ -1,6 +1,6 @@
 // NodeState: what one node knows and the log does not hold, in a small file `node.state` of
 // data.dir: its identity, the highest term it has seen, and its last role. Written whole by temp
-// file, fsync, rename, fsync of the folder, so that it is the old one or the new one.
+// file, fsync, rename, fsync of the directory, so that it is the old one or the new one.
 //
 //   8 bytes "TQNODE" 0 format | fields | u64 checksum of all before
 //
@@ -54,11 +54,11 @@ std::string encode(const NodeState& state);
 Result<NodeState> decode_node_state(ByteView bytes);
 
 // Nothing: there is no such file yet. An error names the file and says what to do.
-Result<std::optional<NodeState>> read_node_state(const std::string& folder);
+Result<std::optional<NodeState>> read_node_state(const std::string& directory);
 // Whether the disk returns an error for the file, or bytes that no version has written.
-bool is_node_state_damaged(const std::string& folder);
+bool is_node_state_damaged(const std::string& directory);
 // Durable when it returns.
-Result<void> write_node_state(const std::string& folder, const NodeState& state);
+Result<void> write_node_state(const std::string& directory, const NodeState& state);
 
 // The number of a node in a Term: a checksum of its node.id, never 0.
 std::uint64_t term_number_of(const std::string& node);

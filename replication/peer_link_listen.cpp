@@ -61,7 +61,7 @@ asio::error_code listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) 
 // One for each address of the name. Lives while an acceptor waits.
 struct PeerListener::ListenSockets : std::enable_shared_from_this<ListenSockets> {
   struct ListenSocket {
-    explicit ListenSocket(asio::io_context& io) : acceptor(io), pause(io) {}
+    explicit ListenSocket(asio::io_context& context) : acceptor(context), pause(context) {}
     tcp::acceptor acceptor;
     asio::steady_timer pause;
   };

@@ -302,8 +302,8 @@ void visit_news(F& f, M& m) {
     f.flag("begins", begins), f.name("salt", salt, kSaltBytesMax);
     f.name("digests", digests, kDigestBytesMax);
   } else if constexpr (std::is_same_v<T, Readiness>) {
-    auto& [obstacle, settings, at] = m;
-    f.text("obstacle", obstacle), f.rows("settings", settings), f.fixed("at", at);
+    auto& [blocker, settings, at] = m;
+    f.text("obstacle", blocker), f.rows("settings", settings), f.fixed("at", at);
   } else if constexpr (std::is_same_v<T, BridgeTrials>) {
     auto& [asks, answers, steps] = m;
     f.fixed("asks", asks), f.fixed("answers", answers), f.steps("steps", steps);

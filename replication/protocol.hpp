@@ -1,5 +1,5 @@
 // Protocol: the frames that two authenticated nodes exchange (channel.hpp), as values and as bytes.
-// README.md of this folder draws the bytes. Nothing here decides anything. Pure values.
+// README.md of this directory draws the bytes. Nothing here decides anything. Pure values.
 #pragma once
 
 #include "base/four_tuple.hpp"
@@ -206,7 +206,7 @@ struct Readiness {
   static constexpr std::uint16_t kSince = 3;  // Version of the protocol.
   using Digests = std::vector<std::pair<std::string, std::string>>;
 
-  std::string obstacle;      // Why this node could not serve clients: a sentence; empty: it could.
+  std::string blocker;       // Why this node could not serve clients: a sentence; empty: it could.
   Digests settings;          // Of those that both nodes should have alike, by their keys.
   std::uint64_t log_ms = 0;  // Its now(), see Instant: a standby goes by that of its primary.
   bool operator==(const Readiness&) const = default;

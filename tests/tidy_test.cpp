@@ -11,7 +11,7 @@
 namespace tandemq::tidy {
 namespace {
 
-const std::vector<std::string> kLayerFolders = {"src", "replication", "failover"};
+const std::vector<std::string> kLayerDirectories = {"src", "replication", "failover"};
 
 void add(Findings& all, const Findings& found) {
   all.insert(all.end(), found.begin(), found.end());
@@ -38,16 +38,16 @@ std::string lines(std::size_t count, const std::string& line) {
 
 }  // namespace
 
-TEST_CASE("every folder of the sources has its row in docs/layers.tsv, and the table is sound") {
+TEST_CASE("every directory of the sources has its row in docs/layers.tsv, and the table is sound") {
   const Layers layers = parse_layers(read_file("docs/layers.tsv"));
   expect_none(layers.findings);
-  expect_none(check_folders(layers, folders_in("src")));
+  expect_none(check_directories(layers, directories_in("src")));
 }
 
 TEST_CASE("no source includes what its layer does not stand on") {
   const Layers layers = parse_layers(read_file("docs/layers.tsv"));
   Findings findings;
-  for (const Source& source : read_sources(kLayerFolders, {".cpp", ".hpp"})) {
+  for (const Source& source : read_sources(kLayerDirectories, {".cpp", ".hpp"})) {
     add(findings, check_includes(layers, source));
     add(findings, check_libraries(source));
   }
@@ -57,16 +57,16 @@ TEST_CASE("no source includes what its layer does not stand on") {
 TEST_CASE("no pure source names a clock, a socket, a thread, a disk or randomness") {
   const Layers layers = parse_layers(read_file("docs/layers.tsv"));
   Findings findings;
-  for (const Source& source : read_sources(kLayerFolders, {".cpp", ".hpp"}))
+  for (const Source& source : read_sources(kLayerDirectories, {".cpp", ".hpp"}))
     if (layers.is_pure(source)) add(findings, check_pure(source));
   expect_none(findings);
 }
 
 TEST_CASE("every source and test keeps the limits, the names and the form of a header") {
   Findings findings;
-  std::vector<std::string> folders = kLayerFolders;
-  folders.emplace_back("tests");
-  for (const Source& source : read_sources(folders, {".cpp", ".hpp"})) {
+  std::vector<std::string> directories = kLayerDirectories;
+  directories.emplace_back("tests");
+  for (const Source& source : read_sources(directories, {".cpp", ".hpp"})) {
     add(findings, check_limits(source));
     add(findings, check_members(source));
     add(findings, check_names(source));
@@ -81,7 +81,7 @@ TEST_CASE("every source and test keeps the limits, the names and the form of a h
 TEST_CASE("every unit of a pure layer has its test") {
   const Layers layers = parse_layers(read_file("docs/layers.tsv"));
   std::vector<Source> pure;
-  for (const Source& source : read_sources(kLayerFolders, {".cpp"}))
+  for (const Source& source : read_sources(kLayerDirectories, {".cpp"}))
     if (layers.is_pure(source)) pure.push_back(source);
   std::vector<std::string> tests;
   for (const Source& source : read_sources({"tests"}, {".cpp"})) tests.push_back(source.path);
@@ -109,7 +109,7 @@ TEST_CASE("tidy finds a table of layers that is not sound") {
   CHECK(parse_layers("h\na\tb\tyes\tx\nb\t-\tyes\tx\n").findings.size() == 1);
   CHECK(parse_layers("h\na\t-\tperhaps\tx\n").findings.size() == 1);
   CHECK(parse_layers("h\na\t-\tyes\n").findings.size() == 2);
-  CHECK(check_folders(small_table(), {"base", "cellar"}).size() == 1);
+  CHECK(check_directories(small_table(), {"base", "cellar"}).size() == 1);
 }
 
 TEST_CASE("tidy finds an include that goes up, sideways or nowhere") {

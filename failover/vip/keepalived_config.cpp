@@ -24,11 +24,11 @@ global_defs {
     # Before all others when the machine is busy: it works with tenths of a second.
     vrrp_priority -20
 
-    # Where the folder of the role file does not exist when keepalived starts, keepalived forgets
-    # the file and takes the virtual IP whatever tandemqd says. So it makes the folder.
+    # Where the directory of the role file does not exist when keepalived starts, keepalived forgets
+    # the file and takes the virtual IP whatever tandemqd says. So it makes the directory.
     script_user root
     enable_script_security
-    startup_script "/usr/bin/mkdir -p -m 0755 %folders%"
+    startup_script "/usr/bin/mkdir -p -m 0755 %directories%"
 }
 
 # vip.role_file of tandemqd: 1, this node may hold the virtual IP; 0, it may not. No file, or no
@@ -91,14 +91,14 @@ constexpr std::string_view kExcluded = R"(
         )";
 constexpr std::string_view kNextAddress = "\n        ";
 
-std::string folder_of(const std::string& path) {
+std::string directory_of(const std::string& path) {
   const std::size_t slash = path.rfind('/');
   return slash == 0 ? "/" : path.substr(0, slash);
 }
 
-std::string folders_of(const KeepalivedConfig& config) {
-  const std::string role = folder_of(config.role_file);
-  const std::string claim = folder_of(config.claim_file);
+std::string directories_of(const KeepalivedConfig& config) {
+  const std::string role = directory_of(config.role_file);
+  const std::string claim = directory_of(config.claim_file);
   return role == claim ? role : role + " " + claim;
 }
 
@@ -180,7 +180,7 @@ std::string value_of(std::string_view name, const KeepalivedConfig& config) {
   if (name == "router_id") return std::to_string(config.router_id);
   if (name == "role_file") return config.role_file;
   if (name == "claim_file") return config.claim_file;
-  return folders_of(config);
+  return directories_of(config);
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ class Scanner {
       } else if (is_blank(c)) {
         rest_.remove_prefix(1);
       } else if (c == '"' || c == '\'') {
-        one.words.push_back(quoted(c));
+        one.words.push_back(in_quotes(c));
       } else {
         one.words.push_back(word());
       }
@@ -64,7 +64,7 @@ class Scanner {
     return text;
   }
 
-  std::string quoted(char quote) {
+  std::string in_quotes(char quote) {
     rest_.remove_prefix(1);
     const std::size_t end =
         std::min(rest_.find_first_of(std::string(1, quote) + "\n"), rest_.size());

@@ -75,10 +75,10 @@ Result<void> check_file(const char* key, const std::string& path) {
   if (path.empty()) return {};
   if (!path.starts_with('/'))
     return failure(named(key, path) + "expected a whole path, the same as in keepalived.conf");
-  const std::string folder = fs::path(path).parent_path().string();
-  std::error_code ignored;  // An inaccessible folder counts as missing.
-  if (fs::is_directory(folder, ignored)) return {};
-  return failure(named(key, path) + "there is no folder " + folder +
+  const std::string directory = fs::path(path).parent_path().string();
+  std::error_code ignored;  // An inaccessible directory counts as missing.
+  if (fs::is_directory(directory, ignored)) return {};
+  return failure(named(key, path) + "there is no directory " + directory +
                  "; make it and give it to the user of tandemqd (systemd does for /run/tandemq), "
                  "then restart keepalived, which looks for it when it starts");
 }

@@ -22,36 +22,36 @@ bool is_as_old(const WitnessRecord& record, const Standing& standing, bool own) 
 
 }  // namespace
 
-WitnessDialogue::Claim claim_of(const WitnessDialogue& dialogue, const Standing& standing,
+WitnessProtocol::Claim claim_of(const WitnessProtocol& protocol, const Standing& standing,
                                 std::uint64_t term_number) {
-  const auto& record = dialogue.entry().record;
+  const auto& record = protocol.entry().record;
   const Term seen = std::max(standing.term_seen, standing.end.term);
   const std::uint64_t counter = std::max(seen.counter, record ? record->term.counter : 0);
-  WitnessDialogue::Claim claim;
+  WitnessProtocol::Claim claim;
   claim.term = {counter + 1, term_number};
   claim.pair_here = standing.peer_end && !is_ahead(*standing.peer_end, standing.end);
   if (replaces_damaged_peer(standing)) claim.inherited = std::max(seen, standing.peer_term);
   return claim;
 }
 
-Witnessed witnessed(const WitnessDialogue& dialogue, const Standing& standing,
+Witnessed witnessed(const WitnessProtocol& protocol, const Standing& standing,
                     std::uint64_t term_number, Instant now) {
   Witnessed seen;
-  seen.answers = dialogue.answered_at().ms > 0 && dialogue.trouble().empty() &&
-                 ms_between(dialogue.answered_at(), now) < kAnswers_ms;
-  seen.renewed_at = dialogue.renewed_at();
-  seen.superseded = dialogue.superseded();
-  seen.full = dialogue.full();
-  const auto& record = dialogue.entry().record;
+  seen.answers = protocol.answered_at().ms > 0 && protocol.trouble().empty() &&
+                 ms_between(protocol.answered_at(), now) < kAnswers_ms;
+  seen.renewed_at = protocol.renewed_at();
+  seen.superseded = protocol.superseded();
+  seen.full = protocol.full();
+  const auto& record = protocol.entry().record;
   if (!record) return seen;
-  const std::string& us = dialogue.us().node;
+  const std::string& us = protocol.us().node;
   seen.left_out = !lists(*record, us);
   seen.released = record->released;
   // It has released its leadership, unless no other node could take it.
   seen.own = record->primary == us && (!record->released || record->insync.size() == 1);
-  seen.unmoved_since = dialogue.unmoved_since();
+  seen.unmoved_since = protocol.unmoved_since();
   seen.newer = !is_as_old(*record, standing, record->primary == us);
-  const WitnessDialogue::Claim claim = claim_of(dialogue, standing, term_number);
+  const WitnessProtocol::Claim claim = claim_of(protocol, standing, term_number);
   const bool inherits = claim.inherited && record->term <= *claim.inherited;
   if (inherits) {
     seen.own = true;
@@ -60,7 +60,7 @@ Witnessed witnessed(const WitnessDialogue& dialogue, const Standing& standing,
   // The record may still list this node for the data that it had before the damage.
   const bool is_sound = !standing.damaged && (!standing.refilled || inherits);
   seen.may_claim = is_sound && standing.whole && standing.can_serve && !standing.restored &&
-                   !seen.newer && dialogue.claimed(claim).has_value();
+                   !seen.newer && protocol.claimed(claim).has_value();
   return seen;
 }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "failover/standing.hpp"
-#include "failover/witness/witness_dialogue.hpp"
+#include "failover/witness/witness_protocol.hpp"
 
 #include <cstdint>
 
@@ -21,11 +21,11 @@ struct Witnessed {
   Instant renewed_at;                        // Of a leader: its last renewal was sent.
 };
 
-Witnessed witnessed(const WitnessDialogue& dialogue, const Standing& standing,
+Witnessed witnessed(const WitnessProtocol& protocol, const Standing& standing,
                     std::uint64_t term_number, Instant now);
 
 // With a term above all that this node knows.
-WitnessDialogue::Claim claim_of(const WitnessDialogue& dialogue, const Standing& standing,
+WitnessProtocol::Claim claim_of(const WitnessProtocol& protocol, const Standing& standing,
                                 std::uint64_t term_number);
 
 }  // namespace tandemq::failover

@@ -48,7 +48,7 @@ Result<RuleView> parse_rule(std::string_view text) {
     const auto* found = std::find_if(kKindNames.begin(), kKindNames.end(),
                                      [&](const KindName& each) { return each.name == word; });
     if (found == kKindNames.end())
-      return failure("the kind is " + quoted(word) +
+      return failure("the kind is " + in_quotes(word) +
                      ", allowed are read, write, readwrite, subscribe and deny");
     rule = {found->kind, rest};
   }
@@ -80,7 +80,7 @@ class Acl::Parser {
       const auto role = acl_.roles_.find(grant.role);
       if (role == acl_.roles_.end())
         return complaint(grant.line, "roles " + grant.role,
-                         {"there is no line " + quoted("role " + grant.role)});
+                         {"there is no line " + in_quotes("role " + grant.role)});
       if (grant.group.empty())
         acl_.users_[grant.user].shared.push_back(role->second);
       else
@@ -115,7 +115,7 @@ class Acl::Parser {
 
   static tl::unexpected<Error> complaint(std::uint32_t number, std::string_view line,
                                          const Error& error) {
-    return failure("ACL file, line " + std::to_string(number) + ", " + quoted(line) + ": " +
+    return failure("ACL file, line " + std::to_string(number) + ", " + in_quotes(line) + ": " +
                    error.text + ".");
   }
 
@@ -258,7 +258,7 @@ std::string Acl::rules_left_out(const PrincipalView& client) const {
   std::string text = pattern_left_out(client);
   const bool has_rules = users_.contains(client.user) || !client.roles.empty();
   if (client.user.empty() || has_rules || anonymous_.empty()) return text;
-  return "User " + quoted(client.user) +
+  return "User " + in_quotes(client.user) +
          " has no topic rules: those above the first 'user' line are only for clients without a "
          "user name. Write 'pattern' in place of 'topic' for rules that are for all clients." +
          (text.empty() ? "" : " " + text);
@@ -285,13 +285,13 @@ std::string Acl::pattern_left_out(const PrincipalView& client) const {
     };
     std::string why;
     if (needs_client && is_unsafe_name(client.client_id))
-      why = "the client id " + quoted(client.client_id) + why_unsafe(client.client_id);
+      why = "the client id " + in_quotes(client.client_id) + why_unsafe(client.client_id);
     else if (needs_user && is_unsafe_name(client.user))
-      why = "the user name " + quoted(client.user) + why_unsafe(client.user);
+      why = "the user name " + in_quotes(client.user) + why_unsafe(client.user);
     else if (client.user.empty() && holds(line, "%u"))
       why = "an anonymous client has no user name";
     if (!why.empty())
-      return "Line " + std::to_string(lines.number()) + ", " + quoted(line) +
+      return "Line " + std::to_string(lines.number()) + ", " + in_quotes(line) +
              ", is not used for this client: " + why + ".";
   }
   return {};

@@ -59,7 +59,7 @@ Result<Argon2Cost> parse_argon2_cost(std::string_view text) {
       take_number(rest, 'p', kArgon2Max.lanes, cost.lanes) && rest.empty() &&
       cost.memory_kib >= kBlocksOfLane * cost.lanes)
     return cost;
-  return failure("the cost of Argon2id is " + quoted(text) + ", allowed is m=8*p to " +
+  return failure("the cost of Argon2id is " + in_quotes(text) + ", allowed is m=8*p to " +
                  std::to_string(kArgon2Max.memory_kib) + ",t=1 to " +
                  std::to_string(kArgon2Max.passes) + ",p=1 to " + std::to_string(kArgon2Max.lanes));
 }

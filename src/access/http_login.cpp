@@ -41,7 +41,7 @@ CheckResult parse_http_login_answer(const RemoteLogin& login, int status, std::s
   if (word != nullptr && *word == "deny") {
     const std::string* why = text_member(*answer, "reason");
     result.reason = "auth.http_url denies it";
-    if (why != nullptr) result.reason += ": " + tandemq::quoted(*why);
+    if (why != nullptr) result.reason += ": " + tandemq::in_quotes(*why);
     return result;
   }
   if (word == nullptr || *word != "allow")

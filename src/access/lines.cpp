@@ -37,7 +37,7 @@ std::size_t find_password_hash(std::string_view text) {
   return first;
 }
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   const std::string_view start = text.substr(0, kQuotedSizeMax);
   std::string out(start.substr(0, find_password_hash(start)));
   const bool is_utf8 = is_mqtt_utf8(out);

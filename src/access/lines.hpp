@@ -33,6 +33,6 @@ std::size_t find_password_hash(std::string_view text);
 
 // The text between quotes, fit for a log: shortened, UTF-8, '?' for control characters. It ends
 // before a password hash.
-std::string quoted(std::string_view text);
+std::string in_quotes(std::string_view text);
 
 }  // namespace tandemq

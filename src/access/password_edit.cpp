@@ -77,7 +77,7 @@ Result<std::string> add_users(std::string_view file, UserLines lines, bool repla
   if (!users) return tl::unexpected(users.error());
   for (const PasswordUser& user : *users)
     if (!replaces && lines.contains(user.name))
-      return failure("The user " + tandemq::quoted(user.name) +
+      return failure("The user " + tandemq::in_quotes(user.name) +
                      " exists; nothing is changed. To replace its password, add --replace.");
   std::string edited = replace_lines(file, lines);
   for (const auto& [user, line] : lines) edited.append(line).append("\n");

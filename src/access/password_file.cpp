@@ -41,8 +41,8 @@ Result<std::uint32_t> parse_iterations(std::string_view text, std::uint32_t leas
   const char* end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, value);
   if (error != std::errc{} || stop != end || value < least || value > kPasswordIterationsMax)
-    return failure("the iterations are " + quoted(text) + ", allowed are " + std::to_string(least) +
-                   " to " + std::to_string(kPasswordIterationsMax));
+    return failure("the iterations are " + in_quotes(text) + ", allowed are " +
+                   std::to_string(least) + " to " + std::to_string(kPasswordIterationsMax));
   return value;
 }
 
@@ -132,7 +132,7 @@ Result<PasswordEntry> parse_line(std::string_view line) {
   const std::string_view user = line.substr(0, colon);
   if (user.empty() || !is_mqtt_utf8(user)) return failure("the user name is empty or not UTF-8");
   auto entry = parse_hash(user, line.substr(colon + 1));
-  if (!entry) return failure("user " + quoted(user) + ": " + entry.error().text);
+  if (!entry) return failure("user " + in_quotes(user) + ": " + entry.error().text);
   return entry;
 }
 
@@ -145,7 +145,7 @@ bool can_stand_in_line(std::string_view user) {
 
 Result<void> check_new(std::string_view user, std::string_view salt, std::size_t salt_min) {
   if (!can_stand_in_line(user))
-    return failure("The user name " + quoted(user) +
+    return failure("The user name " + in_quotes(user) +
                    " cannot stand in a password file: it must be UTF-8, not empty, without ':' "
                    "and control characters, and not begin with '#' or white space or end with it.");
   if (salt.size() < salt_min || salt.size() > kPasswordSaltSizeMax)
@@ -185,8 +185,7 @@ Result<void> PasswordFile::add(PasswordEntry entry) {
                       Shape{entry.iterations, entry.salt.size(), entry.cost, entry.hash.size()});
   std::string user = entry.user;
   if (!entries_.try_emplace(user, std::move(entry)).second)
-    // Of a std::string there is a std::quoted too.
-    return failure("user " + tandemq::quoted(user) + " is there already");
+    return failure("user " + tandemq::in_quotes(user) + " is there already");
   return {};
 }
 

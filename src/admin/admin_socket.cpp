@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint32_t kSocketMode = 0660;
 constexpr int kBacklog = 128;
 
-bool lacks_folder(const std::filesystem::path& path) {
+bool lacks_directory(const std::filesystem::path& path) {
   std::error_code error;
   return path.has_parent_path() && !std::filesystem::exists(path.parent_path(), error) && !error;
 }
@@ -31,12 +31,13 @@ Result<int> AdminSocket::listen() {
   if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));  // Its file was deleted.
   const Result<int> opened = file_.open(kBacklog);
   if (opened) return descriptor_ = *opened;
-  return failure("admin.socket: " + opened.error().text + "." +
-                 (lacks_folder(path_)
-                      ? " The folder of the socket does not exist. The service of the package "
-                        "makes /run/tandemq; without it create the folder, or set admin.socket to "
-                        "another path."
-                      : ""));
+  return failure(
+      "admin.socket: " + opened.error().text + "." +
+      (lacks_directory(path_)
+           ? " The directory of the socket does not exist. The service of the package "
+             "makes /run/tandemq; without it create the directory, or set admin.socket to "
+             "another path."
+           : ""));
 }
 
 }  // namespace tandemq

@@ -24,7 +24,7 @@ struct CommandArgument {
     text,
     number,
     yes,
-    path,  // A text; tandemqctl makes it absolute, for the broker stands in another folder.
+    path,  // A text; tandemqctl makes it absolute, for the broker stands in another directory.
   };
 
   std::string_view name;  // The key in the request; with '-' for '_' on a command line.

@@ -62,7 +62,7 @@ CommandCalls::CommandCalls(CommandHandlers handlers, CallReport report_call, con
 void CommandCalls::answer(HttpConnection& connection, httplib::Response& response, AdminCall call,
                           const CallerRights& rights) {
   // The caller chooses parts of both texts, and the audit trail keeps them.
-  call.error = excerpt(carry_out(connection, call, response, rights));
+  call.error = excerpt(execute(connection, call, response, rights));
   call.command = excerpt(call.command);
   report(std::move(call));
 }
@@ -77,8 +77,8 @@ std::string CommandCalls::refuse(httplib::Response& response, int status,
   return why;
 }
 
-std::string CommandCalls::carry_out(HttpConnection& connection, AdminCall& call,
-                                    httplib::Response& response, const CallerRights& rights) {
+std::string CommandCalls::execute(HttpConnection& connection, AdminCall& call,
+                                  httplib::Response& response, const CallerRights& rights) {
   const IncomingRequest& request = connection.request();
   const Command* command = command_at(request.path);
   call.command = command == nullptr ? request.path : std::string(command->name);

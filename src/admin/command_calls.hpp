@@ -49,8 +49,8 @@ class CommandCalls {
 
  private:
   // The sentence of an error; empty: there was none.
-  std::string carry_out(HttpConnection& connection, AdminCall& call, httplib::Response& response,
-                        const CallerRights& rights);
+  std::string execute(HttpConnection& connection, AdminCall& call, httplib::Response& response,
+                      const CallerRights& rights);
   std::string start_rows(const RowsHandler& handler, const Json& arguments,
                          std::function<bool()> lasts, httplib::Response& response);
   std::string refuse(httplib::Response& response, int status, const std::string& why) const;

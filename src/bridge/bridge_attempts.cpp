@@ -26,26 +26,26 @@ BridgeGreeting BridgeAttempts::greeting(Instant now) {
   return greeting;
 }
 
-bool BridgeAttempts::note_end(const BridgeDialogue& dialogue, Instant now) {
-  using Kind = BridgeDialogue::End::Kind;
-  const BridgeDialogue::End& end = *dialogue.end();
+bool BridgeAttempts::note_end(const BridgeProtocol& protocol, Instant now) {
+  using Kind = BridgeProtocol::End::Kind;
+  const BridgeProtocol::End& end = *protocol.end();
   if (end.kind == Kind::other_version && tried_ + 1 < dialects_.size()) {
     has_doubt_ |= end.closed_there;
     ++tried_;
     return true;
   }
-  if (dialogue.was_greeted()) after_loss_ = end.found_no_session;
+  if (protocol.was_greeted()) after_loss_ = end.found_no_session;
   if (end.kind == Kind::probed) {
     if (has_doubt_) tried_ = 0;
     site_is_up_ = true;
     return true;
   }
-  if (dialogue.was_greeted()) {
+  if (protocol.was_greeted()) {
     const auto accepted = dialects_.begin() + static_cast<std::ptrdiff_t>(tried_);
     std::rotate(dialects_.begin(), accepted, accepted + 1);
     // A check counts only if its subscriptions were made.
-    if (dialogue.session_flag() != SessionFlag::checking || end.kind == Kind::checked)
-      session_flag_ = dialogue.session_flag();
+    if (protocol.session_flag() != SessionFlag::checking || end.kind == Kind::checked)
+      session_flag_ = protocol.session_flag();
   }
   tried_ = 0;
   has_doubt_ = site_is_up_ = false;

@@ -8,8 +8,8 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_echoes.hpp"
+#include "bridge/bridge_protocol.hpp"
 
 #include <cstddef>
 #include <map>
@@ -26,7 +26,7 @@ class BridgeAttempts {
   // Returns the next greeting, without password, limits and suspects. It refers to this object.
   BridgeGreeting greeting(Instant now);
   // The dialogue has ended. Returns true if the next connection follows at once.
-  bool note_end(const BridgeDialogue& dialogue, Instant now);
+  bool note_end(const BridgeProtocol& protocol, Instant now);
   void forget_denials() { fatal_filters_.clear(); }
 
  private:

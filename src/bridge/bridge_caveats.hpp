@@ -2,7 +2,7 @@
 // Pure functions.
 #pragma once
 
-#include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_protocol.hpp"
 
 #include <string>
 #include <string_view>

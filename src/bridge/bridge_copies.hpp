@@ -2,7 +2,7 @@
 // subscription that matches. MQTT allows that (3.3.4), and Mosquitto does it. They follow each
 // other, and differ in their Subscription Identifiers alone. An equal message that was published
 // again is not a copy, because one of its identifiers has been seen.
-// Pure. Owned by a BridgeDialogue.
+// Pure. Owned by a BridgeProtocol.
 #pragma once
 
 #include "mqtt/packet.hpp"

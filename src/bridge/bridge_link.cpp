@@ -81,7 +81,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
         backlog_max(greeting.bounds.backlog),
         there(stream_there, greeting.dialect.version, greeting.packet_size_max),
         here(nullptr, mqtt::Version::v5, mqtt::kPacketSizeMax),
-        dialogue(owner.settings_, std::move(greeting), std::move(session), owner.callbacks_.now()),
+        protocol(owner.settings_, std::move(greeting), std::move(session), owner.callbacks_.now()),
         timer(owner.io_) {}
 
   void run() {
@@ -99,34 +99,34 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   // Sends what there is to send, and reads as far as the other side takes it.
   void go_on() {
     if (link == nullptr) return;
-    dialogue.set_congested(there.backlog() >= backlog_max);
-    const auto packets = dialogue.take_packets();
+    protocol.set_congested(there.backlog() >= backlog_max);
+    const auto packets = protocol.take_packets();
     there.put(packets.there);
     here.put(packets.here);
     if (!packets.here.empty() && !here.stream) open_here();
-    if (auto question = dialogue.take_question()) compare(std::move(*question));
-    for (const std::string& warning : dialogue.take_warnings())
+    if (auto question = protocol.take_question()) compare(std::move(*question));
+    for (const std::string& warning : protocol.take_warnings())
       link->callbacks_.warn(link->prefix_ + warning);
-    if (dialogue.serves() && !std::exchange(served, true)) link->serves();
+    if (protocol.serves() && !std::exchange(served, true)) link->serves();
     // Reading cannot pause instead: if both brokers did that, each would wait for the other one.
     if (there.response_bytes > backlog_max) {
-      dialogue.fail("it sends packets and does not read the responses");
+      protocol.fail("it sends packets and does not read the responses");
       return finish();
     }
     send(there);
     if (here.stream) send(here);
-    if (dialogue.end()) {
+    if (protocol.end()) {
       if (there.backlog() == 0) finish();
       return;
     }
     if (here.backlog() < backlog_max) read(there);
     // Always: this broker reads from the bridge only as long as the bridge reads from it.
-    dialogue.set_congested(there.backlog() >= backlog_max);
+    protocol.set_congested(there.backlog() >= backlog_max);
     if (here.stream) read(here);
   }
 
   void report_dropped() {
-    for (BridgeDialogue::Dropped& dropped : dialogue.take_dropped())
+    for (BridgeProtocol::Dropped& dropped : protocol.take_dropped())
       link->callbacks_.count_dropped(link->settings_, std::move(dropped));
   }
 
@@ -136,7 +136,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
         [self = shared_from_this(), &io = link->io_](std::set<std::string> both) {
           asio::post(io, [self, known = std::move(both)] {
             if (self->link == nullptr) return;
-            self->dialogue.compared(known);
+            self->protocol.compared(known);
             self->go_on();
           });
         });
@@ -145,7 +145,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   // Not before there is something to say: this broker waits for CONNECT only for a while.
   void open_here() {
     const Result<int> socket = link->callbacks_.open_here();
-    if (!socket) return dialogue.fail(socket.error().text);
+    if (!socket) return protocol.fail(socket.error().text);
     here.stream = std::make_shared<HereStream>(link->io_);
     here.stream->socket.assign(asio::local::stream_protocol(), *socket);
   }
@@ -153,7 +153,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   // The link may not be there any more when it returns.
   void finish() {
     BridgeLink* const owner = link;
-    const BridgeDialogue::End end = *dialogue.end();
+    const BridgeProtocol::End end = *protocol.end();
     report_dropped();
     close();
     owner->ended(end);
@@ -196,15 +196,15 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   template <class Stream>
   void take(Side<Stream>& side) {
     const Instant now = link->callbacks_.now();
-    if (&side.input == &there.input) dialogue.note_traffic(now);
-    while (!dialogue.end()) {
+    if (&side.input == &there.input) protocol.note_traffic(now);
+    while (!protocol.end()) {
       auto packet = side.input.next();
-      if (!packet) return dialogue.fail(packet.error().text);
+      if (!packet) return protocol.fail(packet.error().text);
       if (!*packet) return;
       if (&side.input == &there.input) {
-        dialogue.from_there(std::move(**packet), now);
+        protocol.from_there(std::move(**packet), now);
       } else {
-        dialogue.from_here(std::move(**packet));
+        protocol.from_here(std::move(**packet));
       }
     }
   }
@@ -212,8 +212,8 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   template <class Stream>
   void lost(const Side<Stream>& side, const asio::error_code& error) {
     if (&side.input == &there.input)
-      return dialogue.closed_there("it closes the connection: " + error.message());
-    dialogue.fail("this broker closes the connection");
+      return protocol.closed_there("it closes the connection: " + error.message());
+    protocol.fail("this broker closes the connection");
   }
 
   void tick() {
@@ -229,7 +229,7 @@ struct BridgeLink::Wire : std::enable_shared_from_this<Wire> {
   const std::size_t backlog_max;
   Side<ClientStream> there;
   Side<HereStream> here;
-  BridgeDialogue dialogue;
+  BridgeProtocol protocol;
   asio::steady_timer timer;
   bool served = false;
   bool demand_posted = false;
@@ -264,13 +264,13 @@ void BridgeLink::retry_now() {
 void BridgeLink::tick() {
   const std::shared_ptr<Wire> wire = wire_;
   if (!wire) return;
-  if (wire->dialogue.end()) return wire->finish();  // The other site does not take the rest.
-  if (wire->there.stream->is_sending()) wire->dialogue.note_traffic(callbacks_.now());
-  wire->dialogue.tick(callbacks_.now());
+  if (wire->protocol.end()) return wire->finish();  // The other site does not take the rest.
+  if (wire->there.stream->is_sending()) wire->protocol.note_traffic(callbacks_.now());
+  wire->protocol.tick(callbacks_.now());
   wire->report_dropped();
   wire->go_on();
-  if (wire->link == nullptr || !wire->dialogue.serves()) return;
-  status_.caveats = caveats_of(settings_, wire->dialogue.limits());
+  if (wire->link == nullptr || !wire->protocol.serves()) return;
+  status_.caveats = caveats_of(settings_, wire->protocol.limits());
   widen_window();
 }
 
@@ -280,7 +280,7 @@ void BridgeLink::look_again() {
   if (dialer_) std::exchange(dialer_, nullptr)->cancel();
   if (!wire_) return dial();
   again_ = true;
-  wire_->dialogue.fail("it reconnects");
+  wire_->protocol.fail("it reconnects");
   wire_->go_on();
 }
 
@@ -293,7 +293,7 @@ void BridgeLink::want(const std::vector<std::string>& filters, bool ends_scan) {
   asio::post(io_, [wire = wire_] {
     wire->demand_posted = false;
     if (wire->link == nullptr) return;
-    wire->dialogue.set_demand(wire->link->demand_.filters());
+    wire->protocol.set_demand(wire->link->demand_.filters());
     wire->go_on();
   });
 }
@@ -303,7 +303,7 @@ void BridgeLink::widen_window() {
   if (suspects_.window() == settings_.window ||
       ms_between(status_.since, callbacks_.now()) < kProven_ms)
     return;
-  if (!wire_->dialogue.is_idle()) return;  // What is on its way would come twice.
+  if (!wire_->protocol.is_idle()) return;  // What is on its way would come twice.
   suspects_.widen_window();
   look_again();
 }
@@ -314,7 +314,7 @@ void BridgeLink::stop(std::function<void()> done) {
   if (dialer_) std::exchange(dialer_, nullptr)->cancel();
   if (!wire_) return done();
   stopped_ = std::move(done);
-  wire_->dialogue.fail("it is stopped");
+  wire_->protocol.fail("it is stopped");
   wire_->go_on();
 }
 
@@ -323,11 +323,11 @@ BridgeStatus BridgeLink::status() const {
   if (dialer_ && status.why.empty() && ms_between(dialled_at_, callbacks_.now()) >= kStall_ms)
     status.why = "it does not answer in time";
   if (!wire_) return status;
-  status.counts += wire_->dialogue.counts();
-  status.denied = wire_->dialogue.denied_there();
-  status.subscriptions = wire_->dialogue.filters_there().size();
+  status.counts += wire_->protocol.counts();
+  status.denied = wire_->protocol.denied_there();
+  status.subscriptions = wire_->protocol.filters_there().size();
   if (!wire_->there.reading) return status;  // The responses may be waiting in our own socket.
-  std::string_view stall = wire_->dialogue.stall(callbacks_.now());
+  std::string_view stall = wire_->protocol.stall(callbacks_.now());
   if (stall.empty() && wire_->there.stream->is_silent()) stall = "the line has gone silent";
   if (stall.empty()) return status;
   status.why = stall;
@@ -402,18 +402,18 @@ void BridgeLink::begin(const std::shared_ptr<ClientStream>& there, BridgeSession
   greeting.suspects = &suspects_;
   greeting.bounds = callbacks_.bounds;
   wire_ = std::make_shared<Wire>(*this, there, std::move(greeting), std::move(session));
-  wire_->dialogue.set_demand(demand_.filters());
+  wire_->protocol.set_demand(demand_.filters());
   wire_->run();
 }
 
 void BridgeLink::serves() {
   ++status_.connects;
-  if (wire_->dialogue.has_lost_session()) {
+  if (wire_->protocol.has_lost_session()) {
     ++status_.sessions_lost;
     status_.session_lost_at = callbacks_.now();
   }
-  status_.protocol = protocol_name(wire_->dialogue.dialect().version);
-  status_.caveats = caveats_of(settings_, wire_->dialogue.limits());
+  status_.protocol = protocol_name(wire_->protocol.dialect().version);
+  status_.caveats = caveats_of(settings_, wire_->protocol.limits());
   enter(BridgeState::connected, "");
   callbacks_.inform(prefix_ + "connected to " + status_.address + " with " +
                     std::string(status_.protocol));
@@ -421,11 +421,11 @@ void BridgeLink::serves() {
 
 // ---------------------------------------------------------------- the end of a connection
 
-void BridgeLink::ended(const BridgeDialogue::End& end) {
-  using Kind = BridgeDialogue::End::Kind;
+void BridgeLink::ended(const BridgeProtocol::End& end) {
+  using Kind = BridgeProtocol::End::Kind;
   const auto wire = std::exchange(wire_, nullptr);
-  status_.counts += wire->dialogue.counts();
-  const bool goes_on = attempts_[address_].note_end(wire->dialogue, callbacks_.now());
+  status_.counts += wire->protocol.counts();
+  const bool goes_on = attempts_[address_].note_end(wire->protocol, callbacks_.now());
   if (stopped_) return std::exchange(stopped_, nullptr)();
   if (std::exchange(again_, false)) {
     suspects_.note_end({}, false, callbacks_.now());
@@ -437,7 +437,7 @@ void BridgeLink::ended(const BridgeDialogue::End& end) {
   pauses_.note_end(end, lasted);
   const bool has_sent = wire->served || end.unanswered > 0;
   if (has_sent &&
-      (suspects_.note_end(goes_on ? BridgeDialogue::End() : end, lasted, callbacks_.now()) ||
+      (suspects_.note_end(goes_on ? BridgeProtocol::End() : end, lasted, callbacks_.now()) ||
        goes_on) &&
       pauses_.skip_pause(callbacks_.now())) {
     note_failure(end.why, false);

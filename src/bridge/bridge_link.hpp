@@ -1,5 +1,5 @@
 // BridgeLink: the connection of one bridge, as long as it is wanted: it dials, lets a
-// BridgeDialogue talk to both sides, and tries again when the connection is lost. It decides
+// BridgeProtocol talk to both sides, and tries again when the connection is lost. It decides
 // nothing about packets.
 // Owned by Bridges; one io_context, one thread.
 #pragma once
@@ -7,8 +7,8 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "bridge/bridge_attempts.hpp"
-#include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_pauses.hpp"
+#include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "bridge/bridge_suspects.hpp"
 #include "outbound/dialer.hpp"
@@ -69,7 +69,7 @@ struct BridgeCallbacks {
   std::function<void(const BridgeSettings&, BridgeComparison,
                      std::function<void(std::set<std::string>)> answer)>
       compare;
-  std::function<void(const BridgeSettings&, BridgeDialogue::Dropped)> count_dropped;
+  std::function<void(const BridgeSettings&, BridgeProtocol::Dropped)> count_dropped;
   std::function<void(const std::string&)> inform;
   std::function<void(const std::string&)> warn;
   std::uint32_t packet_size_max = 0;  // limits.max_packet_size; read for each connection.
@@ -102,7 +102,7 @@ class BridgeLink {
   void begin(const std::shared_ptr<ClientStream>& there, BridgeSession session,
              std::optional<std::string> password);
   void serves();
-  void ended(const BridgeDialogue::End& end);
+  void ended(const BridgeProtocol::End& end);
   // `next`: of the addresses, after a pause.
   void fail(const std::string& why, bool refused = false, std::optional<std::size_t> next = {});
   void note_failure(const std::string& why, bool refused);

@@ -15,7 +15,7 @@ constexpr std::int64_t kSkipsInARow = 60;
 
 }  // namespace
 
-void BridgePauses::note_end(const BridgeDialogue::End& end, bool lasted) {
+void BridgePauses::note_end(const BridgeProtocol::End& end, bool lasted) {
   if (lasted || (end.proved && !end.taken_over)) pause_ms_ = 0;
   if (end.taken_over) pause_ms_ = std::max(pause_ms_, kTakenOverMin_ms);
 }

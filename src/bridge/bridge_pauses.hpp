@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_protocol.hpp"
 
 #include <cstdint>
 
@@ -12,7 +12,7 @@ namespace tandemq {
 class BridgePauses {
  public:
   // `lasted`: the connection has served for a minute or so.
-  void note_end(const BridgeDialogue::End& end, bool lasted);
+  void note_end(const BridgeProtocol::End& end, bool lasted);
   // After a failure. `refused`: only an operator can mend it.
   std::int64_t next_ms(bool refused);
   // Returns true if the search for a message that ends connections (BridgeSuspects) may dial

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_protocol.hpp"
 
 #include <cstddef>
 #include <cstdint>

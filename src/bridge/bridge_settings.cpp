@@ -25,7 +25,7 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(begin, end == std::string_view::npos ? 0 : end + 1 - begin);
 }
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   return "'" + std::string(text) + "'";
 }
 
@@ -35,7 +35,7 @@ Result<void> take_number(Number& number, std::string_view value, Number min, Num
   const char* const end = value.data() + value.size();
   const auto [last, error] = std::from_chars(value.data(), end, read);
   if (error != std::errc() || last != end || read < min || read > max)
-    return failure(quoted(value) + ": expected a number from " + std::to_string(min) + " to " +
+    return failure(in_quotes(value) + ": expected a number from " + std::to_string(min) + " to " +
                    std::to_string(max));
   number = read;
   return {};
@@ -44,12 +44,12 @@ Result<void> take_number(Number& number, std::string_view value, Number min, Num
 Result<void> take_size(std::uint64_t& bytes, std::string_view value) {
   bytes = parse_number(value, true).value_or(0);
   if (bytes >= 1U << 10U && bytes <= std::uint64_t{1} << 40U) return {};
-  return failure(quoted(value) + ": expected a size from 1K to 1T, such as 500M");
+  return failure(in_quotes(value) + ": expected a size from 1K to 1T, such as 500M");
 }
 
 Result<void> take_flag(bool& flag, std::string_view value) {
   if (value != "true" && value != "false")
-    return failure(quoted(value) + ": expected true or false");
+    return failure(in_quotes(value) + ": expected true or false");
   flag = value == "true";
   return {};
 }
@@ -63,7 +63,7 @@ Result<void> take_text(std::string& text, std::string_view value) {
 Result<void> take_packet_size(std::uint32_t& bytes, std::string_view value) {
   const std::uint64_t size = parse_number(value, true).value_or(0);
   if (size < 128 || size > 256U << 20U)
-    return failure(quoted(value) + ": expected a size from 128 to 256M, such as 128K");
+    return failure(in_quotes(value) + ": expected a size from 128 to 256M, such as 128K");
   bytes = static_cast<std::uint32_t>(size);
   return {};
 }
@@ -74,12 +74,12 @@ Result<void> take_protocol(std::optional<mqtt::Version>& version, std::string_vi
   if (value == "3.1.1") version = mqtt::Version::v311;
   if (value == "3.1") version = mqtt::Version::v31;
   if (version || value == "auto") return {};
-  return failure(quoted(value) + ": expected auto, 5, 3.1.1 or 3.1");
+  return failure(in_quotes(value) + ": expected auto, 5, 3.1.1 or 3.1");
 }
 
 Result<void> take_state_topic(std::string& topic, std::string_view value) {
   if (!is_mqtt_utf8(value) || !is_valid_name(value) || is_reserved(value))
-    return failure(quoted(value) +
+    return failure(in_quotes(value) +
                    ": expected a topic without wildcards to which clients may publish");
   topic = value;
   return {};
@@ -116,12 +116,12 @@ Result<void> take_parameters(BridgeAddress& address, std::string_view query) {
                             : key == "alpn"                ? &address.alpn
                                                            : nullptr;
     if (to == nullptr)
-      return failure("the parameter " + quoted(key) +
+      return failure("the parameter " + in_quotes(key) +
                      " is not known: expected proxy, proxy_user or proxy_password_file, or with "
                      "mqtts:// and wss:// also ca, cert, key or alpn");
     auto value = decoded_url_value(one.substr(std::min(equals + 1, one.size())));
     if (!value) return tl::unexpected(std::move(value.error()));
-    if (value->empty()) return failure("the parameter " + quoted(key) + " is empty");
+    if (value->empty()) return failure("the parameter " + in_quotes(key) + " is empty");
     *to = std::move(*value);
     if (to != &proxy) continue;
     if (auto parsed = parse_proxy(address, proxy); !parsed) return parsed;
@@ -155,7 +155,7 @@ Result<BridgeAddress> parse_address(std::string_view text) {
   const auto scheme = std::ranges::find_if(
       kSchemes, [&](const Scheme& one) { return text.starts_with(one.prefix); });
   if (scheme == kSchemes.end())
-    return failure(quoted(address.text) + ": expected mqtt://HOST:PORT, mqtts://HOST:PORT, " +
+    return failure(in_quotes(address.text) + ": expected mqtt://HOST:PORT, mqtts://HOST:PORT, " +
                    "ws://HOST:PORT/PATH or wss://HOST:PORT/PATH");
   address.tls = scheme->tls;
   std::string place = address.text.substr(scheme->prefix.size());
@@ -165,14 +165,14 @@ Result<BridgeAddress> parse_address(std::string_view text) {
     place.resize(slash);
     if (!std::ranges::all_of(address.websocket_path,
                              [](char c) { return is_alphanumeric_or("/-._~%!$&'()*+,;=:@", c); }))
-      return failure(quoted(address.text) + ": write special characters of the path as %XX");
+      return failure(in_quotes(address.text) + ": write special characters of the path as %XX");
   }
   if (place.find(':') == std::string::npos || place.ends_with(']'))
     place += ":" + std::to_string(scheme->port);
   const auto parsed = parse_host_port(place);
   if (!parsed) return tl::unexpected(parsed.error());
   if (parsed->host.empty() || parsed->port == 0)
-    return failure(quoted(address.text) + ": expected a host and a port from 1 to 65535");
+    return failure(in_quotes(address.text) + ": expected a host and a port from 1 to 65535");
   address.host = parsed->host;
   address.port = parsed->port;
   if (auto taken = take_parameters(address, text.substr(std::min(query + 1, text.size()))); !taken)
@@ -207,13 +207,14 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
   if (demand) words.pop_back();
   if (words.size() < 3 || words.size() > 5) return failure(std::string(kForm));
   const auto direction = std::find(kDirections.begin(), kDirections.end(), words[1]);
-  if (direction == kDirections.end()) return failure(quoted(words[1]) + ": " + std::string(kForm));
+  if (direction == kDirections.end())
+    return failure(in_quotes(words[1]) + ": " + std::string(kForm));
   BridgeTopic topic;
   topic.filter = words[0];
   topic.direction = static_cast<BridgeDirection>(direction - kDirections.begin());
   topic.demand = demand;
   if (demand && topic.direction != BridgeDirection::in)
-    return failure("'demand' needs the direction 'in', not " + quoted(words[1]));
+    return failure("'demand' needs the direction 'in', not " + in_quotes(words[1]));
   if (auto taken = take_number<std::uint8_t>(topic.qos, words[2], 0, 2); !taken)
     return tl::unexpected(std::move(taken.error()));
   if (words.size() > 3) topic.here = words[3];
@@ -221,7 +222,7 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
   for (const std::string& prefix : {topic.here, topic.there}) {
     const std::string whole = prefix + topic.filter;
     if (!is_prefix(prefix) || !is_valid_filter(whole) || is_shared(whole))
-      return failure(quoted(whole) + " is not a topic filter that a bridge can have");
+      return failure(in_quotes(whole) + " is not a topic filter that a bridge can have");
   }
   return topic;
 }
@@ -305,7 +306,7 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
       const bool known = std::any_of(bridges.begin(), bridges.end(),
                                      [&](const BridgeSettings& one) { return one.name == name; });
       if (!line.ends_with(']') || !is_name(name) || known)
-        return failure(place + quoted(line) + ": expected [NAME], another one each time, of " +
+        return failure(place + in_quotes(line) + ": expected [NAME], another one each time, of " +
                        "letters, digits, '_', '-' and '.'");
       bridges.emplace_back().name = name;
       bridges.back().client_id = cluster + "." + std::string(name);
@@ -314,7 +315,7 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
     }
     const std::size_t equals = line.find('=');
     if (equals == std::string_view::npos || bridges.empty())
-      return failure(place + quoted(line) + ": expected [NAME], then lines with KEY = VALUE");
+      return failure(place + in_quotes(line) + ": expected [NAME], then lines with KEY = VALUE");
     const std::string_view key = trimmed(line.substr(0, equals));
     const std::string_view value = trimmed(line.substr(equals + 1));
     if (auto taken = take_key(bridges.back(), key, value); !taken)
@@ -323,12 +324,13 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
   }
   for (const BridgeSettings& bridge : bridges)
     if (const std::string missing = missing_part(bridge); !missing.empty())
-      return failure(path + ": the bridge " + quoted(bridge.name) + " has no line with " + missing);
+      return failure(path + ": the bridge " + in_quotes(bridge.name) + " has no line with " +
+                     missing);
   for (std::size_t i = 0; i < bridges.size(); ++i)
     for (std::size_t k = 0; k < i; ++k)
       if (share_session(bridges[k], bridges[i]))
-        return failure(path + ": the bridges " + quoted(bridges[k].name) + " and " +
-                       quoted(bridges[i].name) + " have the same address and client_id");
+        return failure(path + ": the bridges " + in_quotes(bridges[k].name) + " and " +
+                       in_quotes(bridges[i].name) + " have the same address and client_id");
   return bridges;
 }
 

@@ -89,7 +89,7 @@ void BridgeSuspects::note_response(std::uint16_t packet_id) {
   probe_.reset();
 }
 
-bool BridgeSuspects::note_end(const BridgeDialogue::End& end, bool lasted, Instant now) {
+bool BridgeSuspects::note_end(const BridgeProtocol::End& end, bool lasted, Instant now) {
   using enum mqtt::ReasonCode;
   topic_blamed_ = end.reason == topic_name_invalid || end.reason == not_authorized;
   const bool blamed = topic_blamed_ || end.reason == packet_too_large ||

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_protocol.hpp"
 #include "mqtt/packet.hpp"
 
 #include <array>
@@ -41,7 +41,7 @@ class BridgeSuspects {
   // Records the end of a connection that has carried messages. `lasted`: for a minute or more.
   // Returns true if a message may have caused the end, so that the next connection continues the
   // search.
-  bool note_end(const BridgeDialogue::End& end, bool lasted, Instant now);
+  bool note_end(const BridgeProtocol::End& end, bool lasted, Instant now);
 
   [[nodiscard]] std::uint16_t window() const { return window_; }  // For the next connection.
   void widen_window();

@@ -168,7 +168,7 @@ struct BridgeTrial::Login final : Talk {
   Login(BridgeTrial& owner, std::shared_ptr<ClientStream> to, BridgeGreeting greeting)
       : Talk(owner, std::move(to), greeting.dialect.version),
         settings(settings_of_talk(owner.settings_, greeting)),
-        dialogue(settings, std::move(greeting), {}, owner.now_()) {}
+        protocol(settings, std::move(greeting), {}, owner.now_()) {}
 
   void on_packet(mqtt::Packet&& packet) override {
     if (pinged_at && std::holds_alternative<mqtt::Ping>(packet)) {
@@ -176,33 +176,33 @@ struct BridgeTrial::Login final : Talk {
       round_trip_us = std::min<std::int64_t>(round_trip_us, took / std::chrono::microseconds(1));
       ++pings;
     }
-    dialogue.from_there(std::move(packet), trial->now_());
+    protocol.from_there(std::move(packet), trial->now_());
   }
 
   void on_tick() override {
-    dialogue.tick(trial->now_());
-    if (++seconds == kTalkMax_s) dialogue.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
+    protocol.tick(trial->now_());
+    if (++seconds == kTalkMax_s) protocol.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
   }
 
   void on_lost(std::string why, bool closed_there) override {
-    if (closed_there) return dialogue.closed_there(std::move(why));
-    dialogue.fail(std::move(why));
+    if (closed_there) return protocol.closed_there(std::move(why));
+    protocol.fail(std::move(why));
   }
 
   std::vector<mqtt::Packet> take_packets() override {
-    std::vector<mqtt::Packet> packets = dialogue.take_packets().there;
-    if (dialogue.serves() && !pinged_at && !is_over()) {
+    std::vector<mqtt::Packet> packets = protocol.take_packets().there;
+    if (protocol.serves() && !pinged_at && !is_over()) {
       pinged_at = Clock::now();
       packets.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
     }
     return packets;
   }
 
-  [[nodiscard]] bool is_over() const override { return dialogue.end() || pings == kPings; }
-  void report(BridgeTrial& owner) override { owner.report_login(dialogue, round_trip_us); }
+  [[nodiscard]] bool is_over() const override { return protocol.end() || pings == kPings; }
+  void report(BridgeTrial& owner) override { owner.report_login(protocol, round_trip_us); }
 
   const BridgeSettings settings;
-  BridgeDialogue dialogue;
+  BridgeProtocol protocol;
   std::optional<Clock::time_point> pinged_at;  // When the unanswered PINGREQ was sent.
   int seconds = 0;                             // Since the connection began.
   int pings = 0;                               // That were answered.
@@ -328,43 +328,43 @@ void BridgeTrial::talk(std::shared_ptr<ClientStream> stream) {
   talk_->run();
 }
 
-void BridgeTrial::report_login(const BridgeDialogue& dialogue, std::int64_t round_trip_us) {
-  const auto& end = dialogue.end();
-  if (end && end->kind == BridgeDialogue::End::Kind::probed)
-    session_expiry_s_ = dialogue.limits().session_expiry_s;
-  if (end && end->denied.empty() && attempts_->note_end(dialogue, now_())) return dial();
-  if (end && !dialogue.was_greeted()) {
+void BridgeTrial::report_login(const BridgeProtocol& protocol, std::int64_t round_trip_us) {
+  const auto& end = protocol.end();
+  if (end && end->kind == BridgeProtocol::End::Kind::probed)
+    session_expiry_s_ = protocol.limits().session_expiry_s;
+  if (end && end->denied.empty() && attempts_->note_end(protocol, now_())) return dial();
+  if (end && !protocol.was_greeted()) {
     add(kConnect, false, end->why);
     return next_address();
   }
   add(kConnect, true,
       "it accepts '" + settings_.client_id + "' with " +
-          std::string(protocol_name(dialogue.dialect().version)));
-  add("limits", true, sentence_of(dialogue.limits()));
-  SiteLimits limits = dialogue.limits();
+          std::string(protocol_name(protocol.dialect().version)));
+  add("limits", true, sentence_of(protocol.limits()));
+  SiteLimits limits = protocol.limits();
   limits.session_expiry_s = session_expiry_s_;
   for (std::string& caveat : caveats_of(settings_, limits))
     add(kCaveatStep, true, std::move(caveat));
   for (const BridgeTopic& row : settings_.topics) {
     const std::string filter = row.there + row.filter;
-    if (comes_in(row) && dialogue.filters_there().contains(filter))
+    if (comes_in(row) && protocol.filters_there().contains(filter))
       add("subscribe", true, "'" + filter + "' is granted");
-    if (comes_in(row) && dialogue.denied_there().contains(filter))
+    if (comes_in(row) && protocol.denied_there().contains(filter))
       add("subscribe", false, "'" + filter + "' is denied: the login there may not read it");
   }
   if (end) {
     add("subscribe", false, end->why);
     return next_address();
   }
-  add("round trip", true, round_trip_text(round_trip_us, dialogue.limits().window));
+  add("round trip", true, round_trip_text(round_trip_us, protocol.limits().window));
   // The loss depends on a race in aedes 1.2.0, so test messages would miss it most of the time.
-  const BridgeDialect& dialect = dialogue.dialect();
+  const BridgeDialect& dialect = protocol.dialect();
   if (dialect.version != mqtt::Version::v5 && dialect.says_bridge && has_way_back(settings_.topics))
     add(kUntestedStep, true,
         "whether the other site handles Mosquitto's bridge flag correctly; aedes accepts the flag "
         "and then loses messages of topics that go both ways, so it needs try_private = false");
   if (test_topic_.empty()) return report_untested();
-  check_.emplace(settings_, test_topic_, dialogue.dialect(), limits, files_.password);
+  check_.emplace(settings_, test_topic_, protocol.dialect(), limits, files_.password);
   dial();
 }
 

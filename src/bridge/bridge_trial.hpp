@@ -6,8 +6,8 @@
 
 #include "base/time.hpp"
 #include "bridge/bridge_attempts.hpp"
-#include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_files.hpp"
+#include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_publish_check.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "outbound/dialer.hpp"
@@ -64,7 +64,7 @@ class BridgeTrial {
   void begin();
   void dial();
   void talk(std::shared_ptr<ClientStream> stream);
-  void report_login(const BridgeDialogue& dialogue, std::int64_t round_trip_us);
+  void report_login(const BridgeProtocol& protocol, std::int64_t round_trip_us);
   void continue_check();
   void report_untested();
   void next_address();

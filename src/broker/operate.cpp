@@ -27,7 +27,7 @@ std::string objection_to(const Step& step, const Message& message) {
     return "mqtt.max_qos is " + std::to_string(config.limits.max_qos) + ".";
   if (message.retain && !config.mqtt.retain_available) return "mqtt.retain_available is off.";
   if (!message.retain || message.payload.empty()) return {};
-  const Limit limit = retain_obstacle(step.context, message.topic, message.size());
+  const Limit limit = retain_blocker(step.context, message.topic, message.size());
   if (limit != Limit::count) return std::string(full_text(limit)) + ".";
   return {};
 }

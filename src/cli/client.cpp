@@ -73,7 +73,7 @@ tl::expected<void, CommandFailure> AdminClient::run(std::string_view command, co
   if (live) {
     client.set_read_timeout(kLive);
   } else {
-    client.set_read_timeout(patience_);
+    client.set_read_timeout(timeout_);
   }
   int status = 0;
   bool stopped = false;  // By the reader.

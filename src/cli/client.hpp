@@ -31,8 +31,8 @@ class AdminClient {
 
   // `patience`: with a broker that says nothing; it gives up by itself after 5 s.
   explicit AdminClient(std::string socket_path,
-                       std::chrono::milliseconds patience = std::chrono::seconds(30))
-      : socket_path_(std::move(socket_path)), patience_(patience) {}
+                       std::chrono::milliseconds timeout = std::chrono::seconds(30))
+      : socket_path_(std::move(socket_path)), timeout_(timeout) {}
 
   // `live`: the broker may be silent for as long as it likes.
   tl::expected<void, CommandFailure> run(std::string_view command, const Json& arguments, bool live,
@@ -46,7 +46,7 @@ class AdminClient {
 
  private:
   std::string socket_path_;
-  std::chrono::milliseconds patience_;
+  std::chrono::milliseconds timeout_;
 };
 
 }  // namespace tandemq

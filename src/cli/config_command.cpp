@@ -114,7 +114,7 @@ int export_config(const AdminClient& client, const Request& request, Instant now
   if (!items) return complain(items.error());
   const OwnedPath directory(text_of(request.arguments, "directory"));
   const ActingAs acting(directory.owner());
-  const auto rows = make_private_folder(directory.for_owner()).and_then([&] {
+  const auto rows = make_private_directory(directory.for_owner()).and_then([&] {
     return write_items(*items, directory.for_owner(), request.arguments.value("secrets", false));
   });
   if (!rows) return complain(kRefused, directory.shown(rows.error().text));

@@ -42,14 +42,14 @@ ConfigFiles::~ConfigFiles() {
   undo();
 }
 
-Result<void> ConfigFiles::make_folder_of(const std::string& path) {
-  const fs::path folder = fs::path(path).parent_path();
+Result<void> ConfigFiles::make_directory_of(const std::string& path) {
+  const fs::path directory = fs::path(path).parent_path();
   std::error_code error;
-  if (fs::exists(folder, error)) return {};
-  if (!fs::create_directory(folder, error) || ::chmod(folder.c_str(), 0755) != 0)
-    return tl::unexpected(cannot("made", folder, error.message()));
-  changes_.push_back({folder, {}});
-  return sync_folder(folder.parent_path());
+  if (fs::exists(directory, error)) return {};
+  if (!fs::create_directory(directory, error) || ::chmod(directory.c_str(), 0755) != 0)
+    return tl::unexpected(cannot("made", directory, error.message()));
+  changes_.push_back({directory, {}});
+  return sync_directory(directory.parent_path());
 }
 
 // A second link, so that the file is never missing.
@@ -67,7 +67,7 @@ Result<void> ConfigFiles::set_aside(const std::string& path) {
 
 Result<void> ConfigFiles::put(const std::vector<ConfigFile>& files) {
   for (const ConfigFile& file : files) {
-    auto done = make_folder_of(file.path)
+    auto done = make_directory_of(file.path)
                     .and_then([&] { return set_aside(file.path); })
                     .and_then([&] { return rights_of(file); })
                     .and_then([&](const FileRights& rights) {
@@ -84,7 +84,7 @@ Result<void> ConfigFiles::remove(const std::string& path) {
   if (auto kept = set_aside(path); !kept) return kept;
   fs::remove(path, error);
   if (error) return tl::unexpected(cannot("deleted", path, error.message()));
-  return sync_folder(parent_directory(path));
+  return sync_directory(parent_directory(path));
 }
 
 void ConfigFiles::undo() {
@@ -94,7 +94,7 @@ void ConfigFiles::undo() {
     if (!change.aside.empty()) fs::rename(change.aside, change.path, ignored);
     // A directory too, when it is empty. rename() leaves both names if they are the same file.
     fs::remove(change.aside.empty() ? change.path : change.aside, ignored);
-    static_cast<void>(sync_folder(parent_directory(change.path)));
+    static_cast<void>(sync_directory(parent_directory(change.path)));
   }
 }
 

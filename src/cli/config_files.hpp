@@ -39,7 +39,7 @@ class ConfigFiles {
     std::string path;
     std::string aside;  // The file that was there; empty: there was none.
   };
-  Result<void> make_folder_of(const std::string& path);
+  Result<void> make_directory_of(const std::string& path);
   Result<void> set_aside(const std::string& path);
 
   std::vector<Change> changes_;

@@ -24,8 +24,8 @@ using Steady = std::chrono::steady_clock;
 
 constexpr milliseconds kGlanceEvery{50};
 constexpr milliseconds kAnswerEvery{5};
-constexpr milliseconds kServedPatience{10'000};  // Of clients after a move; before one, a fifth.
-constexpr milliseconds kSettling{1'000};         // What is served for a moment only is not served.
+constexpr milliseconds kServedTimeout{10'000};  // Of clients after a move; before one, a fifth.
+constexpr milliseconds kSettling{1'000};        // What is served for a moment only is not served.
 constexpr milliseconds kDrillResponseTimeout{30'000};
 constexpr const char* kUsualTimeout = "5m";
 
@@ -176,7 +176,7 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
   while (!look || prober_) {
     if (prober_) {
       served = take_answers(began_) >= moved_at || served;
-      if (Steady::now() - moved_at >= (served ? kSettling : std::min(kServedPatience, timeout_)))
+      if (Steady::now() - moved_at >= (served ? kSettling : std::min(kServedTimeout, timeout_)))
         end_probing(served, made);
     }
     if (!look && (look = observe(wanted, deadline))) made.sync_ms = ms_of(Steady::now() - moved_at);
@@ -212,7 +212,7 @@ std::optional<DrillLook> DrillRun::observe(const WantedState& wanted,
 Result<bool> DrillRun::begin_probing() {
   prober_.emplace();
   if (auto started = prober_->start(targets_); !started) return tl::unexpected(started.error());
-  const milliseconds limit = std::min(kServedPatience / 5, timeout_);
+  const milliseconds limit = std::min(kServedTimeout / 5, timeout_);
   const Steady::time_point begin = Steady::now();
   Steady::time_point asked{};
   while (asked < begin && Steady::now() - begin < limit) {

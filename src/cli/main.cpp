@@ -50,7 +50,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kPatience{1};
+constexpr std::chrono::seconds kTimeout{1};
 constexpr const char* kDefaultSocket = "/run/tandemq/admin.sock";
 
 Instant now() {
@@ -90,7 +90,7 @@ Result<void> take_payload_file(Request& request) {
   return {};
 }
 
-// The broker may have no access to the folder of the operator.
+// The broker may have no access to the directory of the operator.
 Result<void> take_bridge_file(Request& request) {
   if (request.command->name != "bridge apply" || request.arguments.contains("text")) return {};
   const OwnedPath file(text_of(request.arguments, "file"));
@@ -136,7 +136,7 @@ int run_status(const Request& request) {
 // Returns a function that prints the steps of a command once that command has run for a second.
 std::function<void(const std::string&)> late_progress() {
   return [begin = std::chrono::steady_clock::now()](const std::string& text) {
-    if (std::chrono::steady_clock::now() - begin >= kPatience) inform(text);
+    if (std::chrono::steady_clock::now() - begin >= kTimeout) inform(text);
   };
 }
 
@@ -171,7 +171,7 @@ int run_offline(const Request& request) {
   return answer->findings.empty() ? kDone : kRefused;
 }
 
-// The broker may stand in another folder than the operator.
+// The broker may stand in another directory than the operator.
 void make_paths_absolute(Request& request) {
   for (const CommandArgument& argument : request.command->arguments) {
     const auto found = request.arguments.find(std::string(argument.name));

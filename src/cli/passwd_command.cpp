@@ -115,7 +115,8 @@ Result<GeneratedUsers> generate_users(const Request& request) {
     auto line = make_sha512_entry(user, password, random->substr(kGeneratedBytes));
     if (!line) return tl::unexpected(std::move(line.error()));
     if (!generated.lines.emplace(user, std::move(*line)).second)
-      return failure("The user " + tandemq::quoted(user) + " is named twice; nothing is changed.");
+      return failure("The user " + tandemq::in_quotes(user) +
+                     " is named twice; nothing is changed.");
     generated.rows.push_back({{"user", user}, {"password", password}});
   }
   return generated;

@@ -18,7 +18,7 @@ namespace {
 using asio::ip::tcp;
 
 constexpr std::chrono::milliseconds kAskEvery_ms{10};
-constexpr std::chrono::seconds kProbePatience{1};
+constexpr std::chrono::seconds kProbeTimeout{1};
 constexpr std::size_t kConnackSize = 4;  // Of 3.1.1.
 constexpr unsigned char kConnackType = 0x20;
 constexpr unsigned char kUnavailable = 0x03;
@@ -46,7 +46,7 @@ struct Prober::Probe : std::enable_shared_from_this<Prober::Probe> {
 
   void begin(const Target& target) {
     const auto self = shared_from_this();
-    timer.expires_after(kProbePatience);
+    timer.expires_after(kProbeTimeout);
     timer.async_wait([self](const asio::error_code&) { self->end(); });
     socket.async_connect(target.endpoint,
                          [self, mqtt = target.speaks_mqtt](const asio::error_code& error) {

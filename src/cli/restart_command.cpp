@@ -22,8 +22,8 @@ using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 constexpr milliseconds kLookEvery{100};
-constexpr milliseconds kAwayPatience{30'000};  // The other node may be restarting, too.
-constexpr int kRefusalsMax = 7;                // The pauses double, and add up to 13 s.
+constexpr milliseconds kAwayTimeout{30'000};  // The other node may be restarting, too.
+constexpr int kRefusalsMax = 7;               // The pauses double, and add up to 13 s.
 constexpr int kMovesMax = 2;
 
 class RestartRun {
@@ -44,7 +44,7 @@ class RestartRun {
       if (step == RestartStep::restart) return restart();
       if (step == RestartStep::switchover) {
         if (auto moved = switch_over(); !moved) return tl::unexpected(moved.error());
-      } else if (waited() >= (step == RestartStep::keep ? away_patience() : timeout_)) {
+      } else if (waited() >= (step == RestartStep::keep ? away_timeout() : timeout_)) {
         return failure(restart_refusal(*status));
       } else if (!std::exchange(waits_, true)) {
         std::cerr << "Waiting for the other node, which cannot take over yet." << std::endl;
@@ -58,7 +58,7 @@ class RestartRun {
     return std::chrono::duration_cast<milliseconds>(Clock::now() - began_);
   }
 
-  [[nodiscard]] milliseconds away_patience() const { return std::min(kAwayPatience, timeout_); }
+  [[nodiscard]] milliseconds away_timeout() const { return std::min(kAwayTimeout, timeout_); }
 
   // Each attempt makes clients wait, so there are few. A standby that has just started may decline
   // the first ones.
@@ -127,7 +127,7 @@ Result<void> await_pair(const AdminClient& client, milliseconds timeout) {
     const RestartLack lack = restart_lack(status ? &*status : nullptr);
     if (lack == RestartLack::nothing) return {};
     const bool is_away = lack == RestartLack::other_node;
-    if (Clock::now() - began >= (is_away ? std::min(kAwayPatience, timeout) : timeout))
+    if (Clock::now() - began >= (is_away ? std::min(kAwayTimeout, timeout) : timeout))
       return failure(sentence_of(lack));
     std::this_thread::sleep_for(kLookEvery);
   }

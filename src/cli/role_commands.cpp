@@ -18,8 +18,8 @@ using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 constexpr milliseconds kAskEvery{50};
-constexpr milliseconds kFencePatience{40'000};  // The command has 30 s.
-constexpr milliseconds kHealthPatience{3'000};  // A broker that is busy answers within 1 s.
+constexpr milliseconds kFenceTimeout{40'000};  // The command has 30 s.
+constexpr milliseconds kHealthTimeout{3'000};  // A broker that is busy answers within 1 s.
 
 void print(const Request& request, const Json& record, Instant now) {
   Printer printer(*request.command, request.json, false, screen_of_output());
@@ -66,7 +66,7 @@ int run_wait(const std::string& socket, const Request& request, Instant now) {
 }
 
 int run_health(const std::string& socket, const Request& request, Instant now) {
-  const auto health = AdminClient(socket, kHealthPatience).ask("health", Json::object());
+  const auto health = AdminClient(socket, kHealthTimeout).ask("health", Json::object());
   if (!health) {
     const bool silent = health.error().kind == CommandFailure::Kind::refused;
     return complain(silent ? kRefused : kWrongUse, health.error().text);
@@ -90,7 +90,7 @@ int run_verify(const std::string& socket, const Request& request, Instant now) {
 }
 
 int run_fence(const std::string& socket, const Request& request, Instant now) {
-  const auto fenced = AdminClient(socket, kFencePatience).ask("fence", request.arguments);
+  const auto fenced = AdminClient(socket, kFenceTimeout).ask("fence", request.arguments);
   if (!fenced) return complain(fenced.error());
   print(request, *fenced, now);
   return fenced->value("succeeded", false) ? kDone : kRefused;

@@ -58,7 +58,7 @@ class Checker {
   }
 
   void check_names() {
-    if (config_.data_dir.empty()) error("data.dir is empty: set a folder");
+    if (config_.data_dir.empty()) error("data.dir is empty: set a directory");
     const std::string& id = config_.node_id;
     const bool sound =
         id.size() <= kNodeIdSizeMax && std::all_of(id.begin(), id.end(), [](char c) {

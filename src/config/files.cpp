@@ -129,7 +129,7 @@ std::vector<Finding> check_files(const Config& config) {
   std::error_code error;
   const auto status = std::filesystem::status(config.data_dir, error);
   if (std::filesystem::exists(status) && !std::filesystem::is_directory(status))
-    complain("data.dir", "'" + config.data_dir + "' is not a folder");
+    complain("data.dir", "'" + config.data_dir + "' is not a directory");
   if (const auto none = check_no_pushed_settings(config.data_dir); !none)
     complain("data.dir", none.error().text);
   return findings;

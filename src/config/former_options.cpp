@@ -15,7 +15,8 @@ constexpr FormerOption kFormerOptions[] = {
     {"mqtt.subscription_id_available", "Clients may use subscription identifiers."},
     {"mqtt.wildcard_available", "Clients may subscribe to filters with wildcards."},
     {"store.in_memory",
-     "To keep all data in memory, set data.dir to a folder on a tmpfs, such as /dev/shm/tandemq."},
+     "To keep all data in memory, set data.dir to a directory on a tmpfs, such as "
+     "/dev/shm/tandemq."},
 };
 
 }  // namespace

@@ -22,7 +22,7 @@ Result<SettingList> read_matching(const std::string& pattern) {
   const std::vector<std::string> paths(found.gl_pathv, found.gl_pathv + found.gl_pathc);
   ::globfree(&found);
   if (outcome == GLOB_ABORTED && error != ENOENT)
-    return failure("its folder cannot be read: " + std::generic_category().message(error));
+    return failure("its directory cannot be read: " + std::generic_category().message(error));
   for (const std::string& path : paths) {
     const auto text = read_text_file(path);
     if (!text) return tl::unexpected(text.error());

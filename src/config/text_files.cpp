@@ -45,7 +45,7 @@ Result<std::string> read_text_file(const std::string& path) {
     return failure("'" + path + "' cannot be read: " + why);
   };
   std::error_code error;
-  if (std::filesystem::is_directory(path, error)) return unreadable("it is a folder");
+  if (std::filesystem::is_directory(path, error)) return unreadable("it is a directory");
   errno = 0;
   std::ifstream file(path, std::ios::binary);
   if (!file) return unreadable(std::generic_category().message(errno));
@@ -70,7 +70,7 @@ std::string denied_remedy(const std::string& path, const ServiceUser& user) {
     return ::faccessat(AT_FDCWD, path.c_str(), what, AT_EACCESS) == 0;
   };
   if (may(R_OK) || errno != EACCES) return {};
-  if (!may(F_OK)) return std::string("; let the user of ") + user.program + " enter its folder";
+  if (!may(F_OK)) return std::string("; let the user of ") + user.program + " enter its directory";
   return chown_remedy(path, user);
 }
 

@@ -28,8 +28,8 @@ mqtt::Subscribe subscribe_packet(const std::vector<std::string>& filters, mqtt::
 
 AdminStreams::AdminStreams(Runner& runner)
     : runner_(runner),
-      slots_(runner.add_sink(
-          {[this](Outputs&& outputs) { carry_out(outputs); }, [](std::size_t) {}})) {}
+      slots_(
+          runner.add_sink({[this](Outputs&& outputs) { execute(outputs); }, [](std::size_t) {}})) {}
 
 void AdminStreams::when_committed(Primary& primary, std::function<void()> done,
                                   std::optional<CommitLevel> level) {
@@ -94,7 +94,7 @@ std::size_t AdminStreams::end_traces(Primary& primary, std::optional<Trace::Subj
   });
 }
 
-void AdminStreams::carry_out(const Outputs& outputs) {
+void AdminStreams::execute(const Outputs& outputs) {
   for (const Output& output : outputs.list) {
     const ConnectionId id = output.connection;
     if (auto receipt = receipts_.extract(id)) {
@@ -102,13 +102,13 @@ void AdminStreams::carry_out(const Outputs& outputs) {
       receipt.mapped()();
     } else if (const auto found = subscribers_.find(id); found != subscribers_.end()) {
       const std::shared_ptr<StreamBuffer> buffer = found->second;
-      carry_out(id, *buffer, output, outputs);
+      execute(id, *buffer, output, outputs);
     }
   }
 }
 
-void AdminStreams::carry_out(ConnectionId id, StreamBuffer& buffer, const Output& output,
-                             const Outputs& outputs) {
+void AdminStreams::execute(ConnectionId id, StreamBuffer& buffer, const Output& output,
+                           const Outputs& outputs) {
   if (const auto* delivery = std::get_if<Deliver>(&output.action)) {
     const ArrivedMessage arrived{runner_.clock().now(), outputs.bodies[delivery->body],
                                  delivery->packet_id, delivery->qos, delivery->retain};

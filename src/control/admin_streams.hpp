@@ -50,9 +50,8 @@ class AdminStreams {
     std::shared_ptr<StreamBuffer> buffer;
   };
 
-  void carry_out(const Outputs& outputs);
-  void carry_out(ConnectionId id, StreamBuffer& buffer, const Output& output,
-                 const Outputs& outputs);
+  void execute(const Outputs& outputs);
+  void execute(ConnectionId id, StreamBuffer& buffer, const Output& output, const Outputs& outputs);
   void take_packet(StreamBuffer& buffer, const mqtt::Packet& packet);
   void close(ConnectionId id);
   [[nodiscard]] std::string free_client_id(const State& state);

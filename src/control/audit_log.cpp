@@ -46,7 +46,7 @@ Result<void> AuditLog::open() {
   if (config_.to == "stderr") file_ = STDERR_FILENO;
   if (config_.to.starts_with('/') && !open_file())
     return failure("audit.to = " + config_.to + " cannot be opened: " + errno_words() +
-                   "; it has to be a file that this user may write, in a folder that is there");
+                   "; it has to be a file that this user may write, in a directory that is there");
   thread_ = std::thread([this] {
     name_thread("audit");
     io_.run();

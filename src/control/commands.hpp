@@ -59,7 +59,7 @@ struct CommandCallbacks {
   std::function<void(const std::string&)> set_log_level = nullptr;  // Any thread.
   // Of the store; any thread.
   std::function<Json()> store_info = nullptr;
-  std::function<Result<Backup>(const std::string& folder,
+  std::function<Result<Backup>(const std::string& directory,
                                const std::function<void(const std::string&)>& progress)>
       create_backup = nullptr;   // Takes its time.
   const Store* store = nullptr;  // To read from; any thread.

@@ -21,7 +21,7 @@ constexpr std::size_t kPageBytes = 1U << 20U;           // Of payload in one pag
 constexpr std::uint64_t kMessagesBetweenRows = 10'000;  // Of a replay that goes on.
 constexpr std::size_t kReasonsMax = 20;                 // That are shown separately.
 
-std::string folder_of(const CommandCallbacks& callbacks) {
+std::string directory_of(const CommandCallbacks& callbacks) {
   return callbacks.data_dir + "/diverged";
 }
 
@@ -31,7 +31,7 @@ std::string name_in(const Json& arguments) {
 
 Result<std::shared_ptr<DivergedReader>> open_tail(const CommandCallbacks& callbacks,
                                                   const Json& arguments) {
-  const auto path = diverged_path(folder_of(callbacks), name_in(arguments));
+  const auto path = diverged_path(directory_of(callbacks), name_in(arguments));
   if (!path) return tl::unexpected(path.error());
   auto reader = std::make_shared<DivergedReader>();
   if (auto opened = reader->open(*path); !opened) return tl::unexpected(opened.error());
@@ -52,7 +52,7 @@ Json to_json(const DivergedTail& tail) {
 }
 
 Result<RowSource> list(const CommandCallbacks& callbacks) {
-  const auto tails = list_diverged(folder_of(callbacks));
+  const auto tails = list_diverged(directory_of(callbacks));
   if (!tails) return tl::unexpected(tails.error());
   std::vector<Json> lines;
   for (const DivergedTail& tail : *tails) lines.push_back(to_json(tail));
@@ -212,7 +212,7 @@ Result<RowSource> replay(const CommandCallbacks& callbacks, const Json& argument
 }
 
 Result<Json> delete_tail(const CommandCallbacks& callbacks, const Json& arguments) {
-  if (auto done = delete_diverged(folder_of(callbacks), name_in(arguments)); !done)
+  if (auto done = delete_diverged(directory_of(callbacks), name_in(arguments)); !done)
     return tl::unexpected(done.error());
   return Json{{"deleted", name_in(arguments)}};
 }

@@ -12,7 +12,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint64_t kEventsShown = 20;
-constexpr std::chrono::seconds kVerifyPatience{25};  // tandemqctl has 30.
+constexpr std::chrono::seconds kVerifyTimeout{25};  // tandemqctl has 30.
 constexpr std::chrono::milliseconds kVerifyGlance{10};
 constexpr std::chrono::seconds kWatchEvery{1};
 
@@ -104,7 +104,7 @@ Result<Json> verify(const CommandCallbacks& callbacks) {
   const auto begun = callbacks.begin_comparison();
   if (!begun) return tl::unexpected(begun.error());
   if (!*begun) return failure("Nothing was compared: " + begun->error().text + ".");
-  const auto until = std::chrono::steady_clock::now() + kVerifyPatience;
+  const auto until = std::chrono::steady_clock::now() + kVerifyTimeout;
   while (std::chrono::steady_clock::now() < until) {
     const auto seen = callbacks.comparison();
     if (!seen) return tl::unexpected(seen.error());

@@ -43,7 +43,7 @@ Result<Json> show_store(const CommandCallbacks& callbacks, const Json& arguments
 // thread, and removes the copy.
 class BackupStream {
  public:
-  using Create = std::function<Result<Backup>(const std::string& folder,
+  using Create = std::function<Result<Backup>(const std::string& directory,
                                               const std::function<void(const std::string&)>&)>;
 
   BackupStream(Create create, std::string directory)

@@ -142,7 +142,7 @@ ConsoleCallbacks ConsoleService::callbacks() {
   return callbacks;
 }
 
-Result<Json> ConsoleService::carry_out(const Json& arguments) {
+Result<Json> ConsoleService::execute(const Json& arguments) {
   if (!logins_) return failure("There is no web console: admin.http is not set.");
   const Instant wall = clock_.wall();
   if (arguments.value("end", false)) {

@@ -34,8 +34,8 @@ class ConsoleService {
 
   // `port`: where the HTTP server listens. The error is for the operator.
   Result<void> open(std::uint16_t port);
-  [[nodiscard]] ConsoleCallbacks callbacks();     // They ask the core thread.
-  Result<Json> carry_out(const Json& arguments);  // `tandemqctl console`
+  [[nodiscard]] ConsoleCallbacks callbacks();   // They ask the core thread.
+  Result<Json> execute(const Json& arguments);  // `tandemqctl console`
   [[nodiscard]] ConsoleNews news() const;
   void take(const ConsoleNews& news);  // Of the other node.
   [[nodiscard]] DoctorFindings own_findings() const { return {findings_.news()}; }

@@ -1,5 +1,5 @@
-#include "broker/bridging/refused_messages.hpp"
 #include "control/control_service.hpp"
+#include "broker/bridging/refused_messages.hpp"
 
 #include "admin/socket_group.hpp"
 #include "base/version.hpp"
@@ -109,16 +109,16 @@ void ControlService::set_certificate() {
 void ControlService::start_http(const CommandHandlers& handlers, const CallReport& report) {
   if (http_server_ == nullptr) return;
   // Copies of the settings: a reload writes them in the core thread.
-  NodeFigures figures;
-  figures.version = kVersion;
-  figures.node_id = config_.node_id;
-  figures.cluster_id = config_.cluster_id;
-  figures.mode = value_of(config_, *find_option("replication.mode"));
-  figures.policy = value_of(config_, *find_option("failover.policy"));
-  figures.disk_low_bytes = config_.store.low_bytes;
+  NodeStats stats;
+  stats.version = kVersion;
+  stats.node_id = config_.node_id;
+  stats.cluster_id = config_.cluster_id;
+  stats.mode = value_of(config_, *find_option("replication.mode"));
+  stats.policy = value_of(config_, *find_option("failover.policy"));
+  stats.disk_low_bytes = config_.store.low_bytes;
   HttpServer::Callbacks callbacks;
-  callbacks.metrics = [this, figures, folder = config_.data_dir] {
-    return metrics(figures, folder);
+  callbacks.metrics = [this, stats, directory = config_.data_dir] {
+    return metrics(stats, directory);
   };
   callbacks.status = [status = handlers.records.at("status")] { return status(Json::object()); };
   callbacks.health = [this] { return health(); };
@@ -150,18 +150,18 @@ void ControlService::report_problem(ProblemKind kind, const std::string& network
                      [see, this] { see(parts_.data.notes, parts_.clock.now()); });
 }
 
-std::string ControlService::metrics(NodeFigures figures, const std::string& folder) {
-  figures.resident_bytes = resident_bytes();
-  figures.disk_free_bytes = free_disk_bytes(folder);
-  const auto ask = [this] { return callbacks_.figures(); };
-  if (auto core = ask_core(parts_.io, ask, kGlances)) figures.core = std::move(*core);
+std::string ControlService::metrics(NodeStats stats, const std::string& directory) {
+  stats.resident_bytes = resident_bytes();
+  stats.disk_free_bytes = free_disk_bytes(directory);
+  const auto ask = [this] { return callbacks_.stats(); };
+  if (auto core = ask_core(parts_.io, ask, kGlances)) stats.core = std::move(*core);
   // The reports need the core thread too, and would wait for it longer than Prometheus does.
-  if (figures.core) figures.bridges = bridges().value_or(std::vector<BridgeReport>());
+  if (stats.core) stats.bridges = bridges().value_or(std::vector<BridgeReport>());
   if (audit_log_.active()) {
-    figures.audit_lines = audit_log_.counts().lines;
-    figures.audit_lost = audit_log_.counts().lost;
+    stats.audit_lines = audit_log_.counts().lines;
+    stats.audit_lost = audit_log_.counts().lost;
   }
-  return metrics_text(figures, parts_.runner.timings());
+  return metrics_text(stats, parts_.runner.timings());
 }
 
 // A standby has none.

@@ -50,7 +50,7 @@ class ControlService {
   };
   struct Callbacks {  // Called by the core thread.
     std::function<NodeStatus()> status;
-    std::function<CoreFigures()> figures;
+    std::function<CoreStats()> stats;
     std::function<bool()> stops;
     template <class Value>
     using Done = std::function<void(Result<Value>)>;
@@ -89,8 +89,8 @@ class ControlService {
   void start_http(const CommandHandlers& handlers, const CallReport& report);
   // Counts a problem of an address at admin.http. Any thread.
   void report_problem(ProblemKind kind, const std::string& network, std::uint64_t count);
-  // Any thread. `folder`: data.dir.
-  std::string metrics(NodeFigures figures, const std::string& folder);
+  // Any thread. `directory`: data.dir.
+  std::string metrics(NodeStats stats, const std::string& directory);
   HealthReport health();                        // Any thread.
   Result<std::vector<BridgeReport>> bridges();  // Any thread.
 

@@ -88,7 +88,7 @@ void ControlService::add_callbacks(CommandCallbacks& callbacks) {
   };
   callbacks.health = [this] { return health(); };
   callbacks.console = [this, &io](const Json& arguments) {
-    return flat(ask_core(io, [this, arguments] { return console_.carry_out(arguments); }));
+    return flat(ask_core(io, [this, arguments] { return console_.execute(arguments); }));
   };
   callbacks.findings = [this, &io] { return ask_core(io, [this] { return console_.findings(); }); };
   callbacks.take_findings = [this, &io](const Json& arguments) {
@@ -194,8 +194,8 @@ void ControlService::add_store_callbacks(CommandCallbacks& callbacks) {
   };
   callbacks.create_backup =
       [&store, &clock = parts_.clock, log = parts_.log, node = config_.node_id](
-          const std::string& folder, const std::function<void(const std::string&)>& progress) {
-        auto backup = create_backup(store, folder, node, clock.wall(), progress);
+          const std::string& directory, const std::function<void(const std::string&)>& progress) {
+        auto backup = create_backup(store, directory, node, clock.wall(), progress);
         if (backup) {
           log->info("the store was copied for a backup, at record {}", backup->position.lsn);
         } else {

@@ -71,7 +71,7 @@ class MetricsPage {
   std::vector<MetricFamily> families_;
 };
 
-void add_node(MetricsPage& page, const NodeFigures& node) {
+void add_node(MetricsPage& page, const NodeStats& node) {
   page.info("node_info", "Always 1; the labels say which node this is and how it is set up.",
             {{"version", node.version},
              {"node", node.node_id},
@@ -87,7 +87,7 @@ void add_node(MetricsPage& page, const NodeFigures& node) {
              static_cast<double>(node.disk_low_bytes));
 }
 
-void add_role(MetricsPage& page, const CoreFigures& core) {
+void add_role(MetricsPage& page, const CoreStats& core) {
   constexpr const char* kRole = "1 at the role that this node has, 0 at the other one.";
   page.gauge("role", kRole, core.leads ? 1 : 0, {"role", "primary"});
   page.gauge("role", kRole, core.leads ? 0 : 1, {"role", "standby"});
@@ -107,7 +107,7 @@ void add_role(MetricsPage& page, const CoreFigures& core) {
                core.near_misses);
 }
 
-void add_store(MetricsPage& page, const CoreFigures& core) {
+void add_store(MetricsPage& page, const CoreStats& core) {
   page.gauge("store_damaged", "1 while stored data of this node are known to be damaged.",
              core.store_damaged ? 1 : 0);
   page.gauge("scrub_age_seconds", "Time since a scrub last read all stored data without an error.",
@@ -115,7 +115,7 @@ void add_store(MetricsPage& page, const CoreFigures& core) {
                                      : std::numeric_limits<double>::infinity());
 }
 
-void add_peer(MetricsPage& page, const PeerFigures& peer) {
+void add_peer(MetricsPage& page, const PeerStats& peer) {
   page.gauge("peer_connected", "1 while there is a connection to the other node.",
              peer.connected ? 1 : 0);
   page.gauge("peer_in_sync", "1 while acknowledged messages are on both nodes.",
@@ -159,7 +159,7 @@ void add_peer(MetricsPage& page, const PeerFigures& peer) {
                static_cast<double>(*peer.witness_ms_before) * kMs);
 }
 
-void add_net(MetricsPage& page, const NetFigures& net) {
+void add_net(MetricsPage& page, const NetStats& net) {
   page.gauge("net_threads_in_use",
              "Network threads that serve connections now. At a low load the core thread does.",
              net.threads_in_use);
@@ -168,7 +168,7 @@ void add_net(MetricsPage& page, const NetFigures& net) {
     if (net.has[static_cast<std::size_t>(metric.part)])
       page.counter(metric.name, metric.help, net.counts[i], {metric.label, metric.value});
   }
-  for (const CertificateFigures& certificate : net.certificates)
+  for (const CertificateStats& certificate : net.certificates)
     page.gauge("tls_certificate_expires_seconds",
                "How long the certificate of a listener is still valid; less than 0: it is not.",
                static_cast<double>(certificate.expires_in_s), {"listener", certificate.listener});
@@ -300,7 +300,7 @@ void add_limits(MetricsPage& page, const StatusReport& broker) {
              static_cast<double>(broker.publishers_held));
 }
 
-void add_followers(MetricsPage& page, const FollowersFigures& followers) {
+void add_followers(MetricsPage& page, const FollowersStats& followers) {
   page.gauge("followers_connected", "Followers at other sites that are connected.",
              static_cast<double>(followers.connected));
   page.gauge("follower_lag_records", "Committed records that a follower at another site lacks.",
@@ -312,18 +312,18 @@ void add_followers(MetricsPage& page, const FollowersFigures& followers) {
 
 }  // namespace
 
-CoreFigures core_figures(const NodeStatus& status) {
-  CoreFigures figures;
-  figures.leads = status.leads;
-  figures.term = status.term;
-  figures.lsn = status.lsn;
-  figures.store_damaged = !status.store_damage.empty();
-  figures.scrubbed_ms_before = status.scrubbed_ms;
-  figures.disk_stalled_ms = status.disk_stalled_ms;
-  if (!status.pair) return figures;
+CoreStats core_stats(const NodeStatus& status) {
+  CoreStats stats;
+  stats.leads = status.leads;
+  stats.term = status.term;
+  stats.lsn = status.lsn;
+  stats.store_damaged = !status.store_damage.empty();
+  stats.scrubbed_ms_before = status.scrubbed_ms;
+  stats.disk_stalled_ms = status.disk_stalled_ms;
+  if (!status.pair) return stats;
   const PairStatus& pair = *status.pair;
   if (status.leads && !pair.followers_at.empty()) {
-    FollowersFigures& followers = figures.followers.emplace();
+    FollowersStats& followers = stats.followers.emplace();
     for (const FollowerStatus& one : pair.followers) {
       followers.connected += one.connected ? 1U : 0U;
       followers.lag_records = std::max(followers.lag_records, one.lag_records);
@@ -331,7 +331,7 @@ CoreFigures core_figures(const NodeStatus& status) {
       followers.lag_ms = std::max(followers.lag_ms, one.lag_ms);
     }
   }
-  PeerFigures& known = figures.peer.emplace();
+  PeerStats& known = stats.peer.emplace();
   known.connected = pair.peer.connected;
   known.in_sync = pair.peer.in_sync;
   known.lag_records = pair.replication.lag_records;
@@ -351,7 +351,7 @@ CoreFigures core_figures(const NodeStatus& status) {
     known.witness_takes_writes = pair.witness->takes_writes;
     known.witness_ms_before = pair.witness->age_ms;
   }
-  return figures;
+  return stats;
 }
 
 void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
@@ -410,7 +410,7 @@ void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
   });
 }
 
-std::string metrics_text(const NodeFigures& node, const CommitTimings& timings) {
+std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
   MetricsPage page;
   add_node(page, node);
   if (node.core) add_role(page, *node.core);

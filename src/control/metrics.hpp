@@ -5,7 +5,7 @@
 #include "bridge/bridge_link.hpp"
 #include "core/commit_timings.hpp"
 #include "diagnostics/inspect.hpp"
-#include "net/net_figures.hpp"
+#include "net/net_stats.hpp"
 #include "pair/node_status.hpp"
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace tandemq {
 
-struct PeerFigures {
+struct PeerStats {
   bool connected = false;
   bool in_sync = false;
   std::uint64_t lag_records = 0;
@@ -34,7 +34,7 @@ struct PeerFigures {
 };
 
 // Of all followers at other sites the one that lacks most.
-struct FollowersFigures {
+struct FollowersStats {
   std::uint64_t connected = 0;
   std::uint64_t lag_records = 0;
   std::uint64_t lag_bytes = 0;
@@ -51,23 +51,23 @@ struct BridgeReport {
 };
 
 // Values that only the core thread has.
-struct CoreFigures {
+struct CoreStats {
   bool leads = false;
   std::uint64_t term = 0;
   std::uint64_t lsn = 0;
-  std::uint64_t role_changes = 0;               // Of this process,
-  std::uint64_t failovers = 0;                  // and those by which it came to lead.
-  std::optional<PeerFigures> peer{};            // None: the node is alone by its settings.
-  std::optional<FollowersFigures> followers{};  // Of a node that leads, with follower.listen.
-  std::optional<StatusReport> broker{};         // Of a node that leads.
-  NetFigures net{};
+  std::uint64_t role_changes = 0;             // Of this process,
+  std::uint64_t failovers = 0;                // and those by which it came to lead.
+  std::optional<PeerStats> peer{};            // None: the node is alone by its settings.
+  std::optional<FollowersStats> followers{};  // Of a node that leads, with follower.listen.
+  std::optional<StatusReport> broker{};       // Of a node that leads.
+  NetStats net{};
   std::uint64_t near_misses = 0;  // See failover::RoleCounts.
   bool store_damaged = false;
   std::optional<std::int64_t> scrubbed_ms_before{};  // None: no scrub has completed yet.
   std::int64_t disk_stalled_ms = 0;
 };
 
-struct NodeFigures {
+struct NodeStats {
   std::string version;
   std::string node_id;
   std::string cluster_id;
@@ -76,15 +76,15 @@ struct NodeFigures {
   std::uint64_t resident_bytes = 0;
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_low_bytes = 0;
-  std::optional<CoreFigures> core{};           // None: the core thread does not answer.
+  std::optional<CoreStats> core{};             // None: the core thread does not answer.
   std::optional<std::uint64_t> audit_lines{};  // None: there is no audit trail.
   std::uint64_t audit_lost = 0;
   std::vector<BridgeReport> bridges{};
 };
 
 // Those that the status of the node has.
-CoreFigures core_figures(const NodeStatus& status);
+CoreStats core_stats(const NodeStatus& status);
 
-std::string metrics_text(const NodeFigures& node, const CommitTimings& timings);
+std::string metrics_text(const NodeStats& node, const CommitTimings& timings);
 
 }  // namespace tandemq

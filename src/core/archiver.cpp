@@ -15,9 +15,9 @@ constexpr int kLastSteps = 32;  // At the end; the rest is copied after the next
 
 }  // namespace
 
-Archiver::Archiver(std::string folder, const Store& store, const Position& end,
+Archiver::Archiver(std::string directory, const Store& store, const Position& end,
                    Archive::Callbacks callbacks)
-    : archive_(std::move(folder), store, end, std::move(callbacks)) {
+    : archive_(std::move(directory), store, end, std::move(callbacks)) {
   asio::post(io_, [this] { advance(); });
   thread_ = std::thread([this] {
     name_thread("archive");

@@ -15,7 +15,7 @@ namespace tandemq {
 class Archiver {
  public:
   // See Archive. The callbacks run on the archiver's thread.
-  Archiver(std::string folder, const Store& store, const Position& end,
+  Archiver(std::string directory, const Store& store, const Position& end,
            Archive::Callbacks callbacks);
   ~Archiver();  // As stop().
   Archiver(const Archiver&) = delete;

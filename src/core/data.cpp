@@ -52,7 +52,7 @@ Result<void> move_directory(const std::string& from, const std::string& to) {
   if (!error) fs::create_directories(fs::path(to).parent_path(), error);
   if (!error) fs::rename(from, to, error);
   if (error) return failure(from + " cannot be moved to " + to + ": " + error.message());
-  return sync_folder(fs::path(to).parent_path());
+  return sync_directory(fs::path(to).parent_path());
 }
 
 // If the repaired store is damaged in turn, the original one stays where it is.
@@ -122,14 +122,14 @@ class Opener {
   }
 
  private:
-  [[nodiscard]] std::string folder(const std::string& name) const {
+  [[nodiscard]] std::string directory(const std::string& name) const {
     return config_.data_dir + "/" + name;
   }
 
   // Only whole files of the log are deleted: a small log needs small ones.
   [[nodiscard]] RocksOptions options_of(const std::string& name) const {
     RocksOptions options;
-    options.folder = folder(name);
+    options.directory = directory(name);
     options.cache_bytes = buffers_.cache_bytes;
     options.memtable_bytes = buffers_.memtable_bytes;
     options.log_file_bytes = std::min(config_.store.log_bytes_max, options.log_file_bytes);
@@ -144,11 +144,11 @@ class Opener {
   // The damaged store goes to the quarantine as it is; a new one takes its place.
   Result<void> set_aside(Data& data, const Recovery& recovery) {
     const std::string aside = aside_for(config_);
-    const std::string fresh_folder = folder("store.new");
+    const std::string fresh_directory = directory("store.new");
     std::error_code error;
     fs::remove_all(aside, error);
     if (!error) fs::create_directories(aside, error);
-    if (!error) fs::remove_all(fresh_folder, error);
+    if (!error) fs::remove_all(fresh_directory, error);
     if (error) return failure(aside + " cannot be prepared: " + error.message());
     if (auto kept = write_quarantine(aside + "/damage.jsonl", recovery.damage); !kept) return kept;
     log_.warn("damage was set aside in {}", aside);
@@ -162,8 +162,8 @@ class Opener {
       write_whole(**fresh, *data.state, recovery.position);
     }
     data.store.reset();
-    fs::rename(folder("store"), aside + "/store", error);
-    if (!error) fs::rename(fresh_folder, folder("store"), error);
+    fs::rename(directory("store"), aside + "/store", error);
+    if (!error) fs::rename(fresh_directory, directory("store"), error);
     if (error) return failure("the repaired store cannot be put in place: " + error.message());
     auto opened = RocksStore::open(options_of("store"));
     if (!opened) return tl::unexpected(std::move(opened.error()));
@@ -224,7 +224,7 @@ Result<void> put_snapshot_in_place(const std::string& data_dir, NodeState& node)
   if (error)
     return failure("the snapshot of a full sync in " + snapshot +
                    " cannot be put in the place of " + store + ": " + error.message());
-  if (auto synced = sync_folder(data_dir); !synced) return synced;
+  if (auto synced = sync_directory(data_dir); !synced) return synced;
   return write_node_state(data_dir, node);
 }
 
@@ -428,7 +428,7 @@ Result<std::string> keep_damaged_store(const Data& data, const std::string& data
   const std::string aside = new_quarantine(data_dir);
   const bool is_aside = is_present(data_dir + kDamaged);
   Result<void> kept =
-      is_aside ? move_directory(data_dir + kDamaged, aside) : make_private_folder(aside);
+      is_aside ? move_directory(data_dir + kDamaged, aside) : make_private_directory(aside);
   if (kept && !is_aside) kept = data.on_disk->checkpoint(aside + "/store");
   if (kept) return aside;
   std::error_code ignored;  // Each failed attempt would leave an empty directory.
@@ -436,14 +436,14 @@ Result<std::string> keep_damaged_store(const Data& data, const std::string& data
   return tl::unexpected(kept.error());
 }
 
-Result<void> keep_bridge_file(Data& data, const std::string& folder, const std::string& text) {
+Result<void> keep_bridge_file(Data& data, const std::string& directory, const std::string& text) {
   if (std::exchange(data.bridge_file, text) == text) return {};
-  return replace_file(folder + kSeenBridges, text);
+  return replace_file(directory + kSeenBridges, text);
 }
 
-Result<void> end_restore(Data& data, const std::string& folder) {
+Result<void> end_restore(Data& data, const std::string& directory) {
   if (!data.restored) return {};
-  auto done = forget_restored(folder);
+  auto done = forget_restored(directory);
   if (done) data.restored = false;
   return done;
 }

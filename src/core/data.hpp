@@ -38,10 +38,10 @@ struct Data {
 Result<std::string> keep_damaged_store(const Data& data, const std::string& data_dir);
 
 // Sets Data::bridge_file, also on the disk.
-Result<void> keep_bridge_file(Data& data, const std::string& folder, const std::string& text);
+Result<void> keep_bridge_file(Data& data, const std::string& directory, const std::string& text);
 
 // Removes the mark of a restored backup, when the operator has decided or this node leads.
-Result<void> end_restore(Data& data, const std::string& folder);
+Result<void> end_restore(Data& data, const std::string& directory);
 
 // An empty node.id becomes the name that data.dir belongs to, or that of the host.
 void name_node(Config& config);

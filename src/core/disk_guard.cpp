@@ -35,9 +35,9 @@ std::string size_text(std::uint64_t bytes) {
 
 }  // namespace
 
-std::uint64_t free_disk_bytes(const std::string& folder) {
+std::uint64_t free_disk_bytes(const std::string& directory) {
   struct statvfs disk = {};
-  if (::statvfs(folder.c_str(), &disk) != 0) return 0;
+  if (::statvfs(directory.c_str(), &disk) != 0) return 0;
   return std::uint64_t{disk.f_bavail} * disk.f_frsize;
 }
 
@@ -52,7 +52,7 @@ Result<void> check_disk_floor(const Config& config) {
 DiskGuard::DiskGuard(asio::io_context& io, const Config& config, const CommitTimings& writes,
                      Callbacks callbacks)
     : io_(io),
-      folder_(config.data_dir),
+      directory_(config.data_dir),
       config_(config.store),
       stall_ms_(std::max<std::int64_t>(config.replication.timeout_ms, kStallMin_ms)),
       writes_(writes),
@@ -157,8 +157,8 @@ void DiskGuard::work() {
 
 // Returns the free bytes, and creates or releases the reserve.
 std::uint64_t DiskGuard::check_space() const {
-  const std::uint64_t free = free_disk_bytes(folder_);
-  const std::string path = folder_ + "/reserve";
+  const std::uint64_t free = free_disk_bytes(directory_);
+  const std::string path = directory_ + "/reserve";
   const std::uint64_t size = std::min(kReserveMax, config_.floor_bytes / 2);
   struct stat found = {};
   const bool exists = ::stat(path.c_str(), &found) == 0;
@@ -177,7 +177,7 @@ std::uint64_t DiskGuard::check_space() const {
 bool DiskGuard::write_probe(bool syncs) {
   if (probe_ < 0)
     probe_ =
-        ::open((folder_ + "/probe").c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+        ::open((directory_ + "/probe").c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
   const bool done = probe_ >= 0 && ::pwrite(probe_, "\n", syncs ? 1 : 0, 0) >= 0 &&
                     (!syncs || ::fdatasync(probe_) == 0);
   return done || (errno != EIO && errno != EROFS);

@@ -30,8 +30,8 @@ namespace tandemq {
 
 struct Config;
 
-// Free for this process on the disk that holds `folder`, bytes; 0 if unknown.
-std::uint64_t free_disk_bytes(const std::string& folder);
+// Free for this process on the disk that holds `directory`, bytes; 0 if unknown.
+std::uint64_t free_disk_bytes(const std::string& directory);
 
 // The error says that there is not enough room to start.
 Result<void> check_disk_floor(const Config& config);
@@ -88,7 +88,7 @@ class DiskGuard {
   [[nodiscard]] bool write_probe(bool syncs);
 
   asio::io_context& io_;
-  const std::string folder_;
+  const std::string directory_;
   const StoreConfig config_;
   const std::int64_t stall_ms_;
   const CommitTimings& writes_;

@@ -55,7 +55,7 @@ void set_allocator_decay(std::uint64_t max_bytes) {
 
 }  // namespace
 
-std::uint64_t cgroup_memory_max(const std::string& folder, const std::string& membership) {
+std::uint64_t cgroup_memory_max(const std::string& directory, const std::string& membership) {
   constexpr std::string_view kVersion2 = "0::";
   std::istringstream lines(membership);
   std::string path;
@@ -63,7 +63,7 @@ std::uint64_t cgroup_memory_max(const std::string& folder, const std::string& me
     if (line.starts_with(kVersion2)) path = line.substr(kVersion2.size());
   std::uint64_t least = 0;
   for (;;) {
-    const std::uint64_t bytes = bytes_in(folder + path + "/memory.max");
+    const std::uint64_t bytes = bytes_in(directory + path + "/memory.max");
     if (bytes > 0) least = least == 0 ? bytes : std::min(least, bytes);
     if (path.empty()) return least;
     path.resize(path.rfind('/') == std::string::npos ? 0 : path.rfind('/'));

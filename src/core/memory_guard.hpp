@@ -18,9 +18,9 @@ namespace tandemq {
 std::uint64_t memory_available();
 // Returns a copy in which a memory.max_bytes of 0 is replaced by memory_available().
 Config with_memory_limit(Config config);
-// The least `memory.max` on the way from a cgroup to the root of `folder`, where cgroups of version
-// 2 are mounted; 0: there is none. `membership` is the text of /proc/self/cgroup.
-std::uint64_t cgroup_memory_max(const std::string& folder, const std::string& membership);
+// The least `memory.max` on the way from a cgroup to the root of `directory`, where cgroups of
+// version 2 are mounted; 0: there is none. `membership` is the text of /proc/self/cgroup.
+std::uint64_t cgroup_memory_max(const std::string& directory, const std::string& membership);
 
 class MemoryGuard {
  public:

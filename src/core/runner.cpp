@@ -277,7 +277,7 @@ void Runner::finish_batch(Instant now) {
   if (auto changes = primary.take_tables()) committer_->write_tables(std::move(*changes));
   if (auto request = primary.take_body_request()) body_reader_->read(std::move(*request));
   for (LoginToCheck& check : primary.take_login_checks()) role_->check_login(std::move(check));
-  for (Outputs& outputs : primary.take_outputs()) carry_out(std::move(outputs));
+  for (Outputs& outputs : primary.take_outputs()) execute(std::move(outputs));
   if (owes_) pay_events();
   tick_is_due_ = primary.next_due() <= now;
   set_timer(now);
@@ -325,15 +325,15 @@ void Runner::finish() {
   committer_->stop();
 }
 
-void Runner::carry_out(Outputs&& outputs) {
+void Runner::execute(Outputs&& outputs) {
   if (outputs.empty()) return;
   if (have_one_sink(outputs)) {
-    sinks_[connection_sink(outputs.list.front().connection)].carry_out(std::move(outputs));
+    sinks_[connection_sink(outputs.list.front().connection)].execute(std::move(outputs));
     return;
   }
   split_outputs(std::move(outputs), by_sink_);
   for (std::size_t sink = 0; sink < by_sink_.size(); ++sink) {
-    if (!by_sink_[sink].empty()) sinks_[sink].carry_out(std::exchange(by_sink_[sink], {}));
+    if (!by_sink_[sink].empty()) sinks_[sink].execute(std::exchange(by_sink_[sink], {}));
   }
 }
 

@@ -40,7 +40,7 @@ class Runner {
 
   // An owner of connections: a hub, or administration. Called on the core thread.
   struct Sink {
-    std::function<void(Outputs&&)> carry_out;
+    std::function<void(Outputs&&)> execute;
     std::function<void(std::size_t)> events_taken;  // Reports how many events were processed.
   };
 
@@ -134,7 +134,7 @@ class Runner {
   void finish_batch(Instant now);
   void commit();
   void pay_events();
-  void carry_out(Outputs&& outputs);
+  void execute(Outputs&& outputs);
   void set_timer(Instant now);
 
   asio::io_context& io_;

@@ -17,7 +17,7 @@ Standby::Standby(State& state, const Config& config, const Position& end, Lsn ta
       buffers_(buffer_sizes(config.memory)),
       timeout_ms_(config.replication.timeout_ms),
       answers_at_once_(config.replication.mode < ReplicationMode::written),
-      follower_(state, end),
+      replay_(state, end),
       materialiser_(state, tables_at),
       tables_at_(tables_at),
       term_seen_(std::max(term_seen, end.term)) {
@@ -29,7 +29,7 @@ Standby::Standby(State& state, const Config& config, const Position& end, Lsn ta
 Hello Standby::connected(Hello hello, Instant now) {
   hello.term_seen = term_seen_;
   if (!hello.wants_snapshot) {
-    hello.end = follower_.end();
+    hello.end = replay_.end();
     hello.tables_at = tables_at_;
     hello.history = state_.terms();
     hello.wants_snapshot = wants_snapshot_;
@@ -97,15 +97,15 @@ void Standby::on(Welcome&& welcome) {
   in_sync_ = false;  // It may have gone on alone; it says so when it needs this node again.
   switch (welcome.way) {
     case Welcome::Way::stream:
-      if (welcome.lsn != follower_.end().lsn + 1)
+      if (welcome.lsn != replay_.end().lsn + 1)
         return hang_up("it would go on at another position than this log");
       leader_ = welcome.term;
-      follower_.begin(welcome.term);
+      replay_.begin(welcome.term);
       phase_ = Phase::following;
       answers_ = true;
       break;
     case Welcome::Way::cut:
-      if (welcome.lsn >= follower_.end().lsn || welcome.lsn < tables_at_)
+      if (welcome.lsn >= replay_.end().lsn || welcome.lsn < tables_at_)
         return hang_up("it would have a tail cut off that is not there");
       demands_.emplace_back(CutTail{welcome.lsn});
       phase_ = Phase::absent;
@@ -132,8 +132,8 @@ void Standby::on(const Refused& refused) {
 void Standby::on(Records&& records) {
   if (phase_ != Phase::following) return hang_up("records without a welcome");
   primary_end_.lsn = std::max(primary_end_.lsn, records.committed);
-  const auto taken = follower_.receive(std::move(records));
-  primary_end_.lsn = std::max(primary_end_.lsn, follower_.end().lsn);
+  const auto taken = replay_.receive(std::move(records));
+  primary_end_.lsn = std::max(primary_end_.lsn, replay_.end().lsn);
   answers_ = answers_ || answers_at_once_;
   if (!taken) differ(taken.error().text);
 }
@@ -147,7 +147,7 @@ void Standby::on(const Ping& ping) {
     in_sync_ = false;
     return hang_up("the store is damaged, so this node asks for a full sync");
   }
-  follower_.receive(ping);
+  replay_.receive(ping);
   primary_end_.lsn = std::max(primary_end_.lsn, ping.committed);
   answers_ = true;
   if (ping.in_sync && !in_sync_) demands_.emplace_back(NoteInSync{});
@@ -156,7 +156,7 @@ void Standby::on(const Ping& ping) {
 
 void Standby::on(const StateDigest& digest) {
   if (phase_ != Phase::following) return hang_up("a digest without a welcome");
-  const auto ours = follower_.digest_like(digest);
+  const auto ours = replay_.digest_like(digest);
   if (!ours) return differ(ours.error().text);
   frames_.emplace_back(*ours);
   if (*ours != digest)
@@ -170,8 +170,8 @@ void Standby::on(const HandOver& said) {
     demands_.emplace_back(MoveRefused{said.text});
   } else if (said.say != HandOver::Say::offered) {
     hang_up("the primary says what is the standby's to say");
-  } else if (!in_sync_ || said.end != follower_.end()) {
-    decline("its log ends at " + std::to_string(follower_.end().lsn) + ", not at " +
+  } else if (!in_sync_ || said.end != replay_.end()) {
+    decline("its log ends at " + std::to_string(replay_.end().lsn) + ", not at " +
             std::to_string(said.end.lsn) + ", or it is not in sync");
   } else {
     demands_.emplace_back(TakeOver{said.text});
@@ -179,18 +179,18 @@ void Standby::on(const HandOver& said) {
 }
 
 void Standby::ask_to_lead() {
-  frames_.emplace_back(HandOver{HandOver::Say::asked, follower_.end(), {}});
+  frames_.emplace_back(HandOver{HandOver::Say::asked, replay_.end(), {}});
 }
 
 void Standby::decline(const std::string& why) {
-  frames_.emplace_back(HandOver{HandOver::Say::declined, follower_.end(), why});
+  frames_.emplace_back(HandOver{HandOver::Say::declined, replay_.end(), why});
 }
 
 // What is here cannot be trusted to be what the log says: a full sync is needed.
 void Standby::differ(const std::string& why) {
   wants_snapshot_ = true;
   in_sync_ = false;
-  frames_.emplace_back(Differs{follower_.end().lsn, why});
+  frames_.emplace_back(Differs{replay_.end().lsn, why});
   hang_up("this node differs from the primary: " + why, true);
 }
 
@@ -209,14 +209,14 @@ void Standby::tick(Instant now) {
 Instant Standby::next_due() const {
   // take_tables() begins no round while a full sync is wanted.
   const Instant round =
-      wants_snapshot_ ? Instant::never() : materialiser_.next_due(follower_.settled());
+      wants_snapshot_ ? Instant::never() : materialiser_.next_due(replay_.settled());
   return phase_ == Phase::absent ? round : std::min(round, heard_at_.plus_ms(timeout_ms_));
 }
 
 // ---------------------------------------------------------------- the store
 
 void Standby::local(Lsn written, Lsn flushed) {
-  follower_.local(written, flushed);
+  replay_.local(written, flushed);
   answers_ = phase_ == Phase::following;
 }
 
@@ -230,20 +230,20 @@ void Standby::snapshot_taken(std::uint64_t rows) {
 }
 
 void Standby::answer() {
-  Durable progress = follower_.progress();
+  Durable progress = replay_.progress();
   progress.ping = ping_;
   frames_.emplace_back(progress);
 }
 
 std::vector<Record> Standby::take_records() {
-  return follower_.take_records();
+  return replay_.take_records();
 }
 
 std::optional<TableChanges> Standby::take_tables() {
   // The State stands at the end of the log; a round of it waits until that is settled.
-  if (!wants_snapshot_ && materialiser_.due(follower_.end().lsn, now_))
-    materialiser_.collect(follower_.end(), now_);
-  auto changes = materialiser_.take(follower_.settled());
+  if (!wants_snapshot_ && materialiser_.due(replay_.end().lsn, now_))
+    materialiser_.collect(replay_.end(), now_);
+  auto changes = materialiser_.take(replay_.settled());
   if (changes) tables_at_ = changes->at.lsn;
   return changes;
 }

@@ -7,7 +7,7 @@
 
 #include "config/buffer_sizes.hpp"
 #include "core/materialiser.hpp"
-#include "replication/follower.hpp"
+#include "replication/standby_replay.hpp"
 #include "replication/standby_status.hpp"
 
 #include <optional>
@@ -86,10 +86,10 @@ class Standby {
   [[nodiscard]] StandbyStatus status() const {
     return {end(),     phase_ == Phase::greeting,
             in_sync_,  wants_snapshot_,
-            heard_at_, follower_.progress().flushed >= end().lsn};
+            heard_at_, replay_.progress().flushed >= end().lsn};
   }
   [[nodiscard]] Phase phase() const { return phase_; }
-  [[nodiscard]] const Position& end() const { return follower_.end(); }
+  [[nodiscard]] const Position& end() const { return replay_.end(); }
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] const Position& primary_end() const { return primary_end_; }
   // What is behind it is not in the primary's log, of the last Welcome to a snapshot.
@@ -102,7 +102,7 @@ class Standby {
   [[nodiscard]] bool differs() const { return wants_snapshot_; }
   // Without a primary it always does: it replaces a damaged peer only with records on its disk.
   [[nodiscard]] bool wants_flush() const {
-    return follower_.wants_flush() || phase_ == Phase::greeting || phase_ == Phase::absent;
+    return replay_.wants_flush() || phase_ == Phase::greeting || phase_ == Phase::absent;
   }
   // Before a promotion, when the writer has finished: what is left to write to the tables, if
   // anything. Then tables_written().
@@ -124,7 +124,7 @@ class Standby {
   const BufferSizes buffers_;
   const std::uint32_t timeout_ms_;
   const bool answers_at_once_;  // The primary waits for less than a write.
-  Follower follower_;
+  StandbyReplay replay_;
   Materialiser materialiser_;
   Lsn tables_at_;
   Phase phase_ = Phase::absent;

@@ -19,7 +19,7 @@ constexpr std::string_view kConnected = " is connected here; what it has is not 
 constexpr std::string_view kReplace = " --replace puts the imported one in its place.";
 
 std::string client_of(std::string_view client) {
-  return "The client " + quoted(client);
+  return "The client " + in_quotes(client);
 }
 
 bool is_connected(const Step& step, const Session& session) {
@@ -61,9 +61,9 @@ std::string objection_to(const Step& step, const Message& message) {
   if (!config.mqtt.retain_available) return "mqtt.retain_available is off.";
   if (message.payload.empty()) return "An empty message cannot be a retained one.";
   if (has_newer(step, message))
-    return "The retained message that " + tandemq::quoted(message.topic) +
+    return "The retained message that " + tandemq::in_quotes(message.topic) +
            " has here is newer; it stays.";
-  const Limit limit = retain_obstacle(step.context, message.topic, message.size());
+  const Limit limit = retain_blocker(step.context, message.topic, message.size());
   if (limit != Limit::count) return std::string(full_text(limit)) + ".";
   return {};
 }
@@ -144,7 +144,8 @@ Result<void> Importer::make_room(Step& step, const SessionLine& line) {
 
 Result<Importer::Taken> Importer::take_line(Step& step, const SessionLine& line) {
   if (line.expiry_s == 0)
-    return failure("The session of " + tandemq::quoted(line.client) + " ends with its connection.");
+    return failure("The session of " + tandemq::in_quotes(line.client) +
+                   " ends with its connection.");
   const Session* here = step.state.find_session(line.client);
   if (here != nullptr && here_ == SessionHere::merge) return merge(*here);
   if (auto made = make_room(step, line); !made) return tl::unexpected(std::move(made.error()));
@@ -235,7 +236,7 @@ Result<MessageId> Importer::store(Step& step, Known& known, bool with_body) {
 
 std::string Importer::limit_reached(const Step& step, const Session& session, const Known& known) {
   if (!is_full(step.context, session, known.size)) return {};
-  return "The queue of " + tandemq::quoted(session.client_id) +
+  return "The queue of " + tandemq::in_quotes(session.client_id) +
          " is full, see limits.max_queued_messages and limits.max_queued_bytes.";
 }
 

@@ -13,7 +13,7 @@ Result<void> LineCheck::take(const Line& line) {
 Result<LineCheck::Queue*> LineCheck::queue_of(std::string_view client) {
   const auto found = queues_.find(client);
   if (found != queues_.end()) return &found->second;
-  return failure("The client " + quoted(client) + " has no session line before this one.");
+  return failure("The client " + in_quotes(client) + " has no session line before this one.");
 }
 
 Result<void> LineCheck::find(MessageId id) const {
@@ -28,9 +28,10 @@ Result<void> LineCheck::take_line(const HeaderLine&) {
 
 Result<void> LineCheck::take_line(const SessionLine& line) {
   if (line.expiry_s == 0)
-    return failure("The session of " + tandemq::quoted(line.client) + " ends with its connection.");
+    return failure("The session of " + tandemq::in_quotes(line.client) +
+                   " ends with its connection.");
   if (queues_.try_emplace(line.client).second) return {};
-  return failure("The client " + tandemq::quoted(line.client) + " has two session lines.");
+  return failure("The client " + tandemq::in_quotes(line.client) + " has two session lines.");
 }
 
 Result<void> LineCheck::take_line(const SubscriptionLine& line) {
@@ -56,7 +57,7 @@ Result<void> LineCheck::take_line(const QueuedLine& line) {
   }
   if ((*queue)->waits) return failure("What is in flight stands before what waits.");
   if ((*queue)->packet_ids.insert(line.packet_id).second) return {};
-  return failure("The client " + tandemq::quoted(line.client) +
+  return failure("The client " + tandemq::in_quotes(line.client) +
                  " has a delivery with this packet id already.");
 }
 

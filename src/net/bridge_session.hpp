@@ -3,7 +3,7 @@
 // Between two batches of the core thread.
 #pragma once
 
-#include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_protocol.hpp"
 #include "broker/step.hpp"
 #include "core/primary.hpp"
 

@@ -86,7 +86,7 @@ Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::log
                                                                std::move(answer)}));
   };
   callbacks_.count_dropped = [&runner](const BridgeSettings& settings,
-                                       BridgeDialogue::Dropped dropped) {
+                                       BridgeProtocol::Dropped dropped) {
     runner.post([client_id = client_of(settings), dropped](Primary& primary, Instant now) {
       Step step(primary.broker().context(), now, primary.effects());
       note_not_carried(step, client_id, dropped.topic, dropped.why, dropped.count);

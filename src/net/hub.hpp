@@ -95,7 +95,7 @@ class Hub {
   [[nodiscard]] HubLoop& loop() { return loop_; }                          // Any thread.
   [[nodiscard]] const HubCounters& counters() const { return counters_; }  // Any thread.
 
-  void carry_out(Outputs&& outputs);
+  void execute(Outputs&& outputs);
   // The core has processed `count` events, and each hub has got the outputs that need not wait.
   void events_taken(std::size_t count);
   void take(const ForwardBatch& batch);
@@ -161,7 +161,7 @@ class Hub {
   void cut_packets(ClientSocket& socket, ByteView bytes);
 
   // Output, in hub_output.cpp.
-  void carry_out(ClientSocket& socket, Output& output, const Outputs& outputs);
+  void execute(ClientSocket& socket, Output& output, const Outputs& outputs);
   void deliver(ClientSocket& socket, const Deliver& delivery, const MessageRef& message);
   // `message` has the payload. It may be null if the payload is small.
   void send_publish(ClientSocket& socket, mqtt::PublishParts& parts, const MessageRef& message);

@@ -16,17 +16,17 @@ constexpr std::chrono::seconds kCloseMax{1};  // For a peer to take our last pac
 
 }  // namespace
 
-void Hub::carry_out(Outputs&& outputs) {
+void Hub::execute(Outputs&& outputs) {
   for (Output& output : outputs.list) {
     ClientSocket* socket = find(output.connection);
     if (socket != nullptr && socket->phase == ClientSocket::Phase::serving) {
-      carry_out(*socket, output, outputs);
+      execute(*socket, output, outputs);
     }
   }
   if (!in_turn_ && !(dirty_.empty() && dropped_.empty())) schedule_turn();
 }
 
-void Hub::carry_out(ClientSocket& socket, Output& output, const Outputs& outputs) {
+void Hub::execute(ClientSocket& socket, Output& output, const Outputs& outputs) {
   if (const auto* delivery = std::get_if<Deliver>(&output.action)) {
     deliver(socket, *delivery, outputs.bodies[delivery->body]);
   } else if (const auto* ack = std::get_if<mqtt::Ack>(&output.action)) {

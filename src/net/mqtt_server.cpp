@@ -88,7 +88,7 @@ void MqttServer::build_hubs() {
     net_threads_.push_back(std::make_unique<NetThread>(number, limits, hub_callbacks(number)));
     NetThread& thread = *net_threads_.back();
     const std::uint8_t sink = parts_.runner.add_sink(
-        {[&thread](Outputs&& outputs) { thread.carry_out(std::move(outputs)); },
+        {[&thread](Outputs&& outputs) { thread.execute(std::move(outputs)); },
          [&thread](std::size_t count) { thread.events_taken(count); }});
     ENSURE(sink == number, "the hubs are the first sinks");
     hubs.push_back(&thread.hub());
@@ -97,7 +97,7 @@ void MqttServer::build_hubs() {
     core_hub_ = std::make_unique<Hub>(parts_.io, std::uint8_t{0}, limits, hub_callbacks(0));
     Hub& hub = *core_hub_;
     const std::uint8_t sink =
-        parts_.runner.add_sink({[&hub](Outputs&& outputs) { hub.carry_out(std::move(outputs)); },
+        parts_.runner.add_sink({[&hub](Outputs&& outputs) { hub.execute(std::move(outputs)); },
                                 [&hub](std::size_t count) { hub.events_taken(count); }});
     ENSURE(sink == 0, "the hub is the first sink");
     hubs.push_back(&hub);
@@ -173,11 +173,11 @@ void MqttServer::serve() {
 }
 
 std::string MqttServer::try_to_open() {
-  std::string obstacle;
+  std::string blocker;
   for (const ListenerConfig& config : config_.listeners)
     if (const auto tried = Listener(parts_.io, config, *acceptor_).try_to_open(); !tried)
-      obstacle = tried.error().text;
-  return obstacle;
+      blocker = tried.error().text;
+  return blocker;
 }
 
 void MqttServer::close() {
@@ -237,10 +237,10 @@ std::vector<std::string> MqttServer::set_certificates() {
   return certificates.warnings();
 }
 
-NetFigures MqttServer::figures() const {
-  NetFigures figures;
-  const auto has = [&figures](NetPart part) -> bool& {
-    return figures.has[static_cast<std::size_t>(part)];
+NetStats MqttServer::stats() const {
+  NetStats stats;
+  const auto has = [&stats](NetPart part) -> bool& {
+    return stats.has[static_cast<std::size_t>(part)];
   };
   for (const ListenerConfig& one : config_.listeners) {
     has(NetPart::websocket) = has(NetPart::websocket) || one.websocket.has_value();
@@ -248,11 +248,11 @@ NetFigures MqttServer::figures() const {
   }
   has(NetPart::tls) = parts_.certificates.any();
   for (const auto& thread : net_threads_)
-    if (!thread->hub().loop().is_on_core()) ++figures.threads_in_use;
-  figures.counts = acceptor_->events();
+    if (!thread->hub().loop().is_on_core()) ++stats.threads_in_use;
+  stats.counts = acceptor_->events();
   if (parts_.certificates.any())
-    figures.certificates = parts_.certificates.figures(parts_.clock.wall());
-  return figures;
+    stats.certificates = parts_.certificates.stats(parts_.clock.wall());
+  return stats;
 }
 
 }  // namespace tandemq

@@ -15,7 +15,7 @@
 #include "net/hub.hpp"
 #include "net/hub_placement.hpp"
 #include "net/listener.hpp"
-#include "net/net_figures.hpp"
+#include "net/net_stats.hpp"
 #include "net/net_thread.hpp"
 #include "net/password_workers.hpp"
 #include "net/tls/certificates.hpp"
@@ -69,7 +69,7 @@ class MqttServer {
 
   [[nodiscard]] std::uint64_t connections() const { return acceptor_->connections(); }
   [[nodiscard]] Traffic traffic() const { return acceptor_->traffic(); }
-  [[nodiscard]] NetFigures figures() const;
+  [[nodiscard]] NetStats stats() const;
 
  private:
   void build_hubs();

@@ -39,10 +39,10 @@ void NetThread::start() {
   });
 }
 
-void NetThread::carry_out(Outputs&& outputs) {
+void NetThread::execute(Outputs&& outputs) {
   if (!hub_.loop().is_on_core()) return put(std::move(outputs));
   drain();  // Earlier outputs, and messages that other hubs have forwarded, go first.
-  hub_.carry_out(std::move(outputs));
+  hub_.execute(std::move(outputs));
 }
 
 void NetThread::events_taken(std::size_t count) {
@@ -77,7 +77,7 @@ std::chrono::nanoseconds NetThread::cpu_time() {
 void NetThread::drain() {
   work_.drain(drained_);
   for (Work& work : drained_) {
-    hub_.carry_out(std::move(work.outputs));
+    hub_.execute(std::move(work.outputs));
     if (work.events_taken > 0) hub_.events_taken(work.events_taken);
     if (work.forwarded) hub_.take(*work.forwarded);
     if (work.limits) hub_.set_limits(*work.limits);

@@ -32,7 +32,7 @@ class NetThread {
 
   void start();
   void stop();  // Waits for the thread's end; then its loop may be taken down by the caller.
-  void carry_out(Outputs&& outputs);
+  void execute(Outputs&& outputs);
   void events_taken(std::size_t count);
   void set_limits(const ListenerLimits& limits);
 

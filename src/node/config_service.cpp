@@ -51,7 +51,7 @@ ConfigService::~ConfigService() {
 }
 
 const std::string& ConfigService::problem() const {
-  return obstacle_.empty() ? configuration_.refusal.reason : obstacle_;
+  return blocker_.empty() ? configuration_.refusal.reason : blocker_;
 }
 
 template <class Value>
@@ -86,7 +86,7 @@ void ConfigService::watch() {
   timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;
     const bool is_current = stamp_of(parts_.entries) == configuration_.in_force.stamp;
-    if (is_current) obstacle_.clear();
+    if (is_current) blocker_.clear();
     if (is_current && parts_.runner.leads()) return;
     if (configuration_.has_start_edits && callbacks_.has_caught_up()) {
       configuration_.has_start_edits = false;
@@ -117,9 +117,9 @@ void ConfigService::follow() {
     is_following_ = false;
     if (lines) return review_later();
     retry_at_ = parts_.runner.clock().now().plus_ms(kRebuildAfter_ms);
-    const std::string obstacle =
+    const std::string blocker =
         "the newest configuration does not work here: " + lines.error().text;
-    if (std::exchange(obstacle_, obstacle) != obstacle) parts_.log->error("{}", obstacle);
+    if (std::exchange(blocker_, blocker) != blocker) parts_.log->error("{}", blocker);
   });
 }
 
@@ -162,7 +162,7 @@ Result<std::vector<ConfigPut>> ConfigService::prepare_lead() {
 
 void ConfigService::note_lead() {
   configuration_.has_start_edits = false;
-  obstacle_.clear();
+  blocker_.clear();
   configuration_.note_committed(std::exchange(lead_edits_, {}), parts_.entries.version());
   review_later();
 }
@@ -210,7 +210,7 @@ void ConfigService::reload(bool force, Done<Lines> done) {
 
 void ConfigService::run(std::string command, Json arguments, Done<Rows> done) {
   post<Rows>([this, command = std::move(command), arguments = std::move(arguments)](
-                 const View& view) { return carry_out(view, command, arguments); },
+                 const View& view) { return execute(view, command, arguments); },
              std::move(done));
 }
 

@@ -67,7 +67,7 @@ class ConfigService {
   void run(std::string command, Json arguments, Done<Rows> done);
 
   // Why the newest version cannot be built here, so that this node cannot lead; empty if it can.
-  [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
+  [[nodiscard]] const std::string& blocker() const { return blocker_; }
   // The obstacle, or else why the last reload was refused; empty if all is well.
   [[nodiscard]] const std::string& problem() const;
 
@@ -100,7 +100,7 @@ class ConfigService {
   void review_later();
 
   // ---- The worker; config_service_commands.cpp.
-  Result<Rows> carry_out(const View& view, const std::string& command, const Json& arguments);
+  Result<Rows> execute(const View& view, const std::string& command, const Json& arguments);
   Result<Rows> change(const View& view, std::vector<ItemEdit> edits, const Json& arguments);
   Result<Rows> change_password(const View& view, const Json& arguments);
   Result<Rows> list_outdated(const View& view, const Json& arguments);
@@ -108,7 +108,7 @@ class ConfigService {
   const Parts parts_;
   const Callbacks callbacks_;
   Configuration& configuration_;
-  std::string obstacle_;
+  std::string blocker_;
   bool is_following_ = false;         // A job for the newest version is queued or runs.
   Instant retry_at_;                  // After an obstacle.
   std::vector<ItemEdit> lead_edits_;  // Between prepare_lead() and note_lead().

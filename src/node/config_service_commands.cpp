@@ -104,8 +104,8 @@ Result<void> check_named(const std::vector<ItemEdit>& edits, const LocalConfig& 
 
 }  // namespace
 
-Result<ConfigRows> ConfigService::carry_out(const View& view, const std::string& command,
-                                            const Json& arguments) {
+Result<ConfigRows> ConfigService::execute(const View& view, const std::string& command,
+                                          const Json& arguments) {
   if (command == "config history") return list_versions(view.history, arguments);
   if (command == "config items") return list_items(view.history, arguments);
   if (command == "config outdated") return list_outdated(view, arguments);

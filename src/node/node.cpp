@@ -24,11 +24,11 @@ constexpr std::int64_t kClockSet_ms = 1'000;
 constexpr std::int64_t kFirstClientMs = 30'000;  // Clients that were there before are back by then.
 
 // Null: the log is not archived.
-std::unique_ptr<Archiver> make_archiver(const std::string& folder, const Data& data,
+std::unique_ptr<Archiver> make_archiver(const std::string& directory, const Data& data,
                                         const std::shared_ptr<spdlog::logger>& log) {
-  if (folder.empty()) return nullptr;
+  if (directory.empty()) return nullptr;
   return std::make_unique<Archiver>(
-      folder, *data.store, data.position,
+      directory, *data.store, data.position,
       Archive::Callbacks{[log](const std::string& text) { log->info("{}", text); },
                          [log](const std::string& text) { log->error("{}", text); }});
 }
@@ -207,7 +207,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
       problems.see({ProblemKind::repaired, config_.node_id, {}, missing, {}, 0}, now);
     if (disk_guard_.is_low()) note_disk(problems, config_, now);
     note_storage(problems, now);
-    note_certificates(problems, certificates_.figures(clock_.wall()), now);
+    note_certificates(problems, certificates_.stats(clock_.wall()), now);
     if (pair_) note_nodes(problems, config_.node_id, pair_->status(), now);
     note_bridge_file(problems, config_, bridge_file_differs(), now);
     note_invalid_bridges(broker.context(), now);
@@ -250,20 +250,20 @@ void Node::take_sample(BrokerContext& context, std::uint64_t resident_bytes, Ins
   const auto sum = [](const std::array<std::uint64_t, 3>& by_qos) {
     return by_qos[0] + by_qos[1] + by_qos[2];
   };
-  Samples::Figures figures;
-  figures.connections = context.clients.connections.size();
-  figures.connects = context.telemetry.counters.connections_accepted;
-  figures.received = sum(context.telemetry.counters.messages_received);
-  figures.sent = sum(context.telemetry.counters.messages_sent);
-  figures.queued = context.state.queued_count();
-  figures.deepest_queue = context.state.deepest_queue();
-  figures.dropped = context.telemetry.drops.total();
-  figures.commit_ns = runner_.timings().commit_ns.snapshot();
-  figures.fsync_ns = runner_.timings().fsync_ns.snapshot();
-  figures.memory_bytes = resident_bytes;
-  figures.disk_free_bytes = disk_guard_.free_bytes();
-  if (pair_) figures.lag_records = pair_->status().replication.lag_records;
-  context.telemetry.notes.samples.take(std::move(figures), now);
+  Samples::Stats stats;
+  stats.connections = context.clients.connections.size();
+  stats.connects = context.telemetry.counters.connections_accepted;
+  stats.received = sum(context.telemetry.counters.messages_received);
+  stats.sent = sum(context.telemetry.counters.messages_sent);
+  stats.queued = context.state.queued_count();
+  stats.deepest_queue = context.state.deepest_queue();
+  stats.dropped = context.telemetry.drops.total();
+  stats.commit_ns = runner_.timings().commit_ns.snapshot();
+  stats.fsync_ns = runner_.timings().fsync_ns.snapshot();
+  stats.memory_bytes = resident_bytes;
+  stats.disk_free_bytes = disk_guard_.free_bytes();
+  if (pair_) stats.lag_records = pair_->status().replication.lag_records;
+  context.telemetry.notes.samples.take(std::move(stats), now);
 }
 
 // If no client comes, the gap ends with the listeners being open.

@@ -69,7 +69,7 @@ class Node {
   void set_up_broker(BrokerContext& context);
   [[nodiscard]] std::function<Lsn()> archived() const;
   [[nodiscard]] NodeStatus status() const;
-  [[nodiscard]] CoreFigures figures() const;
+  [[nodiscard]] CoreStats stats() const;
 
   // node_bridges.cpp
   std::vector<std::string> apply_bridge_file(Instant now);  // If it has changed; a line a change.

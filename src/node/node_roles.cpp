@@ -36,7 +36,7 @@ void Node::make_pair() {
   callbacks.stops = [this] { return !stop_at_.is_never(); };
   callbacks.try_listeners = [this] {
     if (disk_guard_.is_stalled()) return std::string("its disk is stalled");
-    return config_service_.obstacle().empty() ? server_->try_to_open() : config_service_.obstacle();
+    return config_service_.blocker().empty() ? server_->try_to_open() : config_service_.blocker();
   };
   callbacks.archived = archived();
   callbacks.status = [this] { return status(); };
@@ -55,7 +55,7 @@ void Node::make_pair() {
 void Node::make_control(AdminSocket& admin_socket) {
   ControlService::Callbacks callbacks;
   callbacks.status = [this] { return status(); };
-  callbacks.figures = [this] { return figures(); };
+  callbacks.stats = [this] { return stats(); };
   callbacks.stops = [this] { return !stop_at_.is_never(); };
   callbacks.reload = [this](bool force, Reloaded reloaded) {
     reload(force, [this, reloaded = std::move(reloaded)](Result<std::vector<std::string>> lines) {
@@ -238,14 +238,14 @@ NodeStatus Node::status() const {
   return status;
 }
 
-CoreFigures Node::figures() const {
-  CoreFigures figures = core_figures(status());
-  figures.role_changes = role_counts_.changes;
-  figures.failovers = role_counts_.leads;
-  figures.near_misses = role_counts_.near_misses;
-  figures.net = server_->figures();
-  if (primary_) figures.broker = inspect_status(primary_->broker().context(), clock_.now());
-  return figures;
+CoreStats Node::stats() const {
+  CoreStats stats = core_stats(status());
+  stats.role_changes = role_counts_.changes;
+  stats.failovers = role_counts_.leads;
+  stats.near_misses = role_counts_.near_misses;
+  stats.net = server_->stats();
+  if (primary_) stats.broker = inspect_status(primary_->broker().context(), clock_.now());
+  return stats;
 }
 
 }  // namespace tandemq

@@ -90,9 +90,9 @@ void note_condition(Problems& problems, ProblemKind kind, const std::string& nod
   problems.see({kind, node, {}, detail, {}, 0}, now);
 }
 
-void note_certificates(Problems& problems, const std::vector<CertificateFigures>& certificates,
+void note_certificates(Problems& problems, const std::vector<CertificateStats>& certificates,
                        Instant now) {
-  for (const CertificateFigures& one : certificates) {
+  for (const CertificateStats& one : certificates) {
     if (one.expires_in_s <= 0) {
       problems.see({ProblemKind::certificate_expired, one.listener, {}, {}, {}, 0}, now);
     } else if (one.expires_in_s < std::min(kRenewedBefore_s, one.validity_s / kRenewedBefore)) {

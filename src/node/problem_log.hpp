@@ -7,7 +7,7 @@
 #include "broker/context.hpp"
 #include "core/commit_timings.hpp"
 #include "diagnostics/problem_watch.hpp"
-#include "net/net_figures.hpp"
+#include "net/net_stats.hpp"
 #include "node/backup_watch.hpp"
 #include "node/limit_log.hpp"
 #include "pair/node_status.hpp"
@@ -64,7 +64,7 @@ void note_waiting(Problems& problems, const std::string& node, const std::string
 void note_condition(Problems& problems, ProblemKind kind, const std::string& node,
                     const std::string& detail, Instant now);
 // Whether a certificate has expired, or should have been renewed by now.
-void note_certificates(Problems& problems, const std::vector<CertificateFigures>& certificates,
+void note_certificates(Problems& problems, const std::vector<CertificateStats>& certificates,
                        Instant now);
 // Whether bridge.file differs from the bridges in force.
 void note_bridge_file(Problems& problems, const Config& config, bool differs, Instant now);

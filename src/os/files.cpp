@@ -17,7 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr mode_t kFileMode = 0600;
-constexpr mode_t kFolderMode = 0700;
+constexpr mode_t kDirectoryMode = 0700;
 
 tl::unexpected<Error> failed(const std::string& path, const char* what, int error) {
   return failure(path + " cannot be " + what + ": " + std::strerror(error));
@@ -113,18 +113,18 @@ Result<void> replace_file(const std::string& path, std::string_view bytes,
   Result<void> done = create_file(next, bytes, &rights);
   if (done && ::rename(next.c_str(), path.c_str()) != 0) done = failed(path, "replaced", errno);
   if (!done) ::unlink(next.c_str());
-  return done.and_then([&] { return sync_folder(parent_directory(path)); });
+  return done.and_then([&] { return sync_directory(parent_directory(path)); });
 }
 
-Result<void> sync_folder(const std::string& path) {
-  const Descriptor folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (folder.number() < 0) return failed(path, "opened", errno);
-  if (::fsync(folder.number()) != 0) return failed(path, "forced to the disk", errno);
+Result<void> sync_directory(const std::string& path) {
+  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (directory.number() < 0) return failed(path, "opened", errno);
+  if (::fsync(directory.number()) != 0) return failed(path, "forced to the disk", errno);
   return {};
 }
 
-Result<void> copy_folder(const std::string& from, const std::string& to, const UnixUser& writer,
-                         const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
+Result<void> copy_directory(const std::string& from, const std::string& to, const UnixUser& writer,
+                            const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
   std::error_code error;
   std::vector<fs::path> files;
   std::uint64_t total = 0;
@@ -147,27 +147,27 @@ Result<void> copy_folder(const std::string& from, const std::string& to, const U
   return {};
 }
 
-Result<void> make_private_folder(const std::string& path) {
+Result<void> make_private_directory(const std::string& path) {
   std::error_code error;
   const fs::path parent = fs::path(path).parent_path();
   if (!parent.empty()) fs::create_directories(parent, error);
   if (error) return failure(path + " cannot be made: " + error.message());
-  if (::mkdir(path.c_str(), kFolderMode) == 0 || fs::is_directory(path, error)) return {};
+  if (::mkdir(path.c_str(), kDirectoryMode) == 0 || fs::is_directory(path, error)) return {};
   return failed(path, "made", errno);
 }
 
-Result<void> make_empty_folder(const std::string& path) {
-  if (auto made = make_private_folder(path); !made) return made;
+Result<void> make_empty_directory(const std::string& path) {
+  if (auto made = make_private_directory(path); !made) return made;
   std::error_code error;
   const bool empty = fs::is_empty(path, error);
   if (error) return failure(path + " cannot be read: " + error.message());
-  if (!empty) return failure(path + " is not empty: choose a folder that does not exist yet");
+  if (!empty) return failure(path + " is not empty: choose a directory that does not exist yet");
   return {};
 }
 
-Result<void> check_no_links(const std::string& folder) {
+Result<void> check_no_links(const std::string& directory) {
   std::error_code error;  // Opening the store reports a directory that cannot be read.
-  for (fs::directory_iterator entry(folder, error), end; !error && entry != end;
+  for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error))
     if (entry->is_symlink(error))
       return failure(entry->path().string() + " is a symbolic link, and a store has none");

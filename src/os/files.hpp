@@ -1,6 +1,6 @@
-// Files: file and folder operations for backup, restore and archive. Each function syncs its writes
-// before it returns, so they survive a power loss.
-// Plain functions; any thread, not two at the same path.
+// Files: file and directory operations for backup, restore and archive. Each function syncs its
+// writes before it returns, so they survive a power loss. Plain functions; any thread, not two at
+// the same path.
 #pragma once
 
 #include "base/result.hpp"
@@ -26,18 +26,18 @@ struct FileRights {
 // A symbolic link at either name is replaced, not followed.
 Result<void> replace_file(const std::string& path, std::string_view bytes,
                           const FileRights& rights = {});
-// The entries of the folder, not their content.
-Result<void> sync_folder(const std::string& path);
+// The entries of the directory, not their content.
+Result<void> sync_directory(const std::string& path);
 // Copies the regular files of a directory into another one, and creates them as `writer`. Does not
 // sync `to` itself. `progress` gets the bytes so far, and the total.
-Result<void> copy_folder(const std::string& from, const std::string& to, const UnixUser& writer,
-                         const std::function<void(std::uint64_t, std::uint64_t)>& progress);
-// Also creates the parents. A new folder is accessible only to its owner: it will hold messages.
-Result<void> make_private_folder(const std::string& path);
+Result<void> copy_directory(const std::string& from, const std::string& to, const UnixUser& writer,
+                            const std::function<void(std::uint64_t, std::uint64_t)>& progress);
+// Also creates the parents. A new directory is accessible only to its owner: it will hold messages.
+Result<void> make_private_directory(const std::string& path);
 // Also that it is there already, with nothing in it.
-Result<void> make_empty_folder(const std::string& path);
+Result<void> make_empty_directory(const std::string& path);
 // Fails if an entry of the directory is a symbolic link, which RocksDB would follow.
-Result<void> check_no_links(const std::string& folder);
+Result<void> check_no_links(const std::string& directory);
 
 // A file that grows at its end. Owned by one thread.
 class GrowingFile {

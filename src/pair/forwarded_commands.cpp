@@ -156,14 +156,14 @@ Json ForwardedCommands::first_page(const PartedText& request, const std::string&
                                    Job& job) const {
   AdminCall call;
   call.forwarded_by = node;
-  Result<Json> page = carry_out(request, call, job);
+  Result<Json> page = execute(request, call, job);
   if (!page) call.error = excerpt(page.error().text);
   if (report_) report_(std::move(call));
   return page ? std::move(*page) : error_page(page.error().text);
 }
 
-Result<Json> ForwardedCommands::carry_out(const PartedText& request, AdminCall& call,
-                                          Job& job) const {
+Result<Json> ForwardedCommands::execute(const PartedText& request, AdminCall& call,
+                                        Job& job) const {
   const std::string joined = join_parts(request);
   const std::string_view text = joined;
   const std::size_t head_size = std::min(text.find('\n'), text.size());

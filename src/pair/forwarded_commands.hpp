@@ -51,7 +51,7 @@ class ForwardedCommands {
 
   // ---- On a worker.
   [[nodiscard]] Json first_page(const PartedText& request, const std::string& node, Job& job) const;
-  Result<Json> carry_out(const PartedText& request, AdminCall& call, Job& job) const;
+  Result<Json> execute(const PartedText& request, AdminCall& call, Job& job) const;
 
   asio::io_context& core_;
   CommandHandlers handlers_;

@@ -28,11 +28,11 @@ class ListenerTrial {
   // Tries at once, for a decision that must not rest on a result that is a second old.
   void try_now(Instant now);
   // What try_listeners() returned last.
-  [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
+  [[nodiscard]] const std::string& blocker() const { return blocker_; }
 
  private:
   const Callbacks callbacks_;
-  std::string obstacle_;
+  std::string blocker_;
   Instant tried_at_;
 };
 

@@ -302,9 +302,9 @@ std::function<Result<void>()> LogReceiver::keeper() const {
   if (is_incomplete(file_) &&
       (fork >= file_.state().needed_end.lsn || fork + 1 >= data_.rescue->first()))
     return nullptr;
-  return
-      [store = data_.on_disk, end, folder = config_.data_dir + "/diverged", node = config_.node_id,
-       now = clock_.now()] { return keep_data(*store, end, folder, node, now); };
+  return [store = data_.on_disk, end, directory = config_.data_dir + "/diverged",
+          node = config_.node_id,
+          now = clock_.now()] { return keep_data(*store, end, directory, node, now); };
 }
 
 // Exports the readable records that the primary lacks. If it may lack more, the store is kept too.

@@ -2,13 +2,13 @@
 
 namespace tandemq {
 
-WitnessStatus witness_status(const failover::WitnessDialogue& dialogue, Instant now) {
+WitnessStatus witness_status(const failover::WitnessProtocol& protocol, Instant now) {
   WitnessStatus status;
-  status.answers = dialogue.answered_at().ms > 0 && dialogue.trouble().empty();
-  status.takes_writes = !dialogue.full();
-  if (dialogue.answered_at().ms > 0) status.age_ms = ms_between(dialogue.answered_at(), now);
-  status.trouble = dialogue.concern();
-  status.record = dialogue.entry().record;
+  status.answers = protocol.answered_at().ms > 0 && protocol.trouble().empty();
+  status.takes_writes = !protocol.full();
+  if (protocol.answered_at().ms > 0) status.age_ms = ms_between(protocol.answered_at(), now);
+  status.trouble = protocol.concern();
+  status.record = protocol.entry().record;
   return status;
 }
 

@@ -7,7 +7,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kPatience_ms = 4'000;  // The command gives up after 5 s.
+constexpr std::int64_t kTimeout_ms = 4'000;  // The command gives up after 5 s.
 constexpr std::chrono::milliseconds kPromotionEvery{20};
 
 std::string shown(const Position& end) {
@@ -43,7 +43,7 @@ std::string PairRequests::known_data() const {
 void PairRequests::promote(bool force, Answered answered) {
   if (links_.leads()) return answered(failure("This node is the primary already."));
   if (promotion_) return answered(failure("This node is being promoted already."));
-  promotion_ = {std::move(answered), known_data(), node_.clock.now().plus_ms(kPatience_ms), force};
+  promotion_ = {std::move(answered), known_data(), node_.clock.now().plus_ms(kTimeout_ms), force};
   go_on_promoting();
 }
 
@@ -69,7 +69,7 @@ failover::PromotionView PairRequests::see_promotion() const {
   view.leads = links_.leads();
   view.serves = callbacks_.serves();
   view.differs = links_.receiver().standby().differs();
-  view.obstacle = parts_.listeners.obstacle();
+  view.blocker = parts_.listeners.blocker();
   if (!view.leads) view.objection = controller_.objection();
   view.refusal = controller_.refusal();
   return view;

@@ -68,12 +68,12 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
                       [this] { return controller_.must_note() && links_.receiver().outdate(); },
                       [this] { look(); }}),
       listeners_(
-          {callbacks_.try_listeners, [this](const failover::LogLine& line) { carry_out(line); }}),
+          {callbacks_.try_listeners, [this](const failover::LogLine& line) { execute(line); }}),
       switchover_(
           node_, controller_, links_, [this] { act_later(); },
           [this] { return status().failover.verdict; }),
       fence_(node_, controller_, links_,
-             {[this] { act_later(); }, [this](const failover::LogLine& line) { carry_out(line); },
+             {[this] { act_later(); }, [this](const failover::LogLine& line) { execute(line); },
               [this](const std::string& why) {
                 const std::string role(name_of(controller_.machine().role()));
                 note_role(role, failover::kFenced, role, why);
@@ -112,7 +112,7 @@ Result<void> PairService::prepare() {
   virtual_ip_.emplace(
       node_.io, vip_config_of(config), *vip,
       failover::VirtualIp::Callbacks{[this] { return node_.clock.now(); },
-                                     [this](const failover::LogLine& line) { carry_out(line); }});
+                                     [this](const failover::LogLine& line) { execute(line); }});
   const VipConfig address = vip_config_of(config);
   if (address.role_file.empty() || address.address.empty() || !vip->empty()) return {};
   keepalived_.emplace(address, [this] { return virtual_ip_->write_role(); });
@@ -149,7 +149,7 @@ failover::PairView PairService::see() const {
   failover::PairView view;
   view.now = node_.clock.now();
   view.restored = node_.data.restored;
-  view.obstacle = listeners_.obstacle();
+  view.blocker = listeners_.blocker();
   view.lacked_address = node_.counts.lacked_address;
   view.serves = callbacks_.serves();
   view.stops = callbacks_.stops();
@@ -160,7 +160,7 @@ failover::PairView PairService::see() const {
   if (keepalived_)
     view.address_gone_at = std::min(view.address_gone_at, keepalived_->fault_since());
   view.peer_has_address = about_.address_there();
-  view.peer_lacks_gateway = failover::is_gateway_blocker(about_.obstacle());
+  view.peer_lacks_gateway = failover::is_gateway_blocker(about_.blocker());
   if (node_.data.store->damage().found()) view.disk = failover::Disk::damaged;
   if (node_.disk.is_stalled()) view.disk = failover::Disk::stalled;
   view.disk_proved_at = node_.disk.proved_at();
@@ -228,14 +228,14 @@ void PairService::watch_blocker() {
   if (!node_.config().failover.vip_command.empty()) facts.address_gone_at = Instant::never();
   const bool leads = links_.leads();
   const failover::LocalFaults faults{
-      leads ? "" : listeners_.obstacle(), keepalived_ ? keepalived_->fault() : "",
+      leads ? "" : listeners_.blocker(), keepalived_ ? keepalived_->fault() : "",
       virtual_ip_->take_fails(),
       !node_.is_follower() && about_.has_other_vip(node_.config().failover.vip_address)};
   std::string found = failover::blocker_of(controller_.machine().role(), facts, faults,
                                            controller_.settings(), now);
   const bool at_once = !faults.listeners.empty() || facts.rules_differ;
   if (blocker_.update(std::move(found), at_once, leads, now)) about_.renew();
-  const bool may_be_blocked = !(leads ? about_.obstacle() : blocker_.text()).empty();
+  const bool may_be_blocked = !(leads ? about_.blocker() : blocker_.text()).empty();
   const failover::Verdict verdict =
       may_be_blocked ? status().failover.verdict : failover::Verdict{};
   const std::string text = verdict.state == failover::Verdict::State::blocked ? verdict.text() : "";
@@ -272,26 +272,26 @@ void PairService::act_later() {
     while (const auto action = controller_.next())
       std::visit(
           [this](const auto& order) {
-            if constexpr (requires { switchover_.carry_out(order); }) {
-              switchover_.carry_out(order);
-            } else if constexpr (requires { about_.carry_out(order); }) {
-              about_.carry_out(order);
+            if constexpr (requires { switchover_.execute(order); }) {
+              switchover_.execute(order);
+            } else if constexpr (requires { about_.execute(order); }) {
+              about_.execute(order);
             } else {
-              carry_out(order);
+              execute(order);
             }
           },
           *action);
   });
 }
 
-void PairService::carry_out(const failover::RoleChanged& order) {
+void PairService::execute(const failover::RoleChanged& order) {
   const failover::Machine::Change& change = order.change;
   if (!released_) virtual_ip_->take(change.to);
   note_role(std::string(name_of(change.from)), name_of(change.event),
             std::string(name_of(change.to)), std::string(change.why));
 }
 
-void PairService::carry_out(const failover::BeginTerm& order) {
+void PairService::execute(const failover::BeginTerm& order) {
   const Term seen = node_.file.state().term_seen;
   const PeerConnector::Link link = order.offered ? links_.receiver().give_link() : nullptr;
   node_.history.unserved_since(links_.receiver().last_sign());
@@ -301,23 +301,23 @@ void PairService::carry_out(const failover::BeginTerm& order) {
   if (!led) requests_.fail_promotion(led.error());
 }
 
-void PairService::carry_out(const failover::GrantWish&) {
+void PairService::execute(const failover::GrantWish&) {
   if (links_.leads()) node_.runner.run([](Primary&, Instant) {});
 }
 
-void PairService::carry_out(const failover::AskWitness& order) {
+void PairService::execute(const failover::AskWitness& order) {
   order.request.send(*witness_, [this](const WitnessOutcome& outcome) {
     controller_.witness_answered(outcome);
     look();
   });
 }
 
-void PairService::carry_out(const failover::NearMiss& order) {
+void PairService::execute(const failover::NearMiss& order) {
   ++node_.counts.near_misses;
   node_.log->debug("the primary was silent for {} ms", order.silent_ms);
 }
 
-void PairService::carry_out(const failover::LogLine& line) {
+void PairService::execute(const failover::LogLine& line) {
   const auto level = line.severity == failover::Severity::error     ? spdlog::level::err
                      : line.severity == failover::Severity::warning ? spdlog::level::warn
                                                                     : spdlog::level::info;
@@ -425,7 +425,7 @@ PairStatus PairService::status() const {
   failover.verdict = failover::verdict_of({links_.leads(), follows,
                                            status.peer.in_sync && !status.replication.outdated,
                                            controller_.settings().policy, blocker_.text(),
-                                           node_.is_follower() ? "" : about_.obstacle()});
+                                           node_.is_follower() ? "" : about_.blocker()});
   const bool is_blocked = failover.verdict.state == failover::Verdict::State::blocked;
   const std::string blocker = links_.leads() ? failover.verdict.unreachable
                               : is_blocked   ? failover.verdict.text()

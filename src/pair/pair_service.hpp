@@ -122,14 +122,14 @@ class PairService {
 
   // Those of a switchover are in PairSwitchover.
   void act_later();
-  void carry_out(const failover::RoleChanged& order);
-  void carry_out(const failover::BeginTerm& order);
-  void carry_out(const failover::GrantWish& order);
-  void carry_out(const failover::Restart& order) { restart(order.why, order.aside); }
-  void carry_out(const failover::RunFence&) { fence_.run(); }
-  void carry_out(const failover::AskWitness& order);
-  void carry_out(const failover::NearMiss& order);
-  void carry_out(const failover::LogLine& line);
+  void execute(const failover::RoleChanged& order);
+  void execute(const failover::BeginTerm& order);
+  void execute(const failover::GrantWish& order);
+  void execute(const failover::Restart& order) { restart(order.why, order.aside); }
+  void execute(const failover::RunFence&) { fence_.run(); }
+  void execute(const failover::AskWitness& order);
+  void execute(const failover::NearMiss& order);
+  void execute(const failover::LogLine& line);
 
   const NodeParts node_;
   const Callbacks callbacks_;

@@ -54,27 +54,27 @@ void PairSwitchover::await(Answered answered) {
 
 // ---------------------------------------------------------------- actions of the controller
 
-void PairSwitchover::carry_out(const failover::BeginHandover& order) {
+void PairSwitchover::execute(const failover::BeginHandover& order) {
   if (const auto begun = begin(order.reach); !begun)
     node_.log->warn("switchover: {}", begun.error().text);
 }
 
-void PairSwitchover::carry_out(const failover::OfferLead& order) {
+void PairSwitchover::execute(const failover::OfferLead& order) {
   node_.runner.run([&](Primary&, Instant) { links_.feed().offer_lead(order.reach); });
 }
 
-void PairSwitchover::carry_out(const failover::AskForLead&) {
+void PairSwitchover::execute(const failover::AskForLead&) {
   if (links_.leads()) return;
   if (const auto asked = links_.receiver().ask_to_lead(); !asked)
     node_.log->warn("switchover: {}", asked.error().text);
 }
 
-void PairSwitchover::carry_out(const failover::DeclineOffer& order) {
+void PairSwitchover::execute(const failover::DeclineOffer& order) {
   links_.receiver().decline(order.why);
   fail("This node does not lead: " + order.why);
 }
 
-void PairSwitchover::carry_out(const failover::OfferLapsed& order) {
+void PairSwitchover::execute(const failover::OfferLapsed& order) {
   fail("This node does not lead: " + order.why);
 }
 

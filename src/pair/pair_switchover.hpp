@@ -42,11 +42,11 @@ class PairSwitchover {
   void await(Answered answered);
 
   // ---- Actions of the controller.
-  void carry_out(const failover::BeginHandover& order);
-  void carry_out(const failover::OfferLead& order);
-  void carry_out(const failover::AskForLead& order);
-  void carry_out(const failover::DeclineOffer& order);
-  void carry_out(const failover::OfferLapsed& order);
+  void execute(const failover::BeginHandover& order);
+  void execute(const failover::OfferLead& order);
+  void execute(const failover::AskForLead& order);
+  void execute(const failover::DeclineOffer& order);
+  void execute(const failover::OfferLapsed& order);
 
   // ---- How it ends.
   // The primary has offered the lead on `link`, and this node has tried to lead. `seen`: see

@@ -45,7 +45,7 @@ class PeerAbout {
 
   // On a new link, or because it has changed: all is said again.
   void renew();
-  void carry_out(const failover::ReportRules&) { renew(); }
+  void execute(const failover::ReportRules&) { renew(); }
   // What is to be said now, in this version of the protocol: now and then, and when the virtual
   // address has come or gone.
   std::vector<Frame> due(Instant now, std::uint16_t version);
@@ -59,7 +59,7 @@ class PeerAbout {
   // So much is its clock ahead of ours.
   [[nodiscard]] std::int64_t clock_offset_ms() const { return clock_offset_ms_; }
   // Returns the last blocker that the peer has sent; see failover::blocker_of().
-  [[nodiscard]] const std::string& obstacle() const { return readiness_.obstacle; }
+  [[nodiscard]] const std::string& blocker() const { return readiness_.blocker; }
   // The keys of settings that are not alike on both nodes.
   [[nodiscard]] std::vector<std::string> differences() const;
   // Whether the peer has reported a virtual address that is not in this vip.address.

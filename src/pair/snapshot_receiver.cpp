@@ -11,9 +11,9 @@
 
 namespace tandemq {
 
-SnapshotReceiver::SnapshotReceiver(std::string folder, const BufferSizes& buffers,
+SnapshotReceiver::SnapshotReceiver(std::string directory, const BufferSizes& buffers,
                                    Callbacks callbacks)
-    : folder_(std::move(folder)),
+    : directory_(std::move(directory)),
       buffers_(buffers),
       callbacks_(std::move(callbacks)),
       work_(io_.get_executor()),
@@ -38,10 +38,10 @@ void SnapshotReceiver::open(const SnapshotBegin& begin) {
   target_.reset();
   store_.reset();
   std::error_code error;
-  std::filesystem::remove_all(folder_, error);
-  if (error) return fail(folder_ + " cannot be removed: " + error.message());
+  std::filesystem::remove_all(directory_, error);
+  if (error) return fail(directory_ + " cannot be removed: " + error.message());
   RocksOptions options;
-  options.folder = folder_;
+  options.directory = directory_;
   options.cache_bytes = buffers_.cache_bytes;
   options.memtable_bytes = buffers_.memtable_bytes;
   auto opened = RocksStore::open(std::move(options));

@@ -27,12 +27,12 @@ class SnapshotReceiver {
     std::function<void(const std::string& why)> failed;
   };
 
-  SnapshotReceiver(std::string folder, const BufferSizes& buffers, Callbacks callbacks);
+  SnapshotReceiver(std::string directory, const BufferSizes& buffers, Callbacks callbacks);
   ~SnapshotReceiver();
   SnapshotReceiver(const SnapshotReceiver&) = delete;
   SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
 
-  // One that goes on with what is there says so; any other begins with an empty folder.
+  // One that goes on with what is there says so; any other begins with an empty directory.
   void begin(const SnapshotBegin& begin);
   void take(SnapshotRows rows);
   // `keep`, if there is one, has to succeed before the snapshot is called installed.
@@ -43,7 +43,7 @@ class SnapshotReceiver {
   Result<void> verify(const Position& at);
   void fail(const std::string& why);
 
-  const std::string folder_;
+  const std::string directory_;
   const BufferSizes buffers_;
   Callbacks callbacks_;
 
@@ -51,7 +51,7 @@ class SnapshotReceiver {
   std::unique_ptr<RocksStore> store_;
   std::optional<SnapshotTarget> target_;
   Position at_;
-  bool whole_ = false;  // What is in the folder stays as it is.
+  bool whole_ = false;  // What is in the directory stays as it is.
 
   asio::io_context io_{1};
   asio::executor_work_guard<asio::io_context::executor_type> work_;

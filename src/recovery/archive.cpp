@@ -20,9 +20,9 @@ std::string wall_time_text() {
 
 }  // namespace
 
-Archive::Archive(std::string folder, const Store& store, const Position& end, Callbacks callbacks,
-                 std::uint64_t segment_bytes)
-    : folder_(std::move(folder)),
+Archive::Archive(std::string directory, const Store& store, const Position& end,
+                 Callbacks callbacks, std::uint64_t segment_bytes)
+    : directory_(std::move(directory)),
       store_(store),
       start_(end),
       callbacks_(std::move(callbacks)),
@@ -58,8 +58,8 @@ bool Archive::set_error(std::string text) {
 // ---------------------------------------------------------------- where the archive ends
 
 Result<void> Archive::locate() {
-  if (auto made = make_private_folder(folder_); !made) return made;
-  Result<std::vector<Segment>> segments = list_segments(folder_);
+  if (auto made = make_private_directory(directory_); !made) return made;
+  Result<std::vector<Segment>> segments = list_segments(directory_);
   if (!segments) return tl::unexpected(segments.error());
   SegmentEnd end;
   const auto last = find_end(*segments, end);
@@ -170,13 +170,13 @@ void Archive::begin_at(Lsn lsn) {
 
 // A segment without one whole record.
 Result<void> Archive::set_aside(const Segment& segment) {
-  const std::string aside = folder_ + "/damaged-" + wall_time_text();
+  const std::string aside = directory_ + "/damaged-" + wall_time_text();
   std::error_code error;
   fs::create_directories(aside, error);
   if (!error) fs::rename(segment.path, fs::path(aside) / fs::path(segment.path).filename(), error);
   if (error) return failure(aside + " cannot take a damaged segment: " + error.message());
   callbacks_.news("a segment of the archive without a whole record was moved to " + aside);
-  return sync_folder(folder_);
+  return sync_directory(directory_);
 }
 
 // ---------------------------------------------------------------- copying
@@ -218,9 +218,9 @@ Result<void> Archive::flush() {
 }
 
 Result<void> Archive::open_segment() {
-  Result<void> done = file_.open(segment_path(folder_, frames_first_, timeline_), 0);
+  Result<void> done = file_.open(segment_path(directory_, frames_first_, timeline_), 0);
   if (done) done = file_.append(segment_header(frames_first_));
-  if (done) done = sync_folder(folder_);
+  if (done) done = sync_directory(directory_);
   return done;
 }
 

@@ -1,6 +1,6 @@
-// Archive: a copy of the whole log in a folder of segments (recovery/segment.hpp), for
+// Archive: a copy of the whole log in a directory of segments (recovery/segment.hpp), for
 // point-in-time restore. It copies missing records from the store, so it never delays a commit. If
-// the folder cannot be written, the error is logged and the copy is retried. Meanwhile the log
+// the directory cannot be written, the error is logged and the copy is retried. Meanwhile the log
 // keeps the missing records (synced_lsn()). Deleting old segments is left to the operator.
 //
 // If the log does not continue the newest timeline, a new one begins (recovery/timeline.hpp).
@@ -33,7 +33,7 @@ class Archive {
   };
 
   // `end` is where the store's log ends now.
-  Archive(std::string folder, const Store& store, const Position& end, Callbacks callbacks,
+  Archive(std::string directory, const Store& store, const Position& end, Callbacks callbacks,
           std::uint64_t segment_bytes = kSegmentBytes);
 
   // Copies the next records from the store's log, about kStepBytes, and forces them to the disk.
@@ -60,7 +60,7 @@ class Archive {
   Result<void> flush();
   Result<void> open_segment();
 
-  const std::string folder_;
+  const std::string directory_;
   const Store& store_;
   const Position start_;  // Where the log ended when this was built.
   Callbacks callbacks_;

@@ -40,13 +40,13 @@ std::string string_of(const Json& json, const char* key) {
   return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
-Result<Backup> fill(const RocksStore& store, const std::string& folder, const std::string& node,
+Result<Backup> fill(const RocksStore& store, const std::string& directory, const std::string& node,
                     Instant now, const std::function<void(const std::string&)>& progress) {
-  const std::string copy = folder + "/store";
+  const std::string copy = directory + "/store";
   progress("copying the store");
   if (auto copied = store.checkpoint(copy); !copied) return tl::unexpected(copied.error());
   progress("verifying the copy");
-  const auto verified = verify_folder(copy, progress);
+  const auto verified = verify_directory(copy, progress);
   if (!verified) return tl::unexpected(verified.error());
   if (!verified->sound())
     return failure("the copy is not sound, and neither is the store: " + report_of(*verified));
@@ -58,32 +58,32 @@ Result<Backup> fill(const RocksStore& store, const std::string& folder, const st
   backup.sessions = verified->sessions;
   backup.messages = verified->messages;
   backup.digest = verified->digest;
-  Result<void> written = sync_folder(copy);
-  if (written) written = write_file(folder + "/backup.json", text_of(backup));
-  if (written) written = sync_folder(folder);
+  Result<void> written = sync_directory(copy);
+  if (written) written = write_file(directory + "/backup.json", text_of(backup));
+  if (written) written = sync_directory(directory);
   if (!written) return tl::unexpected(written.error());
   return backup;
 }
 
 }  // namespace
 
-Result<Backup> create_backup(const RocksStore& store, const std::string& folder,
+Result<Backup> create_backup(const RocksStore& store, const std::string& directory,
                              const std::string& node, Instant now,
                              const std::function<void(const std::string&)>& progress) {
-  if (auto made = make_empty_folder(folder); !made) return tl::unexpected(made.error());
-  auto backup = fill(store, folder, node, now, progress);
+  if (auto made = make_empty_directory(directory); !made) return tl::unexpected(made.error());
+  auto backup = fill(store, directory, node, now, progress);
   if (!backup) {
     std::error_code ignored;  // What cannot be removed has no backup.json.
-    fs::remove_all(folder + "/store", ignored);
-    fs::remove(folder + "/backup.json", ignored);
+    fs::remove_all(directory + "/store", ignored);
+    fs::remove(directory + "/backup.json", ignored);
   }
   return backup;
 }
 
-Result<Backup> read_backup(const std::string& folder) {
-  const std::string path = folder + "/backup.json";
+Result<Backup> read_backup(const std::string& directory) {
+  const std::string path = directory + "/backup.json";
   const Result<std::string> text = read_file(path);
-  if (!text) return failure(folder + " holds no backup: " + text.error().text);
+  if (!text) return failure(directory + " holds no backup: " + text.error().text);
   return parse_backup(*text, path);
 }
 

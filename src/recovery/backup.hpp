@@ -1,8 +1,8 @@
-// Backup: a copy of a store in its own folder, taken while the broker is running. A backup is
+// Backup: a copy of a store in its own directory, taken while the broker is running. A backup is
 // complete only after a test recovery from it has succeeded.
 //
 //   DIR/store/        the copy; shares files with the original where the file system allows it
-//   DIR/backup.json   written last: without it the folder holds no backup
+//   DIR/backup.json   written last: without it the directory holds no backup
 //     format, created_at (ms), node, version, position {term, term_node, lsn, chain}, sessions,
 //     messages, digest
 //
@@ -32,14 +32,14 @@ struct Backup {
   std::uint64_t digest = 0;  // Of the State.
 };
 
-// `folder` must not exist or be empty. The error leaves nothing in it.
-Result<Backup> create_backup(const RocksStore& store, const std::string& folder,
+// `directory` must not exist or be empty. The error leaves nothing in it.
+Result<Backup> create_backup(const RocksStore& store, const std::string& directory,
                              const std::string& node, Instant now,
                              const std::function<void(const std::string&)>& progress);
 
 // Parses the text of backup.json. The error names `path`.
 Result<Backup> parse_backup(const std::string& text, const std::string& path);
 // What backup.json says.
-Result<Backup> read_backup(const std::string& folder);
+Result<Backup> read_backup(const std::string& directory);
 
 }  // namespace tandemq

@@ -37,7 +37,7 @@ Result<void> write_backup_status(const std::string& data_dir,
   std::error_code error;
   std::filesystem::remove(path, error);
   if (error) return failure(path + " cannot be removed: " + error.message());
-  return sync_folder(data_dir);
+  return sync_directory(data_dir);
 }
 
 }  // namespace tandemq

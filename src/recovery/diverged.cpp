@@ -53,8 +53,8 @@ void count(const OpenedRecord& record, DivergedTail& tail) {
     if (std::holds_alternative<MessageStored>(mutation)) ++tail.messages;
 }
 
-DivergedTail read_data(const std::string& folder, DivergedTail tail) {
-  const std::string path = folder + "/" + tail.name;
+DivergedTail read_data(const std::string& directory, DivergedTail tail) {
+  const std::string path = directory + "/" + tail.name;
   tail.whole = true;
   tail.last = std::exchange(tail.first, 1);
   std::error_code error;
@@ -71,10 +71,10 @@ DivergedTail read_data(const std::string& folder, DivergedTail tail) {
   return tail;
 }
 
-DivergedTail read_tail(const std::string& folder, DivergedTail tail) {
-  if (is_data(tail.name)) return read_data(folder, std::move(tail));
+DivergedTail read_tail(const std::string& directory, DivergedTail tail) {
+  if (is_data(tail.name)) return read_data(directory, std::move(tail));
   DivergedReader reader;
-  const auto opened = reader.open(folder + "/" + tail.name);
+  const auto opened = reader.open(directory + "/" + tail.name);
   tail.bytes = reader.bytes();
   if (!opened) {
     tail.damage = opened.error().text;
@@ -91,14 +91,14 @@ DivergedTail read_tail(const std::string& folder, DivergedTail tail) {
 }  // namespace
 
 Result<std::string> export_diverged(const Store& store, Lsn from, const Position& end,
-                                    const std::string& folder) {
-  return export_diverged(std::bind_front(&Store::read, &store), from, end, folder);
+                                    const std::string& directory) {
+  return export_diverged(std::bind_front(&Store::read, &store), from, end, directory);
 }
 
 Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const Position& end,
-                                    const std::string& folder) {
-  if (auto made = make_private_folder(folder); !made) return tl::unexpected(made.error());
-  const std::string path = folder + "/" + name_of(end.term.counter, from);
+                                    const std::string& directory) {
+  if (auto made = make_private_directory(directory); !made) return tl::unexpected(made.error());
+  const std::string path = directory + "/" + name_of(end.term.counter, from);
   const std::string unfinished = path + std::string(kUnfinished);
   std::string bytes = segment_header(from);
   GrowingFile file;
@@ -115,15 +115,15 @@ Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const 
   std::error_code error;
   std::filesystem::rename(unfinished, path, error);
   if (error) return failure(path + " cannot be made: " + error.message());
-  if (auto synced = sync_folder(folder); !synced) return tl::unexpected(synced.error());
+  if (auto synced = sync_directory(directory); !synced) return tl::unexpected(synced.error());
   return path;
 }
 
-Result<void> keep_data(const RocksStore& store, const Position& end, const std::string& folder,
+Result<void> keep_data(const RocksStore& store, const Position& end, const std::string& directory,
                        const std::string& node, Instant now) {
-  const std::string path = folder + "/" + name_of(end.term.counter, end.lsn, kDataPrefix);
+  const std::string path = directory + "/" + name_of(end.term.counter, end.lsn, kDataPrefix);
   if (const auto kept = read_backup(path); kept && kept->position == end) return {};
-  if (auto made = make_private_folder(folder); !made) return made;
+  if (auto made = make_private_directory(directory); !made) return made;
   std::error_code error;
   std::filesystem::remove_all(path, error);  // The process ended before it was whole.
   if (error) return failure(path + " cannot be removed: " + error.message());
@@ -134,43 +134,43 @@ Result<void> keep_data(const RocksStore& store, const Position& end, const std::
   return failure("the store does not hold all of the log yet");
 }
 
-Result<std::vector<DivergedTail>> list_diverged(const std::string& folder) {
+Result<std::vector<DivergedTail>> list_diverged(const std::string& directory) {
   std::vector<DivergedTail> tails;
   std::error_code error;
-  if (!std::filesystem::exists(folder, error) && !error) return tails;
-  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
+  if (!std::filesystem::exists(directory, error) && !error) return tails;
+  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error)) {
     DivergedTail tail;
     tail.name = entry->path().filename().string();
     const auto named = parse_name(tail.name);
     if (!named) continue;
     std::tie(tail.term, tail.first) = *named;
-    tails.push_back(read_tail(folder, std::move(tail)));
+    tails.push_back(read_tail(directory, std::move(tail)));
   }
-  if (error) return failure(folder + " cannot be read: " + error.message());
+  if (error) return failure(directory + " cannot be read: " + error.message());
   std::sort(tails.begin(), tails.end(), [](const DivergedTail& a, const DivergedTail& b) {
     return std::tie(a.term, a.first) < std::tie(b.term, b.first);
   });
   return tails;
 }
 
-Result<std::string> diverged_path(const std::string& folder, const std::string& name) {
+Result<std::string> diverged_path(const std::string& directory, const std::string& name) {
   if (!parse_name(name))
     return failure("'" + name + "' is not a name that 'tandemqctl diverged list' shows.");
-  std::string path = folder + "/" + name;
+  std::string path = directory + "/" + name;
   std::error_code error;
   if (!std::filesystem::exists(path, error))
     return failure("There is no '" + name + "' here: see 'tandemqctl diverged list'.");
   return path;
 }
 
-Result<void> delete_diverged(const std::string& folder, const std::string& name) {
-  const auto path = diverged_path(folder, name);
+Result<void> delete_diverged(const std::string& directory, const std::string& name) {
+  const auto path = diverged_path(directory, name);
   if (!path) return tl::unexpected(path.error());
   std::error_code error;
   std::filesystem::remove_all(*path, error);
   if (error) return failure(*path + " cannot be deleted: " + error.message());
-  return sync_folder(folder);
+  return sync_directory(directory);
 }
 
 // ---------------------------------------------------------------- DivergedReader
@@ -193,7 +193,7 @@ Result<void> DivergedReader::open(const std::string& path) {
 
 Result<void> DivergedReader::open_data() {
   RocksOptions options;
-  options.folder = path_ + "/store";
+  options.directory = path_ + "/store";
   options.create_if_missing = false;
   const auto store = RocksStore::open(std::move(options));
   if (!store) return tl::unexpected(store.error());

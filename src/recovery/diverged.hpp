@@ -24,23 +24,23 @@
 
 namespace tandemq {
 
-// The records of the log from `from` on, in a new file of the folder, which is made if it is not
+// The records of the log from `from` on, in a new file of the directory, which is made if it is not
 // there: its path. The log ends at `end`.
 Result<std::string> export_diverged(const Store& store, Lsn from, const Position& end,
-                                    const std::string& folder);
+                                    const std::string& directory);
 // The same for a log that is read as by Store::read().
 using LogReading = std::function<Result<void>(Lsn, const std::function<bool(Lsn, ByteView)>&)>;
 Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const Position& end,
-                                    const std::string& folder);
+                                    const std::string& directory);
 
-// The whole store, whose log ends at `end`, in the folder. Takes little room at first: it shares
+// The whole store, whose log ends at `end`, in the directory. Takes little room at first: it shares
 // files. Any thread; the store's owner goes on working.
-Result<void> keep_data(const RocksStore& store, const Position& end, const std::string& folder,
+Result<void> keep_data(const RocksStore& store, const Position& end, const std::string& directory,
                        const std::string& node, Instant now);
 
 struct DivergedTail {
   bool whole = false;  // Everything, and not the end of a log alone.
-  std::string name;    // Of the file, without the folder.
+  std::string name;    // Of the file, without the directory.
   std::uint64_t term = 0;
   Lsn first = 0;
   Lsn last = 0;
@@ -52,11 +52,11 @@ struct DivergedTail {
   std::string damage;  // A sentence; then the counts are about what stands before it.
 };
 
-// By term, then by their first record; none if there is no folder. Reads every file.
-Result<std::vector<DivergedTail>> list_diverged(const std::string& folder);
+// By term, then by their first record; none if there is no directory. Reads every file.
+Result<std::vector<DivergedTail>> list_diverged(const std::string& directory);
 // Fails if `name` is not a valid name for a tail, or if no such tail exists.
-Result<std::string> diverged_path(const std::string& folder, const std::string& name);
-Result<void> delete_diverged(const std::string& folder, const std::string& name);
+Result<std::string> diverged_path(const std::string& directory, const std::string& name);
+Result<void> delete_diverged(const std::string& directory, const std::string& name);
 
 // Reads a tail record by record, so that none is too large for the memory. Of whole data it gives
 // the retained messages, a record each; sessions come back with `backup restore`.

@@ -107,7 +107,7 @@ class Restorer {
     std::error_code error;
     fs::remove_all(fresh_, error);  // Of a restore that was interrupted.
     if (error) return failure(fresh_ + " cannot be removed: " + error.message());
-    if (auto made = make_private_folder(fresh_); !made) return made;
+    if (auto made = make_private_directory(fresh_); !made) return made;
     if (order_.unpack) {
       progress_("unpacking the backup");
       return order_.unpack(fresh_).map([this](const Backup& backup) { result_.backup = backup; });
@@ -116,19 +116,19 @@ class Restorer {
     const std::string source = backup_store_.for_owner();
     if (auto plain = check_no_links(source); !plain) return plain;
     std::uint64_t reported = 0;
-    return copy_folder(source, fresh_, target_.owner(),
-                       [&](std::uint64_t done, std::uint64_t total) {
-                         if (done < reported + kTellEveryBytes) return;
-                         reported = done;
-                         progress_("copying the backup: " + std::to_string(done >> 20U) + " of " +
-                                   std::to_string(total >> 20U) + " MB");
-                       });
+    return copy_directory(source, fresh_, target_.owner(),
+                          [&](std::uint64_t done, std::uint64_t total) {
+                            if (done < reported + kTellEveryBytes) return;
+                            reported = done;
+                            progress_("copying the backup: " + std::to_string(done >> 20U) +
+                                      " of " + std::to_string(total >> 20U) + " MB");
+                          });
   }
 
   // Appends what was archived behind the backup.
   Result<void> go_on() {
     RocksOptions options;
-    options.folder = fresh_;
+    options.directory = fresh_;
     options.create_if_missing = false;
     auto store = RocksStore::open(std::move(options));
     if (!store) return tl::unexpected(store.error());
@@ -190,7 +190,7 @@ class Restorer {
 
   Result<void> verify() {
     progress_("verifying");
-    const auto verified = verify_folder(fresh_, progress_);
+    const auto verified = verify_directory(fresh_, progress_);
     if (!verified) return tl::unexpected(verified.error());
     if (!verified->sound()) return failure("the backup is damaged:\n" + report_of(*verified));
     if (result_.archived == 0 && verified->digest != result_.backup.digest)
@@ -206,7 +206,7 @@ class Restorer {
   // store.new takes the place of store when there is none, here or at the next start of a node.
   Result<void> put_in_place() {
     Result<void> done = write_file(fresh_ + "/" + kMark, "");
-    if (done) done = sync_folder(fresh_);
+    if (done) done = sync_directory(fresh_);
     if (!done) return done;
     const std::string aside = path("quarantine") + "/" + std::to_string(order_.now.ms);
     const bool old = exists(path("store"));
@@ -221,7 +221,7 @@ class Restorer {
     if (done) done = move(fresh_, path("store.new"));
     if (done && old) done = move(path("store"), aside + "/store");
     if (done) done = move(path("store.new"), path("store"));
-    if (done) done = sync_folder(data_dir_);
+    if (done) done = sync_directory(data_dir_);
     if (!done) {
       const std::string rest = undo_moves();
       fs::remove(aside, error);  // Only if it is empty.
@@ -248,7 +248,7 @@ class Restorer {
       if (error) break;
       moves_.pop_back();
     }
-    const Result<void> synced = sync_folder(data_dir_);
+    const Result<void> synced = sync_directory(data_dir_);
     left_changed_ = error || !synced;
     if (!error) return synced ? "" : ". The files were moved back, but " + synced.error().text;
     std::string text = ". Undoing that has failed too: " + error.message() +
@@ -285,7 +285,7 @@ Result<void> forget_restored(const std::string& data_dir) {
   std::error_code error;
   fs::remove(mark_of(data_dir), error);
   if (error) return failure(mark_of(data_dir) + " cannot be removed: " + error.message());
-  return sync_folder(data_dir + "/store");
+  return sync_directory(data_dir + "/store");
 }
 
 Result<Restored> restore_backup(const RestoreOrder& order,

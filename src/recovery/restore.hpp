@@ -16,7 +16,7 @@
 namespace tandemq {
 
 struct RestoreOrder {
-  std::string backup;  // Its folder.
+  std::string backup;  // Its directory.
   // Replaces `backup`: creates the files of the store in a directory, as the owner of data.dir.
   std::function<Result<Backup>(const std::string& directory)> unpack;
   std::string data_dir;

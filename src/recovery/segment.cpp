@@ -35,20 +35,20 @@ std::optional<Segment> segment_at(const std::filesystem::path& path) {
 
 }  // namespace
 
-std::string segment_path(const std::string& folder, Lsn first, std::uint32_t timeline) {
+std::string segment_path(const std::string& directory, Lsn first, std::uint32_t timeline) {
   const std::string digits = std::to_string(first);
-  return folder + "/" + std::string(kPrefix) + std::string(kDigits - digits.size(), '0') + digits +
-         (timeline == 1 ? "" : "-" + std::to_string(timeline)) + std::string(kSuffix);
+  return directory + "/" + std::string(kPrefix) + std::string(kDigits - digits.size(), '0') +
+         digits + (timeline == 1 ? "" : "-" + std::to_string(timeline)) + std::string(kSuffix);
 }
 
-Result<std::vector<Segment>> list_segments(const std::string& folder) {
+Result<std::vector<Segment>> list_segments(const std::string& directory) {
   std::vector<Segment> segments;
   std::error_code error;
-  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
+  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error)) {
     if (auto segment = segment_at(entry->path())) segments.push_back(std::move(*segment));
   }
-  if (error) return failure(folder + " cannot be read: " + error.message());
+  if (error) return failure(directory + " cannot be read: " + error.message());
   std::sort(segments.begin(), segments.end(), [](const Segment& a, const Segment& b) {
     return std::pair(a.timeline, a.first) < std::pair(b.timeline, b.first);
   });

@@ -29,9 +29,9 @@ struct Segment {
   std::uint32_t timeline = 1;
 };
 
-std::string segment_path(const std::string& folder, Lsn first, std::uint32_t timeline = 1);
-// Sorted by timeline, then by first record. Other files in the folder are ignored.
-Result<std::vector<Segment>> list_segments(const std::string& folder);
+std::string segment_path(const std::string& directory, Lsn first, std::uint32_t timeline = 1);
+// Sorted by timeline, then by first record. Other files in the directory are ignored.
+Result<std::vector<Segment>> list_segments(const std::string& directory);
 
 std::string segment_header(Lsn first);
 // Returns the first lsn. Fails if `header`, the start of the file at `path`, is not a segment

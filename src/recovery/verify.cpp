@@ -96,10 +96,10 @@ Verification verify_store(const Store& store,
   return Verifier(store, progress).run();
 }
 
-Result<Verification> verify_folder(const std::string& folder,
-                                   const std::function<void(const std::string&)>& progress) {
+Result<Verification> verify_directory(const std::string& directory,
+                                      const std::function<void(const std::string&)>& progress) {
   RocksOptions options;
-  options.folder = folder;
+  options.directory = directory;
   options.create_if_missing = false;
   options.may_rebuild = false;
   std::set<std::string> skipped;  // Each is met several times.

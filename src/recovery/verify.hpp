@@ -34,10 +34,10 @@ struct Verification {
 Verification verify_store(const Store& store,
                           const std::function<void(const std::string&)>& progress);
 
-// Opens the store in `folder`, which no process may use; what cannot be read is in the damage. The
-// error: it cannot be opened at all, or is damaged as a whole.
-Result<Verification> verify_folder(const std::string& folder,
-                                   const std::function<void(const std::string&)>& progress);
+// Opens the store in `directory`, which no process may use; what cannot be read is in the damage.
+// The error: it cannot be opened at all, or is damaged as a whole.
+Result<Verification> verify_directory(const std::string& directory,
+                                      const std::function<void(const std::string&)>& progress);
 
 // The first few findings, as sentences.
 std::string report_of(const Verification& verification);

@@ -34,7 +34,7 @@ struct SinkLink::Wire : std::enable_shared_from_this<Wire> {
   Wire(SinkLink& owner, std::shared_ptr<ClientStream> to, std::optional<std::string> password)
       : link(&owner),
         stream(std::move(to)),
-        dialogue(owner.settings_, std::move(password), wall_clock()),
+        protocol(owner.settings_, std::move(password), wall_clock()),
         timer(owner.io_),
         buffer(kInputBytes, '\0') {}
 
@@ -51,20 +51,20 @@ struct SinkLink::Wire : std::enable_shared_from_this<Wire> {
 
   void go_on() {
     if (link == nullptr) return;
-    if (std::vector<SinkRow> rows = dialogue.take_rows(); !rows.empty())
+    if (std::vector<SinkRow> rows = protocol.take_rows(); !rows.empty())
       link->callbacks_.rows(std::move(rows));
-    for (const mqtt::Packet& packet : dialogue.take_packets())
+    for (const mqtt::Packet& packet : protocol.take_packets())
       mqtt::encode(packet, mqtt::Version::v5, unsent);
-    for (const std::string& warning : dialogue.take_warnings()) link->callbacks_.warn(warning);
-    if (dialogue.serves() && (!served || unsubscribed != dialogue.unsubscribed())) {
+    for (const std::string& warning : protocol.take_warnings()) link->callbacks_.warn(warning);
+    if (protocol.serves() && (!served || unsubscribed != protocol.unsubscribed())) {
       served = true;
-      unsubscribed = dialogue.unsubscribed();
+      unsubscribed = protocol.unsubscribed();
       link->callbacks_.changed();
     }
-    if (!dialogue.end().empty()) {
+    if (!protocol.end().empty()) {
       SinkLink* const owner = link;
       close();
-      return owner->ended(dialogue.end(), dialogue.was_refused());
+      return owner->ended(protocol.end(), protocol.was_refused());
     }
     send();
     read();
@@ -98,28 +98,28 @@ struct SinkLink::Wire : std::enable_shared_from_this<Wire> {
   void take_packets() {
     const Instant now = wall_clock();
     std::size_t taken = 0;
-    while (dialogue.end().empty()) {
+    while (protocol.end().empty()) {
       const ByteView rest = ByteView(input).substr(taken);
       const mqtt::Frame frame = mqtt::cut_frame(rest, mqtt::kPacketSizeMax);
       if (frame.status == mqtt::FrameStatus::need_more) break;
       auto packet = mqtt::decode(rest.substr(0, frame.size), mqtt::Version::v5);
       if (!packet)
-        return dialogue.fail("the broker sends a packet that is not valid: " + packet.error().why);
+        return protocol.fail("the broker sends a packet that is not valid: " + packet.error().why);
       taken += frame.size;
-      dialogue.take(std::move(*packet), now);
+      protocol.take(std::move(*packet), now);
     }
     input.erase(0, taken);
   }
 
   void check(const asio::error_code& error) {
-    if (error) dialogue.fail("the connection is closed: " + error.message());
+    if (error) protocol.fail("the connection is closed: " + error.message());
   }
 
   void tick() {
     timer.expires_after(std::chrono::seconds(1));
     timer.async_wait([self = shared_from_this()](const asio::error_code& error) {
       if (error || self->link == nullptr) return;
-      self->dialogue.tick(wall_clock(), self->reading);
+      self->protocol.tick(wall_clock(), self->reading);
       self->tick();
       self->go_on();
     });
@@ -127,7 +127,7 @@ struct SinkLink::Wire : std::enable_shared_from_this<Wire> {
 
   SinkLink* link;  // Null: closed.
   const std::shared_ptr<ClientStream> stream;
-  SinkDialogue dialogue;
+  SinkProtocol protocol;
   asio::steady_timer timer;
   std::string buffer;
   std::string input;    // Of which no packet is complete.
@@ -156,13 +156,13 @@ bool SinkLink::connected() const {
 
 void SinkLink::acknowledge(const std::vector<std::uint16_t>& packet_ids) {
   if (!wire_) return;
-  wire_->dialogue.acknowledge(packet_ids);
+  wire_->protocol.acknowledge(packet_ids);
   wire_->go_on();
 }
 
 void SinkLink::report(mqtt::SinkReport kind, const std::string& text) {
   if (std::exchange(reports_[kind], text) == text || !wire_) return;
-  wire_->dialogue.report(kind, text);
+  wire_->protocol.report(kind, text);
   wire_->go_on();
 }
 
@@ -194,7 +194,7 @@ void SinkLink::begin(const std::shared_ptr<ClientStream>& stream) {
     password = std::move(*line);
   }
   wire_ = std::make_shared<Wire>(*this, stream, std::move(password));
-  for (const auto& [kind, text] : reports_) wire_->dialogue.report(kind, text);
+  for (const auto& [kind, text] : reports_) wire_->protocol.report(kind, text);
   wire_->run();
 }
 

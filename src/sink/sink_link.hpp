@@ -1,5 +1,5 @@
 // SinkLink: the connection to the broker, as long as the process runs: it dials, lets a
-// SinkDialogue talk, and tries again when the connection is lost. On the standby of a pair nothing
+// SinkProtocol talk, and tries again when the connection is lost. On the standby of a pair nothing
 // listens, so it tries each half second until this node leads. Owned by a SinkService; one
 // io_context, one thread.
 #pragma once
@@ -7,7 +7,7 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "outbound/dialer.hpp"
-#include "sink/sink_dialogue.hpp"
+#include "sink/sink_protocol.hpp"
 #include "sink/sink_settings.hpp"
 
 #include <cstdint>
@@ -43,7 +43,7 @@ class SinkLink {
   // Reports the problem to the broker, also on later connections. An empty text ends it.
   void report(mqtt::SinkReport kind, const std::string& text);
   [[nodiscard]] bool connected() const;
-  [[nodiscard]] std::string unsubscribed() const;  // See SinkDialogue::unsubscribed().
+  [[nodiscard]] std::string unsubscribed() const;  // See SinkProtocol::unsubscribed().
   [[nodiscard]] const std::string& why() const { return why_; }  // It is not connected.
 
  private:

@@ -262,7 +262,7 @@ void LogFiles::begin_file(Lsn first) {
   const std::size_t older = files_.size() - (replaces ? 1 : 0);
   const LogFileHeader header{new_salt(), older > 0 ? files_[older - 1].salt : kNoSalt};
   ensure_done(put_whole_file(path_of(first), log_file_header(first, header)));
-  sync_path(options_.folder);
+  sync_path(options_.directory);
   {
     const std::scoped_lock lock(mutex_);
     files_.resize(older);
@@ -284,7 +284,7 @@ void LogFiles::open_end() {
   const std::string path = end_path();
   if (::access(path.c_str(), F_OK) != 0) {
     ensure_done(put_whole_file(path, encode_log_end({})));
-    sync_path(options_.folder);
+    sync_path(options_.directory);
   }
   const auto file = own(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
   const std::scoped_lock lock(end_mutex_);
@@ -298,7 +298,7 @@ void LogFiles::drop_newest() {
     files_.pop_back();
     newest_.reset();
   }
-  sync_path(options_.folder);
+  sync_path(options_.directory);
 }
 
 // By a copy, because a backup may share the file and others may be reading it.
@@ -319,7 +319,7 @@ Result<void> LogFiles::shorten_newest(Lsn from) {
   sync_path(copy);
   fs::rename(copy, place.path, error);
   if (error) end_for_disk(error.message());
-  sync_path(options_.folder);
+  sync_path(options_.directory);
   {
     const std::scoped_lock lock(mutex_);
     File& newest = files_.back();
@@ -330,7 +330,7 @@ Result<void> LogFiles::shorten_newest(Lsn from) {
   return {};
 }
 
-Result<void> LogFiles::copy_to(const std::string& folder) const {
+Result<void> LogFiles::copy_to(const std::string& directory) const {
   std::vector<std::string> paths;
   std::uint64_t newest_size = 0;  // What lies behind it may change during the copy.
   LogEnd end;
@@ -345,7 +345,7 @@ Result<void> LogFiles::copy_to(const std::string& folder) const {
   }
   std::error_code error;
   for (std::size_t i = 0; i < paths.size() && !error; ++i) {
-    const std::string copy = folder + "/" + fs::path(paths[i]).filename().string();
+    const std::string copy = directory + "/" + fs::path(paths[i]).filename().string();
     const bool grows = i + 1 == paths.size();
     if (!grows) fs::create_hard_link(paths[i], copy, error);
     if (!grows && !error) continue;
@@ -354,9 +354,9 @@ Result<void> LogFiles::copy_to(const std::string& folder) const {
     if (!error && grows) fs::resize_file(copy, newest_size, error);
     if (!error) sync_path(copy);
   }
-  if (!error && !put_whole_file(folder + "/" + kLogEndFile, encode_log_end(end)))
+  if (!error && !put_whole_file(directory + "/" + kLogEndFile, encode_log_end(end)))
     error.assign(errno, std::generic_category());
-  if (error) return failure("the log cannot be copied to " + folder + ": " + error.message());
+  if (error) return failure("the log cannot be copied to " + directory + ": " + error.message());
   return {};
 }
 

@@ -1,4 +1,4 @@
-// LogFiles: the log of a store, as files of its folder (log_file.hpp), each of which is written
+// LogFiles: the log of a store, as files of its directory (log_file.hpp), each of which is written
 // once and deleted as a whole. records-00000000000000000017 begins with record 17 and ends before
 // the first record of the next file. The file log-end (log_end.hpp) says how far the log must
 // reach. One thread appends, trims and cuts. sync(), read() and copy_to() are for any thread.
@@ -33,7 +33,7 @@ class LogFiles {
   using Visit = std::function<bool(Lsn, ByteView)>;
 
   struct Options {
-    std::string folder;
+    std::string directory;
     // Gets a sentence for each part that cannot be read and is skipped. Null: damage is an error.
     std::function<void(const std::string&)> skipped;
     std::uint64_t file_bytes = kFileBytes;
@@ -58,8 +58,8 @@ class LogFiles {
   Result<void> cut(Lsn from);
   // No file is deleted while it exists.
   [[nodiscard]] std::shared_ptr<const void> hold() const { return held_; }
-  // To another folder, held meanwhile. The same files where the file system can share them.
-  Result<void> copy_to(const std::string& folder) const;
+  // To another directory, held meanwhile. The same files where the file system can share them.
+  Result<void> copy_to(const std::string& directory) const;
 
   [[nodiscard]] Lsn first_lsn() const { return first_lsn_.load(); }
   [[nodiscard]] Lsn last_lsn() const { return last_lsn_.load(); }
@@ -99,7 +99,7 @@ class LogFiles {
   Result<void> damage_found(const std::string& sentence) const;
 
   [[nodiscard]] std::string path_of(Lsn first) const;
-  [[nodiscard]] std::string end_path() const { return options_.folder + "/" + kLogEndFile; }
+  [[nodiscard]] std::string end_path() const { return options_.directory + "/" + kLogEndFile; }
   [[nodiscard]] Place place_of(Lsn lsn) const;
   // Visits the records of one file from `next` on, and advances it. False if the visitor stopped.
   Result<bool> read_file_from(Lsn& next, Lsn end, const Visit& visit) const;

@@ -82,13 +82,13 @@ bool LogFiles::is_file_of_log(const std::string& path) {
 
 std::string LogFiles::path_of(Lsn first) const {
   const std::string digits = std::to_string(first);
-  return options_.folder + "/" + std::string(kFilePrefix) +
+  return options_.directory + "/" + std::string(kFilePrefix) +
          std::string(kFileDigits - digits.size(), '0') + digits;
 }
 
 void LogFiles::find_files(Findings& findings) {
   std::error_code error;
-  for (std::filesystem::directory_iterator entry(options_.folder, error), end;
+  for (std::filesystem::directory_iterator entry(options_.directory, error), end;
        !error && entry != end; entry.increment(error)) {
     const auto first = first_lsn_of(entry->path().filename().native());
     if (!first) continue;
@@ -97,7 +97,7 @@ void LogFiles::find_files(Findings& findings) {
     findings.add_error(entry->path(), unknown.value());
     files_.push_back({*first, unknown ? 0 : size, kLostSalt, {}});
   }
-  if (error) findings.blocker = options_.folder + " cannot be read: " + error.message();
+  if (error) findings.blocker = options_.directory + " cannot be read: " + error.message();
   std::sort(files_.begin(), files_.end(),
             [](const File& a, const File& b) { return a.first < b.first; });
 }
@@ -153,7 +153,7 @@ void LogFiles::read_headers(const std::optional<LogEnd>& end, Findings& findings
 Lsn LogFiles::scan_newest(Lsn required, Findings& findings) {
   if (files_.empty()) {
     if (required > 0)
-      findings.damage.push_back("all files of the log in " + options_.folder +
+      findings.damage.push_back("all files of the log in " + options_.directory +
                                 " are missing; its last record was " + std::to_string(required));
     return 0;
   }

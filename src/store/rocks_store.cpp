@@ -95,14 +95,14 @@ void RocksStore::write_tables(const TableChanges& changes) {
 }
 
 // The tables first: the log that is copied behind them leads on from where they stand.
-Result<void> RocksStore::checkpoint(const std::string& folder) const {
+Result<void> RocksStore::checkpoint(const std::string& directory) const {
   const auto log = log_->hold();
   rocksdb::Checkpoint* made = nullptr;
   rocksdb::Status status = rocksdb::Checkpoint::Create(db_.get(), &made);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
-  if (status.ok()) status = checkpoint->CreateCheckpoint(folder);
-  if (status.ok()) return log_->copy_to(folder);
-  return failure("the store cannot be copied to " + folder + ": " + status.ToString());
+  if (status.ok()) status = checkpoint->CreateCheckpoint(directory);
+  if (status.ok()) return log_->copy_to(directory);
+  return failure("the store cannot be copied to " + directory + ": " + status.ToString());
 }
 
 StoreInfo RocksStore::info() const {
@@ -112,7 +112,7 @@ StoreInfo RocksStore::info() const {
   info.log_bytes = log_bytes();
   for (std::size_t i = 0; i < kTableCount; ++i) info.tables[i] = table_info(static_cast<Table>(i));
   std::error_code gone;  // A file that is deleted meanwhile counts nothing.
-  for (const auto& entry : std::filesystem::directory_iterator(options_.folder, gone)) {
+  for (const auto& entry : std::filesystem::directory_iterator(options_.directory, gone)) {
     const std::uintmax_t bytes = entry.file_size(gone);
     if (!gone) info.disk_bytes += bytes;
   }

@@ -1,6 +1,6 @@
 // RocksStore: the log in files of its own (log_files.hpp), the tables in a RocksDB database in the
-// same folder, one column family each. It decides nothing about their content. rocks_store*.cpp are
-// the only files that include RocksDB.
+// same directory, one column family each. It decides nothing about their content. rocks_store*.cpp
+// are the only files that include RocksDB.
 //
 // The database has no write-ahead log, because the store's log contains everything in the tables.
 // The tables are flushed periodically, all in one atomic step. Before a row is written, the log is
@@ -32,7 +32,7 @@ class WriteBatch;
 namespace tandemq {
 
 struct RocksOptions {
-  std::string folder;  // Its parent has to exist.
+  std::string directory;  // Its parent has to exist.
   // If set, unreadable data are skipped and reported, and a database that is too damaged to open is
   // rebuilt from its remains. Otherwise both are errors. Damaged files stay in place and would stop
   // a compaction, so copy the data into a new store.
@@ -57,7 +57,7 @@ struct StoreInfo {
   Lsn last_lsn = 0;
   std::uint64_t log_bytes = 0;
   std::array<TableInfo, kTableCount> tables;
-  std::uint64_t disk_bytes = 0;  // All files of the folder.
+  std::uint64_t disk_bytes = 0;  // All files of the directory.
 };
 
 class RocksStore final : public Store {
@@ -89,8 +89,9 @@ class RocksStore final : public Store {
   [[nodiscard]] std::unique_ptr<TableSnapshot> snapshot() const override;
   [[nodiscard]] DamageReport& damage() const override { return damage_; }
 
-  // A consistent copy in a new folder; files are shared as hard links, or copied to another disk.
-  Result<void> checkpoint(const std::string& folder) const;
+  // A consistent copy in a new directory; files are shared as hard links, or copied to another
+  // disk.
+  Result<void> checkpoint(const std::string& directory) const;
   [[nodiscard]] StoreInfo info() const;
   // The size of the interrupted write that open() found at the end of the log, or 0.
   [[nodiscard]] std::uint64_t torn_bytes() const { return log_->torn_bytes(); }

@@ -138,20 +138,20 @@ bool RocksStore::scrub(const ScrubPace& pace) const {
 // Listing the column families reads CURRENT, and verifies every record of the MANIFEST.
 bool RocksStore::scrub_manifest() const {
   const auto verify = [this] {
-    evict_files(options_.folder, is_manifest_file);
+    evict_files(options_.directory, is_manifest_file);
     std::vector<std::string> names;
-    return rocksdb::DB::ListColumnFamilies(rocksdb::DBOptions(), options_.folder, &names);
+    return rocksdb::DB::ListColumnFamilies(rocksdb::DBOptions(), options_.directory, &names);
   };
   if (verify().ok()) return true;
   const rocksdb::Status status = verify();  // RocksDB may have replaced the MANIFEST meanwhile.
   if (!status.ok())
     report_read_failure(
-        damage_, "the MANIFEST in " + options_.folder + " cannot be read: " + status.ToString());
+        damage_, "the MANIFEST in " + options_.directory + " cannot be read: " + status.ToString());
   return status.ok();
 }
 
 bool RocksStore::scrub_log(const ScrubPace& pace) const {
-  evict_files(options_.folder, LogFiles::is_file_of_log);
+  evict_files(options_.directory, LogFiles::is_file_of_log);
   const Lsn last = last_lsn();
   Lsn next = first_lsn();
   for (int attempt = 0; attempt < kScrubLogAttempts && next <= last; ++attempt) {

@@ -21,8 +21,8 @@ TEST_CASE("a text without lines has none") {
 }
 
 TEST_CASE("quoted text is fit for a log") {
-  CHECK(tandemq::quoted("plain \xC3\xA9") == "'plain \xC3\xA9'");
-  CHECK(tandemq::quoted("a\x1B[2Jb\x7F") == "'a?[2Jb?'");
-  CHECK(tandemq::quoted("not \xFF UTF-8") == "'not ? UTF-8'");
-  CHECK(tandemq::quoted(std::string(101, 'a')) == "'" + std::string(100, 'a') + "...'");
+  CHECK(tandemq::in_quotes("plain \xC3\xA9") == "'plain \xC3\xA9'");
+  CHECK(tandemq::in_quotes("a\x1B[2Jb\x7F") == "'a?[2Jb?'");
+  CHECK(tandemq::in_quotes("not \xFF UTF-8") == "'not ? UTF-8'");
+  CHECK(tandemq::in_quotes(std::string(101, 'a')) == "'" + std::string(100, 'a') + "...'");
 }

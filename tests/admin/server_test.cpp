@@ -1,4 +1,4 @@
-// The server and the client of tandemqctl, over a real socket in a folder of its own.
+// The server and the client of tandemqctl, over a real socket in a directory of its own.
 #include "admin/server.hpp"
 
 #include "admin/command.hpp"
@@ -25,15 +25,15 @@ using Kind = CommandFailure::Kind;
 
 namespace {
 
-class Folder {
+class Directory {
  public:
-  Folder() { REQUIRE(mkdtemp(path_.data()) != nullptr); }
-  ~Folder() {
+  Directory() { REQUIRE(mkdtemp(path_.data()) != nullptr); }
+  ~Directory() {
     unlink(socket().c_str());
     rmdir(path_.c_str());
   }
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
+  Directory(const Directory&) = delete;
+  Directory& operator=(const Directory&) = delete;
   [[nodiscard]] std::string socket() const { return path_ + "/admin.sock"; }
 
  private:
@@ -65,11 +65,11 @@ struct Answer {
   std::optional<CommandFailure> failure;
 };
 
-Answer run(const Folder& folder, std::string_view command, const Json& arguments,
+Answer run(const Directory& directory, std::string_view command, const Json& arguments,
            std::size_t lines_max = SIZE_MAX) {
   Answer answer;
   const auto done =
-      AdminClient(folder.socket()).run(command, arguments, false, [&](std::string_view line) {
+      AdminClient(directory.socket()).run(command, arguments, false, [&](std::string_view line) {
         answer.lines.emplace_back(line);
         return answer.lines.size() < lines_max;
       });
@@ -90,42 +90,42 @@ void leave_stale_socket(const std::string& path) {
 }  // namespace
 
 TEST_CASE("a record comes as one line, rows as a line each") {
-  const Folder folder;
-  AdminSocket socket(folder.socket());
+  const Directory directory;
+  AdminSocket socket(directory.socket());
   AdminServer server(socket, echoes());
   REQUIRE(server.start().has_value());
-  CHECK(run(folder, "clients show", {{"client", "a"}}).lines ==
+  CHECK(run(directory, "clients show", {{"client", "a"}}).lines ==
         std::vector<std::string>{"{\"client\":\"a\"}"});
-  CHECK(run(folder, "clients list", {{"limit", 5U}}).lines ==
+  CHECK(run(directory, "clients list", {{"limit", 5U}}).lines ==
         std::vector<std::string>{"{\"limit\":5}", "{\"n\":2}"});
 }
 
 TEST_CASE("only the owner and the group may use the socket") {
-  const Folder folder;
-  AdminSocket socket(folder.socket());
+  const Directory directory;
+  AdminSocket socket(directory.socket());
   AdminServer server(socket, echoes());
   REQUIRE(server.start().has_value());
   struct stat status = {};
-  REQUIRE(stat(folder.socket().c_str(), &status) == 0);
+  REQUIRE(stat(directory.socket().c_str(), &status) == 0);
   CHECK((status.st_mode & 0777) == 0660);
 }
 
 TEST_CASE("every call is told with its process, what it wanted and what came of it") {
-  const Folder folder;
+  const Directory directory;
   CommandHandlers handlers = echoes();
   handlers.records["clients kick"] = [](const Json&) -> Result<Json> { return failure("No."); };
   std::mutex mutex;
   std::vector<AdminCall> calls;
-  AdminSocket socket(folder.socket());
+  AdminSocket socket(directory.socket());
   AdminServer server(socket, std::move(handlers), [&](AdminCall&& call) {
     const std::lock_guard lock(mutex);
     calls.push_back(std::move(call));
   });
   REQUIRE(server.start().has_value());
-  run(folder, "publish", {{"topic", "t"}, {"payload", "secret"}});
-  run(folder, "clients kick", {{"client", "a"}});
-  run(folder, "clients list", Json::object());
-  run(folder, "clients dance", Json::object());
+  run(directory, "publish", {{"topic", "t"}, {"payload", "secret"}});
+  run(directory, "clients kick", {{"client", "a"}});
+  run(directory, "clients list", Json::object());
+  run(directory, "clients dance", Json::object());
   server.stop();
   REQUIRE(calls.size() == 4);
   for (const AdminCall& call : calls) {
@@ -143,66 +143,66 @@ TEST_CASE("every call is told with its process, what it wanted and what came of 
 }
 
 TEST_CASE("what is wrong with a command is told by its kind and a sentence") {
-  const Folder folder;
+  const Directory directory;
   CommandHandlers handlers = echoes();
   handlers.records["clients kick"] = [](const Json&) -> Result<Json> {
     return failure("No client 'a' is connected.");
   };
-  AdminSocket socket(folder.socket());
+  AdminSocket socket(directory.socket());
   AdminServer server(socket, std::move(handlers));
   REQUIRE(server.start().has_value());
-  const auto refused = run(folder, "clients kick", {{"client", "a"}});
+  const auto refused = run(directory, "clients kick", {{"client", "a"}});
   REQUIRE(refused.failure);
   CHECK(refused.failure->kind == Kind::refused);
   CHECK(refused.failure->text == "No client 'a' is connected.");
-  const auto unknown = run(folder, "clients dance", Json::object());
+  const auto unknown = run(directory, "clients dance", Json::object());
   REQUIRE(unknown.failure);
   CHECK(unknown.failure->kind == Kind::usage);
   CHECK(unknown.failure->text == "Unknown command '/v1/clients/dance'.");
-  const auto missing = run(folder, "clients kick", Json::object());
+  const auto missing = run(directory, "clients kick", Json::object());
   REQUIRE(missing.failure);
   CHECK(missing.failure->kind == Kind::usage);
   CHECK(missing.failure->text == "'clients kick' needs CLIENT.");
 }
 
 TEST_CASE("without a broker the client says so") {
-  const Folder folder;
-  const auto answer = run(folder, "status", Json::object());
+  const Directory directory;
+  const auto answer = run(directory, "status", Json::object());
   REQUIRE(answer.failure);
   CHECK(answer.failure->kind == Kind::no_broker);
   CHECK(answer.failure->text.find("Is tandemqd running?") != std::string::npos);
 }
 
 TEST_CASE("a socket that was left behind is replaced, one in use is not, nor a file") {
-  const Folder folder;
-  leave_stale_socket(folder.socket());
+  const Directory directory;
+  leave_stale_socket(directory.socket());
   {
-    AdminSocket socket(folder.socket());
+    AdminSocket socket(directory.socket());
     AdminServer server(socket, echoes());
     REQUIRE(server.start().has_value());
-    AdminSocket same(folder.socket());
+    AdminSocket same(directory.socket());
     AdminServer second(same, echoes());
     const auto started = second.start();
     REQUIRE_FALSE(started.has_value());
     CHECK(started.error().text.find("another process listens on") != std::string::npos);
-    CHECK(run(folder, "status", Json::object()).lines.size() == 1);
+    CHECK(run(directory, "status", Json::object()).lines.size() == 1);
   }
-  CHECK(access(folder.socket().c_str(), F_OK) != 0);
-  std::ofstream(folder.socket()) << "precious";
-  AdminSocket file(folder.socket());
+  CHECK(access(directory.socket().c_str(), F_OK) != 0);
+  std::ofstream(directory.socket()) << "precious";
+  AdminSocket file(directory.socket());
   AdminServer third(file, echoes());
   CHECK_FALSE(third.start().has_value());
-  CHECK(access(folder.socket().c_str(), F_OK) == 0);
+  CHECK(access(directory.socket().c_str(), F_OK) == 0);
 }
 
 TEST_CASE("a command waits for the next server, and is not run if its sender has given up") {
-  const Folder folder;
-  AdminSocket socket(folder.socket());
+  const Directory directory;
+  AdminSocket socket(directory.socket());
   REQUIRE(AdminServer(socket, echoes()).start().has_value());
-  const AdminClient impatient(folder.socket(), std::chrono::milliseconds(10));
+  const AdminClient impatient(directory.socket(), std::chrono::milliseconds(10));
   CHECK_FALSE(impatient.ask("clients kick", {{"client", "a"}}).has_value());
   auto waiting =
-      std::async(std::launch::async, [&] { return run(folder, "status", Json::object()); });
+      std::async(std::launch::async, [&] { return run(directory, "status", Json::object()); });
   CHECK(waiting.wait_for(std::chrono::milliseconds(50)) == std::future_status::timeout);
 
   std::atomic<int> calls = 0;
@@ -214,17 +214,17 @@ TEST_CASE("a command waits for the next server, and is not run if its sender has
 }
 
 TEST_CASE("the next server creates the socket again if it was deleted") {
-  const Folder folder;
-  AdminSocket socket(folder.socket());
+  const Directory directory;
+  AdminSocket socket(directory.socket());
   REQUIRE(AdminServer(socket, echoes()).start().has_value());
-  REQUIRE(unlink(folder.socket().c_str()) == 0);
+  REQUIRE(unlink(directory.socket().c_str()) == 0);
   AdminServer next(socket, echoes());
   REQUIRE(next.start().has_value());
-  CHECK(run(folder, "status", Json::object()).lines.size() == 1);
+  CHECK(run(directory, "status", Json::object()).lines.size() == 1);
 }
 
 TEST_CASE("a stream ends when its client goes, and its source is destroyed") {
-  const Folder folder;
+  const Directory directory;
   std::promise<void> destroyed;
   auto gone = destroyed.get_future();
   CommandHandlers handlers = echoes();
@@ -235,15 +235,15 @@ TEST_CASE("a stream ends when its client goes, and its source is destroyed") {
       return true;
     });
   };
-  AdminSocket socket(folder.socket());
+  AdminSocket socket(directory.socket());
   AdminServer server(socket, std::move(handlers));
   REQUIRE(server.start().has_value());
-  CHECK(run(folder, "subscribe", {{"filter", {"#"}}}, 3).lines.size() == 3);
+  CHECK(run(directory, "subscribe", {{"filter", {"#"}}}, 3).lines.size() == 3);
   CHECK(gone.wait_for(std::chrono::seconds(30)) == std::future_status::ready);
 }
 
 TEST_CASE("stopping the server ends streams that have no end") {
-  const Folder folder;
+  const Directory directory;
   CommandHandlers handlers = echoes();
   std::promise<void> began;
   std::atomic<bool> first{true};
@@ -254,17 +254,17 @@ TEST_CASE("stopping the server ends streams that have no end") {
       return true;
     });
   };
-  AdminSocket socket(folder.socket());
+  AdminSocket socket(directory.socket());
   AdminServer server(socket, std::move(handlers));
   REQUIRE(server.start().has_value());
-  std::thread client([&] { CHECK(run(folder, "subscribe", {{"filter", {"#"}}}).failure); });
+  std::thread client([&] { CHECK(run(directory, "subscribe", {{"filter", {"#"}}}).failure); });
   began.get_future().wait();
   server.stop();
   client.join();
 }
 
 TEST_CASE("streams leave room for other commands, and too many are refused") {
-  const Folder folder;
+  const Directory directory;
   CommandHandlers handlers = echoes();
   std::atomic<int> running{0};
   std::atomic<bool> over{false};
@@ -275,18 +275,18 @@ TEST_CASE("streams leave room for other commands, and too many are refused") {
       return !over.load();
     });
   };
-  AdminSocket socket(folder.socket());
+  AdminSocket socket(directory.socket());
   AdminServer server(socket, std::move(handlers));
   REQUIRE(server.start().has_value());
   constexpr int kMost = 12;
   std::vector<std::thread> clients;
   for (int i = 0; i < kMost; ++i)
-    clients.emplace_back([&] { run(folder, "subscribe", {{"filter", {"#"}}}); });
+    clients.emplace_back([&] { run(directory, "subscribe", {{"filter", {"#"}}}); });
   while (running < kMost) std::this_thread::yield();
-  const auto refused = run(folder, "subscribe", {{"filter", {"#"}}});
+  const auto refused = run(directory, "subscribe", {{"filter", {"#"}}});
   REQUIRE(refused.failure);
   CHECK(refused.failure->text == "12 lists and streams are open already.");
-  CHECK(run(folder, "status", Json::object()).lines.size() == 1);
+  CHECK(run(directory, "status", Json::object()).lines.size() == 1);
   over = true;
   for (std::thread& client : clients) client.join();
 }

@@ -12,7 +12,7 @@ using namespace tandemq;
 
 namespace {
 
-// A file will do: what is given to a group is an entry of a folder.
+// A file will do: what is given to a group is an entry of a directory.
 class GroupFile {
  public:
   GroupFile() { close(mkstemp(path_.data())); }

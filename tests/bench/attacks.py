@@ -88,8 +88,8 @@ def attacked(run, fortress, attack):
 
 def text(run):
     rows = []
-    with tempfile.TemporaryDirectory(prefix="bench-") as folder:
-        fortress = Fortress(pathlib.Path(folder))
+    with tempfile.TemporaryDirectory(prefix="bench-") as directory:
+        fortress = Fortress(pathlib.Path(directory))
         for attack in ["none", *ATTACKS]:
             print(f"attack: {attack}", file=sys.stderr, flush=True)
             found, figures, more, cpu = attacked(run, fortress, attack)

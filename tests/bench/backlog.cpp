@@ -22,7 +22,7 @@ class Backlog {
  public:
   explicit Backlog(const Settings& settings) : settings_(settings), scratch_(kScratch_bytes) {}
 
-  Result<BacklogFigures> run() {
+  Result<BacklogStats> run() {
     const bool fetches = settings_.scenario == "backlog";
     for (std::uint32_t i = 0; fetches && i < settings_.connections; ++i) {
       auto client = subscriber_client(i);
@@ -144,7 +144,7 @@ class Backlog {
   std::vector<char> scratch_;
   std::vector<pollfd> waits_;
   std::vector<Publisher> publishers_;
-  BacklogFigures figures_;
+  BacklogStats figures_;
   std::int64_t rss_max_ = 0;
   std::uint64_t turns_ = 0;
   std::int64_t heard_ns_ = monotonic_ns();  // When something came last.
@@ -152,7 +152,7 @@ class Backlog {
 
 }  // namespace
 
-Result<BacklogFigures> run_backlog(const Settings& settings) {
+Result<BacklogStats> run_backlog(const Settings& settings) {
   if (settings.qos == 0 || settings.messages < settings.connections)
     return failure("backlog needs --qos 1 or 2, and --messages of at least --connections.");
   return Backlog(settings).run();

@@ -1,4 +1,4 @@
-// The backlog scenario: --messages are published to --connections lasting sessions whose clients
+// The backlog scenario: --messages are published to --connections persistent sessions whose clients
 // are away, and then fetched by them, one after the other; the broker's memory meanwhile.
 #pragma once
 
@@ -8,6 +8,6 @@
 
 namespace tandemq {
 
-Result<BacklogFigures> run_backlog(const Settings& settings);
+Result<BacklogStats> run_backlog(const Settings& settings);
 
 }  // namespace tandemq

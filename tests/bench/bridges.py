@@ -35,7 +35,7 @@ METHOD = f"""\
 
 {MESSAGES:,} messages of QoS 1 with 100 bytes have waited for the other site, and go there with `window = {WINDOW}`. Both
 brokers share the machine. CPU is that of all threads. Between far sites no more than `window` / round trip is possible.
-The clients below have lasting sessions, so that each message is on the disk with and without a bridge.
+The clients below have persistent sessions, so that each message is on the disk with and without a bridge.
 
 """
 
@@ -50,8 +50,8 @@ class Host(Node):
                         wrapper=lambda _: network.words(host))
 
 
-def write(folder, address):
-    file = pathlib.Path(folder) / "bridges.conf"
+def write(directory, address):
+    file = pathlib.Path(directory) / "bridges.conf"
     file.write_text(f"[west]\naddress = mqtt://{address}\nwindow = {WINDOW}\ntopic = # out 1\n")
     return f"--bridge.file={file}"
 
@@ -103,13 +103,13 @@ def drain(here, there, connect, connect_there):
                                  for one, before in zip((here, there), used)))
 
 
-def far_site(folder):
+def far_site(directory):
     network = Network()
     started = []
     try:
         far.connect(network, "ab", ROUND_TRIP_MS)
         started.append(Host(network, "b"))
-        started.append(Host(network, "a", write(folder, f"{far.ADDRESSES[1]}:{PORT}")))
+        started.append(Host(network, "a", write(directory, f"{far.ADDRESSES[1]}:{PORT}")))
 
         def connect(host="127.0.0.1"):
             with network.inside("a"):
@@ -123,11 +123,11 @@ def far_site(folder):
         network.close()
 
 
-def near_site(folder):
+def near_site(directory):
     started = []
     try:
         started.append(Daemon([]))
-        started.append(Daemon([write(folder, f"127.0.0.1:{started[0].port}")]))
+        started.append(Daemon([write(directory, f"127.0.0.1:{started[0].port}")]))
         there, here = started
         return drain(here, there, lambda: here.client(wire.V311), lambda: there.client(wire.V311))
     finally:
@@ -142,8 +142,8 @@ def drains(run, rounds):
         found = []
         for _ in range(rounds):
             print(f"bridges, {what}", file=sys.stderr, flush=True)
-            with tempfile.TemporaryDirectory(prefix="bench-") as folder:
-                found.append(measure(folder))
+            with tempfile.TemporaryDirectory(prefix="bench-") as directory:
+                found.append(measure(directory))
         rate, round_trip, here, there = (statistics.median(one) for one in zip(*found))
         wanted = FAR_WANTED * WINDOW * 1_000 / round_trip if measure is far_site else NEAR_WANTED
         rows.append([what, f"{rate:,.0f}", f"{wanted:,.0f}", f"{round_trip:.1f}", f"{here:.1f}",
@@ -156,8 +156,8 @@ def drains(run, rounds):
 def latencies(run, seconds, rounds):
     """In turns, so that what else the machine does falls on both."""
     found = {"no bridge": [], "the other site is away": []}
-    with tempfile.TemporaryDirectory(prefix="bench-") as folder:
-        away = write(folder, f"127.0.0.1:{free_port()}")
+    with tempfile.TemporaryDirectory(prefix="bench-") as directory:
+        away = write(directory, f"127.0.0.1:{free_port()}")
         for _ in range(rounds):
             for (what, figures), options in zip(found.items(), ([], [away])):
                 print(f"bridges, {what}", file=sys.stderr, flush=True)

@@ -57,11 +57,11 @@ def measure(pair, clients, title, event):
 
 def main():
     with contextlib.ExitStack() as stack:
-        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        pair = Pair(folder, policy="heartbeat", timing=as_shipped)
+        directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        pair = Pair(directory, policy="heartbeat", timing=as_shipped)
         stack.callback(pair.remove)
         port = stack.enter_context(shared_address(pair))
-        clients = {name: stack.enter_context(Subscriber(folder, command))
+        clients = {name: stack.enter_context(Subscriber(directory, command))
                    for name, command in commands(port)}
         await_all(pair.primary, clients.values())
         measure(pair, clients, "switchover", lambda: pair.switch_over(pair.primary))

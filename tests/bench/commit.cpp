@@ -19,8 +19,8 @@ constexpr int kSilence_ms = 30'000;
 // What the disk takes for as much as a record of one message.
 class Probe {
  public:
-  explicit Probe(const std::string& folder)
-      : path_(folder + "/probe"),
+  explicit Probe(const std::string& directory)
+      : path_(directory + "/probe"),
         file_(::open(path_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)) {}
   ~Probe() {
     if (file_ < 0) return;
@@ -64,7 +64,7 @@ Result<std::int64_t> publish_ns(Publisher& publisher, std::vector<char>& scratch
 
 }  // namespace
 
-Result<CommitFigures> run_commit(const Settings& settings) {
+Result<CommitStats> run_commit(const Settings& settings) {
   Settings quiet = settings;
   quiet.qos = 1;
   {
@@ -78,7 +78,7 @@ Result<CommitFigures> run_commit(const Settings& settings) {
   publisher.client.start_traffic();
   Probe probe(settings.dir);
   std::vector<char> scratch(1024 * 1024);
-  CommitFigures figures;
+  CommitStats figures;
   const std::uint32_t count = settings.messages == 0 ? 1'000 : settings.messages;
   for (std::uint32_t i = 0; i < count; ++i) {
     const auto sync_ns = probe.sync_ns();

@@ -8,6 +8,6 @@
 
 namespace tandemq {
 
-Result<CommitFigures> run_commit(const Settings& settings);
+Result<CommitStats> run_commit(const Settings& settings);
 
 }  // namespace tandemq

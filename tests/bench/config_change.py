@@ -23,18 +23,18 @@ USERS, CHANGES, TAKEOVERS = 100_000, 20, 7
 LONG_STEPS = "tandemq_core_long_step_seconds"
 
 
-def start(folder, users):
+def start(directory, users):
     entry = scram_line("", "password")
 
     def options(name):
-        (folder / f"{name}.passwd").write_text("".join(f"u{i}{entry}" for i in range(users)))
-        (folder / f"{name}.acl").write_text(
+        (directory / f"{name}.passwd").write_text("".join(f"u{i}{entry}" for i in range(users)))
+        (directory / f"{name}.acl").write_text(
             "".join(f"user u{i}\ntopic readwrite devices/{i}/#\n" for i in range(users)))
-        return (f"--auth.password_file={folder}/{name}.passwd",
-                f"--auth.acl_file={folder}/{name}.acl", f"--admin.http=127.0.0.1:{free_port()}")
+        return (f"--auth.password_file={directory}/{name}.passwd",
+                f"--auth.acl_file={directory}/{name}.acl", f"--admin.http=127.0.0.1:{free_port()}")
 
-    folder.mkdir()
-    pair = Pair(folder, own=options)
+    directory.mkdir()
+    pair = Pair(directory, own=options)
     pair.await_equal()
     return pair
 

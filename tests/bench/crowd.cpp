@@ -22,12 +22,12 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint32_t kDashboards = 10;
-constexpr std::uint32_t kPerSource = 1'000;         // Clients of one address, 127.0.0.1 and so on.
-constexpr std::uint32_t kOtherSources = 0x100;      // Where frozen clients come back from.
-constexpr std::size_t kConnectingMax = 500;         // At the start; after the harm all of them.
-constexpr std::int64_t kMs = 1'000'000;             // In ns.
-constexpr std::int64_t kRetry_ns = 500 * kMs;       // Of a client that was refused.
-constexpr std::int64_t kPatience_ns = 5'000 * kMs;  // Of a client that gets no answer.
+constexpr std::uint32_t kPerSource = 1'000;        // Clients of one address, 127.0.0.1 and so on.
+constexpr std::uint32_t kOtherSources = 0x100;     // Where frozen clients come back from.
+constexpr std::size_t kConnectingMax = 500;        // At the start; after the harm all of them.
+constexpr std::int64_t kMs = 1'000'000;            // In ns.
+constexpr std::int64_t kRetry_ns = 500 * kMs;      // Of a client that was refused.
+constexpr std::int64_t kTimeout_ns = 5'000 * kMs;  // Of a client that gets no answer.
 constexpr std::int64_t kBackMax_ns = 120'000 * kMs;
 constexpr std::int64_t kWillsMax_ns = 25'000 * kMs;  // After the last one is back.
 
@@ -54,7 +54,7 @@ class Crowd {
   Crowd(const Crowd&) = delete;
   Crowd& operator=(const Crowd&) = delete;
 
-  Result<CrowdFigures> run() {
+  Result<CrowdStats> run() {
     const std::int64_t start_ns = monotonic_ns();
     while (served_ < devices_.size()) {
       if (monotonic_ns() - start_ns > kBackMax_ns) return failure("Not all clients can connect.");
@@ -139,7 +139,7 @@ class Crowd {
     Device& device = devices_[index];
     device.socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     device.state = Device::State::connecting;
-    device.next_ns = monotonic_ns() + kPatience_ns;
+    device.next_ns = monotonic_ns() + kTimeout_ns;
     ++connecting_;
     if (harmed_ns_ > 0) ++figures_.tries;
     const int on = 1;
@@ -280,7 +280,7 @@ class Crowd {
   }
 
   const Settings& settings_;
-  CrowdFigures figures_;
+  CrowdStats figures_;
   const int epoll_ = ::epoll_create1(EPOLL_CLOEXEC);
   std::vector<Device> devices_;
   std::uint32_t port_ = settings_.port;
@@ -296,7 +296,7 @@ class Crowd {
 
 }  // namespace
 
-Result<CrowdFigures> run_crowd(const Settings& settings) {
+Result<CrowdStats> run_crowd(const Settings& settings) {
   if (settings.harmed >= settings.connections)
     return failure("--harmed must be less than --connections.");
   return Crowd(settings).run();

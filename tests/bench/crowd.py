@@ -28,8 +28,8 @@ def load(port, pid, *options):
 
 
 def after_a_takeover(clients, rate, dead):
-    with tempfile.TemporaryDirectory() as folder:
-        nodes = Pair(pathlib.Path(folder), "--log.level=warn", policy="heartbeat",
+    with tempfile.TemporaryDirectory() as directory:
+        nodes = Pair(pathlib.Path(directory), "--log.level=warn", policy="heartbeat",
                      timing=as_shipped)
         try:
             nodes.await_sync()

@@ -29,7 +29,7 @@ BACKLOG_BUDGET_MB = 1000
 
 
 def status(run, broker):
-    socket = f"{broker.folder.name}/admin.sock"
+    socket = f"{broker.directory.name}/admin.sock"
     done = subprocess.run([str(run.BUILD / "tandemqctl"), f"--socket={socket}", "--json", "status"],
                           capture_output=True, text=True, check=True)
     return json.loads(done.stdout)
@@ -63,7 +63,7 @@ def qos1(run, seconds, rounds):
 def commit(run):
     # On all processors: of the time of a single message most is spent in waking somebody up.
     with run.Broker("tandemq", cpus=os.sched_getaffinity(0)) as broker:
-        one = run.run_load(broker, f"commit --messages 2000 --dir {broker.folder.name}", 30)
+        one = run.run_load(broker, f"commit --messages 2000 --dir {broker.directory.name}", 30)
     rows = [[name, f"{one[f'fdatasync_{name}_us']:,.0f}", f"{one[f'puback_{name}_us']:,.0f}"]
             for name in ("p50", "p99")]
     rows.append(["ratio of the medians (≤ 2)", "", f"{one['p50_ratio']:.2f}"])

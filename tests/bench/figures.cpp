@@ -142,7 +142,7 @@ CpuTime operator-(const CpuTime& after, const CpuTime& before) {
   return {after.user_s - before.user_s, after.system_s - before.system_s};
 }
 
-std::string report(const Settings& settings, TrafficFigures figures) {
+std::string report(const Settings& settings, TrafficStats figures) {
   std::vector<std::int64_t>& latencies = figures.latencies_ns;
   std::sort(latencies.begin(), latencies.end());
   const auto sent = static_cast<double>(figures.sent_count);
@@ -186,7 +186,7 @@ std::string report(const Settings& settings, TrafficFigures figures) {
   return print(settings, lines);
 }
 
-std::string report(const Settings& settings, const IdleFigures& figures) {
+std::string report(const Settings& settings, const IdleStats& figures) {
   const auto each = [&](auto field) {
     return static_cast<double>(figures.after.*field - figures.before.*field) / figures.connections;
   };
@@ -199,7 +199,7 @@ std::string report(const Settings& settings, const IdleFigures& figures) {
                          });
 }
 
-std::string report(const Settings& settings, const RecoveryFigures& figures) {
+std::string report(const Settings& settings, const RecoveryStats& figures) {
   return print(settings, {
                              {"make_s", figures.make_s},
                              {"open_s", figures.open_s},
@@ -212,7 +212,7 @@ std::string report(const Settings& settings, const RecoveryFigures& figures) {
                          });
 }
 
-std::string report(const Settings& settings, const CrowdFigures& figures) {
+std::string report(const Settings& settings, const CrowdStats& figures) {
   return print(settings, {
                              {"clients", static_cast<double>(figures.clients)},
                              {"lost", static_cast<double>(figures.lost)},
@@ -229,7 +229,7 @@ std::string report(const Settings& settings, const CrowdFigures& figures) {
                          });
 }
 
-std::string report(const Settings& settings, const BacklogFigures& figures) {
+std::string report(const Settings& settings, const BacklogStats& figures) {
   return print(settings, {
                              {"publish_s", figures.publish_s},
                              {"fetch_s", figures.fetch_s},
@@ -241,7 +241,7 @@ std::string report(const Settings& settings, const BacklogFigures& figures) {
                          });
 }
 
-std::string report(const Settings& settings, CommitFigures figures) {
+std::string report(const Settings& settings, CommitStats figures) {
   std::sort(figures.sync_ns.begin(), figures.sync_ns.end());
   std::sort(figures.puback_ns.begin(), figures.puback_ns.end());
   const double sync_us = percentile_us(figures.sync_ns, 0.5);

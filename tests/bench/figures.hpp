@@ -27,7 +27,7 @@ struct DiskUse {
   std::uint64_t written_bytes = 0;  // The writes of all processes to the block device.
 };
 
-struct TrafficFigures {
+struct TrafficStats {
   std::uint64_t sent_count = 0;  // While measured; so are delivered_count and the CPU times.
   std::uint64_t delivered_count = 0;
   double elapsed_s = 0;
@@ -43,12 +43,12 @@ struct TrafficFigures {
   std::uint64_t unacknowledged_count = 0;
 };
 
-struct CommitFigures {
+struct CommitStats {
   std::vector<std::int64_t> sync_ns;    // Of a small write and its fdatasync.
   std::vector<std::int64_t> puback_ns;  // From PUBLISH to PUBACK.
 };
 
-struct BacklogFigures {
+struct BacklogStats {
   double publish_s = 0;
   double fetch_s = 0;
   std::int64_t rss_queued_max = 0;   // Of the broker, bytes, while the messages were published.
@@ -58,7 +58,7 @@ struct BacklogFigures {
   std::uint64_t repeated = 0;  // Or out of order.
 };
 
-struct CrowdFigures {
+struct CrowdStats {
   std::uint32_t clients = 0;
   std::uint32_t lost = 0;      // Of them, and expected back.
   std::uint32_t not_back = 0;  // When the time was over.
@@ -73,7 +73,7 @@ struct CrowdFigures {
   std::uint32_t wills_repeated = 0;  // and once more.
 };
 
-struct RecoveryFigures {
+struct RecoveryStats {
   double make_s = 0;
   double open_s = 0;     // RocksDB.
   double recover_s = 0;  // Tables, log, State::check().
@@ -83,7 +83,7 @@ struct RecoveryFigures {
   std::uint64_t records = 0;
 };
 
-struct IdleFigures {
+struct IdleStats {
   std::uint32_t connections = 0;
   double elapsed_s = 0;  // To connect them all, one after the other.
   Memory before;
@@ -97,11 +97,11 @@ Result<DiskUse> disk_use(const Settings& settings);  // Zero without --syncs.
 Result<Memory> memory_of(std::uint32_t pid);
 CpuTime operator-(const CpuTime& after, const CpuTime& before);
 
-std::string report(const Settings& settings, TrafficFigures figures);
-std::string report(const Settings& settings, const IdleFigures& figures);
-std::string report(const Settings& settings, const RecoveryFigures& figures);
-std::string report(const Settings& settings, const BacklogFigures& figures);
-std::string report(const Settings& settings, CommitFigures figures);
-std::string report(const Settings& settings, const CrowdFigures& figures);
+std::string report(const Settings& settings, TrafficStats figures);
+std::string report(const Settings& settings, const IdleStats& figures);
+std::string report(const Settings& settings, const RecoveryStats& figures);
+std::string report(const Settings& settings, const BacklogStats& figures);
+std::string report(const Settings& settings, CommitStats figures);
+std::string report(const Settings& settings, const CrowdStats& figures);
 
 }  // namespace tandemq

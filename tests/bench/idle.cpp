@@ -36,8 +36,8 @@ std::uint32_t affordable_connections(const Settings& settings) {
 
 }  // namespace
 
-Result<IdleFigures> run_idle(const Settings& settings) {
-  IdleFigures figures;
+Result<IdleStats> run_idle(const Settings& settings) {
+  IdleStats figures;
   figures.connections = affordable_connections(settings);
   const Result<Memory> before = memory_of(settings.pid);
   if (!before) {

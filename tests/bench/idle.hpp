@@ -9,6 +9,6 @@
 namespace tandemq {
 
 // Opens fewer connections than asked for when this process or the broker may not hold so many.
-Result<IdleFigures> run_idle(const Settings& settings);
+Result<IdleStats> run_idle(const Settings& settings);
 
 }  // namespace tandemq

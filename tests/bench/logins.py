@@ -34,9 +34,9 @@ def main():
     options = parser.parse_args()
     profile.switch_off()
     names = [f"device-{i}" for i in range(options.devices)]
-    with tempfile.TemporaryDirectory(prefix="tandemq-logins-") as folder:
-        path = password_file(pathlib.Path(folder) / "passwords", ["faulty", *names])
-        pair = Pair(pathlib.Path(folder), f"--auth.password_file={path}", "--log.level=warn",
+    with tempfile.TemporaryDirectory(prefix="tandemq-logins-") as directory:
+        path = password_file(pathlib.Path(directory) / "passwords", ["faulty", *names])
+        pair = Pair(pathlib.Path(directory), f"--auth.password_file={path}", "--log.level=warn",
                     policy="heartbeat", timing=as_shipped)
         try:
             pair.await_sync()

@@ -27,7 +27,7 @@ Result<void> tell(const Settings& settings, const Result<Figures>& figures) {
 }
 
 Result<void> backlog(const Settings& settings) {
-  const Result<BacklogFigures> figures = run_backlog(settings);
+  const Result<BacklogStats> figures = run_backlog(settings);
   const Result<void> told = tell(settings, figures);
   if (told && (figures->lost > 0 || figures->repeated > 0)) {
     return failure("Messages were lost or came twice or out of order.");
@@ -36,7 +36,7 @@ Result<void> backlog(const Settings& settings) {
 }
 
 Result<void> traffic(const Settings& settings) {
-  const Result<TrafficFigures> figures = run_traffic(settings);
+  const Result<TrafficStats> figures = run_traffic(settings);
   if (!figures) {
     return tl::unexpected(figures.error());
   }

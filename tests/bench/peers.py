@@ -1,4 +1,4 @@
-"""Lasting sessions, queues and network threads beside FlashMQ, the free broker that needs the least
+"""Persistent sessions, queues and network threads beside FlashMQ, the free broker that needs the least
 CPU. It keeps everything in memory, tandemq writes to the disk. Used by `run`, with --flashmq=PATH."""
 
 import contextlib
@@ -29,7 +29,7 @@ log_type none
 FLASHMQ_SETTINGS = """\
 thread_count 1
 allow_anonymous true
-log_file {folder}/flashmq.log
+log_file {directory}/flashmq.log
 log_level none
 max_qos_msg_pending_per_client 65535
 max_qos_bytes_pending_per_client 1000000000
@@ -52,9 +52,9 @@ LASTING = "pairs --qos 1 --persistent"
 AT_ONCE = "--batch 10 --window 20"  # Publishers write what an acknowledgement lets them send.
 # (what, arguments of the load, most that the ratio of CPU may be)
 LOADS = [
-    ("QoS 1, lasting sessions, 20 in flight", f"{LASTING} {AT_ONCE}", 0.8),
+    ("QoS 1, persistent sessions, 20 in flight", f"{LASTING} {AT_ONCE}", 0.8),
     ("the same, payloads of 4,000 bytes", f"{LASTING} {AT_ONCE} --size 4000", 2),
-    ("QoS 1, lasting sessions, 1,000 a second", "latency --connections 50 --qos 1 --persistent", 2),
+    ("QoS 1, persistent sessions, 1,000 a second", "latency --connections 50 --qos 1 --persistent", 2),
     ("QoS 0, 20 a write", "pairs --qos 0 --batch 20 --window 200", 0.49),
     ("QoS 1, sessions that end", f"pairs --qos 1 {AT_ONCE}", 0.55),
     ("QoS 0, 1 to 500", "fan-out --connections 500 --qos 0 --window 20", 0.25),
@@ -101,7 +101,7 @@ def note(text):
 
 
 def status(run, broker):
-    socket = f"{broker.folder.name}/admin.sock"
+    socket = f"{broker.directory.name}/admin.sock"
     done = subprocess.run([str(run.BUILD / "tandemqctl"), f"--socket={socket}", "--json", "status"],
                           capture_output=True, text=True, check=True)
     return json.loads(done.stdout)
@@ -158,8 +158,8 @@ def table_rows(run):
 @contextlib.contextmanager
 def preloaded(source, *flags):
     """Yields the words before a command that loads this C source as a library."""
-    with tempfile.TemporaryDirectory(prefix="bench-") as folder:
-        shim = pathlib.Path(folder) / "preloaded.so"
+    with tempfile.TemporaryDirectory(prefix="bench-") as directory:
+        shim = pathlib.Path(directory) / "preloaded.so"
         subprocess.run(["cc", "-shared", "-fPIC", "-O1", *flags, "-x", "c", "-", "-o", shim],
                        input=source, text=True, check=True)
         yield ["env", f"LD_PRELOAD={shim}"]

@@ -97,7 +97,7 @@ class Loads:
 
     def __init__(self, run, options, stack):
         self.run, self.options, self.stack = run, options, stack
-        self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-")))
+        self.directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-")))
         self.slow_disk = stack.enter_context(peers.steady_disk(SLOW_SYNC_MS))
         counter = stack.enter_context(open(os.memfd_create("syncs"), "wb"))
         counter.truncate(8)
@@ -133,7 +133,7 @@ class Loads:
         with self.started(subject, wrapper=self.counted_disk) as (broker, standby):
             os.sync()  # Earlier writes must not reach the disk during the measurement.
             return self.run.run_load(
-                broker, f"{arguments} {standby} --syncs {self.count_file} --dir {self.folder}",
+                broker, f"{arguments} {standby} --syncs {self.count_file} --dir {self.directory}",
                 seconds or self.options.seconds)
 
     def slow_traffic(self, subject, arguments):
@@ -145,7 +145,7 @@ class Loads:
             if subject.kind == "mosquitto":
                 more = ["connection far", f"address 127.0.0.1:{far.port}", "topic # out 1"]
             else:
-                file = self.folder / "bridges.conf"
+                file = self.directory / "bridges.conf"
                 file.write_text(f"[far]\naddress = mqtt://127.0.0.1:{far.port}\ntopic = # out 1\n")
                 more = [f"--bridge.file={file}"]
             with self.started(subject, more) as (near, _):
@@ -159,7 +159,7 @@ class Loads:
                                          self.options.seconds)
 
     def password_option(self, subject):
-        file = self.folder / f"{subject.kind}.passwords"
+        file = self.directory / f"{subject.kind}.passwords"
         if not file.exists():
             file.touch(0o600)
             if subject.kind == "mosquitto":
@@ -204,7 +204,7 @@ class Loads:
         return resident_bytes(broker.process.pid)
 
     def check_queue(self, broker, messages):
-        session = call(f"{broker.folder.name}/admin.sock", "sessions show", {"client": "absent"})
+        session = call(f"{broker.directory.name}/admin.sock", "sessions show", {"client": "absent"})
         if not session or session[0]["queued"] != messages:
             raise RuntimeError(f"{messages} messages should be queued, but there is {session}")
 

@@ -21,18 +21,18 @@ constexpr std::uint32_t kSessionsARecord = 100;
 constexpr std::uint32_t kRecordsARound = 100;
 constexpr Instant kNow{1'700'000'000'000};
 
-class Folder {
+class Directory {
  public:
-  Folder() {
+  Directory() {
     std::string name = (std::filesystem::temp_directory_path() / "tandemq-bench-XXXXXX").string();
     if (::mkdtemp(name.data()) != nullptr) path_ = name;
   }
-  ~Folder() {
+  ~Directory() {
     std::error_code ignored;
     if (!path_.empty()) std::filesystem::remove_all(path_, ignored);
   }
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
+  Directory(const Directory&) = delete;
+  Directory& operator=(const Directory&) = delete;
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
@@ -107,42 +107,42 @@ class Maker {
   std::string payload_;
 };
 
-Result<void> make_store(const std::string& folder, const Settings& settings) {
-  auto store = RocksStore::open({.folder = folder, .skipped = {}});
+Result<void> make_store(const std::string& directory, const Settings& settings) {
+  auto store = RocksStore::open({.directory = directory, .skipped = {}});
   if (!store) return tl::unexpected(store.error());
   Maker(**store, settings.size).make(settings.connections);
   return {};
 }
 
 // So that the memory of who makes is not there for who recovers.
-Result<void> make_in_child(const std::string& folder, const Settings& settings) {
+Result<void> make_in_child(const std::string& directory, const Settings& settings) {
   const pid_t child = ::fork();
-  if (child == 0) ::_exit(make_store(folder, settings) ? 0 : 1);
+  if (child == 0) ::_exit(make_store(directory, settings) ? 0 : 1);
   int status = 0;
   if (child < 0 || ::waitpid(child, &status, 0) != child || status != 0)
-    return failure("the store could not be made in " + folder);
+    return failure("the store could not be made in " + directory);
   return {};
 }
 
 }  // namespace
 
-Result<RecoveryFigures> run_recovery(const Settings& settings) {
+Result<RecoveryStats> run_recovery(const Settings& settings) {
   if (!settings.make.empty()) {
     if (auto made = make_store(settings.make, settings); !made) return tl::unexpected(made.error());
-    return RecoveryFigures{};
+    return RecoveryStats{};
   }
-  const Folder folder;
-  if (folder.path().empty()) return failure("no temporary folder can be made");
-  RecoveryFigures figures;
+  const Directory directory;
+  if (directory.path().empty()) return failure("no temporary directory can be made");
+  RecoveryStats figures;
   auto begin = std::chrono::steady_clock::now();
-  if (auto made = make_in_child(folder.path() + "/store", settings); !made)
+  if (auto made = make_in_child(directory.path() + "/store", settings); !made)
     return tl::unexpected(made.error());
   figures.make_s = seconds_since(begin);
   const Result<Memory> before = memory_of(static_cast<std::uint32_t>(::getpid()));
   if (!before) return tl::unexpected(before.error());
 
   begin = std::chrono::steady_clock::now();
-  auto store = RocksStore::open({.folder = folder.path() + "/store", .skipped = {}});
+  auto store = RocksStore::open({.directory = directory.path() + "/store", .skipped = {}});
   if (!store) return tl::unexpected(store.error());
   figures.open_s = seconds_since(begin);
   begin = std::chrono::steady_clock::now();

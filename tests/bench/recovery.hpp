@@ -9,6 +9,6 @@
 
 namespace tandemq {
 
-Result<RecoveryFigures> run_recovery(const Settings& settings);
+Result<RecoveryStats> run_recovery(const Settings& settings);
 
 }  // namespace tandemq

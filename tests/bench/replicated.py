@@ -37,27 +37,27 @@ class Node:
 
     name = "tandemq"
 
-    def __init__(self, run, name, folder, ports, cpus, options, wrapper, programs):
-        self.folder, self.port = os.path.join(folder, name), run.free_port()
+    def __init__(self, run, name, directory, ports, cpus, options, wrapper, programs):
+        self.directory, self.port = os.path.join(directory, name), run.free_port()
         self.programs = programs or run.BUILD
-        os.makedirs(self.folder, exist_ok=True)
+        os.makedirs(self.directory, exist_ok=True)
         own, peer = ports if name == "a" else reversed(ports)
         command = [*wrapper, str(self.programs / "tandemqd"), f"--node.id={name}",
-                   f"--data.dir={self.folder}",
+                   f"--data.dir={self.directory}",
                    f"--listener=mqtt://127.0.0.1:{self.port}", "--auth.anonymous=true",
-                   f"--admin.socket={self.folder}/admin.sock", "--admin.http=",
+                   f"--admin.socket={self.directory}/admin.sock", "--admin.http=",
                    "--limits.max_connections=100000",
                    f"--replication.listen=127.0.0.1:{own}", f"--replication.peer=127.0.0.1:{peer}",
                    "--failover.policy=manual",
-                   f"--replication.secret_file={folder}/secret", *options]
-        with open(os.path.join(self.folder, "log"), "wb") as log:
+                   f"--replication.secret_file={directory}/secret", *options]
+        with open(os.path.join(self.directory, "log"), "wb") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
                                             stderr=log,
                                             preexec_fn=lambda: os.sched_setaffinity(0, cpus))
 
     def ctl(self, *words):
         done = subprocess.run([str(self.programs / "tandemqctl"), "--json",
-                               f"--socket={self.folder}/admin.sock", *words],
+                               f"--socket={self.directory}/admin.sock", *words],
                               capture_output=True, text=True)
         return json.loads(done.stdout) if done.returncode == 0 else None
 
@@ -68,7 +68,7 @@ class Node:
             if status and condition(status):
                 return status
             if time.monotonic() > deadline or self.process.poll() is not None:
-                raise RuntimeError(f"no {what}: {open(self.folder + '/log').read()[-2000:]}")
+                raise RuntimeError(f"no {what}: {open(self.directory + '/log').read()[-2000:]}")
             time.sleep(0.01)
 
     def end(self):
@@ -80,14 +80,14 @@ class Node:
 class Pair:
     def __init__(self, run, options=(), cpus=None, prepare=None, wrapper=(), programs=None):
         self.home = tempfile.TemporaryDirectory(prefix="bench-")
-        folder = self.home.name
-        with open(os.path.join(folder, "secret"), "w") as file:
+        directory = self.home.name
+        with open(os.path.join(directory, "secret"), "w") as file:
             file.write(secrets.token_hex(32))
         os.chmod(file.name, 0o600)
         if prepare:
-            prepare(folder)
+            prepare(directory)
         ports = [run.free_port(), run.free_port()]
-        self.nodes = [Node(run, name, folder, ports, cpus or run.broker_cpus(), options, wrapper,
+        self.nodes = [Node(run, name, directory, ports, cpus or run.broker_cpus(), options, wrapper,
                            programs) for name in "ab"]
         self.primary, self.standby = self.nodes
         try:
@@ -144,7 +144,7 @@ def traffic(run, seconds, rounds):
                         f"{max(one['lag_bytes'] for one in runs):,.0f}"
                         + ("" if all(one["in_sync"] for one in runs) else ", lost")]
             rows.append(row)
-    head = ["QoS 1, 100 pairs, lasting sessions", "primary CPU, µs",
+    head = ["QoS 1, 100 pairs, persistent sessions", "primary CPU, µs",
             f"ratio (written ≤ {PRIMARY_BUDGET})", f"standby to primary (≤ {STANDBY_BUDGET})",
             "delivered per s", "lag at the end, bytes"]
     return "## What a standby costs\n\n" + run.table(head, rows)
@@ -155,12 +155,12 @@ def latency(run, rounds):
     figures = {}
     for _ in range(rounds):
         with run.Broker("tandemq", cpus=everywhere) as broker:
-            one = run.run_load(broker, f"commit --messages 2000 --dir {broker.folder.name}", 30)
+            one = run.run_load(broker, f"commit --messages 2000 --dir {broker.directory.name}", 30)
         figures.setdefault("alone", []).append(one)
         for mode in MODES:
             with Pair(run, [f"--replication.mode={mode}"], everywhere) as pair:
                 one = run.run_load(pair.primary,
-                                   f"commit --messages 2000 --dir {pair.primary.folder}", 30)
+                                   f"commit --messages 2000 --dir {pair.primary.directory}", 30)
             figures.setdefault(mode, []).append(one)
     median = lambda kind, name: statistics.median(one[name] for one in figures[kind])
     alone = median("alone", "puback_p50_us")
@@ -184,10 +184,10 @@ def first_connack(port):
 
 
 def promotion(run):
-    def prepare(folder):
-        os.makedirs(f"{folder}/a")
+    def prepare(directory):
+        os.makedirs(f"{directory}/a")
         subprocess.run([str(run.LOAD), "recovery", "--connections", str(SESSIONS), "--make",
-                        f"{folder}/a/store"], check=True, stdout=subprocess.DEVNULL)
+                        f"{directory}/a/store"], check=True, stdout=subprocess.DEVNULL)
 
     print("promotion", file=sys.stderr, flush=True)
     everywhere = os.sched_getaffinity(0)
@@ -200,7 +200,7 @@ def promotion(run):
         pair.standby.wait(lambda one: not one["peer"]["connected"], "loss of the primary")
         began = time.monotonic()
         command = subprocess.Popen([str(run.BUILD / "tandemqctl"),
-                                    f"--socket={pair.standby.folder}/admin.sock", "promote"],
+                                    f"--socket={pair.standby.directory}/admin.sock", "promote"],
                                    stdout=subprocess.DEVNULL)
         took_ms = (first_connack(pair.standby.port) - began) * 1000
         command.wait(30)

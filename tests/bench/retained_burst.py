@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A client with a lasting session subscribes to # over many retained topics, closes the connection,
+"""A client with a persistent session subscribes to # over many retained topics, closes the connection,
 and comes back, again and again. Prints how long others wait for a message meanwhile, and whether
 the standby has taken over. Needs about 1 GB of memory for a million topics."""
 
@@ -74,8 +74,8 @@ def main():
     options.add_argument("--visits", type=int, default=20)
     options = options.parse_args()
     profile.switch_off()
-    with tempfile.TemporaryDirectory() as folder:
-        pair = Pair(pathlib.Path(folder), policy="heartbeat", timing=as_shipped)
+    with tempfile.TemporaryDirectory() as directory:
+        pair = Pair(pathlib.Path(directory), policy="heartbeat", timing=as_shipped)
         try:
             pair.await_sync()
             leader = pair.primary

@@ -46,7 +46,7 @@ def main():
         one.stop()
         one.options = [f"--store.scrub_bytes_per_day={BYTES_PER_S * DAY_S}"]
         one.start()
-        files = [*one.folder.glob("data/store/*.sst"), *one.folder.glob("data/store/records-*")]
+        files = [*one.directory.glob("data/store/*.sst"), *one.directory.glob("data/store/records-*")]
         size = sum(len(path.read_bytes()) for path in files)  # Now they are in the page cache.
         read_before, cpu_before = usage(one.process.pid)
         began = time.monotonic()

@@ -77,7 +77,7 @@ const std::array kOptions = {
     Option{"--syncs", &Settings::syncs, 0, 0,
            "a file with the broker's count of syncs (64 bits); also measures bytes written"},
     Option{"--make", &Settings::make, 0, 0,
-           "of 'recovery': make the store in this new folder, and no more"},
+           "of 'recovery': make the store in this new directory, and no more"},
     Option{"--tls", &Settings::tls, 0, 0, "speak TLS; a file: who signs the broker's certificate"},
     Option{"--sleep", &Settings::sleep, 0, 0, "latency: sleep between messages, to share a core"},
     Option{"--persistent", &Settings::persistent, 0, 0, "subscribers' sessions outlive them"},

@@ -37,7 +37,7 @@ struct Settings {
   std::string topic = "bench";       // The first level of each topic.
   std::string dir = ".";             // A directory on the broker's disk.
   std::string syncs;  // A file with the broker's count of syncs; empty: the disk is not measured.
-  std::string make;   // Of 'recovery': no more than the store, in this folder.
+  std::string make;   // Of 'recovery': no more than the store, in this directory.
   std::string tls;    // A file with who signs the broker's certificate; empty: plain TCP.
   bool persistent = false;
   bool sleep = false;  // Of 'latency': it does not spin between messages.

@@ -58,8 +58,8 @@ def running_sink(postgres):
     postgres.sql("DROP TABLE IF EXISTS mqtt")
     one = Daemon(["--limits.max_queued_messages=1000000", "--auth.trust=sink address 127.0.0.1"])
     try:
-        with tempfile.TemporaryDirectory(prefix="bench-") as folder:
-            sink = Sink(pathlib.Path(folder), one.port, postgres)
+        with tempfile.TemporaryDirectory(prefix="bench-") as directory:
+            sink = Sink(pathlib.Path(directory), one.port, postgres)
             try:
                 sink.await_text("Connected to the broker")
                 yield one, sink

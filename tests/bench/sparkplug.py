@@ -87,7 +87,7 @@ def count(program, namespace, options, messages):
             rate = send_data(one, host, nodes, [topic("NDATA", name, namespace) for name in names],
                              options.rate, messages)
             one.stop()
-        lines = (one.folder / "callgrind").read_text().splitlines()
+        lines = (one.directory / "callgrind").read_text().splitlines()
         return next(int(line.split()[1]) for line in lines if line.startswith("totals:")), rate
     finally:
         one.remove()

@@ -41,9 +41,9 @@ def cpu_us(pid):
 class Bench:
     """A broker with a listener of TLS for each kind of key, and one without."""
 
-    def __init__(self, run, folder):
+    def __init__(self, run, directory):
         self.run = run
-        self.authority = Authority(pathlib.Path(folder) / "authority")
+        self.authority = Authority(pathlib.Path(directory) / "authority")
         self.ports = {key: run.free_port() for key in KEYS}
         options = []
         for key, port in self.ports.items():
@@ -106,12 +106,12 @@ def message_rows(bench, seconds, rounds):
 
 
 def text(run, seconds, rounds):
-    with tempfile.TemporaryDirectory(prefix="bench-") as folder:
-        bench = Bench(run, folder)
+    with tempfile.TemporaryDirectory(prefix="bench-") as directory:
+        bench = Bench(run, directory)
         with bench.broker:
             handshakes = list(handshake_rows(bench, rounds))
             messages = list(message_rows(bench, seconds, rounds))
-        bench = Bench(run, pathlib.Path(folder) / "idle")
+        bench = Bench(run, pathlib.Path(directory) / "idle")
         with bench.broker:
             idle = bench.load(f"idle --connections {IDLE}", seconds, next(iter(KEYS)))
     kb = idle["rss_bytes_per_connection"] / 1024

@@ -68,7 +68,7 @@ class Traffic {
   ~Traffic() { ::close(epoll_); }
 
   Result<void> connect();
-  Result<TrafficFigures> run();
+  Result<TrafficStats> run();
 
  private:
   Result<void> add_subscriber(std::uint32_t first_publisher, const std::string& filter,
@@ -93,7 +93,7 @@ class Traffic {
            schedule_ns_[sent_count_ % settings_.rate];
   }
   [[nodiscard]] bool idle() const;  // Nothing is under way.
-  [[nodiscard]] TrafficFigures figures() const;
+  [[nodiscard]] TrafficStats figures() const;
 
   const Settings& settings_;
   const bool plant_;
@@ -192,7 +192,7 @@ Result<void> Traffic::watch(Client& client, std::uint64_t key) {
   return {};
 }
 
-Result<TrafficFigures> Traffic::run() {
+Result<TrafficStats> Traffic::run() {
   start_ns_ = progress_ns_ = monotonic_ns();
   for (;;) {
     const std::int64_t now_ns = monotonic_ns();
@@ -400,8 +400,8 @@ bool Traffic::idle() const {
                      [](const Publisher& publisher) { return publisher.outstanding_count() == 0; });
 }
 
-TrafficFigures Traffic::figures() const {
-  TrafficFigures figures;
+TrafficStats Traffic::figures() const {
+  TrafficStats figures;
   figures.sent_count = measure_end_.sent_count - measure_start_.sent_count;
   figures.delivered_count = measure_end_.delivered_count - measure_start_.delivered_count;
   figures.elapsed_s = static_cast<double>(measure_end_.at_ns - measure_start_.at_ns) / 1e9;
@@ -423,7 +423,7 @@ TrafficFigures Traffic::figures() const {
 
 }  // namespace
 
-Result<TrafficFigures> run_traffic(const Settings& settings) {
+Result<TrafficStats> run_traffic(const Settings& settings) {
   Traffic traffic(settings);
   const Result<void> connected = traffic.connect();
   if (!connected) {
@@ -432,7 +432,7 @@ Result<TrafficFigures> run_traffic(const Settings& settings) {
   return traffic.run();
 }
 
-Result<void> check_delivery(const TrafficFigures& figures) {
+Result<void> check_delivery(const TrafficStats& figures) {
   if (figures.lost_count + figures.repeated_count + figures.unacknowledged_count == 0) {
     return {};
   }

@@ -10,9 +10,9 @@
 
 namespace tandemq {
 
-Result<TrafficFigures> run_traffic(const Settings& settings);
+Result<TrafficStats> run_traffic(const Settings& settings);
 
 // A sentence when a message was lost, repeated or never acknowledged.
-Result<void> check_delivery(const TrafficFigures& figures);
+Result<void> check_delivery(const TrafficStats& figures);
 
 }  // namespace tandemq

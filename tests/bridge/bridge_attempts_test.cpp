@@ -25,27 +25,27 @@ struct Site {
     if (!attempts) attempts.emplace(settings);
     Lines connects;
     for (bool goes_on = true; goes_on && connects.size() < 20;) {
-      BridgeDialogue dialogue(settings, attempts->greeting(now), session, now);
-      const auto connect = std::get<mqtt::Connect>(std::move(dialogue.take_packets().there.at(0)));
+      BridgeProtocol protocol(settings, attempts->greeting(now), session, now);
+      const auto connect = std::get<mqtt::Connect>(std::move(protocol.take_packets().there.at(0)));
       connects.push_back(std::to_string(static_cast<int>(connect.version)) +
                          (connect.bridge ? "b" : "") + (connect.clean_start ? " clean" : ""));
       if (const auto reason = respond(connect)) {
-        dialogue.from_there(mqtt::Connack{*reason == ReasonCode::success && present(), *reason, {}},
+        protocol.from_there(mqtt::Connack{*reason == ReasonCode::success && present(), *reason, {}},
                             now);
-        grant(dialogue);
+        grant(protocol);
       }
-      served = dialogue.serves();
-      lost = dialogue.has_lost_session();
-      limits = dialogue.limits();
-      dialogue.closed_there("closed");
-      goes_on = attempts->note_end(dialogue, now);
+      served = protocol.serves();
+      lost = protocol.has_lost_session();
+      limits = protocol.limits();
+      protocol.closed_there("closed");
+      goes_on = attempts->note_end(protocol, now);
     }
     return connects;
   }
 
-  void grant(BridgeDialogue& dialogue) {
+  void grant(BridgeProtocol& protocol) {
     asked.clear();
-    for (const mqtt::Packet& packet : dialogue.take_packets().there) {
+    for (const mqtt::Packet& packet : protocol.take_packets().there) {
       const auto* subscribe = std::get_if<mqtt::Subscribe>(&packet);
       if (subscribe == nullptr) continue;
       std::vector<ReasonCode> reasons;
@@ -54,7 +54,7 @@ struct Site {
         reasons.push_back(one.filter == denied ? ReasonCode::not_authorized
                                                : ReasonCode::granted_qos1);
       }
-      dialogue.from_there(
+      protocol.from_there(
           mqtt::SubscriptionAck{mqtt::PacketType::suback, subscribe->packet_id, {}, reasons}, now);
     }
   }

@@ -1,4 +1,4 @@
-// The bounds that a BridgeDialogue sets to the other site. tests/fuzz/bridge_fuzz.cpp adds the
+// The bounds that a BridgeProtocol sets to the other site. tests/fuzz/bridge_fuzz.cpp adds the
 // link.
 #include "tests/bridge/bridge_talk.hpp"
 #include "tests/broker/packets.hpp"
@@ -25,8 +25,8 @@ TEST_CASE("a message that its prefix makes too large for MQTT is not encoded") {
   CHECK(talk.here<mqtt::Publish>().packet_id == 6);
   talk.answer(message("t", std::string(985, 'x'), 1, 7));
   CHECK(talk.there<mqtt::Ack>().packet_id == 7);
-  CHECK(talk.dialogue.take_dropped().at(0).topic == "prefix/t");
-  talk.dialogue.from_here(message("t", std::string(985, 'x'), 1, 8));
+  CHECK(talk.protocol.take_dropped().at(0).topic == "prefix/t");
+  talk.protocol.from_here(message("t", std::string(985, 'x'), 1, 8));
   CHECK(is_error(talk.here<mqtt::Ack>().reason));
   CHECK(talk.silent());
 }
@@ -42,9 +42,9 @@ TEST_CASE("a backlog in front of SUBACK is forwarded in order as soon as the buf
   }
   talk.here<mqtt::Connect>();
   for (int id = 1; id <= 5; ++id) CHECK(talk.here<mqtt::Publish>().packet_id == id);
-  CHECK_FALSE(talk.dialogue.serves());
+  CHECK_FALSE(talk.protocol.serves());
   talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {{}}});
-  CHECK(talk.dialogue.serves());
+  CHECK(talk.protocol.serves());
   talk.here<mqtt::Subscribe>();
 }
 
@@ -56,7 +56,7 @@ TEST_CASE("with too many retained topics at the other site, none is compared or 
   for (int i = 0; i < 100; ++i) theirs.push_back(retained(std::to_string(i), ""));
   talk.compare(std::move(theirs));
   CHECK(talk.question->filters.empty());
-  CHECK(talk.dialogue.take_dropped().back().why.starts_with("the other site has too many"));
+  CHECK(talk.protocol.take_dropped().back().why.starts_with("the other site has too many"));
   const auto wanted = talk.there<mqtt::Subscribe>();
   talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {{}}});
   talk.here<mqtt::Connect>();
@@ -69,24 +69,24 @@ TEST_CASE("the other site causes one comparison, however often it sends PINGRESP
   talk.answer(mqtt::Connack{});
   for (const bool is_first : {true, false}) {
     talk.answer(mqtt::Ping{PacketType::pingresp});
-    CHECK(talk.dialogue.take_question().has_value() == is_first);
+    CHECK(talk.protocol.take_question().has_value() == is_first);
   }
 }
 
 TEST_CASE("a site that does not read gets no more messages, and cannot acknowledge them") {
   Talk talk = talk_with({"#", out, 1, "", ""});
   talk.begin();
-  talk.dialogue.from_here(message("a", "1", 1, 7));
+  talk.protocol.from_here(message("a", "1", 1, 7));
   talk.there<mqtt::Publish>();
   talk.answer(ack(PacketType::puback, 7));
   talk.here<mqtt::Ack>();
-  talk.dialogue.set_congested(true);
-  talk.dialogue.from_here(message("a", "2", 1, 7));
+  talk.protocol.set_congested(true);
+  talk.protocol.from_here(message("a", "2", 1, 7));
   talk.answer(ack(PacketType::puback, 7));
   CHECK(talk.silent());
   talk.pass_time(70);
-  REQUIRE(talk.dialogue.end());
-  CHECK(talk.dialogue.end()->why == "it does not acknowledge messages");
+  REQUIRE(talk.protocol.end());
+  CHECK(talk.protocol.end()->why == "it does not acknowledge messages");
 }
 
 }  // namespace tandemq

@@ -113,10 +113,10 @@ TEST_CASE("too many filters become the whole line, for as long as there are too 
 TEST_CASE("a bridge gives up a filter only when the one that replaces it is granted") {
   Talk talk(topics("# in 1 demand"));
   talk.begin();
-  talk.dialogue.set_demand({{"a/b", 1}});
+  talk.protocol.set_demand({{"a/b", 1}});
   answer_subscribe(talk, "a/b");
   CHECK(talk.here<mqtt::Subscribe>().entries[0].filter == "$bridge/west/there/a/b");
-  talk.dialogue.set_demand({{"a/#", 1}});
+  talk.protocol.set_demand({{"a/#", 1}});
   answer_subscribe(talk, "a/#", mqtt::ReasonCode::not_authorized);
   CHECK(talk.silent());
   talk.pass_time(300);

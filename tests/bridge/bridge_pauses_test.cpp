@@ -6,7 +6,7 @@ namespace tandemq {
 
 TEST_CASE("two nodes with one client id end each other's connections with growing pauses") {
   BridgePauses pauses;
-  BridgeDialogue::End end;
+  BridgeProtocol::End end;
   end.taken_over = true;
   end.proved = true;  // Messages went through meanwhile.
   for (const std::int64_t pause_ms : {30'000, 60'000, 60'000}) {

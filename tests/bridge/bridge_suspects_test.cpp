@@ -10,8 +10,8 @@ namespace {
 constexpr Instant kNow{1'000};
 const std::string kDeep = "a" + std::string(40, '/');
 
-BridgeDialogue::End closed(std::uint16_t unanswered_id, mqtt::ReasonCode reason = {}) {
-  BridgeDialogue::End end;
+BridgeProtocol::End closed(std::uint16_t unanswered_id, mqtt::ReasonCode reason = {}) {
+  BridgeProtocol::End end;
   end.closed_there = true;
   end.reason = reason;
   end.stuck = unanswered_id != 0;

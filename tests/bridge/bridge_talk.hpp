@@ -1,9 +1,9 @@
-// Talk: a BridgeDialogue whose two brokers are the test: it answers the packets of both sides one
+// Talk: a BridgeProtocol whose two brokers are the test: it answers the packets of both sides one
 // by one. A packet of another kind than expected fails the test.
 #pragma once
 
-#include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_echoes.hpp"
+#include "bridge/bridge_protocol.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -24,7 +24,7 @@ struct Talk {
                 mqtt::Version version = mqtt::Version::v5, BridgeBounds bounds = {},
                 BridgeSettings more = {})
       : settings(settings_with(std::move(topics), std::move(more))),
-        dialogue(settings, greeting_with(version, bounds), std::move(session), now) {}
+        protocol(settings, greeting_with(version, bounds), std::move(session), now) {}
 
   template <class Packet>
   Packet there() {
@@ -36,7 +36,7 @@ struct Talk {
   }
   bool silent() { return there_is_silent() && kept.here.empty(); }
   bool there_is_silent() { return packets().there.empty(); }
-  void answer(mqtt::Packet packet) { dialogue.from_there(std::move(packet), now); }
+  void answer(mqtt::Packet packet) { protocol.from_there(std::move(packet), now); }
   // As far as both sides have greeted and subscribed.
   void begin() {
     there<mqtt::Connect>();
@@ -52,7 +52,7 @@ struct Talk {
                                    {},
                                    std::vector<mqtt::ReasonCode>(asked.entries.size())});
     }
-    REQUIRE(dialogue.serves());
+    REQUIRE(protocol.serves());
     packets().here.clear();
   }
 
@@ -66,14 +66,14 @@ struct Talk {
     for (mqtt::Publish& one : theirs) answer(std::move(one));
     answer(mqtt::Ping{mqtt::PacketType::pingresp});
     if (any) {
-      CHECK_FALSE(dialogue.take_question());
+      CHECK_FALSE(protocol.take_question());
       there<mqtt::Ping>();
       answer(mqtt::Ping{mqtt::PacketType::pingresp});
     }
-    question = dialogue.take_question();
+    question = protocol.take_question();
     REQUIRE(question);
-    dialogue.compared(both);
-    if (dialogue.dialect().version != mqtt::Version::v5) there<mqtt::Unsubscribe>();
+    protocol.compared(both);
+    if (protocol.dialect().version != mqtt::Version::v5) there<mqtt::Unsubscribe>();
   }
   void begun() { packets().here.clear(); }
   std::set<std::uint16_t> releases() {
@@ -88,7 +88,7 @@ struct Talk {
   void pass_time(int seconds) {
     for (int i = 0; i < seconds; i += 10) {
       now = now.plus_s(10);
-      dialogue.tick(now);
+      protocol.tick(now);
       answer(mqtt::Ping{mqtt::PacketType::pingresp});
       std::erase_if(packets().there,
                     [](const auto& one) { return std::holds_alternative<mqtt::Ping>(one); });
@@ -101,8 +101,8 @@ struct Talk {
   std::optional<BridgeComparison> question;
   Instant now{1'000};
   BridgeEchoes echoes;
-  BridgeDialogue dialogue;
-  BridgeDialogue::Packets kept;
+  BridgeProtocol protocol;
+  BridgeProtocol::Packets kept;
 
  private:
   BridgeGreeting greeting_with(mqtt::Version version, BridgeBounds bounds) {
@@ -118,8 +118,8 @@ struct Talk {
     settings.topics = std::move(topics);
     return settings;
   }
-  BridgeDialogue::Packets& packets() {
-    auto more = dialogue.take_packets();
+  BridgeProtocol::Packets& packets() {
+    auto more = protocol.take_packets();
     std::move(more.there.begin(), more.there.end(), std::back_inserter(kept.there));
     std::move(more.here.begin(), more.here.end(), std::back_inserter(kept.here));
     return kept;

@@ -62,7 +62,7 @@ TEST_CASE("the session of an anonymous client is open to all, and then belongs t
   CHECK(answer_to(lab, "bob", v5("sensor", 1'000)) == "CONNACK 0x87");
 }
 
-TEST_CASE("a user has as many lasting sessions as limits.sessions_per_user says") {
+TEST_CASE("a user has as many persistent sessions as limits.sessions_per_user says") {
   Config config = quiet();
   config.limits.sessions_per_user = 1;
   Lab lab(config);

@@ -40,7 +40,7 @@ TEST_CASE("the default has no finding") {
 
 TEST_CASE("names that cannot be used are errors") {
   CHECK(report_with(&Config::data_dir, std::string()) ==
-        "error: data.dir is empty: set a folder\n");
+        "error: data.dir is empty: set a directory\n");
   for (const std::string& id : {std::string("a b"), std::string("ä"), std::string(33, 'a')})
     CHECK(report_with(&Config::node_id, id).starts_with("error: node.id = '" + id + "'"));
   CHECK(report_with(&Config::node_id, std::string("Node_1-b")).empty());

@@ -10,7 +10,7 @@
 
 namespace tandemq {
 
-using tests::TempFolder;
+using tests::TempDirectory;
 
 TEST_CASE("the text of a command is cut at blanks") {
   using Words = std::vector<std::string>;
@@ -27,8 +27,8 @@ TEST_CASE("a setting without a command has no words, and an error begins with it
 }
 
 TEST_CASE("a command that would need a shell, or is no program, is refused in words") {
-  const TempFolder folder;
-  const std::string plain = folder.path() + "/plain";
+  const TempDirectory directory;
+  const std::string plain = directory.path() + "/plain";
   std::ofstream(plain) << "text";
   const auto says = [](const std::string& text, const std::string& words) {
     const auto parsed = parse_command(text);

@@ -12,17 +12,17 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// A folder of its own for a test, gone after it.
-class Folder {
+// A directory of its own for a test, gone after it.
+class Directory {
  public:
-  Folder() {
+  Directory() {
     std::string name = (fs::temp_directory_path() / "tandemq_files_XXXXXX").string();
     REQUIRE(mkdtemp(name.data()) != nullptr);
     path_ = name;
   }
-  ~Folder() { fs::remove_all(path_); }
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
+  ~Directory() { fs::remove_all(path_); }
+  Directory(const Directory&) = delete;
+  Directory& operator=(const Directory&) = delete;
 
   [[nodiscard]] std::string file(const std::string& name) const { return (path_ / name).string(); }
   [[nodiscard]] std::string write(const std::string& name, const std::string& text) const {
@@ -37,18 +37,18 @@ class Folder {
 }  // namespace
 
 TEST_CASE("a file is read whole, byte by byte") {
-  const Folder folder;
+  const Directory directory;
   const std::string text = std::string("a\r\n\0b", 5) + std::string(200'000, 'x');
-  CHECK(read_text_file(folder.write("f", text)).value() == text);
-  CHECK(read_text_file(folder.write("g", "")).value().empty());
+  CHECK(read_text_file(directory.write("f", text)).value() == text);
+  CHECK(read_text_file(directory.write("g", "")).value().empty());
 }
 
 TEST_CASE("a file that cannot be read is named with the reason") {
-  const Folder folder;
-  const std::string missing = folder.file("missing");
+  const Directory directory;
+  const std::string missing = directory.file("missing");
   CHECK(read_text_file(missing).error().text ==
         "'" + missing + "' cannot be read: No such file or directory");
-  CHECK(read_text_file(folder.file("")).error().text.ends_with("it is a folder"));
+  CHECK(read_text_file(directory.file("")).error().text.ends_with("it is a directory"));
 }
 
 TEST_CASE("a file without an end is not read for ever") {
@@ -56,8 +56,8 @@ TEST_CASE("a file without an end is not read for ever") {
 }
 
 TEST_CASE("the configuration comes from the file and the command line") {
-  const Folder folder;
-  const std::string path = folder.write("tandemq.conf", "node.id = b\nmqtt.max_qos = 9\n");
+  const Directory directory;
+  const std::string path = directory.write("tandemq.conf", "node.id = b\nmqtt.max_qos = 9\n");
   const LoadedConfig loaded = load_config(path, parse_command_line({"--threads.net=1"}, {}));
   CHECK(loaded.config.node_id == "b");
   CHECK(loaded.config.threads_net == "1");
@@ -66,19 +66,19 @@ TEST_CASE("the configuration comes from the file and the command line") {
 }
 
 TEST_CASE("a configuration file that is not there is an error, no file at all is not") {
-  const Folder folder;
-  CHECK(any_error(load_config(folder.file("missing"), {}).findings));
+  const Directory directory;
+  CHECK(any_error(load_config(directory.file("missing"), {}).findings));
   CHECK(load_config("", {}).findings.empty());
 }
 
 TEST_CASE("a configuration file includes others, and the last one that sets a key wins") {
-  const Folder folder;
-  fs::create_directory(folder.file("conf.d"));
-  static_cast<void>(folder.write("conf.d/90.conf", "node.id = c\nlistener = mqtt://[::1]:2\n"));
-  static_cast<void>(folder.write("conf.d/50.conf", "node.id = b\nlistener = mqtt://[::1]:1\n"));
-  static_cast<void>(folder.write("conf.d/95.conf.dpkg-new", "node.id = d\n"));
-  const std::string path =
-      folder.write("tandemq.conf", "node.id = a\ninclude conf.d/*.conf\ninclude none.d/*.conf\n");
+  const Directory directory;
+  fs::create_directory(directory.file("conf.d"));
+  static_cast<void>(directory.write("conf.d/90.conf", "node.id = c\nlistener = mqtt://[::1]:2\n"));
+  static_cast<void>(directory.write("conf.d/50.conf", "node.id = b\nlistener = mqtt://[::1]:1\n"));
+  static_cast<void>(directory.write("conf.d/95.conf.dpkg-new", "node.id = d\n"));
+  const std::string path = directory.write(
+      "tandemq.conf", "node.id = a\ninclude conf.d/*.conf\ninclude none.d/*.conf\n");
   const LoadedConfig loaded = load_config(path, {});
   CHECK(report_of(loaded.findings).empty());
   CHECK(loaded.config.node_id == "c");
@@ -87,23 +87,23 @@ TEST_CASE("a configuration file includes others, and the last one that sets a ke
 }
 
 TEST_CASE("what is wrong with an included file is reported with the file and the line") {
-  const Folder folder;
-  const std::string part = folder.write("part", "node.id = b\nnode.id = c\ninclude other\n");
-  const std::string path = folder.write("tandemq.conf", "include part\ninclude missing\n");
+  const Directory directory;
+  const std::string part = directory.write("part", "node.id = b\nnode.id = c\ninclude other\n");
+  const std::string path = directory.write("tandemq.conf", "include part\ninclude missing\n");
   CHECK(report_of(load_config(path, {}).findings) ==
         "error: " + part + ":3: an included file cannot include another one\n" + "error: " + path +
-            ":2: include missing: '" + folder.file("missing") +
+            ":2: include missing: '" + directory.file("missing") +
             "' cannot be read: No such file or directory\n" + "error: " + part +
             ":2: node.id was set before, at " + part + ":1\n");
 }
 
 TEST_CASE("files that the configuration names have to be readable") {
-  const Folder folder;
+  const Directory directory;
   Config config;
-  config.data_dir = folder.file("data");  // Will be made.
-  config.auth.password_file = folder.write("users", "");
+  config.data_dir = directory.file("data");  // Will be made.
+  config.auth.password_file = directory.write("users", "");
   CHECK(check_files(config).empty());
-  config.auth.acl_file = folder.file("missing");
+  config.auth.acl_file = directory.file("missing");
   config.data_dir = config.auth.password_file;
   const std::string report = report_of(check_files(config));
   CHECK(report.find("error: auth.acl_file: ") != std::string::npos);
@@ -111,16 +111,17 @@ TEST_CASE("files that the configuration names have to be readable") {
 }
 
 TEST_CASE("a secret is the first line of its file") {
-  const Folder folder;
+  const Directory directory;
   const std::string secret(16, 's');
-  CHECK(read_secret(folder.write("a", secret + "\n")).value() == secret);
-  CHECK(read_secret(folder.write("b", secret + "\r\n")).value() == secret);
-  CHECK(read_secret(folder.write("c", secret)).value() == secret);
+  CHECK(read_secret(directory.write("a", secret + "\n")).value() == secret);
+  CHECK(read_secret(directory.write("b", secret + "\r\n")).value() == secret);
+  CHECK(read_secret(directory.write("c", secret)).value() == secret);
 }
 
 TEST_CASE("a secret that is short or missing is refused with the way to make one") {
-  const Folder folder;
-  const std::string path = folder.write("short", std::string(15, 's') + "\n" + "0123456789abcdef");
+  const Directory directory;
+  const std::string path =
+      directory.write("short", std::string(15, 's') + "\n" + "0123456789abcdef");
   const std::string remedy =
       "; make it with 'openssl rand -hex 32 > " + path + "' and copy it to both nodes";
   CHECK(read_secret(path).error().text ==
@@ -132,10 +133,10 @@ TEST_CASE("a secret that is short or missing is refused with the way to make one
 }
 
 TEST_CASE("the files of replication are asked for, and a secret that others may read is told") {
-  const Folder folder;
+  const Directory directory;
   Config config;
-  config.data_dir = folder.file("data");
-  config.replication.secret_file = folder.write("secret", std::string(64, 's'));
+  config.data_dir = directory.file("data");
+  config.replication.secret_file = directory.write("secret", std::string(64, 's'));
   config.replication.tls_cert = config.replication.tls_ca = config.replication.secret_file;
   fs::permissions(config.replication.secret_file, fs::perms::owner_read);
   CHECK(check_files(config).empty());
@@ -145,7 +146,7 @@ TEST_CASE("the files of replication are asked for, and a secret that others may 
           "warning: replication.secret_file: others than its owner may read '" +
               config.replication.secret_file + "'; chmod 600 it\n");
   }
-  config.replication.tls_key = config.replication.secret_file = folder.file("missing");
+  config.replication.tls_key = config.replication.secret_file = directory.file("missing");
   const std::string report = report_of(check_files(config));
   CHECK(report.find("error: replication.tls.key: ") != std::string::npos);
   CHECK(report.find("error: replication.secret_file: ") != std::string::npos);

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { Browser, Pair, debian, given, tool, until } from './pair.mjs';
 
 const mqtt = debian('mqtt');
-const SHOTS = process.env.SHOTS;  // A folder; empty: no pictures.
+const SHOTS = process.env.SHOTS;  // A directory; empty: no pictures.
 const NASTY = '<img src=x onerror=alert(1)> "\'&\u202Eabc';
 const clients = [];
 let pair;

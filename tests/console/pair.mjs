@@ -40,13 +40,13 @@ async function freePorts(count) {
 }
 
 class Node {
-  constructor(folder, name, ports, options) {
-    Object.assign(this, { name, folder: path.join(folder, name), port: ports.mqtt, http: ports.http });
-    this.socket = path.join(folder, `${name}.sock`);
-    this.log = path.join(folder, `${name}.log`);
-    this.words = [`--node.id=${name}`, `--data.dir=${this.folder}`, `--admin.socket=${this.socket}`,
+  constructor(directory, name, ports, options) {
+    Object.assign(this, { name, directory: path.join(directory, name), port: ports.mqtt, http: ports.http });
+    this.socket = path.join(directory, `${name}.sock`);
+    this.log = path.join(directory, `${name}.log`);
+    this.words = [`--node.id=${name}`, `--data.dir=${this.directory}`, `--admin.socket=${this.socket}`,
       `--listener=mqtt://127.0.0.1:${ports.mqtt}`, `--admin.http=127.0.0.1:${ports.http}`,
-      `--audit.to=${path.join(folder, `${name}.audit`)}`, ...options];
+      `--audit.to=${path.join(directory, `${name}.audit`)}`, ...options];
   }
 
   async start() {
@@ -67,7 +67,7 @@ class Node {
   }
 
   status() { return JSON.parse(this.answers('--json', 'status') ?? 'null'); }
-  audit() { return readFileSync(path.join(this.folder, `../${this.name}.audit`), 'utf8'); }
+  audit() { return readFileSync(path.join(this.directory, `../${this.name}.audit`), 'utf8'); }
 
   end(signal) {
     this.isDead = true;
@@ -82,11 +82,11 @@ export class Pair {
 
   static async start(...options) {
     const pair = new Pair();
-    pair.folder = mkdtempSync(path.join(os.tmpdir(), 'tandemq-console-'));
-    const secret = path.join(pair.folder, 'secret');
+    pair.directory = mkdtempSync(path.join(os.tmpdir(), 'tandemq-console-'));
+    const secret = path.join(pair.directory, 'secret');
     writeFileSync(secret, randomBytes(32).toString('hex'), { mode: 0o600 });
     const [a, b, ...ports] = given.ports ?? await freePorts(6);
-    const make = (name, own, other) => new Node(pair.folder, name,
+    const make = (name, own, other) => new Node(pair.directory, name,
       { mqtt: ports.pop(), http: ports.pop() }, [`--replication.listen=127.0.0.1:${own}`,
         `--replication.peer=127.0.0.1:${other}`, `--replication.secret_file=${secret}`,
         ...given.options, ...options]);
@@ -144,7 +144,7 @@ export class Pair {
     this.address.close();
     for (const socket of this.sockets) socket.destroy();
     await Promise.all(this.nodes.filter((node) => !node.isDead).map((node) => node.end('SIGTERM')));
-    rmSync(this.folder, { recursive: true });
+    rmSync(this.directory, { recursive: true });
   }
 }
 

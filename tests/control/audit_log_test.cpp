@@ -21,12 +21,12 @@ namespace {
 namespace fs = std::filesystem;
 constexpr Instant kAt{1'700'000'000'123};
 
-class AuditFolder {
+class AuditDirectory {
  public:
-  AuditFolder() { REQUIRE(mkdtemp(path_.data()) != nullptr); }
-  ~AuditFolder() { fs::remove_all(path_); }
-  AuditFolder(const AuditFolder&) = delete;
-  AuditFolder& operator=(const AuditFolder&) = delete;
+  AuditDirectory() { REQUIRE(mkdtemp(path_.data()) != nullptr); }
+  ~AuditDirectory() { fs::remove_all(path_); }
+  AuditDirectory(const AuditDirectory&) = delete;
+  AuditDirectory& operator=(const AuditDirectory&) = delete;
   [[nodiscard]] std::string file(const std::string& name) const { return path_ + "/" + name; }
 
  private:
@@ -79,8 +79,8 @@ using Lines = std::vector<std::string>;
 }  // namespace
 
 TEST_CASE("what was put into the audit trail stands in its file, complete and in order") {
-  const AuditFolder folder;
-  const std::string path = folder.file("audit.log");
+  const AuditDirectory directory;
+  const std::string path = directory.file("audit.log");
   Warnings warnings;
   Lines wanted{"audit_started"};
   {
@@ -114,8 +114,8 @@ TEST_CASE("lines that a full disk does not take are counted, and the next one sa
 }
 
 TEST_CASE("a reader that is too slow costs lines and not the time of those who put them in") {
-  const AuditFolder folder;
-  const std::string path = folder.file("pipe");
+  const AuditDirectory directory;
+  const std::string path = directory.file("pipe");
   REQUIRE(mkfifo(path.c_str(), 0600) == 0);
   const int reader = ::open(path.c_str(), O_RDONLY | O_NONBLOCK);
   REQUIRE(reader >= 0);
@@ -136,10 +136,10 @@ TEST_CASE("a reader that is too slow costs lines and not the time of those who p
     end.join();
   }
   ::close(reader);
-  std::ofstream(folder.file("copy")) << text;
+  std::ofstream(directory.file("copy")) << text;
   std::uint64_t lines = 0;
   std::uint64_t lost = 0;
-  for (const std::string& line : lines_in(folder.file("copy"))) {
+  for (const std::string& line : lines_in(directory.file("copy"))) {
     ++lines;
     if (const auto at = line.find(" lost "); at != std::string::npos)
       lost += std::stoull(line.substr(at + 6));
@@ -149,31 +149,31 @@ TEST_CASE("a reader that is too slow costs lines and not the time of those who p
 }
 
 TEST_CASE("the file is opened anew when it was moved away") {
-  const AuditFolder folder;
-  const std::string path = folder.file("audit.log");
+  const AuditDirectory directory;
+  const std::string path = directory.file("audit.log");
   Warnings warnings;
   auto log = audit_to(path, warnings);
   REQUIRE(log->open());
   log->put(coming(1));
   while (log->counts().lines < 2) std::this_thread::yield();
-  fs::rename(path, folder.file("audit.log.1"));
+  fs::rename(path, directory.file("audit.log.1"));
   log->reopen();
   while (!fs::exists(path)) std::this_thread::yield();
   log->put(coming(2));
   log.reset();
-  CHECK(lines_in(folder.file("audit.log.1")) == Lines{"audit_started", "connected 1"});
+  CHECK(lines_in(directory.file("audit.log.1")) == Lines{"audit_started", "connected 1"});
   CHECK(lines_in(path) == Lines{"connected 2", "audit_stopped"});
 }
 
 TEST_CASE("a file that cannot be opened stops the start with its key and name") {
-  const AuditFolder folder;
+  const AuditDirectory directory;
   Warnings warnings;
-  const std::string path = folder.file("none/audit.log");
+  const std::string path = directory.file("none/audit.log");
   const auto opened = audit_to(path, warnings)->open();
   REQUIRE_FALSE(opened);
   CHECK(opened.error().text == "audit.to = " + path +
                                    " cannot be opened: No such file or directory; it has to be a "
-                                   "file that this user may write, in a folder that is there");
+                                   "file that this user may write, in a directory that is there");
 }
 
 TEST_CASE("with none nothing is kept") {

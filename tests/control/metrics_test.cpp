@@ -45,7 +45,7 @@ StatusReport busy() {
   return report;
 }
 
-NodeFigures node_with(std::optional<CoreFigures> core) {
+NodeStats node_with(std::optional<CoreStats> core) {
   return {"0.1",     "a",           "tandemq", "written",      "manual",
           5'000'000, 7'000'000'000, 4'000,     std::move(core)};
 }
@@ -70,24 +70,24 @@ std::map<std::string, double> samples_of(const std::string& text) {
   return samples;
 }
 
-std::map<std::string, double> samples(const NodeFigures& node) {
+std::map<std::string, double> samples(const NodeStats& node) {
   return samples_of(metrics_text(node, CommitTimings()));
 }
 
-CoreFigures leading(std::optional<PeerFigures> peer = std::nullopt) {
-  CoreFigures core{true, 3, 77, 8, 2};
+CoreStats leading(std::optional<PeerStats> peer = std::nullopt) {
+  CoreStats core{true, 3, 77, 8, 2};
   core.broker = busy();
   core.peer = peer;
   return core;
 }
 
 // A primary with everything that a node can have.
-NodeFigures complete() {
-  CoreFigures core = leading(PeerFigures{true, true, 1, 2, 3, 4, 5, true, true, 6, true});
+NodeStats complete() {
+  CoreStats core = leading(PeerStats{true, true, 1, 2, 3, 4, 5, true, true, 6, true});
   core.peer->has_second_path = true;
-  core.followers = FollowersFigures{1, 2, 3, 4};
+  core.followers = FollowersStats{1, 2, 3, 4};
   core.net = {{true, true, true}, {}, {{"mqtts://a", 86'400}}};
-  NodeFigures node = node_with(core);
+  NodeStats node = node_with(core);
   node.audit_lines = 7;
   node.bridges.emplace_back().status.name = "west";
   return node;
@@ -109,7 +109,7 @@ Words find_all(const std::string& text, const char* expression) {
 }  // namespace
 
 TEST_CASE("TLS and WebSocket have figures where a listener has them") {
-  CoreFigures core = leading();
+  CoreStats core = leading();
   CHECK_FALSE(samples(node_with(core)).contains("tandemq_tls_handshakes_total{result=\"full\"}"));
   core.net = {
       {true, true, false}, {1, 2, 3, 4, 5, 6, 7}, {{"mqtts://a", 86'400}, {"mqtts://b", -5}}};
@@ -124,7 +124,7 @@ TEST_CASE("TLS and WebSocket have figures where a listener has them") {
 }
 
 TEST_CASE("refused connections to listeners for proxies are counted by reason") {
-  CoreFigures core = leading();
+  CoreStats core = leading();
   const std::string refused = "tandemq_proxy_refused_total{reason=";
   CHECK_FALSE(samples(node_with(core)).contains(refused + "\"header\"}"));
   core.net = {{false, false, true}, {1, 2, 3, 4, 5, 6, 7}, {}};
@@ -183,7 +183,7 @@ TEST_CASE("each value of a node that serves stands under its name and label") {
 }
 
 TEST_CASE("every limit has its sample, and the memory its own") {
-  CoreFigures core = leading();
+  CoreStats core = leading();
   for (std::size_t i = 0; i < kLimits; ++i) core.broker->limit_hits[i] = 50 + i;
   core.broker->pressure = Pressure::connections;
   core.broker->publishers_held = 4;
@@ -210,7 +210,7 @@ TEST_CASE("every reason of a drop and every level has its sample") {
 }
 
 TEST_CASE("every family has a sentence, a type and a name in the style of Prometheus") {
-  CoreFigures core = leading(PeerFigures{true, true, 1, 2, 3, 4});
+  CoreStats core = leading(PeerStats{true, true, 1, 2, 3, 4});
   const std::string text = metrics_text(node_with(core), CommitTimings());
   std::set<std::string> families;
   std::string helped;
@@ -238,7 +238,7 @@ TEST_CASE("every family has a sentence, a type and a name in the style of Promet
 }
 
 TEST_CASE("a standby tells of its role, log, link and machine, and not of clients") {
-  CoreFigures core{false, 3, 70, 0, 0, PeerFigures{true, true, 7}, std::nullopt};
+  CoreStats core{false, 3, 70, 0, 0, PeerStats{true, true, 7}, std::nullopt};
   core.peer->heard_ms_before = 250;
   const auto seen = samples(node_with(core));
   CHECK(seen.at("tandemq_role{role=\"primary\"}") == 0);
@@ -286,7 +286,7 @@ TEST_CASE("the buckets of a histogram rise to its count, in seconds") {
 }
 
 TEST_CASE("a name that an operator chose cannot break the text") {
-  NodeFigures node = node_with(std::nullopt);
+  NodeStats node = node_with(std::nullopt);
   node.cluster_id = "a\"b\\c\nd";
   const auto seen = samples(node);
   CHECK(
@@ -299,7 +299,7 @@ TEST_CASE("the figures of the core are those of the status") {
   status.leads = true;
   status.term = 2;
   status.lsn = 9;
-  const CoreFigures one = core_figures(status);
+  const CoreStats one = core_stats(status);
   CHECK(one.leads);
   CHECK(one.term == 2);
   CHECK(one.lsn == 9);
@@ -309,7 +309,7 @@ TEST_CASE("the figures of the core are those of the status") {
   pair.peer.connected = pair.peer.in_sync = true;
   pair.replication.lag_records = 1;
   pair.replication.leading = {8, "with its standby", 250, 1'250};
-  const CoreFigures two = core_figures(status);
+  const CoreStats two = core_stats(status);
   REQUIRE(two.peer.has_value());
   CHECK(two.peer->connected);
   CHECK(two.peer->in_sync);
@@ -322,13 +322,13 @@ TEST_CASE("the figures of the core are those of the status") {
 TEST_CASE("a standby has the time since it has heard its primary") {
   NodeStatus status;
   status.pair.emplace().peer.heard_ms = 1'500;
-  const CoreFigures figures = core_figures(status);
-  CHECK_FALSE(figures.leads);
-  REQUIRE(figures.peer.has_value());
-  CHECK_FALSE(figures.peer->connected);
-  CHECK(figures.peer->heard_ms_before == std::optional<std::int64_t>(1'500));
-  CHECK_FALSE(figures.peer->second_path_ms_before.has_value());
-  CHECK_FALSE(figures.peer->gateway_answers.has_value());
+  const CoreStats stats = core_stats(status);
+  CHECK_FALSE(stats.leads);
+  REQUIRE(stats.peer.has_value());
+  CHECK_FALSE(stats.peer->connected);
+  CHECK(stats.peer->heard_ms_before == std::optional<std::int64_t>(1'500));
+  CHECK_FALSE(stats.peer->second_path_ms_before.has_value());
+  CHECK_FALSE(stats.peer->gateway_answers.has_value());
 }
 
 TEST_CASE("the second path and the gateways have figures where they are used") {
@@ -337,12 +337,12 @@ TEST_CASE("the second path and the gateways have figures where they are used") {
   failover.has_second_path = true;
   failover.second_path_ms = 40;
   failover.gateway_answers = true;
-  const auto seen = samples(node_with(core_figures(status)));
+  const auto seen = samples(node_with(core_stats(status)));
   CHECK(seen.at("tandemq_second_path_silence_seconds") == doctest::Approx(0.04));
   CHECK(seen.at("tandemq_gateway_answers") == 1);
   failover.second_path_ms.reset();
   failover.gateway_answers = false;
-  const auto later = samples(node_with(core_figures(status)));
+  const auto later = samples(node_with(core_stats(status)));
   CHECK(std::isinf(later.at("tandemq_second_path_silence_seconds")));
   CHECK(later.at("tandemq_gateway_answers") == 0);
 }
@@ -350,11 +350,11 @@ TEST_CASE("the second path and the gateways have figures where they are used") {
 TEST_CASE("a witness has figures where there is one, and an age once it has answered") {
   NodeStatus status;
   PairStatus& pair = status.pair.emplace();
-  CHECK_FALSE(core_figures(status).peer->witness_answers.has_value());
+  CHECK_FALSE(core_stats(status).peer->witness_answers.has_value());
   pair.witness.emplace();
-  CHECK_FALSE(core_figures(status).peer->witness_ms_before.has_value());
+  CHECK_FALSE(core_stats(status).peer->witness_ms_before.has_value());
   pair.witness = WitnessStatus{true, false, 250, "", {}};
-  const auto seen = samples(node_with(core_figures(status)));
+  const auto seen = samples(node_with(core_stats(status)));
   CHECK(seen.at("tandemq_witness_answers") == 1);
   CHECK(seen.at("tandemq_witness_takes_writes") == 0);
   CHECK(seen.at("tandemq_witness_age_seconds") == doctest::Approx(0.25));

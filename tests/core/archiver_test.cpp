@@ -15,17 +15,17 @@ using namespace tandemq;
 using namespace tandemq::tests;
 
 TEST_CASE("what the log holds when an archiver is stopped is archived") {
-  const TempFolder folder;
+  const TempDirectory directory;
   MemoryStore store;
   tests::RecordedHistory history(store);
   history.begin();
-  Archiver archiver(folder.path() + "/archive", store, history.position,
+  Archiver archiver(directory.path() + "/archive", store, history.position,
                     {[](const std::string&) {}, [](const std::string& text) { FAIL(text); }});
   history.go_on();
   archiver.stop();
   CHECK(archiver.archived() == 6);
   Lsn last = 0;
-  const auto segments = list_segments(folder.path() + "/archive");
+  const auto segments = list_segments(directory.path() + "/archive");
   CHECK(read_history(segments.value(), {}, [&](const OpenedRecord& record, ByteView) {
     last = record.position.lsn;
     return true;

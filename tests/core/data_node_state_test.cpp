@@ -17,13 +17,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-using tests::TempFolder;
+using tests::TempDirectory;
 using Role = NodeState::Role;
 using Sync = NodeState::Sync;
 
-Config config_of(const TempFolder& folder) {
+Config config_of(const TempDirectory& directory) {
   Config config;
-  config.data_dir = folder.path();
+  config.data_dir = directory.path();
   return config;
 }
 
@@ -33,8 +33,8 @@ Result<Data> opened(const Config& config) {
 }
 
 // A store with a single client, or none.
-void make_store(const std::string& folder, const std::string& client) {
-  auto store = RocksStore::open({.folder = folder, .skipped = {}});
+void make_store(const std::string& directory, const std::string& client) {
+  auto store = RocksStore::open({.directory = directory, .skipped = {}});
   REQUIRE(store.has_value());
   RecordDraft draft;
   if (!client.empty())
@@ -63,8 +63,8 @@ bool has_client(const Config& config, const std::string& client) {
 }  // namespace
 
 TEST_CASE("a node that has never run follows, one whose store is older than node.state leads") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   Role role = Role::standby;
   SUBCASE("never run") {}
   SUBCASE("an older store") {
@@ -80,8 +80,8 @@ TEST_CASE("a node that has never run follows, one whose store is older than node
 }
 
 TEST_CASE("what a node knew of itself is there again") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   write_state(config, Sync::none);
   const auto data = opened(config);
   REQUIRE(data.has_value());
@@ -89,8 +89,8 @@ TEST_CASE("what a node knew of itself is there again") {
 }
 
 TEST_CASE("the data of another node or another cluster are not touched") {
-  const TempFolder folder;
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  Config config = config_of(directory);
   write_state(config, Sync::installing);
   make_store(config.data_dir + "/store.image", "new");
   SUBCASE("another node") {
@@ -106,8 +106,8 @@ TEST_CASE("the data of another node or another cluster are not touched") {
 }
 
 TEST_CASE("data.dir of a broker that ran before it was configured gets another name while empty") {
-  const TempFolder folder;
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  Config config = config_of(directory);
   NodeState state{config.cluster_id, config.node_id, {3, 7}, Role::solo};
   std::string client;
   bool taken = true;
@@ -132,8 +132,8 @@ TEST_CASE("data.dir of a broker that ran before it was configured gets another n
 }
 
 TEST_CASE("a snapshot that is not whole is removed, and the old data are served") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   make_store(config.data_dir + "/store", "old");
   make_store(config.data_dir + "/store.image", "new");
   write_state(config, Sync::receiving);
@@ -143,8 +143,8 @@ TEST_CASE("a snapshot that is not whole is removed, and the old data are served"
 }
 
 TEST_CASE("a whole snapshot takes the place of the data, wherever the process ended") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   const std::string store = config.data_dir + "/store";
   SUBCASE("before anything was moved") {
     make_store(store, "old");
@@ -167,7 +167,7 @@ TEST_CASE("a whole snapshot takes the place of the data, wherever the process en
   CHECK((*read_node_state(config.data_dir))->sync == Sync::installed);
   CHECK_FALSE(fs::exists(store + ".image"));
   CHECK(has_client(config, "new"));  // Once more, and nothing is moved again.
-  auto old = RocksStore::open({.folder = store + ".old", .skipped = {}});
+  auto old = RocksStore::open({.directory = store + ".old", .skipped = {}});
   REQUIRE(old.has_value());
   CHECK((*old)->last_lsn() == 1);
   std::string bytes;

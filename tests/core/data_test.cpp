@@ -22,14 +22,14 @@ namespace {
 
 namespace fs = std::filesystem;
 
-using tests::TempFolder;
+using tests::TempDirectory;
 
 constexpr auto kAnn = static_cast<SessionId>(1);
 constexpr auto kBob = static_cast<SessionId>(2);
 
-Config config_of(const TempFolder& folder) {
+Config config_of(const TempDirectory& directory) {
   Config config;
-  config.data_dir = folder.path();
+  config.data_dir = directory.path();
   return config;
 }
 
@@ -98,18 +98,18 @@ void leave_damaged(const Config& config) {
 }
 
 std::vector<std::string> quarantined(const Config& config) {
-  std::vector<std::string> folders;
+  std::vector<std::string> directories;
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(config.data_dir + "/quarantine", error))
-    folders.push_back(entry.path().string());
-  return folders;
+    directories.push_back(entry.path().string());
+  return directories;
 }
 
 }  // namespace
 
-TEST_CASE("in a folder without data a node begins with nothing") {
-  const TempFolder folder;
-  const Data data = open_or_fail(config_of(folder));
+TEST_CASE("in a directory without data a node begins with nothing") {
+  const TempDirectory directory;
+  const Data data = open_or_fail(config_of(directory));
   CHECK(data.state->session_count() == 0);
   CHECK(data.position == Position{});
   CHECK(data.tables_at == 0);
@@ -117,8 +117,8 @@ TEST_CASE("in a folder without data a node begins with nothing") {
 }
 
 TEST_CASE("what was written is there again, from the log and from the tables") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   std::uint64_t digest = 0;
   Position position;
   bool tables = false;
@@ -143,8 +143,8 @@ TEST_CASE("what was written is there again, from the log and from the tables") {
 }
 
 TEST_CASE("damage stops the start, and says what it is and what to do") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   leave_damaged(config);
   for (int time = 0; time < 2; ++time) {
     const auto refused = opened(config);
@@ -156,8 +156,8 @@ TEST_CASE("damage stops the start, and says what it is and what to do") {
 }
 
 TEST_CASE("damage is set aside if that is wanted, and all else goes on") {
-  const TempFolder folder;
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  Config config = config_of(directory);
   leave_damaged(config);
   bool repair = false;
   SUBCASE("by --repair") {
@@ -186,14 +186,14 @@ TEST_CASE("damage is set aside if that is wanted, and all else goes on") {
   const std::string damage((std::istreambuf_iterator<char>(file)), {});
   CHECK(damage.find("sessions row 00000002") != std::string::npos);
   CHECK_FALSE(fs::exists(config.data_dir + "/store.new"));
-  const Data again = open_or_fail(config_of(folder));
+  const Data again = open_or_fail(config_of(directory));
   CHECK(again.state->digest() == digest);
   CHECK(again.position.lsn == 2);
 }
 
 TEST_CASE("to repair what is sound changes nothing") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   std::uint64_t digest = 0;
   {
     Data data = open_or_fail(config);
@@ -206,8 +206,8 @@ TEST_CASE("to repair what is sound changes nothing") {
 }
 
 TEST_CASE("a store that another process has open is not repaired") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   Data data = open_or_fail(config);
   write(data, sample());
   CHECK_FALSE(opened(config).has_value());
@@ -220,8 +220,8 @@ TEST_CASE("a store that another process has open is not repaired") {
 }
 
 TEST_CASE("a repair that ended between its two renames is finished at the next start") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   std::uint64_t digest = 0;
   {
     Data data = open_or_fail(config);
@@ -235,8 +235,8 @@ TEST_CASE("a repair that ended between its two renames is finished at the next s
 }
 
 TEST_CASE("a repair that ended before its first rename begins anew") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   leave_damaged(config);
   fs::create_directories(config.data_dir + "/store.new");
   std::ofstream(config.data_dir + "/store.new/CURRENT") << "half of a store";
@@ -247,8 +247,8 @@ TEST_CASE("a repair that ended before its first rename begins anew") {
 }
 
 TEST_CASE("a hole in the log is set aside with what depends on it") {
-  const TempFolder folder;
-  const Config config = config_of(folder);
+  const TempDirectory directory;
+  const Config config = config_of(directory);
   {
     Data data = open_or_fail(config);
     const Position before = data.position;
@@ -280,8 +280,8 @@ TEST_CASE("a hole in the log is set aside with what depends on it") {
 }
 
 TEST_CASE("bodies beyond memory.bodies_max_bytes stay on disk, those of topics come to memory") {
-  const TempFolder folder;
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  Config config = config_of(directory);
   {
     Data data = open_or_fail(config);
     write(data, sample());
@@ -300,8 +300,8 @@ TEST_CASE("bodies beyond memory.bodies_max_bytes stay on disk, those of topics c
 }
 
 TEST_CASE("a node of a pair notes any damage, keeps the damaged store, and starts") {
-  const TempFolder folder;
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  Config config = config_of(directory);
   config.replication.peer = "b:1885";
   const std::string store = config.data_dir + "/store";
   {
@@ -330,7 +330,7 @@ TEST_CASE("a node of a pair notes any damage, keeps the damaged store, and start
   }
   SUBCASE("the whole store, which an operator then tries to verify") {
     fs::remove_all(store);
-    CHECK_FALSE(verify_folder(store, [](const std::string&) {}).has_value());
+    CHECK_FALSE(verify_directory(store, [](const std::string&) {}).has_value());
     needed = LogRescue::kUnknownEnd;
     is_kept = false;
   }
@@ -348,8 +348,8 @@ TEST_CASE("a node of a pair notes any damage, keeps the damaged store, and start
 }
 
 TEST_CASE("damage that was found at run time is still known after a restart") {
-  const TempFolder folder;
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  Config config = config_of(directory);
   config.replication.peer = "b:1885";
   NodeState node = open_or_fail(config).node;
   node.damage = NodeState::Damage::found;

@@ -17,11 +17,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-using tests::TempFolder;
+using tests::TempDirectory;
 
-Config config_of(const TempFolder& folder) {
+Config config_of(const TempDirectory& directory) {
   Config config;
-  config.data_dir = folder.path();
+  config.data_dir = directory.path();
   config.store.low_bytes = 0;
   config.store.floor_bytes = 0;
   return config;
@@ -41,36 +41,36 @@ std::vector<bool> first_look(const Config& config) {
 
 }  // namespace
 
-TEST_CASE("a folder has free bytes, one that is not there has none") {
-  const TempFolder folder;
-  CHECK(free_disk_bytes(folder.path()) > 0);
-  CHECK(free_disk_bytes(folder.path() + "/not-there") == 0);
+TEST_CASE("a directory has free bytes, one that is not there has none") {
+  const TempDirectory directory;
+  CHECK(free_disk_bytes(directory.path()) > 0);
+  CHECK(free_disk_bytes(directory.path() + "/not-there") == 0);
 }
 
 TEST_CASE("a node starts if store.floor_bytes are free, and says what to do if they are not") {
-  const TempFolder folder;
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  Config config = config_of(directory);
   config.store.floor_bytes = 1;
   CHECK(check_disk_floor(config).has_value());
   config.store.floor_bytes = UINT64_MAX;
   const auto refused = check_disk_floor(config);
   REQUIRE_FALSE(refused.has_value());
-  CHECK(refused.error().text.find(folder.path()) != std::string::npos);
+  CHECK(refused.error().text.find(directory.path()) != std::string::npos);
   CHECK(refused.error().text.find("store.floor_bytes") != std::string::npos);
 }
 
 TEST_CASE("what is low is told at the first look, and what is not is not") {
-  const TempFolder folder;
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  Config config = config_of(directory);
   CHECK(first_look(config).empty());
   config.store.low_bytes = UINT64_MAX / 2;
   CHECK(first_look(config) == std::vector<bool>{true});
 }
 
 TEST_CASE("a disk with room has a reserve, which is given back below the floor") {
-  const TempFolder folder;
-  const std::string reserve = folder.path() + "/reserve";
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  const std::string reserve = directory.path() + "/reserve";
+  Config config = config_of(directory);
   first_look(config);
   CHECK_FALSE(fs::exists(reserve));  // Half of a floor of nothing.
   config.store.floor_bytes = 8'192;
@@ -86,8 +86,8 @@ TEST_CASE("a disk with room has a reserve, which is given back below the floor")
 }
 
 TEST_CASE("a write that does not return is late, then stalled, until it returns") {
-  const TempFolder folder;
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  Config config = config_of(directory);
   config.replication.timeout_ms = 100;
   asio::io_context io;
   CommitTimings writes;
@@ -106,28 +106,28 @@ TEST_CASE("a write that does not return is late, then stalled, until it returns"
 }
 
 TEST_CASE("a proof is a write that begins after the request") {
-  const TempFolder folder;
+  const TempDirectory directory;
   asio::io_context io;
   const CommitTimings writes;
   std::vector<std::int64_t> proofs;
   DiskGuard guard(
-      io, config_of(folder), writes,
+      io, config_of(directory), writes,
       {[](bool) {}, [] {}, [](bool) {}, [&] { proofs.push_back(guard.proved_at().ms); }});
   guard.start();
   guard.prove(Instant{1});
   guard.prove(Instant{2});
   while (guard.proved_at() < Instant{2}) io.run_one();
   CHECK(proofs == std::vector<std::int64_t>{1, 2});
-  CHECK(fs::file_size(folder.path() + "/probe") == 1);
+  CHECK(fs::file_size(directory.path() + "/probe") == 1);
 }
 
 TEST_CASE("a disk that is low gets no reserve") {
-  const TempFolder folder;
-  Config config = config_of(folder);
+  const TempDirectory directory;
+  Config config = config_of(directory);
   config.store.floor_bytes = 8'192;
   config.store.low_bytes = UINT64_MAX / 2;
   first_look(config);
-  CHECK_FALSE(fs::exists(folder.path() + "/reserve"));
+  CHECK_FALSE(fs::exists(directory.path() + "/reserve"));
 }
 
 }  // namespace tandemq

@@ -24,7 +24,7 @@ from ports import free_port  # noqa: E402
 CONFIGURATION = """\
 listener {port} 127.0.0.1
 allow_anonymous true
-persistence_location {folder}/
+persistence_location {directory}/
 queue_qos0_messages true
 user {user}
 {store}
@@ -163,10 +163,10 @@ def main():
         "mosquitto", path="/usr/sbin:/usr/bin")
     plugin = sys.argv[3] if len(sys.argv) > 3 else None
     store = f"plugin {plugin}\nplugin_opt_flush_period 1" if plugin else "persistence true"
-    with tempfile.TemporaryDirectory() as folder:
-        configuration = os.path.join(folder, "mosquitto.conf")
+    with tempfile.TemporaryDirectory() as directory:
+        configuration = os.path.join(directory, "mosquitto.conf")
         with open(configuration, "w", encoding="utf-8") as file:
-            file.write(CONFIGURATION.format(port=port, folder=folder, store=store,
+            file.write(CONFIGURATION.format(port=port, directory=directory, store=store,
                                             user=getpass.getuser()))
         broker = subprocess.Popen([program, "-c", configuration], stderr=subprocess.DEVNULL)
         wait_until_it_listens(port)
@@ -179,8 +179,8 @@ def main():
         present.socket.close()
         name = "mosquitto.sqlite3" if plugin else "mosquitto.db"
         if plugin:
-            merge_log(os.path.join(folder, name))
-        shutil.copyfile(os.path.join(folder, name), sys.argv[1])
+            merge_log(os.path.join(directory, name))
+        shutil.copyfile(os.path.join(directory, name), sys.argv[1])
 
 
 if __name__ == "__main__":

@@ -40,8 +40,8 @@ def network_pair():
 
 @contextlib.contextmanager
 def loopback_pair():
-    with tempfile.TemporaryDirectory(prefix="tandemq-demo-") as folder:
-        pair = Pair(pathlib.Path(folder), policy="heartbeat", timing=as_shipped)
+    with tempfile.TemporaryDirectory(prefix="tandemq-demo-") as directory:
+        pair = Pair(pathlib.Path(directory), policy="heartbeat", timing=as_shipped)
         try:
             pair.await_sync()
             pair.tries_both = True

@@ -57,8 +57,8 @@ def make_machine(tools):
     etc = tempfile.mkdtemp(dir=tools)
     run(f"cp -a /etc/. {etc} && mount --bind {etc} /etc")
     run(f"mount -t tmpfs tmpfs /run && mkdir /run/repository && mount -R {ROOT} /run/repository")
-    for folder in ("/var/lib", "/var/log", "/root"):
-        run(f"mount -t tmpfs tmpfs {folder}")
+    for directory in ("/var/lib", "/var/log", "/root"):
+        run(f"mount -t tmpfs tmpfs {directory}")
     run(f"mkdir -p {ROOT} && mount -R /run/repository {ROOT}")  # It may lie below /root.
     run(f"rm -rf /etc/mosquitto && cp -r {UNPACKED}/etc/mosquitto /etc")
     run("id mosquitto || useradd --system --no-log-init mosquitto")

@@ -117,8 +117,8 @@ def main():
     parser.add_argument("--mode", default="written")
     arguments = parser.parse_args()
     until = time.monotonic() + arguments.minutes * 60
-    with tempfile.TemporaryDirectory(prefix="tandemq-soak-") as folder:
-        pair = Pair(pathlib.Path(folder), *OPTIONS, mode=arguments.mode, policy="heartbeat",
+    with tempfile.TemporaryDirectory(prefix="tandemq-soak-") as directory:
+        pair = Pair(pathlib.Path(directory), *OPTIONS, mode=arguments.mode, policy="heartbeat",
                     timing=as_shipped)
         try:
             soak = Soak(pair, arguments.seed)

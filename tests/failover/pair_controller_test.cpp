@@ -177,7 +177,7 @@ TEST_CASE("a primary whose disk has failed offers the lead, but only to a standb
 
 TEST_CASE("a standby whose listeners cannot be opened does not take over") {
   Node node;
-  node.view.obstacle = "port 1883 is in use";
+  node.view.blocker = "port 1883 is in use";
   node.lose_primary();
   CHECK(node.role() == Role::insync);
   CHECK(node.controller.objection() == Objection::cannot_serve);
@@ -316,11 +316,11 @@ TEST_CASE("a peer that calls and does not lead gets to know how far the log here
 TEST_CASE("an offer is declined with its reason, or accepted with a term") {
   Node node;
   node.actions();
-  node.view.obstacle = "port 1883 is in use";
+  node.view.blocker = "port 1883 is in use";
   node.controller.offered("");
   auto actions = node.actions();
   REQUIRE(has<DeclineOffer>(actions));
-  node.view.obstacle.clear();
+  node.view.blocker.clear();
   node.controller.offered("no carrier");  // Clients reach this node.
   actions = node.actions();
   REQUIRE(has<BeginTerm>(actions));

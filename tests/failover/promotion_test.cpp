@@ -56,7 +56,7 @@ TEST_CASE("no force opens the listeners or mends the data in memory") {
   view.forced = true;
   view.differs = true;
   CHECK(refusal_of(view).find("restart this node first") != std::string::npos);
-  view.obstacle = "port 1883 is in use";
+  view.blocker = "port 1883 is in use";
   CHECK(refusal_of(view) == "This node could not serve clients: port 1883 is in use");
   CHECK_FALSE(next_step(view).by_force);
 }

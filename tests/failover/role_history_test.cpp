@@ -19,14 +19,14 @@ RoleEvent event_at(std::int64_t ms) {
 }
 
 struct Lab {
-  tests::TempFolder folder;
+  tests::TempDirectory directory;
   std::vector<std::string> complaints;
 
   RoleHistory open() {
-    return {folder.path(), [this](const std::string& text) { complaints.push_back(text); },
+    return {directory.path(), [this](const std::string& text) { complaints.push_back(text); },
             [](const std::function<void()>& job) { job(); }};
   }
-  [[nodiscard]] std::string path() const { return folder.path() + "/role.events"; }
+  [[nodiscard]] std::string path() const { return directory.path() + "/role.events"; }
 };
 
 }  // namespace

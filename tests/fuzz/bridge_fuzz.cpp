@@ -220,7 +220,7 @@ class Script {
     };
     callbacks.find_session = [this](const auto&, const auto& respond) { respond(session_); };
     callbacks.compare = [](const auto&, const auto&, const auto& respond) { respond({"t/1"}); };
-    callbacks.count_dropped = [](const auto&, const BridgeDialogue::Dropped& dropped) {
+    callbacks.count_dropped = [](const auto&, const BridgeProtocol::Dropped& dropped) {
       ENSURE(dropped.count > 0 && !dropped.why.empty(), "a drop has a reason");
     };
     callbacks.inform = callbacks.warn = [](const std::string&) {};

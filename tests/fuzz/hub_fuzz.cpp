@@ -222,7 +222,7 @@ class Server {
     while (!holds(kOutputs) && !outputs_.empty()) {
       Outputs outputs = std::move(outputs_.front());
       outputs_.pop_front();
-      net_->hub.carry_out(std::move(outputs));
+      net_->hub.execute(std::move(outputs));
     }
   }
 

@@ -54,8 +54,8 @@ struct TlsLab {
     return {settings.ca, files.tls_cert, files.tls_key, 0};
   }
 
-  tests::TempFolder folder;
-  Authority authority{folder.path(), "authority"};
+  tests::TempDirectory directory;
+  Authority authority{directory.path(), "authority"};
   ListenerConfig listener;
   TlsSettings settings;
 };
@@ -243,7 +243,7 @@ TEST_CASE("a client is whom its certificate names") {
 TEST_CASE("who shows no certificate, or one of another authority, stays outside") {
   TlsLab lab;
   lab.listener.tls->client_certificate = ClientCertificate::required;
-  Authority other(lab.folder.path(), "other");
+  Authority other(lab.directory.path(), "other");
   const ReplicationConfig files = other.issue("alice");
   for (const TlsSettings& settings :
        {lab.settings, TlsSettings{lab.settings.ca, files.tls_cert, files.tls_key, 0}}) {

@@ -266,8 +266,8 @@ TEST_CASE("pings of a client that reads nothing fill no memory") {
 }
 
 TEST_CASE("WebSocket over TLS is WebSocket, with the user of the certificate") {
-  TempFolder folder;
-  Authority authority{folder.path(), "authority"};
+  TempDirectory directory;
+  Authority authority{directory.path(), "authority"};
   const ReplicationConfig server = authority.issue("server");
   const ReplicationConfig alice = authority.issue("alice");
   ListenerConfig listener;
@@ -311,8 +311,8 @@ TEST_CASE("WebSocket over TLS is WebSocket, with the user of the certificate") {
 }
 
 TEST_CASE("a client of wss that never asks for the upgrade is not served") {
-  TempFolder folder;
-  Authority authority{folder.path(), "authority"};
+  TempDirectory directory;
+  Authority authority{directory.path(), "authority"};
   const ReplicationConfig server = authority.issue("server");
   ListenerConfig listener;
   listener.tls = ListenerTls{};

@@ -100,7 +100,7 @@ void Loopback::deliver(ConnectionId to, mqtt::QoS qos, const std::string& topic,
   delivery.qos = qos;
   delivery.packet_id = qos == mqtt::QoS::at_most_once ? std::uint16_t{0} : std::uint16_t{1};
   outputs.list.emplace_back(to, std::move(delivery));
-  hub.carry_out(std::move(outputs));
+  hub.execute(std::move(outputs));
 }
 
 }  // namespace tandemq::tests

@@ -49,7 +49,7 @@ class Loopback {
   void put_out(ConnectionId to, Action action) {
     Outputs outputs;
     outputs.list.emplace_back(to, std::move(action));
-    hub.carry_out(std::move(outputs));
+    hub.execute(std::move(outputs));
   }
   void deliver(ConnectionId to, mqtt::QoS qos, const std::string& topic, std::string payload);
 

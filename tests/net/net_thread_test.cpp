@@ -50,7 +50,7 @@ struct Echo {
         outputs.list.emplace_back(received->connection, Accepted{mqtt::Version::v311});
       }
     }
-    net.carry_out(std::move(outputs));
+    net.execute(std::move(outputs));
     net.events_taken(events.size());
   }
   std::unique_ptr<tests::Peer> connect() {

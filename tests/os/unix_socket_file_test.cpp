@@ -21,8 +21,8 @@ namespace {
 namespace fs = std::filesystem;
 
 struct SocketPlace {
-  tests::TempFolder folder;
-  std::string path = folder.path() + "/mqtt.sock";
+  tests::TempDirectory directory;
+  std::string path = directory.path() + "/mqtt.sock";
 };
 
 sockaddr_un address_at(const std::string& path) {
@@ -74,7 +74,7 @@ TEST_CASE("the file of a unix socket has its mode and goes with its owner") {
 
 TEST_CASE("a socket on which nobody listens any more is replaced, another one never") {
   const SocketPlace place;
-  const std::string other = place.folder.path() + "/other";
+  const std::string other = place.directory.path() + "/other";
   int dead = -1;
   {
     UnixSocketFile file(place.path, 0600);
@@ -95,7 +95,7 @@ TEST_CASE("what is no socket is left alone, and what cannot be made is told") {
   std::ofstream(place.path) << "a letter";
   CHECK(refusal_to_open(place.path) == "'" + place.path + "' is there and is not a socket");
   CHECK(fs::file_size(place.path) == 8);
-  const std::string missing = place.folder.path() + "/none/mqtt.sock";
+  const std::string missing = place.directory.path() + "/none/mqtt.sock";
   CHECK(refusal_to_open(missing) ==
         "cannot listen on '" + missing + "': No such file or directory");
 }
@@ -126,7 +126,8 @@ TEST_CASE("a client on a unix socket is of this machine, and known by its user a
   REQUIRE(listener.open().has_value());
   listener.start();
   CHECK(listener.bound_urls() == std::vector<std::string>{"unix://" + place.path});
-  const int client = open_at(place.path, place.folder.path() + "/a-client-with-a-path-of-its-own");
+  const int client =
+      open_at(place.path, place.directory.path() + "/a-client-with-a-path-of-its-own");
   REQUIRE(client >= 0);
   REQUIRE(loop.run_until([&] { return loop.count<Opened>() == 1; }));
   const Origin& origin = *loop.last<Opened>().origin;

@@ -8,12 +8,12 @@
 using namespace tandemq;
 
 TEST_CASE("a standby tries its listeners every second, and logs only a changed result") {
-  std::string obstacle = "port 1883 is in use";
+  std::string blocker = "port 1883 is in use";
   int tries = 0;
   std::vector<failover::LogLine> lines;
   ListenerTrial trial({[&] {
                          ++tries;
-                         return obstacle;
+                         return blocker;
                        },
                        [&](const failover::LogLine& line) { lines.push_back(line); }});
   const Instant start{1'700'000'000'000};
@@ -22,18 +22,18 @@ TEST_CASE("a standby tries its listeners every second, and logs only a changed r
   CHECK(tries == 1);
   trial.look(start.plus_ms(1'000));
   CHECK(tries == 2);
-  CHECK(trial.obstacle() == obstacle);
+  CHECK(trial.blocker() == blocker);
   REQUIRE(lines.size() == 1);
   CHECK(lines[0].severity == failover::Severity::error);
   CHECK(lines[0].text.ends_with("so it does not lead: port 1883 is in use"));
 
-  obstacle.clear();
+  blocker.clear();
   trial.look(start.plus_ms(2'000));
-  CHECK(trial.obstacle().empty());
+  CHECK(trial.blocker().empty());
   REQUIRE(lines.size() == 2);
   CHECK(lines[1].severity == failover::Severity::info);
 
-  obstacle = "port 8883 is in use";
+  blocker = "port 8883 is in use";
   trial.try_now(start.plus_ms(2'001));
-  CHECK(trial.obstacle() == obstacle);
+  CHECK(trial.blocker() == blocker);
 }

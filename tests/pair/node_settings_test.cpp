@@ -12,7 +12,7 @@
 namespace tandemq {
 namespace {
 
-using tests::TempFolder;
+using tests::TempDirectory;
 using Keys = std::vector<std::string>;
 
 void write(const std::string& path, const std::string& text) {
@@ -28,14 +28,14 @@ Readiness::Digests digests_of(const Config& config) {
 }  // namespace
 
 TEST_CASE("a follower has the keys and digests that its pair expects, without the secret") {
-  const TempFolder folder;
+  const TempDirectory directory;
   Config pair;
   pair.replication.peer = "192.0.2.2:7400";
-  pair.replication.secret_file = folder.path() + "/secret";
+  pair.replication.secret_file = directory.path() + "/secret";
   write(pair.replication.secret_file, std::string(64, 'n') + "\n" + std::string(64, 'o') + "\n");
   Config far;
   far.follower.of = {"192.0.2.1:7402"};
-  far.follower.key_file = folder.path() + "/key";
+  far.follower.key_file = directory.path() + "/key";
   write(far.follower.key_file, follower_key_text(pair).value());
   const NodeSettings leading = load_settings(pair).value();
   const NodeSettings following = load_settings(far).value();
@@ -49,17 +49,17 @@ TEST_CASE("a follower has the keys and digests that its pair expects, without th
 }
 
 TEST_CASE("what differs between the nodes of a pair is named, unless the log has it") {
-  const TempFolder folder;
+  const TempDirectory directory;
   Config a;
-  a.data_dir = folder.path();
+  a.data_dir = directory.path();
   a.replication.peer = "192.0.2.2:7400";
-  a.replication.secret_file = folder.path() + "/secret";
-  a.auth.acl_file = folder.path() + "/a";
+  a.replication.secret_file = directory.path() + "/secret";
+  a.auth.acl_file = directory.path() + "/a";
   a.listeners = {*parse_listener_url("mqtt://192.0.2.1:1883")};
   Config b = a;
   b.node_id = "b";
   b.replication.peer = "192.0.2.1:7400";
-  b.auth.acl_file = folder.path() + "/b";
+  b.auth.acl_file = directory.path() + "/b";
   b.listeners = {*parse_listener_url("mqtt://192.0.2.2:1883"),
                  *parse_listener_url("mqtt://127.0.0.1:1884")};
   write(a.replication.secret_file, std::string(64, 's'));
@@ -82,13 +82,13 @@ TEST_CASE("what differs between the nodes of a pair is named, unless the log has
     keys = {"listener"};
   }
   SUBCASE("another secret") {
-    b.replication.secret_file = folder.path() + "/other";
+    b.replication.secret_file = directory.path() + "/other";
     write(b.replication.secret_file, std::string(64, 'x'));
     write(b.auth.acl_file, "topic b\n");
     keys = {"replication.secret_file"};
   }
   SUBCASE("a new secret that only one of them has yet") {
-    b.replication.secret_file = folder.path() + "/other";
+    b.replication.secret_file = directory.path() + "/other";
     write(b.replication.secret_file, std::string(64, 'x') + "\n" + std::string(64, 's') + "\n");
   }
   CHECK(differing(digests_of(a), digests_of(b)) == keys);

@@ -131,9 +131,9 @@ TEST_CASE("settings that differ from those of the other node are told once; its 
   CHECK(lab.complaints[0].find("of b, and a failover would change them for all clients: "
                                "auth.acl_file;") != std::string::npos);
   theirs.settings = lab.ours.settings;
-  theirs.obstacle = "port 1883 is in use";
+  theirs.blocker = "port 1883 is in use";
   for (int i = 0; i < 2; ++i) lab.about.take(theirs, "b", kNow);
   CHECK(lab.about.differences().empty());
   CHECK(lab.complaints.size() == 1);
-  CHECK(lab.about.obstacle() == "port 1883 is in use");
+  CHECK(lab.about.blocker() == "port 1883 is in use");
 }

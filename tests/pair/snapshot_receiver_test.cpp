@@ -12,8 +12,8 @@
 using namespace tandemq;
 
 TEST_CASE("a snapshot that is whole stays when the primary goes on with it over a new link") {
-  const tests::TempFolder folder;
-  const std::string path = folder.path() + "/store.image";
+  const tests::TempDirectory directory;
+  const std::string path = directory.path() + "/store.image";
   MemoryStore original;
   tests::RecordedHistory history(original);
   history.begin();
@@ -34,7 +34,7 @@ TEST_CASE("a snapshot that is whole stays when the primary goes on with it over 
     receiver.begin(again);
     CHECK(installed.get_future().get() == history.position);
   }
-  auto store = RocksStore::open({.folder = path, .skipped = {}});
+  auto store = RocksStore::open({.directory = path, .skipped = {}});
   REQUIRE(store.has_value());
   CHECK(tests::table_of(**store, Table::sessions) == tests::table_of(original, Table::sessions));
 }

@@ -18,12 +18,12 @@ namespace fs = std::filesystem;
 namespace {
 
 struct Lab {
-  TempFolder folder;
+  TempDirectory directory;
   MemoryStore store;
   RecordedHistory history{store};
   std::vector<std::string> news;
   std::vector<std::string> troubles;
-  std::string path = folder.path() + "/archive";
+  std::string path = directory.path() + "/archive";
 
   // A record with a payload of so many bytes.
   void record(std::size_t size = 10, std::int64_t at_ms = 1'000) {
@@ -227,7 +227,7 @@ TEST_CASE("a log that does not continue the archive begins a timeline where the 
                                                 "log-00000000000000000005-3.tqlog"});
 }
 
-TEST_CASE("a folder that cannot be written is told once, and tried again") {
+TEST_CASE("a directory that cannot be written is told once, and tried again") {
   Lab lab;
   lab.record();
   REQUIRE(write_file(lab.path, "a file stands in the way"));

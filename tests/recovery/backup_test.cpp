@@ -21,9 +21,9 @@ namespace fs = std::filesystem;
 
 namespace {
 
-std::unique_ptr<RocksStore> open_store(const std::string& folder) {
+std::unique_ptr<RocksStore> open_store(const std::string& directory) {
   RocksOptions options;
-  options.folder = folder;
+  options.directory = directory;
   auto store = RocksStore::open(std::move(options));
   REQUIRE_MESSAGE(store.has_value(), store.error().text);
   return std::move(*store);
@@ -32,10 +32,10 @@ std::unique_ptr<RocksStore> open_store(const std::string& folder) {
 struct Lab {
   Lab() { history.begin(); }
 
-  TempFolder folder;
-  std::string data_dir = folder.path() + "/data";
-  std::string target = folder.path() + "/target";
-  std::string backup = folder.path() + "/backup";
+  TempDirectory directory;
+  std::string data_dir = directory.path() + "/data";
+  std::string target = directory.path() + "/target";
+  std::string backup = directory.path() + "/backup";
   std::unique_ptr<RocksStore> store =
       (fs::create_directory(data_dir), open_store(data_dir + "/store"));
   RecordedHistory history{*store};
@@ -50,7 +50,7 @@ struct Lab {
     return restore_backup(order, [](const std::string&) {});
   }
   void archive_all() {
-    Archive archive(folder.path() + "/archive", *store, history.position,
+    Archive archive(directory.path() + "/archive", *store, history.position,
                     {[](const std::string&) {}, [](const std::string& text) { FAIL(text); }});
     while (archive.advance()) continue;
   }
@@ -62,7 +62,7 @@ struct Lab {
   }
   [[nodiscard]] RestoreOrder until(std::int64_t ms) const {
     RestoreOrder order;
-    order.archive = folder.path() + "/archive";
+    order.archive = directory.path() + "/archive";
     order.until = Instant{ms};
     return order;
   }

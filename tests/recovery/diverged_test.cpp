@@ -17,18 +17,18 @@ using namespace tandemq::tests;
 
 namespace {
 
-// A store that holds records 1 to 6, and a folder for the tail behind record 3.
+// A store that holds records 1 to 6, and a directory for the tail behind record 3.
 struct Fork {
   Fork() {
     history.begin();
     history.go_on();
   }
   Result<std::string> cut_off(Lsn from = 4) {
-    return export_diverged(store, from, history.position, folder());
+    return export_diverged(store, from, history.position, directory());
   }
-  [[nodiscard]] std::string folder() const { return base.path() + "/diverged"; }
+  [[nodiscard]] std::string directory() const { return base.path() + "/diverged"; }
 
-  TempFolder base;
+  TempDirectory base;
   MemoryStore store;
   RecordedHistory history{store};
 };
@@ -61,11 +61,11 @@ void rewrite(const std::string& path, const std::string& bytes) {
 
 TEST_CASE("a tail is listed with its range, its times and how many messages it holds") {
   Fork fork;
-  CHECK(list_diverged(fork.folder())->empty());
+  CHECK(list_diverged(fork.directory())->empty());
   const auto path = fork.cut_off();
   REQUIRE(path);
-  CHECK(*path == fork.folder() + "/diverged-1-4");
-  const auto tails = list_diverged(fork.folder());
+  CHECK(*path == fork.directory() + "/diverged-1-4");
+  const auto tails = list_diverged(fork.directory());
   REQUIRE(tails);
   REQUIRE(tails->size() == 1);
   const DivergedTail& tail = tails->front();
@@ -102,8 +102,8 @@ TEST_CASE("tails are listed by term and first record, and other files are left o
   fork.history.position.term.counter = 1;
   REQUIRE(fork.cut_off(4));
   for (const char* other : {"notes", "diverged-1-04", "diverged-1", "diverged-1-6.part"})
-    REQUIRE(write_file(fork.folder() + "/" + other, "x"));
-  const auto tails = list_diverged(fork.folder());
+    REQUIRE(write_file(fork.directory() + "/" + other, "x"));
+  const auto tails = list_diverged(fork.directory());
   REQUIRE(tails);
   std::vector<std::string> names;
   for (const DivergedTail& tail : *tails) names.push_back(tail.name);
@@ -145,7 +145,7 @@ TEST_CASE("a damaged tail is listed with a sentence, and what stands before the 
     rewrite(path, other);
     CHECK(read_all(path).records.empty());
   }
-  const auto tails = list_diverged(fork.folder());
+  const auto tails = list_diverged(fork.directory());
   REQUIRE(tails->size() == 1);
   CHECK(tails->front().damage == read_all(path).damage);
   CHECK(tails->front().damage.ends_with('.'));
@@ -155,31 +155,31 @@ TEST_CASE("a damaged tail is listed with a sentence, and what stands before the 
 TEST_CASE("a tail is found and deleted by its name and by nothing else") {
   Fork fork;
   const std::string path = fork.cut_off().value();
-  CHECK(diverged_path(fork.folder(), "diverged-1-4").value() == path);
+  CHECK(diverged_path(fork.directory(), "diverged-1-4").value() == path);
   for (const char* name : {"", "..", "../diverged/diverged-1-4", "diverged-1-4/", "diverged-1-4x",
                            "diverged--1-4", "diverged-1-5", "diverged-99999999999999999999-1"}) {
     INFO(name);
-    CHECK_FALSE(diverged_path(fork.folder(), name));
-    CHECK_FALSE(delete_diverged(fork.folder(), name));
+    CHECK_FALSE(diverged_path(fork.directory(), name));
+    CHECK_FALSE(delete_diverged(fork.directory(), name));
   }
   CHECK(std::filesystem::exists(path));
-  CHECK(delete_diverged(fork.folder(), "diverged-1-4"));
-  CHECK(list_diverged(fork.folder())->empty());
+  CHECK(delete_diverged(fork.directory(), "diverged-1-4"));
+  CHECK(list_diverged(fork.directory())->empty());
 }
 
 TEST_CASE("all data of a node are kept whole, are a backup, and give their retained messages") {
-  const TempFolder base;
-  auto store = RocksStore::open({.folder = base.path() + "/store", .skipped = {}});
+  const TempDirectory base;
+  auto store = RocksStore::open({.directory = base.path() + "/store", .skipped = {}});
   REQUIRE(store);
   RecordedHistory history(**store);
   history.begin();
-  const std::string folder = base.path() + "/diverged";
+  const std::string directory = base.path() + "/diverged";
   const Position end = history.position;
-  CHECK_FALSE(keep_data(**store, {end.term, end.lsn + 1, 0}, folder, "a", Instant{7'000}));
-  CHECK(list_diverged(folder)->empty());
-  REQUIRE(keep_data(**store, end, folder, "a", Instant{7'000}));
-  REQUIRE(keep_data(**store, end, folder, "a", Instant{8'000}));  // It is there already.
-  const auto kept = list_diverged(folder);
+  CHECK_FALSE(keep_data(**store, {end.term, end.lsn + 1, 0}, directory, "a", Instant{7'000}));
+  CHECK(list_diverged(directory)->empty());
+  REQUIRE(keep_data(**store, end, directory, "a", Instant{7'000}));
+  REQUIRE(keep_data(**store, end, directory, "a", Instant{8'000}));  // It is there already.
+  const auto kept = list_diverged(directory);
   REQUIRE(kept->size() == 1);
   const DivergedTail& all = kept->front();
   CHECK(all.name == "data-1-3");
@@ -189,7 +189,7 @@ TEST_CASE("all data of a node are kept whole, are a backup, and give their retai
   CHECK(all.last_at == Instant{7'000});
   CHECK(all.damage.empty());
 
-  const auto path = diverged_path(folder, all.name);
+  const auto path = diverged_path(directory, all.name);
   REQUIRE(path);
   CHECK(read_backup(*path)->digest == history.state.digest());
   const Read read = read_all(*path);
@@ -197,6 +197,6 @@ TEST_CASE("all data of a node are kept whole, are a backup, and give their retai
   REQUIRE(read.records.size() == 1);
   const auto& message = std::get<MessageStored>(read.records.front().mutations.front()).message;
   CHECK(message->topic == "kept");
-  REQUIRE(delete_diverged(folder, all.name));
-  CHECK(list_diverged(folder)->empty());
+  REQUIRE(delete_diverged(directory, all.name));
+  CHECK(list_diverged(directory)->empty());
 }

@@ -12,8 +12,8 @@
 using namespace tandemq;
 
 TEST_CASE("what was damaged is kept with its bytes, a line each") {
-  const tests::TempFolder folder;
-  const std::string path = folder.path() + "/damage.jsonl";
+  const tests::TempDirectory directory;
+  const std::string path = directory.path() + "/damage.jsonl";
   const std::string bytes("\0\xff\n", 3);
   REQUIRE(write_quarantine(path, {{"record 4", "cut \"short\"", bytes}, {"row \xff", "bad", {}}}));
   const std::string text = read_file(path).value();
@@ -26,8 +26,8 @@ TEST_CASE("what was damaged is kept with its bytes, a line each") {
 }
 
 TEST_CASE("a quarantine file is never written over") {
-  const tests::TempFolder folder;
-  const std::string path = folder.path() + "/damage.jsonl";
+  const tests::TempDirectory directory;
+  const std::string path = directory.path() + "/damage.jsonl";
   REQUIRE(write_quarantine(path, {{"first", "", {}}}));
   const auto again = write_quarantine(path, {{"second", "", {}}});
   REQUIRE_FALSE(again);

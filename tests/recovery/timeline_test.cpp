@@ -34,7 +34,7 @@ struct Timelines {
     MemoryStore store;
     store.append(log);
     store.trim(first);
-    Archive archive(folder.path(), store, log.back().position,
+    Archive archive(directory.path(), store, log.back().position,
                     {[](const std::string&) {}, [](const std::string& text) { FAIL(text); }},
                     segment_bytes);
     while (archive.advance()) continue;
@@ -45,7 +45,7 @@ struct Timelines {
   Position reach(const Record& backup, std::optional<Instant> until = {},
                  std::uint32_t timeline = 0) {
     const auto history =
-        find_history(folder.path(), {backup.position, time_of(backup), until, timeline});
+        find_history(directory.path(), {backup.position, time_of(backup), until, timeline});
     error = history ? "" : history.error().text;
     if (!history) return {};
     Position at = backup.position;
@@ -63,7 +63,7 @@ struct Timelines {
   }
   static Instant time_of(const Record& record) { return open_record(record.bytes)->at; }
 
-  TempFolder folder;
+  TempDirectory directory;
   std::uint64_t segment_bytes = 1;  // One record in each segment.
   Instant now{1'000};
   std::string error;
@@ -150,7 +150,7 @@ TEST_CASE("a missing, damaged or unreadable segment fails only the restores that
     Timelines lab;
     const Records first = lab.run({}, 5);
     const Records second = lab.run(prefix(first, 3), 2);
-    const std::string path = segment_path(lab.folder.path(), 4);
+    const std::string path = segment_path(lab.directory.path(), 4);
     if (harm[0] == 'i') {
       std::fstream(path).seekp(40).put('\xff');
     } else {
@@ -170,7 +170,7 @@ TEST_CASE("a later restore of the same backup does not hide that old segments we
   Timelines lab;
   const Records log = lab.run({}, 6);
   lab.run(prefix(log, 2), 2);
-  for (Lsn lsn = 1; lsn <= 4; ++lsn) fs::remove(segment_path(lab.folder.path(), lsn));
+  for (Lsn lsn = 1; lsn <= 4; ++lsn) fs::remove(segment_path(lab.directory.path(), lsn));
   for (const std::int64_t ms : {1'035, 1'055}) {
     lab.reach(log[1], Instant{ms});
     CHECK(lab.fails_with("lacks the records before 5"));
@@ -181,7 +181,7 @@ TEST_CASE("damage in the newest segment is not taken for the end of the archive"
   Timelines lab;
   lab.segment_bytes = Archive::kSegmentBytes;
   const Records log = lab.run({}, 4);
-  const std::string path = segment_path(lab.folder.path(), 1);
+  const std::string path = segment_path(lab.directory.path(), 1);
   std::fstream(path).seekp(-3, std::ios::end).write("bad", 3);
   lab.reach(log[0]);
   CHECK(lab.fails_with("is damaged or incomplete at record 4"));

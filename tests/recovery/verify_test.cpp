@@ -92,16 +92,16 @@ TEST_CASE("a record of another history is found by its chain") {
   CHECK(result.damage[0].what.find("does not follow the one before it") != std::string::npos);
 }
 
-TEST_CASE("a store on the disk is verified in its folder, and not made if there is none") {
-  const TempFolder folder;
+TEST_CASE("a store on the disk is verified in its directory, and not made if there is none") {
+  const TempDirectory directory;
   const auto progress = [](const std::string&) {};
-  const auto none = verify_folder(folder.path() + "/none", progress);
+  const auto none = verify_directory(directory.path() + "/none", progress);
   REQUIRE_FALSE(none);
   CHECK(none.error().text.find("there is no store in ") == 0);
   std::uint64_t digest = 0;
   {
     RocksOptions options;
-    options.folder = folder.path() + "/store";
+    options.directory = directory.path() + "/store";
     auto store = RocksStore::open(std::move(options));
     REQUIRE(store);
     RecordedHistory history(**store);
@@ -109,7 +109,7 @@ TEST_CASE("a store on the disk is verified in its folder, and not made if there 
     digest = history.state.digest();
     CHECK(tables_at_of(**store) == 3);
   }
-  const auto result = verify_folder(folder.path() + "/store", progress);
+  const auto result = verify_directory(directory.path() + "/store", progress);
   REQUIRE_MESSAGE(result, (result ? "" : result.error().text));
   CHECK(result->sound());
   CHECK(result->digest == digest);

@@ -55,9 +55,9 @@ Authority::Certificate Authority::certificate_of(const std::string& name, EVP_PK
   return certificate;
 }
 
-Authority::Authority(std::string folder, const std::string& name)
-    : folder_(std::move(folder)),
-      file_(folder_ + "/" + name + ".ca"),
+Authority::Authority(std::string directory, const std::string& name)
+    : directory_(std::move(directory)),
+      file_(directory_ + "/" + name + ".ca"),
       key_(EVP_EC_gen("P-256"), EVP_PKEY_free),
       certificate_(certificate_of(name, key_.get(), {})) {
   X509* const own = certificate_.get();
@@ -75,8 +75,8 @@ ReplicationConfig Authority::issue(const std::string& name, Validity validity,
   if (usage != nullptr) extend(certificate.get(), NID_ext_key_usage, usage);
   REQUIRE(X509_sign(certificate.get(), key_.get(), EVP_sha256()) > 0);
   ReplicationConfig config;
-  config.tls_cert = folder_ + "/" + name + ".cert";
-  config.tls_key = folder_ + "/" + name + ".key";
+  config.tls_cert = directory_ + "/" + name + ".cert";
+  config.tls_key = directory_ + "/" + name + ".key";
   config.tls_ca = file_;
   write_certificate(certificate.get(), config.tls_cert);
   write_key(key.get(), config.tls_key);

@@ -1,5 +1,5 @@
 // Certificates that live as long as a test: authorities and what they sign, as PEM files of a
-// folder.
+// directory.
 #pragma once
 
 #include "config/config.hpp"
@@ -18,10 +18,10 @@ struct Validity {
 
 class Authority {
  public:
-  Authority(std::string folder, const std::string& name);
+  Authority(std::string directory, const std::string& name);
 
-  // FOLDER/NAME.cert and FOLDER/NAME.key, and the file of this authority. `usage` is the extended
-  // key usage; null: none is named.
+  // DIRECTORY/NAME.cert and DIRECTORY/NAME.key, and the file of this authority. `usage` is the
+  // extended key usage; null: none is named.
   [[nodiscard]] ReplicationConfig issue(const std::string& name, Validity validity = {},
                                         const char* usage = nullptr) const;
   [[nodiscard]] const std::string& file() const { return file_; }
@@ -32,7 +32,7 @@ class Authority {
 
   static Certificate certificate_of(const std::string& name, EVP_PKEY* key, Validity validity);
 
-  std::string folder_;
+  std::string directory_;
   std::string file_;
   Key key_;
   Certificate certificate_;

@@ -14,7 +14,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-using tests::TempFolder;
+using tests::TempDirectory;
 
 NodeState sample() {
   NodeState state;
@@ -31,8 +31,8 @@ void write_bytes(const std::string& path, const std::string& bytes) {
   std::ofstream(path, std::ios::binary) << bytes;
 }
 
-std::string read_error(const std::string& folder) {
-  const auto state = read_node_state(folder);
+std::string read_error(const std::string& directory) {
+  const auto state = read_node_state(directory);
   REQUIRE_FALSE(state.has_value());
   return state.error().text;
 }
@@ -47,7 +47,7 @@ std::string sealed(std::string bytes) {
 }  // namespace
 
 TEST_CASE("a node state is read as it was written, with every role and phase") {
-  const TempFolder folder;
+  const TempDirectory directory;
   using Role = NodeState::Role;
   using Sync = NodeState::Sync;
   NodeState state = sample();
@@ -57,14 +57,14 @@ TEST_CASE("a node state is read as it was written, with every role and phase") {
       state.sync = sync;
       state.outdated = !state.outdated;
       state.witness_suspended = sync >= Sync::installing;
-      REQUIRE(write_node_state(folder.path(), state).has_value());
-      CHECK(read_node_state(folder.path()).value() == state);
+      REQUIRE(write_node_state(directory.path(), state).has_value());
+      CHECK(read_node_state(directory.path()).value() == state);
     }
   }
   state.cluster = std::string(255, 'c');
   state.node = std::string(255, 'n');
-  REQUIRE(write_node_state(folder.path(), state).has_value());
-  CHECK(read_node_state(folder.path()).value() == state);
+  REQUIRE(write_node_state(directory.path(), state).has_value());
+  CHECK(read_node_state(directory.path()).value() == state);
 }
 
 TEST_CASE("a node state says whether the node is a follower at another site") {
@@ -85,8 +85,8 @@ TEST_CASE("the bytes of a node state are those of its first version") {
 }
 
 TEST_CASE("where no node state was written there is none") {
-  const TempFolder folder;
-  const auto state = read_node_state(folder.path());
+  const TempDirectory directory;
+  const auto state = read_node_state(directory.path());
   REQUIRE(state.has_value());
   CHECK_FALSE(state->has_value());
 }
@@ -119,36 +119,38 @@ TEST_CASE("a node state that is sealed but not ours is refused") {
 }
 
 TEST_CASE("a node state that cannot be used is named, with what to do about it") {
-  const TempFolder folder;
-  const std::string path = folder.path() + "/node.state";
+  const TempDirectory directory;
+  const std::string path = directory.path() + "/node.state";
   write_bytes(path, encode(sample()).substr(1));
-  const std::string error = read_error(folder.path());
+  const std::string error = read_error(directory.path());
   CHECK(error.starts_with(path + " cannot be used: it is not a node.state; if the other node is"));
-  CHECK(error.find("move " + folder.path() + " aside and start this one") != std::string::npos);
+  CHECK(error.find("move " + directory.path() + " aside and start this one") != std::string::npos);
   write_bytes(path, "");
-  CHECK(read_error(folder.path()).starts_with(path + " cannot be used: it is cut short"));
+  CHECK(read_error(directory.path()).starts_with(path + " cannot be used: it is cut short"));
   fs::remove(path);
   fs::create_directory(path);
-  CHECK(read_error(folder.path()).ends_with("give data.dir and its files to the user of tandemqd"));
+  CHECK(read_error(directory.path())
+            .ends_with("give data.dir and its files to the user of tandemqd"));
 }
 
 TEST_CASE("a crash before the new node state has its name leaves the old one") {
-  const TempFolder folder;
-  REQUIRE(write_node_state(folder.path(), sample()).has_value());
+  const TempDirectory directory;
+  REQUIRE(write_node_state(directory.path(), sample()).has_value());
   NodeState next = sample();
   next.term_seen.counter = 8;
-  write_bytes(folder.path() + "/node.state.new", encode(next).substr(0, 10) + std::string(99, 'x'));
-  CHECK(read_node_state(folder.path()).value() == sample());
-  REQUIRE(write_node_state(folder.path(), next).has_value());  // Over what was left.
-  CHECK(read_node_state(folder.path()).value() == next);
-  CHECK_FALSE(fs::exists(folder.path() + "/node.state.new"));
+  write_bytes(directory.path() + "/node.state.new",
+              encode(next).substr(0, 10) + std::string(99, 'x'));
+  CHECK(read_node_state(directory.path()).value() == sample());
+  REQUIRE(write_node_state(directory.path(), next).has_value());  // Over what was left.
+  CHECK(read_node_state(directory.path()).value() == next);
+  CHECK_FALSE(fs::exists(directory.path() + "/node.state.new"));
 }
 
 TEST_CASE("a node state that cannot be written is an error that names the file") {
-  const TempFolder folder;
-  const auto written = write_node_state(folder.path() + "/missing", sample());
+  const TempDirectory directory;
+  const auto written = write_node_state(directory.path() + "/missing", sample());
   REQUIRE_FALSE(written.has_value());
-  CHECK(written.error().text == folder.path() +
+  CHECK(written.error().text == directory.path() +
                                     "/missing/node.state.new cannot be made: No such file or "
                                     "directory");
 }

@@ -18,7 +18,7 @@ namespace {
 
 using asio::ip::tcp;
 using tests::Authority;
-using tests::TempFolder;
+using tests::TempDirectory;
 using tests::TwoNodes;
 using Context = std::shared_ptr<asio::ssl::context>;
 
@@ -47,9 +47,9 @@ void expect_text(const std::optional<std::string>& text, const std::string& part
   CHECK_MESSAGE(text.value_or("").find(part) != std::string::npos, text.value_or("not closed"));
 }
 
-struct Folder {
-  TempFolder folder;
-  Authority authority{folder.path(), "authority"};
+struct Directory {
+  TempDirectory directory;
+  Authority authority{directory.path(), "authority"};
 };
 
 // Runs until both are refused.
@@ -64,7 +64,7 @@ void expect_refusals(TwoNodes& nodes) {
 }  // namespace
 
 TEST_CASE("two nodes with certificates of one authority open a link") {
-  const Folder files;
+  const Directory files;
   TwoNodes nodes;
   nodes.dialler.tls = context_of(files.authority.issue("a"));
   nodes.acceptor.tls = context_of(files.authority.issue("b", {}, "serverAuth,clientAuth"));
@@ -83,7 +83,7 @@ TEST_CASE("two nodes with certificates of one authority open a link") {
 }
 
 TEST_CASE("certificates do not make up for another secret") {
-  const Folder files;
+  const Directory files;
   TwoNodes nodes;
   nodes.dialler.tls = context_of(files.authority.issue("a"));
   nodes.acceptor.tls = context_of(files.authority.issue("b"));
@@ -94,8 +94,8 @@ TEST_CASE("certificates do not make up for another secret") {
 }
 
 TEST_CASE("a certificate of another authority is refused on either side") {
-  const Folder files;
-  const Authority other(files.folder.path(), "other");
+  const Directory files;
+  const Authority other(files.directory.path(), "other");
   ReplicationConfig stranger = other.issue("stranger");
   stranger.tls_ca = files.authority.file();  // It would take ours.
   for (const bool dials : {true, false}) {
@@ -111,7 +111,7 @@ TEST_CASE("a certificate of another authority is refused on either side") {
 }
 
 TEST_CASE("a certificate whose time is over, or that is for servers alone, is refused") {
-  const Folder files;
+  const Directory files;
   for (const bool expired : {true, false}) {
     TwoNodes nodes;
     nodes.dialler.tls = careless_context(expired ? files.authority.issue("a", {-7'200, -3'600})
@@ -125,7 +125,7 @@ TEST_CASE("a certificate whose time is over, or that is for servers alone, is re
 }
 
 TEST_CASE("a peer without a certificate is refused") {
-  const Folder files;
+  const Directory files;
   TwoNodes nodes;
   nodes.dialler.tls = careless_context({});
   nodes.acceptor.tls = context_of(files.authority.issue("b"));
@@ -135,7 +135,7 @@ TEST_CASE("a peer without a certificate is refused") {
 }
 
 TEST_CASE("a peer that speaks TLS 1.2 at most is refused") {
-  const Folder files;
+  const Directory files;
   TwoNodes nodes;
   nodes.dialler.tls = careless_context(files.authority.issue("a"));
   nodes.dialler.tls->set_options(asio::ssl::context::no_tlsv1_3);
@@ -145,7 +145,7 @@ TEST_CASE("a peer that speaks TLS 1.2 at most is refused") {
 }
 
 TEST_CASE("TLS on one side alone opens no link") {
-  const Folder files;
+  const Directory files;
   for (const bool dials : {true, false}) {
     TwoNodes nodes;
     tests::End& secured = dials ? nodes.dialler : nodes.acceptor;
@@ -156,7 +156,7 @@ TEST_CASE("TLS on one side alone opens no link") {
 }
 
 TEST_CASE("the time for the proof covers TLS") {
-  const Folder files;
+  const Directory files;
   TwoNodes nodes;
   nodes.acceptor.tls = context_of(files.authority.issue("b"));
   nodes.acceptor.timeout_ms = 50;
@@ -167,7 +167,7 @@ TEST_CASE("the time for the proof covers TLS") {
 }
 
 TEST_CASE("a link may be closed during the handshake of TLS") {
-  const Folder files;
+  const Directory files;
   TwoNodes nodes;
   nodes.acceptor.tls = context_of(files.authority.issue("b"));
   nodes.dialler.tls = context_of(files.authority.issue("a"));
@@ -199,7 +199,7 @@ TEST_CASE("without certificates another secret is refused during the handshake o
 }
 
 TEST_CASE("a node with certificates and one without refuse each other") {
-  const Folder files;
+  const Directory files;
   for (const bool dials : {true, false}) {
     TwoNodes nodes;
     tests::End& certified = dials ? nodes.dialler : nodes.acceptor;
@@ -220,7 +220,7 @@ TEST_CASE("an acceptor that does not encrypt is named as the reason") {
 }
 
 TEST_CASE("replication.encrypt is for links without certificates, which are given whole or not") {
-  const Folder files;
+  const Directory files;
   ReplicationConfig plain;
   plain.encrypt = false;
   CHECK(context_of(plain) == nullptr);
@@ -231,31 +231,34 @@ TEST_CASE("replication.encrypt is for links without certificates, which are give
 }
 
 TEST_CASE("what is wrong with the files of replication.tls.* names the key and the file") {
-  const Folder files;
+  const Directory files;
   const ReplicationConfig sound = files.authority.issue("a");
   const auto error_with = [&](auto key, const std::string& file) {
     ReplicationConfig config = sound;
     config.*key = file;
     return error_of(config);
   };
-  const std::string folder = files.folder.path();
-  CHECK(error_with(&ReplicationConfig::tls_cert, folder + "/none") ==
-        "replication.tls.cert = '" + folder + "/none': cannot be read: No such file or directory");
-  expect_text(error_with(&ReplicationConfig::tls_key, folder + "/none"), "replication.tls.key = '");
-  expect_text(error_with(&ReplicationConfig::tls_ca, folder + "/none"), "replication.tls.ca = '");
+  const std::string directory = files.directory.path();
+  CHECK(error_with(&ReplicationConfig::tls_cert, directory + "/none") ==
+        "replication.tls.cert = '" + directory +
+            "/none': cannot be read: No such file or directory");
+  expect_text(error_with(&ReplicationConfig::tls_key, directory + "/none"),
+              "replication.tls.key = '");
+  expect_text(error_with(&ReplicationConfig::tls_ca, directory + "/none"),
+              "replication.tls.ca = '");
 
   expect_text(error_with(&ReplicationConfig::tls_cert, sound.tls_key), "no certificate in PEM");
   expect_text(error_with(&ReplicationConfig::tls_ca, sound.tls_key), "no certificate in PEM");
   expect_text(error_with(&ReplicationConfig::tls_key, sound.tls_cert), "no key in PEM");
   expect_text(error_with(&ReplicationConfig::tls_key, files.authority.issue("b").tls_key),
               "is not the key of the certificate in replication.tls.cert = '" + sound.tls_cert);
-  tests::encrypt_key(sound.tls_key, folder + "/encrypted");
-  expect_text(error_with(&ReplicationConfig::tls_key, folder + "/encrypted"),
-              "replication.tls.key = '" + folder + "/encrypted': holds no key in PEM without");
+  tests::encrypt_key(sound.tls_key, directory + "/encrypted");
+  expect_text(error_with(&ReplicationConfig::tls_key, directory + "/encrypted"),
+              "replication.tls.key = '" + directory + "/encrypted': holds no key in PEM without");
 }
 
 TEST_CASE("a certificate of our own that the peer would refuse is refused at the start") {
-  const Folder files;
+  const Directory files;
   expect_text(error_of(files.authority.issue("old", {-7'200, -3'600})), "has expired");
   expect_text(error_of(files.authority.issue("new", {3'600, 7'200})), "is not valid before");
   for (const char* usage : {"serverAuth", "clientAuth"})

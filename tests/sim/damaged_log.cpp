@@ -91,7 +91,7 @@ void DamagedLog::add_fault(Luck& luck) {
 
 std::optional<Lsn> DamagedLog::end_at_start(Lsn from) const {
   LogFiles::Options options;
-  options.folder = directory_;
+  options.directory = directory_;
   options.keeps_tail = true;
   options.read_at = read_at_;
   const auto log = LogFiles::open(std::move(options));

@@ -44,7 +44,7 @@ void Front::feed(Primary& primary, Link& link, std::size_t count, Instant now) {
   primary.step(Closed{link.id, "closed"}, now);
 }
 
-void Front::carry_out(Outputs& outputs) {
+void Front::execute(Outputs& outputs) {
   for (Output& output : outputs.list) {
     Link* const link = by_slot_[connection_slot(output.connection)];
     if (link != nullptr && !link->left) put_down(*link, output, outputs);

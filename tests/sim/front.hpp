@@ -20,7 +20,7 @@ class Front {
   Link& open();
   // Up to `count` packets that have come to the broker on one connection, as events.
   static void feed(Primary& primary, Link& link, std::size_t count, Instant now);
-  void carry_out(Outputs& outputs);
+  void execute(Outputs& outputs);
   // Those that both sides know to be gone.
   void forget_gone();
 

@@ -38,7 +38,7 @@ PairView PairNode::see() const {
   view.standby = life.standby->status();
   view.end = end();
   view.takes_snapshot = life.snapshot.has_value();
-  if (world_.port_taken[index_]) view.obstacle = "another process has its port";
+  if (world_.port_taken[index_]) view.blocker = "another process has its port";
   view.serves = life.primary != nullptr;
   view.stops = !life.again_at.is_never();
   view.heartbeat = life.heartbeat ? &*life.heartbeat : nullptr;
@@ -47,7 +47,7 @@ PairView PairNode::see() const {
   view.carrier_gone_at = view.address_gone_at = world_.carrier_gone_at[index_];
   if (is_frozen_for(config_.replication.timeout_ms)) {
     view.disk = failover::Disk::stalled;
-    view.obstacle = "its disk is stalled";
+    view.blocker = "its disk is stalled";
   }
   if (!has(PairFault::trusts_its_disk)) view.disk_proved_at = frozen_at_.plus_ms(-1);
   return view;
@@ -71,15 +71,15 @@ void PairNode::act_soon() {
   life_->act_at = std::min(life_->act_at, world_.now.plus_ms(late_ms));
 }
 
-void PairNode::carry_out_all() {
+void PairNode::execute_all() {
   life_->act_at = Instant::never();
   while (const auto action = life_->controller->next())
-    std::visit([this](const auto& order) { carry_out(order); }, *action);
+    std::visit([this](const auto& order) { execute(order); }, *action);
 }
 
 // ---------------------------------------------------------------- the lead
 
-void PairNode::carry_out(const failover::BeginTerm& order) {
+void PairNode::execute(const failover::BeginTerm& order) {
   Life& life = *life_;
   const Term seen = file_.term_seen;
   const WireId link = order.offered ? std::exchange(life.link, 0) : 0;
@@ -94,7 +94,7 @@ void PairNode::carry_out(const failover::BeginTerm& order) {
   world_.net->close(link, index_, world_.now);
 }
 
-void PairNode::carry_out(const failover::GrantWish&) {
+void PairNode::execute(const failover::GrantWish&) {
   if (leads()) finish_batch();
 }
 
@@ -106,23 +106,23 @@ bool PairNode::hand_over(const std::string& reach) {
   return begun.has_value();
 }
 
-void PairNode::carry_out(const failover::BeginHandover& order) {
+void PairNode::execute(const failover::BeginHandover& order) {
   hand_over(order.reach);
 }
 
-void PairNode::carry_out(const failover::OfferLead& order) {
+void PairNode::execute(const failover::OfferLead& order) {
   life_->feed->offer_lead(order.reach);
   finish_batch();
 }
 
-void PairNode::carry_out(const failover::AskForLead&) {
+void PairNode::execute(const failover::AskForLead&) {
   tell("asks to lead");
   if (life_->stopped || life_->link == 0) return;
   life_->standby->ask_to_lead();
   drain();
 }
 
-void PairNode::carry_out(const failover::DeclineOffer& order) {
+void PairNode::execute(const failover::DeclineOffer& order) {
   tell("declines: " + order.why);
   if (life_->stopped || life_->link == 0) return;
   life_->standby->decline(order.why);
@@ -152,7 +152,7 @@ void PairNode::restart(const std::string& why, bool aside) {
 // ---------------------------------------------------------------- the fence
 
 // It takes its time, and may fail; what it has switched off is off.
-void PairNode::carry_out(const failover::RunFence&) {
+void PairNode::execute(const failover::RunFence&) {
   life_->fence_at = world_.now.plus_ms(world_.luck.below(kFenceMost_ms));
 }
 
@@ -168,7 +168,7 @@ void PairNode::end_fence() {
 
 // ---------------------------------------------------------------- the witness
 
-void PairNode::carry_out(const failover::AskWitness& order) {
+void PairNode::execute(const failover::AskWitness& order) {
   Question& question = life_->question;
   order.request.send(*question.way, [this](const WitnessOutcome& outcome) {
     life_->controller->witness_answered(outcome);

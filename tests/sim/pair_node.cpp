@@ -194,7 +194,7 @@ void PairNode::act() {
     end_life(false);
     start();
   } else if (life.again_at.is_never() && life.act_at <= now) {
-    carry_out_all();
+    execute_all();
   } else if (life.writer->next_due() <= now && !disk_is_frozen()) {
     run_writer();
   } else if (life.beat_at <= now) {

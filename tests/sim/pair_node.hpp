@@ -244,21 +244,21 @@ class PairNode {
   void make_controller();
   void look();
   void act_soon();
-  void carry_out_all();
-  void carry_out(const failover::RoleChanged&) {}
-  void carry_out(const failover::BeginTerm& order);
-  void carry_out(const failover::GrantWish&);
-  void carry_out(const failover::BeginHandover& order);
-  void carry_out(const failover::OfferLead& order);
-  void carry_out(const failover::DeclineOffer& order);
-  void carry_out(const failover::AskForLead& order);
-  void carry_out(const failover::OfferLapsed& order) { tell("does not lead: " + order.why); }
-  void carry_out(const failover::Restart& order) { restart(order.why, order.aside); }
-  void carry_out(const failover::RunFence&);
-  void carry_out(const failover::AskWitness& order);
-  void carry_out(const failover::NearMiss&) {}
-  void carry_out(const failover::ReportRules&) { life_->reported_on = 0; }
-  void carry_out(const failover::LogLine& order) { tell(order.text); }
+  void execute_all();
+  void execute(const failover::RoleChanged&) {}
+  void execute(const failover::BeginTerm& order);
+  void execute(const failover::GrantWish&);
+  void execute(const failover::BeginHandover& order);
+  void execute(const failover::OfferLead& order);
+  void execute(const failover::DeclineOffer& order);
+  void execute(const failover::AskForLead& order);
+  void execute(const failover::OfferLapsed& order) { tell("does not lead: " + order.why); }
+  void execute(const failover::Restart& order) { restart(order.why, order.aside); }
+  void execute(const failover::RunFence&);
+  void execute(const failover::AskWitness& order);
+  void execute(const failover::NearMiss&) {}
+  void execute(const failover::ReportRules&) { life_->reported_on = 0; }
+  void execute(const failover::LogLine& order) { tell(order.text); }
   void restart(const std::string& why, bool aside = false);
   bool hand_over(const std::string& reach);
   void end_fence();

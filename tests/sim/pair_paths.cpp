@@ -60,7 +60,7 @@ void PairNode::report() {
 }
 
 void PairNode::take_report(const Readiness& readiness) {
-  life_->peer_lacks_gateway = failover::is_gateway_blocker(readiness.obstacle);
+  life_->peer_lacks_gateway = failover::is_gateway_blocker(readiness.blocker);
   life_->controller->take_rules(readiness);
 }
 

@@ -15,12 +15,12 @@ void SimBridge::begin(Instant now) {
   BridgeSession session = bridge_session(here_.primary(), settings_, now, here_.entropy());
   here_.finish(now, false);
   BridgeGreeting greeting{{mqtt::Version::v5, true}, {}, UINT32_MAX};
-  dialogue_.emplace(settings_, std::move(greeting), std::move(session), now);
+  protocol_.emplace(settings_, std::move(greeting), std::move(session), now);
   link_there_ = &there_.open(false);
 }
 
 void SimBridge::cut() {
-  dialogue_.reset();
+  protocol_.reset();
   for (Link* const link :
        {std::exchange(link_here_, nullptr), std::exchange(link_there_, nullptr)}) {
     if (link == nullptr) continue;
@@ -38,22 +38,22 @@ void SimBridge::lose_session(Instant now) {
 }
 
 void SimBridge::act(Instant now, bool all) {
-  if (!dialogue_ && !all && !luck_.once_in(3)) return;
-  if (!dialogue_) begin(now);
+  if (!protocol_ && !all && !luck_.once_in(3)) return;
+  if (!protocol_) begin(now);
   if (!all && luck_.once_in(60)) return cut();
   const std::size_t count = all ? SIZE_MAX : 1 + luck_.below(8);
   take(link_there_, true, count, now);
   if (link_here_ != nullptr) take(link_here_, false, count, now);
-  dialogue_->tick(now);
+  protocol_->tick(now);
   compare(now);
-  auto packets = dialogue_->take_packets();
+  auto packets = protocol_->take_packets();
   if (!packets.here.empty() && link_here_ == nullptr) link_here_ = &here_.open(true);
   for (mqtt::Packet& packet : packets.there) tamper(packet);
   for (mqtt::Packet& packet : packets.here)
     if (std::holds_alternative<mqtt::Connect>(packet)) tamper(packet);
   if (link_here_ != nullptr) std::ranges::move(packets.here, std::back_inserter(link_here_->up));
   std::ranges::move(packets.there, std::back_inserter(link_there_->up));
-  if (dialogue_->end()) cut();
+  if (protocol_->end()) cut();
 }
 
 void SimBridge::take(Link* link, bool from_there, std::size_t count, Instant now) {
@@ -62,17 +62,17 @@ void SimBridge::take(Link* link, bool from_there, std::size_t count, Instant now
     link->down.pop_front();
     if (from_there) {
       tamper(packet);
-      dialogue_->from_there(std::move(packet), now);
+      protocol_->from_there(std::move(packet), now);
     } else {
-      dialogue_->from_here(std::move(packet));
+      protocol_->from_here(std::move(packet));
     }
   }
-  if (link->closed && link->down.empty()) dialogue_->fail("a broker has closed the connection");
+  if (link->closed && link->down.empty()) protocol_->fail("a broker has closed the connection");
 }
 
 // As net/bridges does it.
 void SimBridge::compare(Instant now) {
-  const auto question = dialogue_->take_question();
+  const auto question = protocol_->take_question();
   if (!question) return;
   Seeding seeding{question->there};
   Step step(here_.primary().broker().context(), now, here_.primary().effects());
@@ -80,7 +80,7 @@ void SimBridge::compare(Instant now) {
     for (TopicCursor cursor; !cursor.done;)
       seed_bridge(step, client_of(settings_), filter, cursor, seeding);
   here_.finish(now, false);
-  dialogue_->compared(seeding.both);
+  protocol_->compared(seeding.both);
 }
 
 void SimBridge::tamper(mqtt::Packet& packet) {

@@ -1,9 +1,9 @@
-// SimBridge: what a BridgeLink does, in virtual time: both connections of its BridgeDialogue are
+// SimBridge: what a BridgeLink does, in virtual time: both connections of its BridgeProtocol are
 // Links, which are cut now and then.
 // Owned by a BridgeSimulation.
 #pragma once
 
-#include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_protocol.hpp"
 #include "tests/sim/luck.hpp"
 #include "tests/sim/site.hpp"
 
@@ -35,7 +35,7 @@ class SimBridge {
   // The other site deletes the session of this bridge. Call act() until it serves again: MQTT shows
   // that a session is new in the first CONNACK only, so a bridge that loses that one cannot know.
   void lose_session(Instant now);
-  [[nodiscard]] bool serves() const { return dialogue_ && dialogue_->serves(); }
+  [[nodiscard]] bool serves() const { return protocol_ && protocol_->serves(); }
   [[nodiscard]] bool is_quiet() const;
 
  private:
@@ -49,7 +49,7 @@ class SimBridge {
   Site& there_;
   const BridgeFault fault_;
   Luck& luck_;
-  std::optional<BridgeDialogue> dialogue_;
+  std::optional<BridgeProtocol> protocol_;
   Link* link_here_ = nullptr;  // Null before there is something to say.
   Link* link_there_ = nullptr;
   std::uint64_t forged_ = 0;

@@ -124,7 +124,7 @@ void Simulation::finish_batch() {
   }
   if (auto changes = primary_->take_tables()) writer_->write_tables(std::move(*changes), now_);
   if (auto request = primary_->take_body_request()) reader_->ask(std::move(*request), now_);
-  for (Outputs& outputs : primary_->take_outputs()) front_->carry_out(outputs);
+  for (Outputs& outputs : primary_->take_outputs()) front_->execute(outputs);
 }
 
 // ---------------------------------------------------------------- the power

@@ -41,7 +41,7 @@ void Site::finish(Instant now, bool all) {
   if (!hasty_) committed_ += all ? rest : luck_.below(rest + 1);
   primary_->committed(hasty_ ? records_.size() : committed_);
   if (primary_->take_tables()) primary_->tables_written();  // The whole log is kept.
-  for (Outputs& outputs : primary_->take_outputs()) front_->carry_out(outputs);
+  for (Outputs& outputs : primary_->take_outputs()) front_->execute(outputs);
 }
 
 void Site::fail_over(Instant now) {

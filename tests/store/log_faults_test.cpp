@@ -45,17 +45,17 @@ class LogTrial {
 
  private:
   std::uint64_t below(std::uint64_t bound) { return random_() % bound; }
-  [[nodiscard]] Image image() const { return tests::files_in(folder_.path()); }
+  [[nodiscard]] Image image() const { return tests::files_in(directory_.path()); }
 
   [[nodiscard]] LogFiles::Options options() const {
-    return {folder_.path(), nullptr, 12'000, false, boot_};
+    return {directory_.path(), nullptr, 12'000, false, boot_};
   }
 
   void put(const Image& files) const {
-    for (const auto& entry : std::filesystem::directory_iterator(folder_.path()))
+    for (const auto& entry : std::filesystem::directory_iterator(directory_.path()))
       std::filesystem::remove(entry.path());
     for (const auto& [name, bytes] : files)
-      std::ofstream(folder_.path() + "/" + name, std::ios::binary) << bytes;
+      std::ofstream(directory_.path() + "/" + name, std::ios::binary) << bytes;
   }
 
   // Returns how many records up to `promised` are missing, or nothing if the log reports an error.
@@ -199,7 +199,7 @@ class LogTrial {
   }
 
   std::mt19937_64 random_;
-  const tests::TempFolder folder_;
+  const tests::TempDirectory directory_;
   std::unique_ptr<LogFiles> log_;
   std::uint64_t boot_ = 1;
   std::vector<std::string> records_;  // From record 1 on.

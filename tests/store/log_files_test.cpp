@@ -25,21 +25,22 @@ using tests::files_in;
 using tests::LogContent;
 using tests::noise;
 using tests::record_of;
-using tests::TempFolder;
+using tests::TempDirectory;
 
 constexpr std::uint64_t kFileBytes = 20'000;
 
 // Keeps in `told` what is skipped.
-LogFiles::Options options_of(const std::string& folder, std::vector<std::string>* told = nullptr) {
-  LogFiles::Options options{folder, nullptr, kFileBytes};
+LogFiles::Options options_of(const std::string& directory,
+                             std::vector<std::string>* told = nullptr) {
+  LogFiles::Options options{directory, nullptr, kFileBytes};
   if (told != nullptr)
     options.skipped = [told](const std::string& sentence) { told->push_back(sentence); };
   return options;
 }
 
-std::unique_ptr<LogFiles> opened(const std::string& folder,
+std::unique_ptr<LogFiles> opened(const std::string& directory,
                                  std::vector<std::string>* told = nullptr) {
-  auto log = LogFiles::open(options_of(folder, told));
+  auto log = LogFiles::open(options_of(directory, told));
   REQUIRE_MESSAGE(log.has_value(), (log ? "" : log.error().text));
   return std::move(*log);
 }
@@ -75,9 +76,9 @@ bool holds(const LogFiles& log, Lsn first, Lsn last) {
   return content.size() == last + 1 - first && (content.empty() || content.front().first == first);
 }
 
-std::vector<fs::path> files_of(const std::string& folder) {
+std::vector<fs::path> files_of(const std::string& directory) {
   std::vector<fs::path> files;
-  for (const auto& entry : fs::directory_iterator(folder))
+  for (const auto& entry : fs::directory_iterator(directory))
     if (entry.path().filename() != kLogEndFile) files.push_back(entry.path());
   std::sort(files.begin(), files.end());
   return files;
@@ -97,8 +98,8 @@ bool says(const std::string& text, const std::string& words) {
 }
 
 // Leaves log-end as a power loss does if none of its updates has reached the disk.
-void forget_end(const std::string& folder) {
-  std::ofstream(folder + "/" + kLogEndFile, std::ios::binary) << encode_log_end({});
+void forget_end(const std::string& directory) {
+  std::ofstream(directory + "/" + kLogEndFile, std::ios::binary) << encode_log_end({});
 }
 
 void overwrite(const fs::path& path, std::uintmax_t at, const std::string& bytes) {
@@ -109,10 +110,10 @@ void overwrite(const fs::path& path, std::uintmax_t at, const std::string& bytes
 
 // Returns the error of an open() that must fail and change no file.
 std::string refusal(const LogFiles::Options& options) {
-  const auto before = files_in(options.folder);
+  const auto before = files_in(options.directory);
   const auto log = LogFiles::open(options);
   REQUIRE_FALSE(log.has_value());
-  CHECK((files_in(options.folder) == before));
+  CHECK((files_in(options.directory) == before));
   return log.error().text;
 }
 
@@ -125,11 +126,11 @@ std::string unsalted_group(Lsn lsn, const std::string& bytes) {
 }
 
 // Such a file still takes disk space.
-bool has_deleted_file_open(const std::string& folder) {
+bool has_deleted_file_open(const std::string& directory) {
   for (const auto& descriptor : fs::directory_iterator("/proc/self/fd")) {
     std::error_code closed;
     const std::string target = fs::read_symlink(descriptor.path(), closed);
-    if (target.starts_with(folder) && target.ends_with(" (deleted)")) return true;
+    if (target.starts_with(directory) && target.ends_with(" (deleted)")) return true;
   }
   return false;
 }
@@ -137,15 +138,15 @@ bool has_deleted_file_open(const std::string& folder) {
 }  // namespace
 
 TEST_CASE("a log goes on after a reopen, over many files") {
-  const TempFolder folder;
+  const TempDirectory directory;
   for (Lsn first = 1; first < 200; first += 50) {
-    const auto log = opened(folder.path());
+    const auto log = opened(directory.path());
     CHECK(log->last_lsn() == first - 1);
     write(*log, first, first + 49);
   }
-  const auto log = opened(folder.path());
+  const auto log = opened(directory.path());
   CHECK(holds(*log, 1, 200));
-  CHECK(files_of(folder.path()).size() > 8);
+  CHECK(files_of(directory.path()).size() > 8);
   CHECK(log->synced_lsn() == 200);
   std::uint64_t bytes = 0;
   for (Lsn lsn = 1; lsn <= 200; ++lsn) bytes += bytes_of(lsn).size();
@@ -154,31 +155,32 @@ TEST_CASE("a log goes on after a reopen, over many files") {
 }
 
 TEST_CASE("a trimmed log gives its disk space back, file by file, unless a copy is being made") {
-  const TempFolder folder;
-  const auto log = opened(folder.path());
+  const TempDirectory directory;
+  const auto log = opened(directory.path());
   write(*log, 1, 200);
-  const std::size_t before = files_of(folder.path()).size();
+  const std::size_t before = files_of(directory.path()).size();
   {
     const auto held = log->hold();
     log->trim(100);
-    CHECK(files_of(folder.path()).size() == before);
+    CHECK(files_of(directory.path()).size() == before);
     CHECK(holds(*log, 100, 200));
   }
   log->trim(101);
-  CHECK(files_of(folder.path()).size() < before * 3 / 4);
+  CHECK(files_of(directory.path()).size() < before * 3 / 4);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (has_deleted_file_open(folder.path())) REQUIRE(std::chrono::steady_clock::now() < deadline);
-  const auto again = opened(folder.path());
+  while (has_deleted_file_open(directory.path()))
+    REQUIRE(std::chrono::steady_clock::now() < deadline);
+  const auto again = opened(directory.path());
   CHECK(again->first_lsn() <= 101);
   CHECK(again->first_lsn() > 80);
   CHECK(holds(*again, again->first_lsn(), 200));
 }
 
 TEST_CASE("what was cut is gone after a reopen, and a copy that shares files keeps it") {
-  const TempFolder folder;
+  const TempDirectory directory;
   for (const Lsn from : {199U, 120U, 55U, 2U, 1U}) {
     CAPTURE(from);
-    const std::string path = folder.path() + "/" + std::to_string(from);
+    const std::string path = directory.path() + "/" + std::to_string(from);
     const std::string copy = path + "-copy";
     fs::create_directory(path);
     fs::create_directory(copy);
@@ -200,8 +202,8 @@ TEST_CASE("what was cut is gone after a reopen, and a copy that shares files kee
 }
 
 TEST_CASE("a log that is torn anywhere keeps a prefix, and goes on behind it") {
-  const TempFolder folder;
-  const std::string whole = folder.path() + "/whole";
+  const TempDirectory directory;
+  const std::string whole = directory.path() + "/whole";
   fs::create_directory(whole);
   write(*opened(whole), 1, 20, false);
   forget_end(whole);
@@ -211,7 +213,7 @@ TEST_CASE("a log that is torn anywhere keeps a prefix, and goes on behind it") {
   Lsn last = 0;
   for (std::uintmax_t at = log_header_bytes(1); at < size; at += 97) {
     CAPTURE(at);
-    const std::string torn = folder.path() + "/torn";
+    const std::string torn = directory.path() + "/torn";
     fs::copy(whole, torn);
     const fs::path end = torn / file.filename();
     fs::resize_file(end, at);
@@ -230,10 +232,10 @@ TEST_CASE("a log that is torn anywhere keeps a prefix, and goes on behind it") {
 }
 
 TEST_CASE("small groups do not change the size of the file, and a crash among them loses none") {
-  const TempFolder folder;
-  const std::string live = folder.path() + "/live";
-  const std::string crashed = folder.path() + "/crashed";
-  const std::string copy = folder.path() + "/copy";
+  const TempDirectory directory;
+  const std::string live = directory.path() + "/live";
+  const std::string crashed = directory.path() + "/crashed";
+  const std::string copy = directory.path() + "/copy";
   for (const std::string& one : {live, copy}) fs::create_directory(one);
   auto log = opened(live);
   write(*log, 1, 2);
@@ -263,11 +265,11 @@ TEST_CASE("small groups do not change the size of the file, and a crash among th
 }
 
 TEST_CASE("after a power loss, an unwritten sector in unsynced records is the end of the log") {
-  const TempFolder folder;
-  write(*opened(folder.path()), 1, 12, false);
-  const fs::path file = files_of(folder.path()).back();
+  const TempDirectory directory;
+  write(*opened(directory.path()), 1, 12, false);
+  const fs::path file = files_of(directory.path()).back();
   const std::uintmax_t size = fs::file_size(file);
-  LogFiles::Options options = options_of(folder.path());
+  LogFiles::Options options = options_of(directory.path());
   options.boot = this_boot() + 1;
   SUBCASE("a flipped bit is damage") {
     flip_byte(file, size - 20);
@@ -275,7 +277,7 @@ TEST_CASE("after a power loss, an unwritten sector in unsynced records is the en
   }
   SUBCASE("a sector of zeros is not") {
     overwrite(file, 512, std::string(512, '\0'));
-    CHECK(says(refusal(options_of(folder.path())), "is damaged behind record 4"));  // Same boot.
+    CHECK(says(refusal(options_of(directory.path())), "is damaged behind record 4"));  // Same boot.
     const auto log = LogFiles::open(options);
     REQUIRE(log.has_value());
     CHECK(holds(**log, 1, 4));
@@ -284,9 +286,9 @@ TEST_CASE("after a power loss, an unwritten sector in unsynced records is the en
 }
 
 TEST_CASE("the loss of the last records is damage, which a repair reports and leaves in place") {
-  const TempFolder folder;
-  write(*opened(folder.path()), 1, 100);
-  const std::vector<fs::path> files = files_of(folder.path());
+  const TempDirectory directory;
+  write(*opened(directory.path()), 1, 100);
+  const std::vector<fs::path> files = files_of(directory.path());
   const std::uintmax_t size = fs::file_size(files.back());
   std::string expected = "the log lacks its records ";
   SUBCASE("a flipped bit") {
@@ -309,29 +311,30 @@ TEST_CASE("the loss of the last records is damage, which a repair reports and le
     expected = "its last record was 100";
   }
   SUBCASE("no log-end") {
-    fs::remove(folder.path() + "/" + kLogEndFile);
+    fs::remove(directory.path() + "/" + kLogEndFile);
     expected = "log-end is missing";
   }
   for (const std::uint64_t boot : {this_boot(), this_boot() + 1}) {
-    LogFiles::Options options = options_of(folder.path());
+    LogFiles::Options options = options_of(directory.path());
     options.boot = boot;
     CHECK(says(refusal(options), expected));
     std::vector<std::string> skipped;
-    opened(folder.path(), &skipped);
+    opened(directory.path(), &skipped);
     REQUIRE_FALSE(skipped.empty());
     CHECK(says(skipped.front(), expected));
   }
 }
 
 TEST_CASE("a damaged header is reported, and a repair loses no record through it") {
-  const TempFolder folder;
-  write(*opened(folder.path()), 1, 60);
-  for (const fs::path& file : {files_of(folder.path()).front(), files_of(folder.path()).back()}) {
+  const TempDirectory directory;
+  write(*opened(directory.path()), 1, 60);
+  for (const fs::path& file :
+       {files_of(directory.path()).front(), files_of(directory.path()).back()}) {
     for (const std::uintmax_t at : {0U, 5U, 13U, 20U, 37U}) {
       flip_byte(file, at);
-      CHECK(says(refusal(options_of(folder.path())), "the header of " + file.string()));
+      CHECK(says(refusal(options_of(directory.path())), "the header of " + file.string()));
       std::vector<std::string> skipped;
-      CHECK(holds(*opened(folder.path(), &skipped), 1, 60));
+      CHECK(holds(*opened(directory.path(), &skipped), 1, 60));
       CHECK(skipped.size() == 1);
       flip_byte(file, at);
     }
@@ -339,10 +342,10 @@ TEST_CASE("a damaged header is reported, and a repair loses no record through it
 }
 
 TEST_CASE("a read error is not the end of the log") {
-  const TempFolder folder;
-  write(*opened(folder.path()), 1, 20);
+  const TempDirectory directory;
+  write(*opened(directory.path()), 1, 20);
   std::vector<std::string> skipped;
-  LogFiles::Options options = options_of(folder.path());
+  LogFiles::Options options = options_of(directory.path());
   int error = EIO;
   int failures = 1;
   options.read_at = [&](int file, void* to, std::size_t size, off_t at) -> ssize_t {
@@ -351,23 +354,24 @@ TEST_CASE("a read error is not the end of the log") {
     return -1;
   };
   CHECK(says(refusal(options),
-             files_of(folder.path()).back().string() + " cannot be read: Input/output error"));
-  options.skipped = options_of(folder.path(), &skipped).skipped;
+             files_of(directory.path()).back().string() + " cannot be read: Input/output error"));
+  options.skipped = options_of(directory.path(), &skipped).skipped;
   error = ENOMEM;  // The data are intact, so there is nothing to repair.
   failures = 1;
   CHECK_FALSE(says(refusal(options), "--repair"));
   CHECK(skipped.empty());
-  CHECK(holds(*opened(folder.path()), 1, 20));
+  CHECK(holds(*opened(directory.path()), 1, 20));
 }
 
 TEST_CASE("a file of a newer format stops a start and a repair, and stays as it is") {
-  const TempFolder folder;
-  write(*opened(folder.path()), 1, 60);
-  const std::vector<fs::path> files = files_of(folder.path());
+  const TempDirectory directory;
+  write(*opened(directory.path()), 1, 60);
+  const std::vector<fs::path> files = files_of(directory.path());
   for (const fs::path& file : {files.front(), files.back()}) {
     overwrite(file, 5, "\3" + noise(1, 40));
     std::vector<std::string> skipped;
-    for (const auto& options : {options_of(folder.path()), options_of(folder.path(), &skipped)}) {
+    for (const auto& options :
+         {options_of(directory.path()), options_of(directory.path(), &skipped)}) {
       const std::string error = refusal(options);
       CHECK(says(error, file.string() + " was written by a newer version"));
       CHECK_FALSE(says(error, "--repair"));
@@ -377,98 +381,98 @@ TEST_CASE("a file of a newer format stops a start and a repair, and stays as it 
 }
 
 TEST_CASE("a file of format 1 is read, and new records go to a new file") {
-  const TempFolder folder;
-  const std::string path = folder.path() + "/records-00000000000000000007";
+  const TempDirectory directory;
+  const std::string path = directory.path() + "/records-00000000000000000007";
   // The header, and a group with the record 7, "old".
   const auto old =
       decode_base64("VFFXQUwBAAAAAAAAAAf/////AAAAAAAAAAcAAAAAAAAAAEW2LzYAAAADtFVID29sZA==");
   std::ofstream(path, std::ios::binary) << *old << std::string(1'000, '\0');
-  opened(folder.path())->append(std::vector{record_of(8, "new")});
-  CHECK(content_of(*opened(folder.path())) == LogContent{{7, "old"}, {8, "new"}});
-  CHECK(files_of(folder.path()).size() == 2);
+  opened(directory.path())->append(std::vector{record_of(8, "new")});
+  CHECK(content_of(*opened(directory.path())) == LogContent{{7, "old"}, {8, "new"}});
+  CHECK(files_of(directory.path()).size() == 2);
   CHECK(fs::file_size(path) == old->size());
 }
 
 TEST_CASE("the groups in a payload are never taken for records") {
-  const TempFolder folder;
+  const TempDirectory directory;
   const std::string forged = std::string(2'000, 'x') + unsalted_group(5, "forged") +
                              unsalted_group(6, "forged") + std::string(500, 'x');
   SUBCASE("in format 1") {
-    std::ofstream file(folder.path() + "/records-00000000000000000001", std::ios::binary);
+    std::ofstream file(directory.path() + "/records-00000000000000000001", std::ios::binary);
     file << log_file_header(1, {});
     for (Lsn lsn = 1; lsn <= 4; ++lsn) file << unsalted_group(lsn, bytes_of(lsn));
     file << unsalted_group(5, forged);
   }
   SUBCASE("from another log") {
-    const auto log = opened(folder.path());
+    const auto log = opened(directory.path());
     write(*log, 1, 4);
     log->append(std::vector{record_of(5, forged)});
   }
   SUBCASE("from an earlier state of the same file") {
-    const auto log = opened(folder.path());
+    const auto log = opened(directory.path());
     write(*log, 1, 8);
-    const std::string copy = files_in(folder.path()).rbegin()->second.substr(0, 3'000);
+    const std::string copy = files_in(directory.path()).rbegin()->second.substr(0, 3'000);
     REQUIRE(log->cut(5));
     log->append(std::vector{record_of(5, copy)});
   }
-  const fs::path file = files_of(folder.path()).back();
+  const fs::path file = files_of(directory.path()).back();
   fs::resize_file(file, fs::file_size(file) - 100);
   std::vector<std::string> skipped;
-  CHECK(holds(*opened(folder.path(), &skipped), 1, 4));
+  CHECK(holds(*opened(directory.path(), &skipped), 1, 4));
 }
 
 TEST_CASE("a cut through an unreadable file removes the records and reports the damage") {
-  const TempFolder folder;
-  const auto log = opened(folder.path());
+  const TempDirectory directory;
+  const auto log = opened(directory.path());
   write(*log, 1, 20);
-  flip_byte(files_of(folder.path()).back(), 100);
+  flip_byte(files_of(directory.path()).back(), 100);
   const Result<void> cut = log->cut(15);
   REQUIRE_FALSE(cut.has_value());
   CHECK(says(cut.error().text, "record 1 of the log cannot be read"));
   log->append(std::vector{record_of(15, "new")});
   std::vector<std::string> skipped;
-  const LogContent rest = content_of(*opened(folder.path(), &skipped));
+  const LogContent rest = content_of(*opened(directory.path(), &skipped));
   CHECK(rest.size() == 14);
   CHECK(rest.back() == LogContent::value_type{15, "new"});
 }
 
 TEST_CASE("a check of a damaged log changes no file, so the next start still finds the damage") {
-  const TempFolder folder;
-  write(*opened(folder.path()), 1, 5);
-  const fs::path file = files_of(folder.path()).back();
+  const TempDirectory directory;
+  write(*opened(directory.path()), 1, 5);
+  const fs::path file = files_of(directory.path()).back();
   const std::uintmax_t size = fs::file_size(file);
   flip_byte(file, size - 1);    // Record 5. Its group says that record 4 was on the disk.
   flip_byte(file, size - 250);  // Record 4.
   std::vector<std::string> skipped;
-  LogFiles::Options options = options_of(folder.path(), &skipped);
+  LogFiles::Options options = options_of(directory.path(), &skipped);
   options.keeps_tail = true;
   CHECK(LogFiles::open(options).has_value());
   CHECK_FALSE(skipped.empty());
   CHECK(fs::file_size(file) == size);
-  CHECK_FALSE(LogFiles::open(options_of(folder.path())).has_value());
+  CHECK_FALSE(LogFiles::open(options_of(directory.path())).has_value());
 }
 
 TEST_CASE("damage in what was on the disk is an error, and in repair skipped and told") {
-  const TempFolder folder;
-  write(*opened(folder.path()), 1, 100);
-  const std::vector<fs::path> files = files_of(folder.path());
+  const TempDirectory directory;
+  write(*opened(directory.path()), 1, 100);
+  const std::vector<fs::path> files = files_of(directory.path());
   SUBCASE("of the newest file") {
     flip_byte(files.back(), 2'000);
-    const auto log = LogFiles::open(options_of(folder.path()));
+    const auto log = LogFiles::open(options_of(directory.path()));
     REQUIRE_FALSE(log.has_value());
     CHECK(says(log.error().text, "is damaged behind record "));
     CHECK(says(log.error().text, "start tandemqd once with --repair"));
   }
   SUBCASE("of an older one") {
     flip_byte(files[1], 10'000);
-    const auto log = opened(folder.path());
+    const auto log = opened(directory.path());
     CHECK(log->last_lsn() == 100);
     const auto read = log->read(1, [](Lsn, ByteView) { return true; });
     REQUIRE_FALSE(read.has_value());
     CHECK(says(read.error().text, "of the log cannot be read (its checksum does not match)"));
   }
   std::vector<std::string> told;
-  const auto log = opened(folder.path(), &told);
+  const auto log = opened(directory.path(), &told);
   told.clear();
   const LogContent rest = content_of(*log);
   REQUIRE(told.size() == 1);

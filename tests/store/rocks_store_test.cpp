@@ -27,11 +27,11 @@ using tests::LogContent;
 using tests::noise;
 using tests::put;
 using tests::table_of;
-using tests::TempFolder;
+using tests::TempDirectory;
 
-RocksOptions options_of(const std::string& folder) {
+RocksOptions options_of(const std::string& directory) {
   RocksOptions options;
-  options.folder = folder;
+  options.directory = directory;
   return options;
 }
 
@@ -41,14 +41,14 @@ std::unique_ptr<RocksStore> opened(RocksOptions options) {
   return std::move(*store);
 }
 
-std::unique_ptr<RocksStore> opened(const std::string& folder) {
-  return opened(options_of(folder));
+std::unique_ptr<RocksStore> opened(const std::string& directory) {
+  return opened(options_of(directory));
 }
 
 // A store that keeps what it is told of damage in `told`.
-std::unique_ptr<RocksStore> opened_for_repair(const std::string& folder,
+std::unique_ptr<RocksStore> opened_for_repair(const std::string& directory,
                                               std::vector<std::string>& told) {
-  RocksOptions options = options_of(folder);
+  RocksOptions options = options_of(directory);
   options.skipped = [&](const std::string& sentence) { told.push_back(sentence); };
   return opened(options);
 }
@@ -68,16 +68,16 @@ bool any_says(const std::vector<std::string>& told, const std::string& words) {
                      [&](const std::string& sentence) { return says(sentence, words); });
 }
 
-std::vector<fs::path> files_with(const std::string& folder, const std::string& extension) {
+std::vector<fs::path> files_with(const std::string& directory, const std::string& extension) {
   std::vector<fs::path> files;
-  for (const auto& entry : fs::directory_iterator(folder))
+  for (const auto& entry : fs::directory_iterator(directory))
     if (entry.path().extension() == extension) files.push_back(entry.path());
   std::sort(files.begin(), files.end());
   return files;
 }
 
-fs::path largest_with(const std::string& folder, const std::string& extension) {
-  const std::vector<fs::path> files = files_with(folder, extension);
+fs::path largest_with(const std::string& directory, const std::string& extension) {
+  const std::vector<fs::path> files = files_with(directory, extension);
   const auto smaller = [](const fs::path& a, const fs::path& b) {
     return fs::file_size(a) < fs::file_size(b);
   };
@@ -119,14 +119,14 @@ void write_rows(Store& store, Table table, std::uint32_t count) {
 }  // namespace
 
 TEST_CASE("what was written is there after a reopen, and the log goes on") {
-  const TempFolder folder;
+  const TempDirectory directory;
   {
-    const auto store = opened(folder.path());
+    const auto store = opened(directory.path());
     for (Lsn lsn = 1; lsn <= 100; ++lsn) append(*store, lsn, std::to_string(lsn));
     store->write_tables(put(Table::meta, "state", "here"));
     store->cut(91);
   }
-  const auto store = opened(folder.path());
+  const auto store = opened(directory.path());
   CHECK(store->first_lsn() == 1);
   CHECK(store->last_lsn() == 90);
   CHECK(store->log_bytes() == 9 + 81 * 2);
@@ -137,12 +137,12 @@ TEST_CASE("what was written is there after a reopen, and the log goes on") {
 }
 
 TEST_CASE("a damaged block of a table is an error that names it; in repair the rest is read") {
-  const TempFolder folder;
-  write_rows(*opened(folder.path()), Table::queue, 2'000);
-  opened(folder.path());
-  flip_byte(largest_with(folder.path(), ".sst"), 100'000);
+  const TempDirectory directory;
+  write_rows(*opened(directory.path()), Table::queue, 2'000);
+  opened(directory.path());
+  flip_byte(largest_with(directory.path(), ".sst"), 100'000);
   {
-    const auto store = opened(folder.path());
+    const auto store = opened(directory.path());
     const Result<void> read =
         store->read_table(Table::queue, [](ByteView, ByteView) { return true; });
     REQUIRE_FALSE(read.has_value());
@@ -162,7 +162,7 @@ TEST_CASE("a damaged block of a table is an error that names it; in repair the r
       CHECK(store->find(Table::queue, row_key(i))->value == noise(i, 200));
   }
   std::vector<std::string> told;
-  const auto store = opened_for_repair(folder.path(), told);
+  const auto store = opened_for_repair(directory.path(), told);
   const tests::TableContent rows = table_of(*store, Table::queue);
   REQUIRE(told.size() == 1);
   CHECK(says(told[0], "rows of table queue cannot be read, from key 0000"));
@@ -175,10 +175,10 @@ TEST_CASE("a damaged block of a table is an error that names it; in repair the r
 }
 
 TEST_CASE("a row in a damaged block is an error and a damage report, not an absent row") {
-  const TempFolder folder;
-  write_rows(*opened(folder.path()), Table::queue, 2'000);
-  flip_byte(largest_with(folder.path(), ".sst"), 100'000);
-  const auto store = opened(folder.path());
+  const TempDirectory directory;
+  write_rows(*opened(directory.path()), Table::queue, 2'000);
+  flip_byte(largest_with(directory.path(), ".sst"), 100'000);
+  const auto store = opened(directory.path());
   std::size_t failed = 0;
   for (std::uint32_t i = 0; i < 2'000; ++i) {
     const Result<TableRow> row = store->find(Table::queue, row_key(i));
@@ -190,10 +190,10 @@ TEST_CASE("a row in a damaged block is an error and a damage report, not an abse
 }
 
 TEST_CASE("a compaction that meets damage reports it, and the store still takes writes") {
-  const TempFolder folder;
-  write_rows(*opened(folder.path()), Table::queue, 2'000);
-  flip_byte(largest_with(folder.path(), ".sst"), 100'000);
-  const auto store = opened(folder.path());
+  const TempDirectory directory;
+  write_rows(*opened(directory.path()), Table::queue, 2'000);
+  flip_byte(largest_with(directory.path(), ".sst"), 100'000);
+  const auto store = opened(directory.path());
   for (int round = 0; round < 6; ++round) {
     write_rows(*store, Table::queue, 10);
     store->settle();
@@ -206,8 +206,8 @@ TEST_CASE("a compaction that meets damage reports it, and the store still takes 
 }
 
 TEST_CASE("a scrub reads the log, the tables and the MANIFEST, and names a damaged file") {
-  const TempFolder folder;
-  const auto store = opened(folder.path());
+  const TempDirectory directory;
+  const auto store = opened(directory.path());
   for (Lsn lsn = 1; lsn <= 100; ++lsn) append(*store, lsn, noise(lsn, 1'000));
   write_rows(*store, Table::queue, 2'000);
   store->settle();
@@ -220,7 +220,7 @@ TEST_CASE("a scrub reads the log, the tables and the MANIFEST, and names a damag
   std::string prefix;
   std::string expected;
   SUBCASE("a table file") {
-    prefix = largest_with(folder.path(), ".sst").filename();
+    prefix = largest_with(directory.path(), ".sst").filename();
     expected = ".sst cannot be read";
   }
   SUBCASE("the log") {
@@ -231,7 +231,7 @@ TEST_CASE("a scrub reads the log, the tables and the MANIFEST, and names a damag
     prefix = "MANIFEST-";
     expected = "MANIFEST";
   }
-  for (const auto& entry : fs::directory_iterator(folder.path()))
+  for (const auto& entry : fs::directory_iterator(directory.path()))
     if (entry.path().filename().string().starts_with(prefix))
       flip_byte(entry.path(), entry.file_size() / 2);
   CHECK_FALSE(store->scrub(count));
@@ -240,8 +240,8 @@ TEST_CASE("a scrub reads the log, the tables and the MANIFEST, and names a damag
 }
 
 TEST_CASE("a scrub does not report a log that is appended to, trimmed or cut meanwhile") {
-  const TempFolder folder;
-  RocksOptions options = options_of(folder.path());
+  const TempDirectory directory;
+  RocksOptions options = options_of(directory.path());
   options.log_file_bytes = 10'000;
   const auto store = opened(options);
   for (Lsn lsn = 1; lsn <= 100; ++lsn) append(*store, lsn, noise(lsn, 1'000));
@@ -274,8 +274,8 @@ TEST_CASE("running out of files is no damage, and a clean scrub does not clear a
 }
 
 TEST_CASE("a snapshot keeps its rows while the files that hold them are merged and dropped") {
-  const TempFolder folder;
-  const auto store = opened(folder.path());
+  const TempDirectory directory;
+  const auto store = opened(directory.path());
   write_rows(*store, Table::queue, 2'000);
   store->reclaim();
   const std::unique_ptr<TableSnapshot> snapshot = store->snapshot();
@@ -294,17 +294,17 @@ TEST_CASE("a snapshot keeps its rows while the files that hold them are merged a
 }
 
 TEST_CASE("in repair every sound block is read, whichever blocks are damaged") {
-  const TempFolder folder;
-  write_rows(*opened(folder.path()), Table::queue, 1'000);
-  opened(folder.path());
-  const fs::path file = largest_with(folder.path(), ".sst");
+  const TempDirectory directory;
+  write_rows(*opened(directory.path()), Table::queue, 1'000);
+  opened(directory.path());
+  const fs::path file = largest_with(directory.path(), ".sst");
   const std::size_t rows_size = 1'000 * 205;  // Behind them are the index and the properties.
   for (const std::vector<std::size_t>& places :
        {std::vector<std::size_t>{10}, {rows_size - 100}, {10, 9'000}, {50'000, 100'000, 150'000}}) {
     for (const std::size_t at : places) flip_byte(file, at);
     std::vector<std::string> told;
     const tests::TableContent rows =
-        table_of(*opened_for_repair(folder.path(), told), Table::queue);
+        table_of(*opened_for_repair(directory.path(), told), Table::queue);
     CHECK(told.size() == places.size());
     CHECK(rows.size() >= 1'000 - 22 * places.size());  // A block has about 20 rows.
     CHECK(rows.size() < 1'000);
@@ -313,50 +313,50 @@ TEST_CASE("in repair every sound block is read, whichever blocks are damaged") {
 }
 
 TEST_CASE("a store that lost a file is rebuilt from the others in repair") {
-  const TempFolder folder;
+  const TempDirectory directory;
   {
-    const auto store = opened(folder.path());
+    const auto store = opened(directory.path());
     write_rows(*store, Table::queue, 1'000);
     write_rows(*store, Table::sessions, 300);
     for (Lsn lsn = 1; lsn <= 10; ++lsn) append(*store, lsn, "record");
   }
-  opened(folder.path());
+  opened(directory.path());
   SUBCASE("its largest one") {
-    fs::remove(largest_with(folder.path(), ".sst"));
+    fs::remove(largest_with(directory.path(), ".sst"));
   }
   SUBCASE("the list of all files") {
-    for (const auto& entry : fs::directory_iterator(folder.path()))
+    for (const auto& entry : fs::directory_iterator(directory.path()))
       if (says(entry.path().filename(), "MANIFEST")) fs::remove(entry.path());
   }
   SUBCASE("the name of that list") {
-    fs::remove(folder.path() + "/CURRENT");
+    fs::remove(directory.path() + "/CURRENT");
   }
-  CHECK(says(open_error(options_of(folder.path())), "--repair"));
+  CHECK(says(open_error(options_of(directory.path())), "--repair"));
   std::vector<std::string> told;
   {
-    const auto store = opened_for_repair(folder.path(), told);
+    const auto store = opened_for_repair(directory.path(), told);
     CHECK(any_says(told, "is rebuilt from the files that can be read"));
     CHECK(table_of(*store, Table::sessions).size() == 300);
     CHECK(tests::log_of(*store).size() == 10);
   }
-  CHECK(tests::log_of(*opened(folder.path())).size() == 10);
+  CHECK(tests::log_of(*opened(directory.path())).size() == 10);
 }
 
 TEST_CASE("a store belongs to one process, has a place, and says what is wrong with it") {
-  const TempFolder folder;
-  const auto store = opened(folder.path() + "/store");
-  CHECK(says(open_error(options_of(folder.path() + "/store")), "is in use by another process"));
-  RocksOptions options = options_of(folder.path() + "/nowhere");
+  const TempDirectory directory;
+  const auto store = opened(directory.path() + "/store");
+  CHECK(says(open_error(options_of(directory.path() + "/store")), "is in use by another process"));
+  RocksOptions options = options_of(directory.path() + "/nowhere");
   options.create_if_missing = false;
-  CHECK(says(open_error(options), "there is no store in " + folder.path() + "/nowhere"));
-  std::ofstream(folder.path() + "/file") << "not a folder";
-  CHECK(says(open_error(options_of(folder.path() + "/file")), "cannot be opened"));
-  CHECK(says(open_error(options_of(folder.path() + "/no/parent")), "its parent has to exist"));
+  CHECK(says(open_error(options), "there is no store in " + directory.path() + "/nowhere"));
+  std::ofstream(directory.path() + "/file") << "not a directory";
+  CHECK(says(open_error(options_of(directory.path() + "/file")), "cannot be opened"));
+  CHECK(says(open_error(options_of(directory.path() + "/no/parent")), "its parent has to exist"));
 }
 
 TEST_CASE("a copy that is made while others write has a log that leads on from its tables") {
-  const TempFolder folder;
-  const auto store = opened(folder.path() + "/store");
+  const TempDirectory directory;
+  const auto store = opened(directory.path() + "/store");
   write_rows(*store, Table::queue, 100);
   std::atomic<Lsn> appended = 0;
   std::atomic<bool> copied = false;
@@ -371,13 +371,13 @@ TEST_CASE("a copy that is made while others write has a log that leads on from i
     while (!copied) store->write_tables(tables_at(appended));
   });
   while (appended < 10) std::this_thread::yield();
-  const Result<void> done = store->checkpoint(folder.path() + "/copy");
+  const Result<void> done = store->checkpoint(directory.path() + "/copy");
   copied = true;
   log.join();
   tables.join();
   REQUIRE(done.has_value());
-  CHECK_FALSE(store->checkpoint(folder.path() + "/copy").has_value());
-  const auto copy = opened(folder.path() + "/copy");
+  CHECK_FALSE(store->checkpoint(directory.path() + "/copy").has_value());
+  const auto copy = opened(directory.path() + "/copy");
   CHECK(table_of(*copy, Table::queue).size() == 100);
   CHECK(copy->tables_kept() <= copy->last_lsn());
   CHECK(copy->first_lsn() <= copy->tables_kept() + 1);
@@ -385,12 +385,12 @@ TEST_CASE("a copy that is made while others write has a log that leads on from i
 }
 
 TEST_CASE("a crash takes the tables back to where tables_kept() stood, and the log has the rest") {
-  const TempFolder folder;
-  const auto store = opened(folder.path() + "/store");
+  const TempDirectory directory;
+  const auto store = opened(directory.path() + "/store");
   const auto crashed = [&] {  // What a killed process leaves.
-    fs::remove_all(folder.path() + "/crashed");
-    fs::copy(folder.path() + "/store", folder.path() + "/crashed");
-    return opened(folder.path() + "/crashed");
+    fs::remove_all(directory.path() + "/crashed");
+    fs::copy(directory.path() + "/store", directory.path() + "/crashed");
+    return opened(directory.path() + "/crashed");
   };
   Lsn lsn = 1;
   for (; lsn <= 10; ++lsn) append(*store, lsn, "record");
@@ -413,12 +413,12 @@ TEST_CASE("a crash takes the tables back to where tables_kept() stood, and the l
 }
 
 TEST_CASE("the log of an older store, a column family, is taken over") {
-  const TempFolder folder;
+  const TempDirectory directory;
   {
     rocksdb::Options options;
     options.create_if_missing = true;
     rocksdb::DB* opened = nullptr;
-    REQUIRE(rocksdb::DB::Open(options, folder.path(), &opened).ok());
+    REQUIRE(rocksdb::DB::Open(options, directory.path(), &opened).ok());
     const std::unique_ptr<rocksdb::DB> db(opened);
     rocksdb::ColumnFamilyHandle* log = nullptr;
     REQUIRE(db->CreateColumnFamily(options, "log", &log).ok());
@@ -433,7 +433,7 @@ TEST_CASE("the log of an older store, a column family, is taken over") {
     REQUIRE(db->DestroyColumnFamilyHandle(log).ok());
   }
   for (int i = 0; i < 2; ++i) {
-    const auto store = opened(folder.path());
+    const auto store = opened(directory.path());
     CHECK(store->first_lsn() == 11);
     CHECK(store->last_lsn() == 30);
     for (const auto& [lsn, bytes] : tests::log_of(*store)) CHECK(bytes == std::to_string(lsn));
@@ -441,13 +441,14 @@ TEST_CASE("the log of an older store, a column family, is taken over") {
 }
 
 TEST_CASE("the figures of a store are about right") {
-  const TempFolder folder;
+  const TempDirectory directory;
   {
-    const auto store = opened(folder.path());
+    const auto store = opened(directory.path());
     write_rows(*store, Table::queue, 1'000);
     append(*store, 1, "record");
   }
-  const auto store = opened(folder.path());  // RocksDB only guesses the size of what is in no file.
+  const auto store =
+      opened(directory.path());  // RocksDB only guesses the size of what is in no file.
   const StoreInfo info = store->info();
   CHECK(info.first_lsn == 1);
   CHECK(info.last_lsn == 1);

@@ -25,7 +25,7 @@ namespace {
 namespace fs = std::filesystem;
 
 using tests::noise;
-using tests::TempFolder;
+using tests::TempDirectory;
 
 rocksdb::Options plain_options() {
   rocksdb::Options options;
@@ -39,11 +39,12 @@ rocksdb::Options plain_options() {
 // A database with the column families default, a and b.
 class Database {
  public:
-  explicit Database(const std::string& folder, const rocksdb::Options& options = plain_options()) {
+  explicit Database(const std::string& directory,
+                    const rocksdb::Options& options = plain_options()) {
     const std::vector<rocksdb::ColumnFamilyDescriptor> families{
         {rocksdb::kDefaultColumnFamilyName, options}, {"a", options}, {"b", options}};
     rocksdb::DB* opened = nullptr;
-    status = rocksdb::DB::Open(options, folder, families, &handles_, &opened);
+    status = rocksdb::DB::Open(options, directory, families, &handles_, &opened);
     db.reset(opened);
   }
   ~Database() {
@@ -108,15 +109,15 @@ class Compactions final : public rocksdb::EventListener {
   std::size_t rewritten_ = 0;
 };
 
-std::vector<fs::path> logs_of(const std::string& folder) {
+std::vector<fs::path> logs_of(const std::string& directory) {
   std::vector<fs::path> logs;
-  for (const auto& entry : fs::directory_iterator(folder))
+  for (const auto& entry : fs::directory_iterator(directory))
     if (entry.path().extension() == ".log") logs.push_back(entry.path());
   return logs;
 }
 
-fs::path only_log_of(const std::string& folder) {
-  const std::vector<fs::path> logs = logs_of(folder);
+fs::path only_log_of(const std::string& directory) {
+  const std::vector<fs::path> logs = logs_of(directory);
   REQUIRE(logs.size() == 1);
   return logs[0];
 }
@@ -136,8 +137,8 @@ std::string key_of(std::uint32_t number) {
 }
 
 // Twenty values of 1,000 bytes in a write-ahead log.
-void write_twenty(const std::string& folder) {
-  Database database(folder);
+void write_twenty(const std::string& directory) {
+  Database database(directory);
   REQUIRE(database.status.ok());
   for (std::uint32_t i = 0; i < 20; ++i) database.put(database.a(), key_of(i), noise(i, 1'000));
 }
@@ -145,9 +146,9 @@ void write_twenty(const std::string& folder) {
 }  // namespace
 
 TEST_CASE("rocksdb: a batch over several column families survives as a whole or not at all") {
-  const TempFolder folder;
+  const TempDirectory directory;
   {
-    Database database(folder.path() + "/whole");
+    Database database(directory.path() + "/whole");
     REQUIRE(database.status.ok());
     rocksdb::WriteBatch batch;
     batch.Put(database.a(), "key", noise(1, 2'000));
@@ -155,8 +156,8 @@ TEST_CASE("rocksdb: a batch over several column families survives as a whole or 
     REQUIRE(database.db->Write(rocksdb::WriteOptions(), &batch).ok());
   }
   for (const std::size_t lost : {0U, 1U, 1'000U, 2'000U, 3'000U, 4'000U}) {
-    const std::string torn = folder.path() + "/" + std::to_string(lost);
-    fs::copy(folder.path() + "/whole", torn);
+    const std::string torn = directory.path() + "/" + std::to_string(lost);
+    fs::copy(directory.path() + "/whole", torn);
     const fs::path log = only_log_of(torn);
     fs::resize_file(log, fs::file_size(log) - lost);
     Database database(torn);
@@ -167,10 +168,10 @@ TEST_CASE("rocksdb: a batch over several column families survives as a whole or 
 }
 
 TEST_CASE("rocksdb: a log that is cut short keeps what is before") {
-  const TempFolder folder;
-  write_twenty(folder.path());
-  fs::resize_file(only_log_of(folder.path()), 10'500);
-  Database database(folder.path());
+  const TempDirectory directory;
+  write_twenty(directory.path());
+  fs::resize_file(only_log_of(directory.path()), 10'500);
+  Database database(directory.path());
   REQUIRE(database.status.ok());
   CHECK(database.value(database.a(), key_of(8)) == noise(8, 1'000));
   CHECK(database.value(database.a(), key_of(11)).empty());
@@ -178,17 +179,17 @@ TEST_CASE("rocksdb: a log that is cut short keeps what is before") {
 
 TEST_CASE("rocksdb: damage in the log is an error, at its end too") {
   for (const std::size_t place : {5'000U, 20'300U}) {
-    const TempFolder folder;
-    write_twenty(folder.path());
-    flip_byte(only_log_of(folder.path()), place);
-    CHECK(Database(folder.path()).status.IsCorruption());
+    const TempDirectory directory;
+    write_twenty(directory.path());
+    flip_byte(only_log_of(directory.path()), place);
+    CHECK(Database(directory.path()).status.IsCorruption());
   }
 }
 
 TEST_CASE("rocksdb: opening writes everything to files and begins a new log") {
-  const TempFolder folder;
-  write_twenty(folder.path());
-  Database database(folder.path());
+  const TempDirectory directory;
+  write_twenty(directory.path());
+  Database database(directory.path());
   REQUIRE(database.status.ok());
   CHECK(database.files().size() == 1);
   std::uint64_t entries = 1;
@@ -198,8 +199,8 @@ TEST_CASE("rocksdb: opening writes everything to files and begins a new log") {
 }
 
 TEST_CASE("rocksdb: in one batch a range is deleted before what is put later") {
-  const TempFolder folder;
-  Database database(folder.path());
+  const TempDirectory directory;
+  Database database(directory.path());
   REQUIRE(database.status.ok());
   database.put(database.a(), "b", "old");
   database.put(database.a(), "c", "old");
@@ -215,8 +216,8 @@ TEST_CASE("rocksdb: in one batch a range is deleted before what is put later") {
 }
 
 TEST_CASE("rocksdb: what is deleted by a range in the memtable gets into no file") {
-  const TempFolder folder;
-  Database database(folder.path());
+  const TempDirectory directory;
+  Database database(directory.path());
   REQUIRE(database.status.ok());
   for (std::uint32_t i = 0; i < 1'000; ++i) database.put(database.a(), key_of(i), noise(i, 1'000));
   REQUIRE(database.db->DeleteRange(rocksdb::WriteOptions(), database.a(), key_of(0), key_of(1'000))
@@ -228,13 +229,13 @@ TEST_CASE("rocksdb: what is deleted by a range in the memtable gets into no file
 }
 
 TEST_CASE("rocksdb: files in the order of their keys are moved down, and deleted as a whole") {
-  const TempFolder folder;
+  const TempDirectory directory;
   const auto moves = std::make_shared<Compactions>();
   rocksdb::Options options = plain_options();
   options.level0_file_num_compaction_trigger = 1;
   options.level_compaction_dynamic_level_bytes = true;
   options.listeners.push_back(moves);
-  Database database(folder.path(), options);
+  Database database(directory.path(), options);
   REQUIRE(database.status.ok());
   for (std::uint32_t file = 0; file < 4; ++file) {
     const std::uint32_t first = file * 100;
@@ -261,37 +262,37 @@ TEST_CASE("rocksdb: files in the order of their keys are moved down, and deleted
 }
 
 TEST_CASE("rocksdb: one flush of all column families ends the log of all") {
-  const TempFolder folder;
-  Database database(folder.path());
+  const TempDirectory directory;
+  Database database(directory.path());
   REQUIRE(database.status.ok());
   database.put(database.a(), "key", "value");
   database.put(database.b(), "key", "value");
-  const fs::path before = only_log_of(folder.path());
+  const fs::path before = only_log_of(directory.path());
   REQUIRE(database.db->Flush(rocksdb::FlushOptions(), {database.a(), database.b()}).ok());
   database.await_background_work();
   database.put(database.a(), "key", "next");
-  CHECK(only_log_of(folder.path()) != before);
+  CHECK(only_log_of(directory.path()) != before);
 }
 
 TEST_CASE("rocksdb: an idle column family pins no more log than max_total_wal_size") {
-  const TempFolder folder;
+  const TempDirectory directory;
   rocksdb::Options options = plain_options();
   options.write_buffer_size = 256 << 10;
   options.max_total_wal_size = 1 << 20;
-  Database database(folder.path(), options);
+  Database database(directory.path(), options);
   REQUIRE(database.status.ok());
   database.put(database.b(), "idle", "value");
   for (std::uint32_t i = 0; i < 800; ++i) database.put(database.a(), key_of(i), noise(i, 10'000));
   REQUIRE(database.db->Flush(rocksdb::FlushOptions(), {database.a(), database.b()}).ok());
   database.await_background_work();
   std::uint64_t bytes = 0;
-  for (const fs::path& log : logs_of(folder.path())) bytes += fs::file_size(log);
+  for (const fs::path& log : logs_of(directory.path())) bytes += fs::file_size(log);
   CHECK(bytes < 2 << 20);
 }
 
 TEST_CASE("rocksdb: a copy without a flush has what is only in the log") {
-  const TempFolder folder;
-  Database database(folder.path() + "/database");
+  const TempDirectory directory;
+  Database database(directory.path() + "/database");
   REQUIRE(database.status.ok());
   database.put(database.a(), "in a file", "1");
   database.flush(database.a());
@@ -300,10 +301,10 @@ TEST_CASE("rocksdb: a copy without a flush has what is only in the log") {
   rocksdb::Checkpoint* made = nullptr;
   REQUIRE(rocksdb::Checkpoint::Create(database.db.get(), &made).ok());
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
-  const fs::path log = only_log_of(folder.path() + "/database");
-  REQUIRE(checkpoint->CreateCheckpoint(folder.path() + "/copy", UINT64_MAX).ok());
-  CHECK(only_log_of(folder.path() + "/database") == log);
-  Database copy(folder.path() + "/copy");
+  const fs::path log = only_log_of(directory.path() + "/database");
+  REQUIRE(checkpoint->CreateCheckpoint(directory.path() + "/copy", UINT64_MAX).ok());
+  CHECK(only_log_of(directory.path() + "/database") == log);
+  Database copy(directory.path() + "/copy");
   REQUIRE(copy.status.ok());
   CHECK(copy.value(copy.a(), "in a file") == "1");
   CHECK(copy.value(copy.b(), "in the log") == "2");

@@ -9,19 +9,19 @@
 
 namespace tandemq::tests {
 
-TempFolder::TempFolder()
+TempDirectory::TempDirectory()
     : path_((std::filesystem::temp_directory_path() / "tandemq_store_XXXXXX").string()) {
   REQUIRE(mkdtemp(path_.data()) != nullptr);
 }
 
-TempFolder::~TempFolder() {
+TempDirectory::~TempDirectory() {
   std::error_code ignored;
   std::filesystem::remove_all(path_, ignored);
 }
 
-std::map<std::string, std::string> files_in(const std::string& folder) {
+std::map<std::string, std::string> files_in(const std::string& directory) {
   std::map<std::string, std::string> files;
-  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+  for (const auto& entry : std::filesystem::directory_iterator(directory)) {
     std::string& bytes = files[entry.path().filename()];
     bytes.resize(entry.file_size());
     std::ifstream(entry.path(), std::ios::binary).read(bytes.data(), std::ssize(bytes));

@@ -1,4 +1,4 @@
-// What tests of stores share: a folder that goes with its test, records and rows, what is read.
+// What tests of stores share: a directory that goes with its test, records and rows, what is read.
 #pragma once
 
 #include "store/store.hpp"
@@ -10,12 +10,12 @@
 
 namespace tandemq::tests {
 
-class TempFolder {
+class TempDirectory {
  public:
-  TempFolder();
-  ~TempFolder();
-  TempFolder(const TempFolder&) = delete;
-  TempFolder& operator=(const TempFolder&) = delete;
+  TempDirectory();
+  ~TempDirectory();
+  TempDirectory(const TempDirectory&) = delete;
+  TempDirectory& operator=(const TempDirectory&) = delete;
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
@@ -26,7 +26,7 @@ using LogContent = std::vector<std::pair<Lsn, std::string>>;
 using TableContent = std::vector<std::pair<std::string, std::string>>;
 
 // Returns the content of each file in a directory, by name.
-std::map<std::string, std::string> files_in(const std::string& folder);
+std::map<std::string, std::string> files_in(const std::string& directory);
 
 Record record_of(Lsn lsn, std::string bytes);
 void append(Store& store, Lsn lsn, std::string bytes);

@@ -30,13 +30,13 @@ struct InMemory {
 };
 
 struct OnDisk {
-  tests::TempFolder folder;
+  tests::TempDirectory directory;
   std::unique_ptr<RocksStore> opened = open();
   RocksStore& store = *opened;
 
   std::unique_ptr<RocksStore> open() const {
     RocksOptions options;
-    options.folder = folder.path();
+    options.directory = directory.path();
     auto result = RocksStore::open(options);
     REQUIRE(result.has_value());
     return std::move(*result);

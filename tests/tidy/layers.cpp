@@ -97,11 +97,11 @@ Layers parse_layers(std::string_view table) {
   return layers;
 }
 
-Findings check_folders(const Layers& layers, const std::vector<std::string>& folders) {
+Findings check_directories(const Layers& layers, const std::vector<std::string>& directories) {
   Findings findings;
-  for (const std::string& folder : folders)
-    if (layers.find(folder) == nullptr)
-      findings.push_back({std::string(kTable), 0, "no row for the folder " + folder});
+  for (const std::string& directory : directories)
+    if (layers.find(directory) == nullptr)
+      findings.push_back({std::string(kTable), 0, "no row for the directory " + directory});
   return findings;
 }
 

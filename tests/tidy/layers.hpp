@@ -28,8 +28,8 @@ struct Layers {
 
 Layers parse_layers(std::string_view table);
 
-// Each folder has a row.
-Findings check_folders(const Layers& layers, const std::vector<std::string>& folders);
+// Each directory has a row.
+Findings check_directories(const Layers& layers, const std::vector<std::string>& directories);
 
 // Layers, the form of an include, and the own header first.
 Findings check_includes(const Layers& layers, const Source& source);

@@ -16,7 +16,7 @@ constexpr std::size_t kFunctionLinesMax = 70;
 constexpr std::size_t kMembersMax = 30;
 constexpr std::size_t kMethodsMax = 40;
 // Classes with more, until they are divided. State has a method for each mutation.
-constexpr std::string_view kLargeClasses[] = {"BridgeDialogue", "Hub", "PairController", "State"};
+constexpr std::string_view kLargeClasses[] = {"BridgeProtocol", "Hub", "PairController", "State"};
 constexpr std::size_t kLineCharactersMax = 100;
 
 constexpr std::array<std::string_view, 7> kEmptyNames = {"manager", "helper", "helpers", "util",
@@ -154,11 +154,11 @@ bool names_part_of(std::string_view part, std::string_view whole) {
 }
 
 // A unit may be split over sources, decode_connect.cpp beside decode.cpp, and so may its test.
-bool tests_unit(std::string_view test_path, std::string_view folder, const Source& source) {
+bool tests_unit(std::string_view test_path, std::string_view directory, const Source& source) {
   constexpr std::string_view kSuffix = "_test.cpp";
-  if (!test_path.ends_with(kSuffix) || test_path.substr(0, test_path.rfind('/')) != folder)
+  if (!test_path.ends_with(kSuffix) || test_path.substr(0, test_path.rfind('/')) != directory)
     return false;
-  std::string_view unit = test_path.substr(folder.size() + 1);
+  std::string_view unit = test_path.substr(directory.size() + 1);
   unit.remove_suffix(kSuffix.size());
   return names_part_of(unit, source.stem()) || names_part_of(source.stem(), unit);
 }
@@ -317,14 +317,14 @@ Findings check_mirror(const std::vector<Source>& pure_sources,
   Findings findings;
   for (const Source& source : pure_sources) {
     if (source.is_header()) continue;
-    const std::string folder = "tests/" + std::string(source.layer());
+    const std::string directory = "tests/" + std::string(source.layer());
     const bool tested =
         std::any_of(test_paths.begin(), test_paths.end(),
-                    [&](const std::string& path) { return tests_unit(path, folder, source); });
+                    [&](const std::string& path) { return tests_unit(path, directory, source); });
     const bool elsewhere =
         std::any_of(std::begin(kTestedElsewhere), std::end(kTestedElsewhere),
                     [&](const Elsewhere& row) { return row.source == source.path; });
-    if (!tested && !elsewhere) findings.push_back({source.path, 0, "has no test in " + folder});
+    if (!tested && !elsewhere) findings.push_back({source.path, 0, "has no test in " + directory});
     if (tested && elsewhere) findings.push_back({source.path, 0, "has a test, and a row without"});
   }
   return findings;

@@ -59,10 +59,10 @@ std::size_t skip(std::string_view text, std::size_t i) {
   return i;
 }
 
-std::vector<fs::path> sorted_files(const fs::path& folder) {
+std::vector<fs::path> sorted_files(const fs::path& directory) {
   std::vector<fs::path> files;
-  if (!fs::is_directory(folder)) return files;
-  for (const auto& entry : fs::recursive_directory_iterator(folder))
+  if (!fs::is_directory(directory)) return files;
+  for (const auto& entry : fs::recursive_directory_iterator(directory))
     if (entry.is_regular_file()) files.push_back(entry.path());
   std::sort(files.begin(), files.end());
   return files;
@@ -75,11 +75,12 @@ Source::Source(std::string path_given, std::string text_given)
       text(std::move(text_given)),
       code(blank_comments_and_literals(text)) {}
 
-bool Source::under(std::string_view folder) const {
-  return path.size() > folder.size() && path.starts_with(folder) && path[folder.size()] == '/';
+bool Source::under(std::string_view directory) const {
+  return path.size() > directory.size() && path.starts_with(directory) &&
+         path[directory.size()] == '/';
 }
 
-std::string_view Source::folder() const {
+std::string_view Source::directory() const {
   return std::string_view(path).substr(0, end_or(path.rfind('/'), 0));
 }
 
@@ -159,11 +160,11 @@ std::string read_file(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-std::vector<Source> read_sources(const std::vector<std::string>& folders,
+std::vector<Source> read_sources(const std::vector<std::string>& directories,
                                  const std::vector<std::string>& extensions) {
   std::vector<Source> sources;
-  for (const std::string& folder : folders) {
-    for (const fs::path& path : sorted_files(fs::path(root()) / folder)) {
+  for (const std::string& directory : directories) {
+    for (const fs::path& path : sorted_files(fs::path(root()) / directory)) {
       const std::string extension = path.extension().string();
       if (std::find(extensions.begin(), extensions.end(), extension) == extensions.end()) continue;
       const std::string name = fs::relative(path, root()).generic_string();
@@ -173,10 +174,10 @@ std::vector<Source> read_sources(const std::vector<std::string>& folders,
   return sources;
 }
 
-std::vector<std::string> folders_in(const std::string& folder) {
+std::vector<std::string> directories_in(const std::string& directory) {
   std::vector<std::string> names;
-  for (const fs::path& path : sorted_files(fs::path(root()) / folder)) {
-    const std::string name = fs::relative(path, fs::path(root()) / folder).begin()->string();
+  for (const fs::path& path : sorted_files(fs::path(root()) / directory)) {
+    const std::string name = fs::relative(path, fs::path(root()) / directory).begin()->string();
     if (names.empty() || names.back() != name) names.push_back(name);
   }
   return names;

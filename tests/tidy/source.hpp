@@ -17,10 +17,10 @@ struct Source {
   std::string text;
   std::string code;
 
-  [[nodiscard]] bool under(std::string_view folder) const;
-  [[nodiscard]] std::string_view folder() const;  // src/base
-  [[nodiscard]] std::string_view layer() const;   // base; replication; empty outside the layers.
-  [[nodiscard]] std::string_view stem() const;    // wire
+  [[nodiscard]] bool under(std::string_view directory) const;
+  [[nodiscard]] std::string_view directory() const;  // src/base
+  [[nodiscard]] std::string_view layer() const;      // base; replication; empty outside the layers.
+  [[nodiscard]] std::string_view stem() const;       // wire
   [[nodiscard]] bool is_header() const;
 };
 
@@ -48,9 +48,10 @@ std::size_t find_word(std::string_view code, std::string_view word, std::size_t 
 // The root of the repository: where the tests are run, unless TANDEMQ_ROOT says otherwise.
 std::string root();
 std::string read_file(const std::string& path);  // From the root; empty when there is none.
-std::vector<Source> read_sources(const std::vector<std::string>& folders,
+std::vector<Source> read_sources(const std::vector<std::string>& directories,
                                  const std::vector<std::string>& extensions);
-std::vector<std::string> folders_in(const std::string& folder);  // Those with a file in them.
+std::vector<std::string> directories_in(
+    const std::string& directory);  // Those with a file in them.
 
 std::string to_string(const Findings& findings);
 

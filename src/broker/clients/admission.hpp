@@ -1,4 +1,4 @@
-// Admission: the limits on connections, clients, lasting sessions and wills, and on new clients
+// Admission: the limits on connections, clients, persistent sessions and wills, and on new clients
 // when memory is short. The class counts, the functions below it decide about a connection.
 //
 // An address is an IPv4 address or an IPv6 network of 64 bits, since one customer has all of that;
@@ -109,7 +109,7 @@ void admit(Step& step, Connection& connection);
 bool may_connect(Step& step, Connection& connection);
 // The client has logged in. False: it was refused.
 bool may_enter(Step& step, Connection& connection);
-// Whether the limits allow its lasting session and its will. False: it was refused.
+// Whether the limits allow its persistent session and its will. False: it was refused.
 bool may_keep(Step& step, Connection& connection, const mqtt::Connect& packet);
 // From enter() to leave() the connection counts as a client.
 void enter(BrokerContext& context, const Connection& connection);

@@ -76,8 +76,8 @@ Queued queued_of(const Session& session, const MessageRef& message, const Assign
 }
 
 // Why the delivery must not be sent to this connection; `count`: it may be sent.
-DropReason obstacle(const Step& step, const Connection& connection, const Delivery& delivery,
-                    const Deliver& out) {
+DropReason blocker(const Step& step, const Connection& connection, const Delivery& delivery,
+                   const Deliver& out) {
   if (!step.context.policy.access->may_receive(connection.identity(), delivery.message()->topic)) {
     audit_receive_denied(step, *step.state.session(connection.session), delivery.message()->topic);
     return DropReason::not_authorized;
@@ -120,7 +120,7 @@ void resend(Step& step, Connection& connection, Page& page) {
     }
     const MessageRef message = delivery.message();
     Deliver out = delivery_of(delivery, step.now, true);
-    const DropReason reason = obstacle(step, connection, delivery, out);
+    const DropReason reason = blocker(step, connection, delivery, out);
     if (reason == DropReason::count) {
       step.deliver(connection, message, std::move(out));
       continue;
@@ -141,7 +141,7 @@ void send_next(Step& step, Connection& connection) {
   DropReason reason = DropReason::expired;  // [MQTT-3.3.2-5]
   if (!delivery.expired_at(step.now)) {
     out = delivery_of(delivery, step.now, false);
-    reason = obstacle(step, connection, delivery, out);
+    reason = blocker(step, connection, delivery, out);
   }
   if (reason != DropReason::count) {
     const bool can_pass_on = reason != DropReason::expired;

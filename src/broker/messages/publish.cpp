@@ -99,7 +99,7 @@ Objection message_objection(const Step& step, const Connection& connection,
   if (!packet.retain || packet.payload.empty()) return {};
   const std::size_t size =
       packet.topic.size() + packet.payload.size() + forwarded_without_via(packet.properties).size();
-  const Limit limit = retain_obstacle(step.context, packet.topic, size);
+  const Limit limit = retain_blocker(step.context, packet.topic, size);
   if (limit != Limit::count)
     return {ReasonCode::quota_exceeded, full_text(limit), DropReason::queue_full, false, limit};
   return {};

@@ -57,7 +57,7 @@ std::size_t send_page(Step& step, Connection& connection, const std::string& fil
 
 }  // namespace
 
-Limit retain_obstacle(const BrokerContext& context, std::string_view topic, std::size_t size) {
+Limit retain_blocker(const BrokerContext& context, std::string_view topic, std::size_t size) {
   const LimitsConfig& limits = context.policy.config.limits;
   const State& state = context.state;
   const bool crowded = state.retained_topics().size() >= limits.retained_messages_max;

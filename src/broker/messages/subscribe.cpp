@@ -53,13 +53,13 @@ bool ends_connection(Step& step, Connection& connection, std::string_view filter
   if (is_well_formed(filter)) return false;
   refuse(step, connection,
          is_shared(filter) ? ReasonCode::protocol_error : ReasonCode::malformed_packet,
-         "the topic filter " + quoted(filter) + " is not valid");
+         "the topic filter " + in_quotes(filter) + " is not valid");
   return true;
 }
 
 // Why this server does not grant a filter that is well-formed, in words too; success if nothing
 // speaks against it.
-struct Obstacle {
+struct Blocker {
   ReasonCode reason = ReasonCode::success;
   std::string_view why;
 };
@@ -80,8 +80,7 @@ std::string_view routing_limit(const Step& step, const Session& session, std::st
   return {};
 }
 
-Obstacle obstacle(const Step& step, const Connection& connection,
-                  const mqtt::SubscribeEntry& entry) {
+Blocker blocker(const Step& step, const Connection& connection, const mqtt::SubscribeEntry& entry) {
   if (connection.origin->bridge) return {};  // A refusal would end the connection to its site.
   const MqttConfig& mqtt = step.context.policy.config.mqtt;
   const LimitsConfig& limits = *connection.limits;
@@ -137,7 +136,7 @@ bool wants_retained(const Subscription& subscription, std::string_view filter, b
 
 void subscribe_to(Step& step, Connection& connection, Subscribing& all,
                   const mqtt::SubscribeEntry& entry) {
-  const auto [reason, text] = obstacle(step, connection, entry);
+  const auto [reason, text] = blocker(step, connection, entry);
   if (step.context.telemetry.trace.active())
     step.trace(connection, {}, "SUBSCRIBE " + entry.filter + ": " + std::string(name(reason)));
   step.record_event(HistoryKind::subscribed, connection.session, reason, entry.filter);

@@ -45,30 +45,28 @@ bool Samples::is_due(Instant now) const {
   return ms_between(taken_at_, now) >= kEvery_ms;
 }
 
-void Samples::take(Figures figures, Instant now) {
+void Samples::take(Stats stats, Instant now) {
   const double seconds = static_cast<double>(ms_between(taken_at_, now)) / kMsPerSecond;
   taken_at_ = now;
-  const std::optional<Figures> before = std::exchange(before_, std::move(figures));
+  const std::optional<Stats> before = std::exchange(before_, std::move(stats));
   if (!before || seconds <= 0) return;
-  const Figures& after = *before_;
-  const auto rate = [&](std::uint64_t Figures::*count) {
+  const Stats& after = *before_;
+  const auto rate = [&](std::uint64_t Stats::*count) {
     return static_cast<double>(after.*count - std::min(*before.*count, after.*count)) / seconds;
   };
-  const auto level = [&](std::uint64_t Figures::*value) {
-    return static_cast<double>(after.*value);
-  };
-  const std::array<double, kNames.size()> values = {level(&Figures::connections),
-                                                    rate(&Figures::connects),
-                                                    rate(&Figures::received),
-                                                    rate(&Figures::sent),
-                                                    level(&Figures::queued),
-                                                    level(&Figures::deepest_queue),
-                                                    rate(&Figures::dropped),
+  const auto level = [&](std::uint64_t Stats::*value) { return static_cast<double>(after.*value); };
+  const std::array<double, kNames.size()> values = {level(&Stats::connections),
+                                                    rate(&Stats::connects),
+                                                    rate(&Stats::received),
+                                                    rate(&Stats::sent),
+                                                    level(&Stats::queued),
+                                                    level(&Stats::deepest_queue),
+                                                    rate(&Stats::dropped),
                                                     p99_ms(before->commit_ns, after.commit_ns),
                                                     p99_ms(before->fsync_ns, after.fsync_ns),
-                                                    level(&Figures::memory_bytes),
-                                                    level(&Figures::disk_free_bytes),
-                                                    level(&Figures::lag_records)};
+                                                    level(&Stats::memory_bytes),
+                                                    level(&Stats::disk_free_bytes),
+                                                    level(&Stats::lag_records)};
   Sample sample{now, {}};
   std::transform(values.begin(), values.end(), sample.values.begin(),
                  [](double value) { return static_cast<float>(value); });

@@ -37,7 +37,7 @@ class Samples {
 
   // As they are at one moment. Of counts since the start the sample has the rate, of times what 99
   // of 100 stayed below.
-  struct Figures {
+  struct Stats {
     std::uint64_t connections = 0;
     std::uint64_t connects = 0;  // Since the start, as the next two and `dropped`.
     std::uint64_t received = 0;
@@ -54,7 +54,7 @@ class Samples {
 
   [[nodiscard]] bool is_due(Instant now) const;
   // The first ones give no sample: they are what the next ones are compared with.
-  void take(Figures figures, Instant now);
+  void take(Stats stats, Instant now);
 
   // Those from `since` on, the oldest first. Neighbours are put together until there are
   // `count_max` or less: their average, and of times and the deepest queue the highest.
@@ -70,7 +70,7 @@ class Samples {
   void put(const Sample& sample);
 
   std::deque<Sample> samples_;
-  std::optional<Figures> before_;
+  std::optional<Stats> before_;
   Instant taken_at_;
   Instant shared_;
 };

@@ -103,7 +103,7 @@ Result<void> build_directory(const std::string& top, const SavedFiles& files) {
   }
   for (const auto& [name, file] : files)
     if (file.entry.is_directory)
-      if (auto synced = sync_folder(path_in_top(name)); !synced) return synced;
+      if (auto synced = sync_directory(path_in_top(name)); !synced) return synced;
   return {};
 }
 
@@ -154,7 +154,7 @@ Result<std::string> replace_config_directory(const SavedFiles& files, Instant no
     fs::remove_all(beside, ignored);
     return tl::unexpected(done.error());
   }
-  done = sync_folder(parent_directory(kConfigDirectory));
+  done = sync_directory(parent_directory(kConfigDirectory));
   if (done) return beside;
   const auto undone = put_config_back(beside);
   return failure(done.error().text + (undone ? "" : ". " + undone.error().text));
@@ -165,7 +165,7 @@ Result<void> put_config_back(const std::string& old_directory) {
   std::error_code error;
   fs::remove_all(old_directory, error);
   if (error) return failure(old_directory + " cannot be removed: " + error.message());
-  return sync_folder(parent_directory(kConfigDirectory));
+  return sync_directory(parent_directory(kConfigDirectory));
 }
 
 }  // namespace tandemq

@@ -49,7 +49,7 @@ class UnfinishedBackup {
   Result<void> rename_to(const std::string& path) {
     if (std::rename(temporary_.c_str(), path.c_str()) != 0) return failure(std::strerror(errno));
     temporary_.clear();
-    return sync_folder(parent_directory(path));
+    return sync_directory(parent_directory(path));
   }
 
   [[nodiscard]] std::FILE* file() const { return file_; }

@@ -21,7 +21,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// "9d66eef0.0": the names by which OpenSSL finds the certificates of a folder.
+// "9d66eef0.0": the names by which OpenSSL finds the certificates of a directory.
 bool is_hashed_name(const std::string& name) {
   constexpr std::size_t kHashSize = 8;
   constexpr std::string_view kDigits = "0123456789abcdef";
@@ -30,13 +30,14 @@ bool is_hashed_name(const std::string& name) {
          name.find_first_not_of("0123456789", kHashSize + 1) == std::string::npos;
 }
 
-Result<std::string> read_certificates(const std::string& folder) {
+Result<std::string> read_certificates(const std::string& directory) {
   std::vector<std::string> paths;
   std::error_code error;
-  for (fs::directory_iterator entry(folder, error), end; !error && entry != end;
+  for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error))
     if (is_hashed_name(entry->path().filename())) paths.push_back(entry->path());
-  if (error) return failure("The folder '" + folder + "' cannot be read: " + error.message() + ".");
+  if (error)
+    return failure("The directory '" + directory + "' cannot be read: " + error.message() + ".");
   std::sort(paths.begin(), paths.end());
   std::string all;
   for (const std::string& path : paths) {

@@ -14,22 +14,22 @@ namespace {
 
 using Say = std::function<void(const std::string&)>;
 
-Result<OfflineAnswer> show_store(const std::string& folder) {
+Result<OfflineAnswer> show_store(const std::string& directory) {
   RocksOptions options;
-  options.folder = folder;
+  options.directory = directory;
   options.create_if_missing = false;
   options.may_rebuild = false;
   const auto store = RocksStore::open(std::move(options));
   if (!store) return tl::unexpected(store.error());
   OfflineAnswer answer{to_json((*store)->info(), tables_at_of(**store)), {}};
   std::error_code error;
-  const auto space = std::filesystem::space(folder, error);
+  const auto space = std::filesystem::space(directory, error);
   if (!error) answer.record["disk_free_bytes"] = space.available;
   return answer;
 }
 
-Result<OfflineAnswer> verify(const std::string& folder, const Say& progress) {
-  const auto verified = verify_folder(folder, progress);
+Result<OfflineAnswer> verify(const std::string& directory, const Say& progress) {
+  const auto verified = verify_directory(directory, progress);
   if (!verified) return tl::unexpected(verified.error());
   OfflineAnswer answer{to_json(*verified), {}};
   for (const Damage& damage : verified->damage)
@@ -47,10 +47,10 @@ Result<OfflineAnswer> answer_offline(const Command& command, const Json& argumen
   ENSURE(shows || command.name == "store verify", "every command that is done offline stands here");
   // RocksDB writes to a store when it opens it.
   const OwnedPath store(text_of(arguments, "data_dir") + "/store");
-  const std::string folder = store.for_owner();
+  const std::string directory = store.for_owner();
   become(store.owner());
-  auto answer = check_no_links(folder).and_then(
-      [&] { return shows ? show_store(folder) : verify(folder, progress); });
+  auto answer = check_no_links(directory).and_then(
+      [&] { return shows ? show_store(directory) : verify(directory, progress); });
   if (!answer) return failure(store.shown(answer.error().text));
   for (std::string& finding : answer->findings) finding = store.shown(finding);
   return answer;

@@ -44,15 +44,15 @@ Config without_bodies(Config config) {
 OfflineBroker::OfflineBroker(const Config& config)
     : config_(without_bodies(config)),
       owner_(owner_of(config.data_dir)),
-      store_folder_(config.data_dir + "/store"),
-      copy_folder_(config.data_dir + "/import.tmp") {}
+      store_directory_(config.data_dir + "/store"),
+      copy_directory_(config.data_dir + "/import.tmp") {}
 
 OfflineBroker::~OfflineBroker() {
   const ActingAs acting(owner_);
   primary_.reset();
   store_.reset();
   std::error_code ignored;
-  fs::remove_all(copy_folder_, ignored);
+  fs::remove_all(copy_directory_, ignored);
 }
 
 Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config) {
@@ -72,23 +72,23 @@ Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config)
 
 Result<void> OfflineBroker::copy_store() const {
   std::error_code error;
-  fs::remove_all(copy_folder_, error);  // Of an import that was interrupted.
-  if (error) return failure(copy_folder_ + " cannot be removed: " + error.message() + ".");
-  if (!fs::exists(store_folder_, error)) return {};
+  fs::remove_all(copy_directory_, error);  // Of an import that was interrupted.
+  if (error) return failure(copy_directory_ + " cannot be removed: " + error.message() + ".");
+  if (!fs::exists(store_directory_, error)) return {};
   RocksOptions options;
-  options.folder = store_folder_;
+  options.directory = store_directory_;
   const auto store = RocksStore::open(std::move(options));
   if (!store)
     return failure(
         "The store cannot be opened. If a broker is starting, run this command again "
         "when it serves clients. " +
         store.error().text);
-  return (*store)->checkpoint(copy_folder_);
+  return (*store)->checkpoint(copy_directory_);
 }
 
 Result<void> OfflineBroker::recover_copy(Term term_seen) {
   RocksOptions options;
-  options.folder = copy_folder_;
+  options.directory = copy_directory_;
   auto store = RocksStore::open(std::move(options));
   if (!store) return tl::unexpected(std::move(store.error()));
   store_ = std::move(*store);
@@ -142,15 +142,15 @@ Result<void> OfflineBroker::keep() {
   store_->sync();
   primary_.reset();
   store_.reset();
-  const std::string fresh = store_folder_ + ".new";
-  const std::string old = copy_folder_ + ".old";
+  const std::string fresh = store_directory_ + ".new";
+  const std::string old = copy_directory_ + ".old";
   std::error_code error;
-  fs::rename(copy_folder_, fresh, error);
-  if (!error && fs::exists(store_folder_)) fs::rename(store_folder_, old, error);
-  if (!error) fs::rename(fresh, store_folder_, error);
+  fs::rename(copy_directory_, fresh, error);
+  if (!error && fs::exists(store_directory_)) fs::rename(store_directory_, old, error);
+  if (!error) fs::rename(fresh, store_directory_, error);
   if (error) return failure("The store cannot be put in place: " + error.message() + ".");
   fs::remove_all(old, error);
-  return sync_folder(config_.data_dir);
+  return sync_directory(config_.data_dir);
 }
 
 }  // namespace tandemq

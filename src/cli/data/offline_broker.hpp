@@ -39,8 +39,8 @@ class OfflineBroker {
 
   Config config_;
   const UnixUser owner_;
-  const std::string store_folder_;
-  const std::string copy_folder_;
+  const std::string store_directory_;
+  const std::string copy_directory_;
   std::int64_t ahead_ms_ = 0;  // The time of the log before the wall clock.
   std::unique_ptr<RocksStore> store_;
   State state_;

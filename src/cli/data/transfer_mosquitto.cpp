@@ -22,20 +22,21 @@ namespace {
 constexpr const char* kMosquittoConf = "/etc/mosquitto/mosquitto.conf";
 constexpr const char* kTranslatedConf = "/etc/tandemq/conf.d/60-mosquitto.conf";
 
-// The files of a folder that an include_dir takes in, in the order of their names.
-Result<std::vector<MosquittoText>> read_folder(const std::string& folder) {
+// The files of a directory that an include_dir takes in, in the order of their names.
+Result<std::vector<MosquittoText>> read_include_dir(const std::string& directory) {
   std::vector<std::string> paths;
   std::error_code error;
-  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
+  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error))
     if (entry->path().extension() == ".conf") paths.push_back(entry->path().string());
-  if (error) return failure("The folder '" + folder + "' cannot be read: " + error.message() + ".");
+  if (error)
+    return failure("The directory '" + directory + "' cannot be read: " + error.message() + ".");
   std::ranges::sort(paths);
   std::vector<MosquittoText> texts;
   for (const std::string& path : paths) {
     auto text = read_text_file(path);
     if (!text) return tl::unexpected(std::move(text.error()));
-    texts.push_back({path, std::move(*text), folder});
+    texts.push_back({path, std::move(*text), directory});
   }
   return texts;
 }
@@ -43,10 +44,10 @@ Result<std::vector<MosquittoText>> read_folder(const std::string& folder) {
 Result<MosquittoConf> read_conf(const std::string& path, const MosquittoTarget& target) {
   auto main_text = read_text_file(path);
   if (!main_text) return tl::unexpected(std::move(main_text.error()));
-  const std::vector<std::string> folders = included_folders(*main_text);
+  const std::vector<std::string> directories = included_directories(*main_text);
   std::vector<MosquittoText> texts = {{path, std::move(*main_text), {}}};
-  for (const std::string& folder : folders) {
-    auto included = read_folder(folder);
+  for (const std::string& directory : directories) {
+    auto included = read_include_dir(directory);
     if (!included) return tl::unexpected(std::move(included.error()));
     std::ranges::move(*included, std::back_inserter(texts));
   }

@@ -55,13 +55,13 @@ void check_configuration(const Facts& facts, Report& report) {
 void check_data(const Facts& facts, Report& report) {
   if (!facts.config) return;
   const StoreConfig& store = facts.config->store;
-  const std::string& folder = facts.config->data_dir;
+  const std::string& directory = facts.config->data_dir;
   if (!facts.data_dir_exists)
-    return report.error("data.dir = " + folder +
+    return report.error("data.dir = " + directory +
                         " does not exist or cannot be read: create it for the user of tandemqd, or "
                         "run doctor as root");
   const std::string room =
-      "the disk of data.dir = " + folder + " has " + megabytes(facts.disk_free_bytes) + " free";
+      "the disk of data.dir = " + directory + " has " + megabytes(facts.disk_free_bytes) + " free";
   if (facts.disk_free_bytes < store.floor_bytes)
     return report.error(
         room + ", store.floor_bytes is " + megabytes(store.floor_bytes) +

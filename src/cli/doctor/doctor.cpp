@@ -1,5 +1,5 @@
-#include "cli/config_command.hpp"
 #include "cli/doctor/doctor.hpp"
+#include "cli/config_command.hpp"
 
 #include "access/argon2.hpp"
 #include "access/digest.hpp"
@@ -61,7 +61,7 @@ doctor::FileFacts look_at(const std::string& path) {
   return facts;
 }
 
-doctor::FileFacts look_at_folder_of(const std::string& path) {
+doctor::FileFacts look_at_directory_of(const std::string& path) {
   return look_at(path.empty() ? path : fs::path(path).parent_path().string());
 }
 
@@ -352,8 +352,8 @@ void take_named_files(doctor::Facts& facts) {
   if (!error) facts.disk_free_bytes = space.available;
   facts.secret = look_at(config.replication.secret_file);
   facts.key = look_at(config.replication.tls_key);
-  facts.role_folder = look_at_folder_of(config.failover.vip_role_file);
-  facts.claim_folder = look_at_folder_of(config.failover.vip_claim_file);
+  facts.role_directory = look_at_directory_of(config.failover.vip_role_file);
+  facts.claim_directory = look_at_directory_of(config.failover.vip_claim_file);
   if (!config.replication.peer.empty()) facts.peer_is_self = is_self(config.replication);
 }
 

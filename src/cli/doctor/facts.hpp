@@ -135,9 +135,9 @@ struct Facts {
   FileFacts key;     // replication.tls.key
   std::vector<CertificateFacts> certificates;
   std::vector<BridgeFacts> bridges;
-  FileFacts role_folder;   // The folder of vip.role_file,
-  FileFacts claim_folder;  // and of vip.claim_file.
-  std::string proxy;       // A program that runs here and can forward connections; empty: none.
+  FileFacts role_directory;   // The directory of vip.role_file,
+  FileFacts claim_directory;  // and of vip.claim_file.
+  std::string proxy;          // A program that runs here and can forward connections; empty: none.
   bool keepalived_runs = false;
   std::string keepalived_path;
   std::string keepalived_unreadable;  // Why.

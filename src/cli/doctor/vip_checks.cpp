@@ -11,13 +11,14 @@ namespace {
 constexpr const char* kRestart = "'systemctl restart keepalived'";
 constexpr const char* kPrint = "'tandemqctl keepalived-config' prints the right configuration";
 
-void check_folder(const char* key, const std::string& path, const FileFacts& folder,
-                  Report& report) {
-  if (path.empty() || folder.exists) return;
-  report.error(std::string(key) + " = " + path +
-               ": its folder does not exist, so tandemqd does not start and keepalived would take "
-               "the address unasked: make it, give it to the user of tandemqd, then " +
-               kRestart);
+void check_directory(const char* key, const std::string& path, const FileFacts& directory,
+                     Report& report) {
+  if (path.empty() || directory.exists) return;
+  report.error(
+      std::string(key) + " = " + path +
+      ": its directory does not exist, so tandemqd does not start and keepalived would take "
+      "the address unasked: make it, give it to the user of tandemqd, then " +
+      kRestart);
 }
 
 // Where it is, as far as that is known.
@@ -107,7 +108,7 @@ void check_instance(const FailoverConfig& config, const Judged& judged,
                           ": a primary that hangs keeps the address; " + kPrint);
 }
 
-// Earlier examples made the folder of the role file so.
+// Earlier examples made the directory of the role file so.
 void check_startup_script(const Judged& judged) {
   if (judged.file.startup_script.starts_with("/bin/"))
     judged.error(
@@ -140,8 +141,8 @@ void check_vip(const Facts& facts, Report& report) {
       report.ok("there is no virtual IP address (vip.*): clients need the addresses of both nodes");
     return;
   }
-  check_folder("vip.role_file", config.vip_role_file, facts.role_folder, report);
-  check_folder("vip.claim_file", config.vip_claim_file, facts.claim_folder, report);
+  check_directory("vip.role_file", config.vip_role_file, facts.role_directory, report);
+  check_directory("vip.claim_file", config.vip_claim_file, facts.claim_directory, report);
   if (!is_used)
     return report.warning(
         "vip.address = " + config.vip_address +

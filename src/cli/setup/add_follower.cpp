@@ -165,7 +165,7 @@ Result<void> AddFollower::send_files(PairWire& wire, const JoiningMachine& follo
   if (!offer) return tl::unexpected(offer.error());
   if (auto sent = wire.send(*offer); !sent) return sent;
   say(node + " has joined, and gets its configuration.");
-  const auto ready = wire.receive(kStepPatience);
+  const auto ready = wire.receive(kStepTimeout);
   if (!ready) return tl::unexpected(ready.error());
   if (!ready->value("ready", false)) return failure(node + ": " + text_of(*ready, "failed"));
   return {};

@@ -13,7 +13,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::minutes kJoinPatience{30};
+constexpr std::chrono::minutes kJoinTimeout{30};
 constexpr std::size_t kStrangersShownMax = 10;
 
 Result<std::string> random_pair_code() {
@@ -25,7 +25,7 @@ Result<std::string> random_pair_code() {
 
 // Fails, on both machines, if the machine cannot be added.
 Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitation) {
-  const auto hello = wire.receive(kStepPatience);
+  const auto hello = wire.receive(kStepTimeout);
   if (!hello) return tl::unexpected(hello.error());
   auto facts = machine_facts_of(part_of(*hello, "facts"));
   if (!facts) return tl::unexpected(facts.error());
@@ -44,7 +44,7 @@ Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitat
 // Wrong codes are not limited, because any limit lets a stranger end the command. A code has 75
 // bits: a million guesses a second for 30 minutes succeed with a probability below 10^-13.
 int invite(const Invitation& invitation) {
-  const Clock::time_point deadline = Clock::now() + kJoinPatience;
+  const Clock::time_point deadline = Clock::now() + kJoinTimeout;
   const std::string place =
       invitation.port == kPairPort ? invitation.host : with_port(invitation.host, invitation.port);
   std::set<std::string> strangers;

@@ -17,7 +17,7 @@
 namespace tandemq {
 
 // To write the files, restart and be in sync.
-inline constexpr std::chrono::seconds kStepPatience{120};
+inline constexpr std::chrono::seconds kStepTimeout{120};
 
 // The first message of the machine that joins.
 struct JoiningMachine {

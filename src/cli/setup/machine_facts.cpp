@@ -32,7 +32,7 @@ using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 constexpr std::uint16_t kDiscardPort = 9;  // RFC 863, discard: a datagram without an effect.
-constexpr milliseconds kNeighbourPatience{500};
+constexpr milliseconds kNeighbourTimeout{500};
 constexpr milliseconds kNeighbourLook{50};
 
 // The routers of /proc/net/route, whose addresses are hexadecimal numbers in network order.
@@ -85,7 +85,7 @@ void look_at_broker(const std::string& socket, const std::vector<std::uint16_t>&
   const auto settings = ask_settings(client);
   if (!status || !settings) {
     const CommandFailure& why = status ? settings.error() : status.error();
-    facts.obstacles.push_back("tandemqd does not answer: " + why.text);
+    facts.blockers.push_back("tandemqd does not answer: " + why.text);
     return;
   }
   facts.sessions = status->value("sessions", std::uint64_t{0});
@@ -94,8 +94,8 @@ void look_at_broker(const std::string& socket, const std::vector<std::uint16_t>&
   if (!settings->config.follower.of.empty()) facts.peer = settings->config.follower.of.front();
   for (const std::uint16_t port : ports)
     if (!listens(settings->config, port) && !is_port_free(port))
-      facts.obstacles.push_back("another program has port " + std::to_string(port) +
-                                "; 'ss -ltnp' names it. Stop it first.");
+      facts.blockers.push_back("another program has port " + std::to_string(port) +
+                               "; 'ss -ltnp' names it. Stop it first.");
 }
 
 }  // namespace
@@ -104,11 +104,11 @@ Json to_json(const MachineFacts& facts) {
   Json addresses = Json::array();
   for (const NetworkAddress& one : facts.addresses)
     addresses.push_back({one.interface, one.address, one.prefix});
-  return {{"node", facts.node},           {"version", facts.version},
-          {"clock_ms", facts.clock_ms},   {"addresses", addresses},
-          {"gateways", facts.gateways},   {"sessions", facts.sessions},
-          {"messages", facts.messages},   {"peer", facts.peer},
-          {"obstacles", facts.obstacles}, {"keepalived", facts.has_keepalived}};
+  return {{"node", facts.node},          {"version", facts.version},
+          {"clock_ms", facts.clock_ms},  {"addresses", addresses},
+          {"gateways", facts.gateways},  {"sessions", facts.sessions},
+          {"messages", facts.messages},  {"peer", facts.peer},
+          {"obstacles", facts.blockers}, {"keepalived", facts.has_keepalived}};
 }
 
 Result<MachineFacts> machine_facts_of(const Json& object) {
@@ -123,7 +123,7 @@ Result<MachineFacts> machine_facts_of(const Json& object) {
     object.at("sessions").get_to(facts.sessions);
     object.at("messages").get_to(facts.messages);
     object.at("peer").get_to(facts.peer);
-    object.at("obstacles").get_to(facts.obstacles);
+    object.at("obstacles").get_to(facts.blockers);
     object.at("keepalived").get_to(facts.has_keepalived);
     return facts;
   } catch (const Json::exception& error) {
@@ -158,7 +158,7 @@ bool answers_ping(const std::string& address) {
   };
   GatewayProbe probe(io, {{address}, kEvery_ms, kEvery_ms, 0}, {now, [](const std::string&) {}});
   if (!probe.start()) return false;
-  io.run_for(kNeighbourPatience);
+  io.run_for(kNeighbourTimeout);
   probe.stop();
   return probe.record().answered_at() > Instant{};
 }
@@ -175,7 +175,7 @@ bool is_address_taken(const std::string& address) {
   ::ioctl(socket, SIOCDARP, &known);
   static_cast<void>(::sendto(socket, "", 0, 0, reinterpret_cast<const sockaddr*>(&to), sizeof to));
   ::close(socket);
-  for (milliseconds waited{0}; waited < kNeighbourPatience; waited += kNeighbourLook) {
+  for (milliseconds waited{0}; waited < kNeighbourTimeout; waited += kNeighbourLook) {
     std::this_thread::sleep_for(kNeighbourLook);
     std::ifstream table("/proc/net/arp");
     std::string line;

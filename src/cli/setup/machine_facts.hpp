@@ -23,7 +23,7 @@ struct MachineFacts {
   // replication.peer in force, or follower.of. Empty: it is in no pair.
   std::string peer;
   bool has_keepalived = true;
-  std::vector<std::string> obstacles;  // Problems to fix on this machine first, as sentences.
+  std::vector<std::string> blockers;  // Problems to fix on this machine first, as sentences.
 };
 
 Json to_json(const MachineFacts& facts);

@@ -30,7 +30,7 @@ using std::chrono::seconds;
 using Readers = ConfigFile::Readers;
 
 constexpr std::uint16_t kReplacePort = 7401;  // The broker has kPairPort.
-constexpr seconds kSyncPatience{60};
+constexpr seconds kSyncTimeout{60};
 
 // ---------------------------------------------------------------- files
 
@@ -118,7 +118,7 @@ Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFa
   if (!offer) return tl::unexpected(offer.error());
   if (auto sent = wire.send(*offer); !sent) return tl::unexpected(sent.error());
   say(second.node + " has joined, and gets its configuration.");
-  const auto ready = wire.receive(kStepPatience);
+  const auto ready = wire.receive(kStepTimeout);
   if (!ready) return tl::unexpected(ready.error());
   if (!ready->value("ready", false)) return failure(second.node + ": " + text_of(*ready, "failed"));
 
@@ -129,7 +129,7 @@ Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFa
   const std::vector<ConfigFile> files = changed_ones(with_own(*common, own));
   Result<void> done = node.put(files);
   if (done && !files.empty()) done = node.restart(false);
-  if (done) done = node.await_pair(kSyncPatience, [&] { return wire.check_waiting(); });
+  if (done) done = node.await_pair(kSyncTimeout, [&] { return wire.check_waiting(); });
   const std::string text = "The pair serves on " + plan->vip + ":1883. " + first.node + " leads, " +
                            second.node + " takes over: at once if only " + first.node +
                            "'s process dies, within 1.3 s if its machine does.";
@@ -161,8 +161,8 @@ int run_create(const std::string& socket, const Request& request) {
 // Whether the other side has said that the nodes are in sync; if it is lost, what this node says
 // counts. A follower at another site may wait for hours.
 Result<std::string> await_end(PairWire& wire, PairNode& node) {
-  auto end = wire.receive(kStepPatience);
-  while (end && end->contains("waits")) end = wire.receive(kStepPatience);
+  auto end = wire.receive(kStepTimeout);
+  while (end && end->contains("waits")) end = wire.receive(kStepTimeout);
   if (end && end->contains("done")) return text_of(*end, "done");
   if (end) return failure(text_of(*end, "failed"));
   const auto synced = node.await_pair(seconds(1), [] { return Result<void>(); });
@@ -195,7 +195,7 @@ int run_join(const std::string& socket, const Request& request) {
                               {"discard", request.arguments.value("discard", false)}});
       !sent)
     return refuse({sent.error().text});
-  const auto answer = wire->receive(kStepPatience);
+  const auto answer = wire->receive(kStepTimeout);
   if (!answer) return refuse({answer.error().text});
   if (answer->contains("objections"))
     return refuse(answer->at("objections").get<std::vector<std::string>>());
@@ -219,7 +219,7 @@ int run_join(const std::string& socket, const Request& request) {
   }
   static_cast<void>(wire->send({{"kept", true}}));
   node.keep();
-  static_cast<void>(wire->receive(kStepPatience));  // The other side closes when it has finished.
+  static_cast<void>(wire->receive(kStepTimeout));  // The other side closes when it has finished.
   say(*end);
   return kDone;
 }

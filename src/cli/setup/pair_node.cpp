@@ -83,10 +83,10 @@ void PairNode::put_data_back() {
   fs::remove(data_dir_ + kDataAside, ignored);
 }
 
-Result<void> PairNode::await_pair(std::chrono::milliseconds patience,
+Result<void> PairNode::await_pair(std::chrono::milliseconds timeout,
                                   const std::function<Result<void>()>& check) {
   const AdminClient client(socket_);
-  const Clock::time_point end = Clock::now() + patience;
+  const Clock::time_point end = Clock::now() + timeout;
   while (!is_interrupted()) {
     const auto status = client.ask("status", Json::object());
     if (status && is_ready(*status)) return {};

@@ -26,7 +26,7 @@ class PairNode {
   Result<void> restart(bool empty);
   // Until it is in sync, or leads a standby in sync and has the virtual address. An error of
   // `check`, which is called ten times a second, ends it.
-  Result<void> await_pair(std::chrono::milliseconds patience,
+  Result<void> await_pair(std::chrono::milliseconds timeout,
                           const std::function<Result<void>()>& check);
   void keep();
 

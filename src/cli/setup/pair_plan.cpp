@@ -23,7 +23,7 @@ constexpr std::uint16_t kClients = 1883;
 constexpr std::uint16_t kSecureClients = 8883;
 constexpr std::uint16_t kMetrics = 9883;  // And the web console.
 constexpr std::int64_t kClocksApartMax_ms = 1'000;
-constexpr const char* kFolder = "/etc/tandemq/";
+constexpr const char* kDirectory = "/etc/tandemq/";
 
 unsigned prefix_of(const std::string& vip) {
   const std::size_t slash = vip.find('/');
@@ -192,10 +192,10 @@ Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Si
 // ConfigFiles uses the suffixes .new and .before-pair while it replaces a file.
 bool is_free_place(const std::string& path) {
   const auto has = [&](const char* part) { return path.find(part) != std::string::npos; };
-  if (!path.starts_with(kFolder) || has("//") || has("/./") || has("/../") ||
+  if (!path.starts_with(kDirectory) || has("//") || has("/./") || has("/../") ||
       std::any_of(path.begin(), path.end(), [](unsigned char c) { return c < ' '; }))
     return false;
-  const std::string name = path.substr(std::string_view(kFolder).size());
+  const std::string name = path.substr(std::string_view(kDirectory).size());
   return name != "tandemq.conf" && name != "keepalived.conf" && name != "sink-postgresql.conf" &&
          path != kPairCaKey && !(name.starts_with("conf.d/") && name.ends_with(".conf")) &&
          !name.ends_with(".new") && !name.ends_with(".before-pair");
@@ -203,8 +203,8 @@ bool is_free_place(const std::string& path) {
 
 Result<void> check_places(const Config& config) {
   for (const std::string& path : shared_files(config)) {
-    if (!path.starts_with(kFolder))
-      return failure("'" + path + "' is not below " + kFolder +
+    if (!path.starts_with(kDirectory))
+      return failure("'" + path + "' is not below " + kDirectory +
                      ": move it there and change the setting, so that all machines have it in the "
                      "same place.");
     if (!is_free_place(path))
@@ -301,8 +301,7 @@ std::string address_beside(const std::string& vip, const MachineFacts& machine) 
 
 std::vector<std::string> machine_objections(const std::string& vip, const MachineFacts& machine) {
   std::vector<std::string> all;
-  for (const std::string& obstacle : machine.obstacles)
-    all.push_back(machine.node + ": " + obstacle);
+  for (const std::string& blocker : machine.blockers) all.push_back(machine.node + ": " + blocker);
   if (!machine.has_keepalived)
     all.push_back(machine.node +
                   ": keepalived is missing: install it, such as with 'apt install keepalived'.");
@@ -336,8 +335,8 @@ std::vector<std::string> follower_objections(const MachineFacts& first,
                                              const std::string& other_node,
                                              const MachineFacts& follower, bool discard) {
   std::vector<std::string> all;
-  for (const std::string& obstacle : follower.obstacles)
-    all.push_back(follower.node + ": " + obstacle);
+  for (const std::string& blocker : follower.blockers)
+    all.push_back(follower.node + ": " + blocker);
   if (follower.node == other_node)
     all.push_back("The other node of the pair is called " + other_node +
                   ", too: name this machine with 'pair join --node=NAME'.");

@@ -7,7 +7,7 @@
 #include "config/host_port.hpp"
 #include "config/ip_network.hpp"
 #include "config/options/options.hpp"
-#include "failover/witness/witness_dialogue.hpp"
+#include "failover/witness/witness_protocol.hpp"
 #include "replication/peer_link.hpp"
 
 #include <algorithm>

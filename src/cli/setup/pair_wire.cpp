@@ -26,7 +26,7 @@ namespace {
 using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
-constexpr milliseconds kHandshakePatience{10'000};
+constexpr milliseconds kHandshakeTimeout{10'000};
 constexpr milliseconds kLastWords{1'000};
 constexpr std::size_t kMessageSizeMax = 64 * 1'024 * 1'024;  // Users, rules and certificates.
 constexpr std::size_t kHandshakesMax = 128;
@@ -160,7 +160,7 @@ Descriptor::~Descriptor() {
 Result<PairWire> PairWire::open(Descriptor socket, const std::string& code) {
   auto tls = begin_tls(make_tls_settings(), socket, code);
   if (tls == nullptr) return failure("OpenSSL has no memory.");
-  const int done = repeat(tls.get(), socket.number(), kHandshakePatience, true,
+  const int done = repeat(tls.get(), socket.number(), kHandshakeTimeout, true,
                           [&] { return SSL_connect(tls.get()); });
   if (done == 1) return PairWire(std::move(socket), std::move(tls));
   if (ERR_peek_error() == 0) return tl::unexpected(no_answer());
@@ -201,7 +201,7 @@ Result<void> PairWire::send(const Json& message) {
   const std::string line = json_text(message) + "\n";
   std::size_t sent = 0;
   while (sent < line.size()) {
-    const int size = repeat(tls_.get(), socket_.number(), kHandshakePatience, interruptible_, [&] {
+    const int size = repeat(tls_.get(), socket_.number(), kHandshakeTimeout, interruptible_, [&] {
       return SSL_write(tls_.get(), &line[sent], static_cast<int>(line.size() - sent));
     });
     if (size == 0) return tl::unexpected(no_answer());
@@ -237,7 +237,7 @@ Result<void> PairWire::check_waiting() {
 Result<void> PairWire::finish(const std::string& text) {
   interruptible_ = false;
   static_cast<void>(send({{"done", text}}));
-  const auto decision = receive(kHandshakePatience);
+  const auto decision = receive(kHandshakeTimeout);
   if (decision && decision->contains("failed")) return failure(text_of(*decision, "failed"));
   return {};
 }
@@ -274,7 +274,7 @@ Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port
       why = system_text();
       continue;
     }
-    if (!wait_for(socket.number(), POLLOUT, kHandshakePatience)) continue;
+    if (!wait_for(socket.number(), POLLOUT, kHandshakeTimeout)) continue;
     int error = 0;
     socklen_t size = sizeof error;
     ::getsockopt(socket.number(), SOL_SOCKET, SO_ERROR, &error, &size);

@@ -48,7 +48,7 @@ class PairWire {
                                  const std::function<void(const std::string&)>& on_wrong_code);
 
   Result<void> send(const Json& message);
-  Result<Json> receive(std::chrono::milliseconds patience);
+  Result<Json> receive(std::chrono::milliseconds timeout);
   // While the other side should only wait: an error if it has given up. Does not wait.
   Result<void> check_waiting();
   // Sends "done" and waits for the decision of the joining side, also after a signal. Fails if that

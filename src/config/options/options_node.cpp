@@ -23,7 +23,7 @@ constexpr ConfigOption kNodeOptions[] = {
      "port and logs it. docs/LISTENERS.md lists all parameters, such as client certificates, "
      "proxies, users, rules and limits of one listener."},
     {"data.dir", [](Config& c) -> ConfigField { return &c.data_dir; }, any(), kAfterRestart,
-     "The folder with the log and the tables of this node. Two running nodes cannot share it."},
+     "The directory with the log and the tables of this node. Two running nodes cannot share it."},
     {"node.id", [](Config& c) -> ConfigField { return &c.node_id; }, any(), kAfterRestart,
      "The name of this node: 1 to 32 letters, digits, '-' or '_'. The two nodes of a pair need "
      "different names. Empty: the name stored in data.dir, or the host name."},
@@ -179,7 +179,7 @@ constexpr ConfigOption kNodeOptions[] = {
      "time that 16M take. 0: off."},
     {"store.archive_dir", [](Config& c) -> ConfigField { return &c.store.archive_dir; }, any(),
      kAfterRestart,
-     "A folder for a copy of the whole log, for 'tandemqctl backup restore --until'. You may "
+     "A directory for a copy of the whole log, for 'tandemqctl backup restore --until'. You may "
      "delete old files there at any time. Empty: the log is not archived."},
 };
 

@@ -159,7 +159,7 @@ constexpr ConfigOption kPairOptions[] = {
     {"vip.role_file", [](Config& c) -> ConfigField { return &c.failover.vip_role_file; }, any(),
      kAfterRestart,
      "The file from which keepalived reads whether this node may hold the virtual IP address: 1 "
-     "while this node leads, otherwise 0. Its folder must be in /run. docs/OPERATIONS.md "
+     "while this node leads, otherwise 0. Its directory must be in /run. docs/OPERATIONS.md "
      "explains the keepalived.conf that reads it. Empty: no keepalived."},
     {"vip.claim_file", [](Config& c) -> ConfigField { return &c.failover.vip_claim_file; }, any(),
      kAfterRestart,

@@ -96,7 +96,7 @@ std::string config_man_page() {
       "Every key is optional and, but for listener, ack and queue_full, stands once.\n"
       "include PATTERN reads further files in the order of their names, such as conf.d/*.conf; "
       "the\n"
-      "pattern is relative to the folder of the file.\n"
+      "pattern is relative to the directory of the file.\n"
       "A later file wins over an earlier one, and values of repeatable keys add up.\n"
       "Each is an option of the command line too, \\-\\-KEY=VALUE, and wins there.\n"
       "Sizes are bytes, or use K, M, G and T for powers of 1024.\n"

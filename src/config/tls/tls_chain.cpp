@@ -22,7 +22,7 @@ namespace {
 using ChainCertificate = std::unique_ptr<X509, decltype(&X509_free)>;
 
 constexpr std::size_t kChainMax = 10;        // More is a circle.
-constexpr std::size_t kNeighboursMax = 100;  // Files of a folder that are looked at.
+constexpr std::size_t kNeighboursMax = 100;  // Files of a directory that are looked at.
 constexpr std::uintmax_t kNeighbourBytesMax = 1'048'576;
 
 std::vector<ChainCertificate> certificates_in(std::string_view pem) {
@@ -95,7 +95,7 @@ bool says_where_authority_is(X509* certificate) {
   return false;
 }
 
-// A file of the same folder with the certificate that is missing; empty: none has it.
+// A file of the same directory with the certificate that is missing; empty: none has it.
 std::string neighbour_with_authority(const std::string& path, X509* certificate) {
   namespace fs = std::filesystem;
   constexpr std::array<std::string_view, 3> kEndings = {".pem", ".crt", ".cer"};

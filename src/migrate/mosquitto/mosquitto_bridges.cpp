@@ -303,7 +303,7 @@ class BridgeTranslator {
   void name_parent_topic(const TopicLine& line, const std::string& prefix) {
     if (line.filter != "#" || !prefix.ends_with('/')) return;
     differences_.push_back(line.place + "the topic " +
-                           tandemq::quoted(prefix.substr(0, prefix.size() - 1)) +
+                           tandemq::in_quotes(prefix.substr(0, prefix.size() - 1)) +
                            " itself does not cross, only those below it. If you use it, add a "
                            "line for it.");
   }

@@ -255,13 +255,13 @@ class ConfTranslator {
   }
 
   void translate_persistence() {
-    const MosquittoValue* folder = everywhere_.find("persistence_location");
-    std::string place = folder == nullptr ? std::string() : folder->value;
+    const MosquittoValue* directory = everywhere_.find("persistence_location");
+    std::string place = directory == nullptr ? std::string() : directory->value;
     if (!place.empty() && !place.ends_with('/')) place += '/';
     for (const auto& plugin : everywhere_.plugins) {
       if (plugin->file != kSqlitePlugin) continue;
       const auto file = plugin->options.find("db_file");
-      conf_.database = folder == nullptr && file != plugin->options.end()
+      conf_.database = directory == nullptr && file != plugin->options.end()
                            ? file->second.value
                            : place + "mosquitto.sqlite3";
       return;
@@ -323,12 +323,13 @@ class ConfTranslator {
 
 }  // namespace
 
-std::vector<std::string> included_folders(std::string_view main_text) {
-  std::vector<std::string> folders;
+std::vector<std::string> included_directories(std::string_view main_text) {
+  std::vector<std::string> directories;
   for (LinesView lines(main_text); lines.next();)
     if (first_word(lines.line()) == "include_dir")
-      folders.emplace_back(trimmed(lines.line().substr(std::string_view("include_dir").size())));
-  return folders;
+      directories.emplace_back(
+          trimmed(lines.line().substr(std::string_view("include_dir").size())));
+  return directories;
 }
 
 MosquittoConf translate_mosquitto_conf(const std::vector<MosquittoText>& texts,

@@ -19,12 +19,13 @@ namespace tandemq {
 struct MosquittoText {
   std::string name;  // For messages.
   std::string text;
-  std::string folder;  // The include_dir it was found in, as it is written; empty: the main file.
+  std::string
+      directory;  // The include_dir it was found in, as it is written; empty: the main file.
 };
 
 // Where the translation goes.
 struct MosquittoTarget {
-  // Reads a file that the configuration names; of a folder (capath) all certificates.
+  // Reads a file that the configuration names; of a directory (capath) all certificates.
   std::function<Result<std::string>(const std::string& path)> read = nullptr;
   // Beginning of the paths of new files, such as /etc/tandemq/conf.d/60-mosquitto. Empty: there are
   // none, and the files of Mosquitto are used where they are.
@@ -60,10 +61,10 @@ struct MosquittoConf {
   std::map<std::string, std::string, std::less<>> bridge_sessions{};
 };
 
-// What the main file asks to include: all files in these folders that end in .conf, by name.
-std::vector<std::string> included_folders(std::string_view main_text);
+// What the main file asks to include: all files in these directories that end in .conf, by name.
+std::vector<std::string> included_directories(std::string_view main_text);
 
-// The main file first, then those of each folder in their order.
+// The main file first, then those of each directory in their order.
 MosquittoConf translate_mosquitto_conf(const std::vector<MosquittoText>& texts,
                                        const MosquittoTarget& target = {});
 

@@ -91,7 +91,7 @@ bool is_importable_client(std::string_view client_id) {
 
 void MosquittoNotes::add(const std::string& what, std::string_view example) {
   Note& note = notes_[what];
-  if (note.count++ == 0) note.example = quoted(example);
+  if (note.count++ == 0) note.example = in_quotes(example);
 }
 
 void MosquittoNotes::lose(std::string_view what, std::string_view why, std::string_view example) {
@@ -347,7 +347,7 @@ void MosquittoLines::look_at(const Client& client) {
   const std::string& name = client.session.client;
   const std::size_t waiting = client.waiting.size();
   if (waiting * 10 >= file_.queue_max * 8)
-    full_.push_back(tandemq::quoted(name) + " (" + std::to_string(waiting) + " messages)");
+    full_.push_back(tandemq::in_quotes(name) + " (" + std::to_string(waiting) + " messages)");
   const auto matches_any = [&](const QueuedLine& line) {
     const std::string_view topic = messages_.at(number(line.message)).topic;
     return std::ranges::any_of(client.subscriptions, [&](const auto& row) {

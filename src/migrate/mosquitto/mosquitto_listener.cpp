@@ -236,7 +236,7 @@ class ListenerTranslator {
         origins += (origins.empty() ? "" : ",") + origin;
       else
         files_.note(Kind::left_out,
-                    line + tandemq::quoted(origin) +
+                    line + tandemq::in_quotes(origin) +
                         " is left out and admits no web page, because browsers send "
                         "SCHEME://HOST or SCHEME://HOST:PORT. Write the site in that form into "
                         "the parameter 'origin' of the listener.");
@@ -262,7 +262,7 @@ class ListenerTranslator {
 
   void take_addresses() {
     if (is_unix()) {
-      // Mosquitto runs in the folder /.
+      // Mosquitto runs in the directory /.
       const std::string path = (listener_.host.starts_with('/') ? "" : "/") + listener_.host;
       add("mode", "0770");
       return out_.urls.push_back("unix://" + path);

@@ -97,10 +97,10 @@ class SettingsReader {
   }
 
   // Only the main file includes.
-  void include(const MosquittoText& from, std::string_view folder, const std::string& place) {
+  void include(const MosquittoText& from, std::string_view directory, const std::string& place) {
     bool found = false;
     for (const MosquittoText& included : texts_) {
-      if (!from.folder.empty() || included.folder != folder || folder.empty()) continue;
+      if (!from.directory.empty() || included.directory != directory || directory.empty()) continue;
       take_text(included);
       found = true;
     }
@@ -241,7 +241,7 @@ bool MosquittoScope::is_true(std::string_view option) const {
 
 Result<void> MosquittoScope::check_known() const {
   if (unknown.empty()) return {};
-  return failure("the unknown option " + tandemq::quoted(unknown) +
+  return failure("the unknown option " + tandemq::in_quotes(unknown) +
                  " may protect it. If the option is not needed, remove it and import again.");
 }
 

@@ -21,7 +21,7 @@ struct MosquittoValue {
 using MosquittoValues = std::map<std::string, MosquittoValue, std::less<>>;  // By option.
 
 struct MosquittoPlugin {
-  std::string file;  // Without its folder: "mosquitto_dynamic_security.so".
+  std::string file;  // Without its directory: "mosquitto_dynamic_security.so".
   std::string place;
   MosquittoValues options;  // plugin_opt_NAME as NAME.
 };

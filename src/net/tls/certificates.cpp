@@ -82,15 +82,15 @@ std::vector<Json> Certificates::rows() const {
   return rows;
 }
 
-std::vector<CertificateFigures> Certificates::figures(Instant now) const {
-  std::vector<CertificateFigures> figures;
+std::vector<CertificateStats> Certificates::stats(Instant now) const {
+  std::vector<CertificateStats> stats;
   for (std::size_t i = 0; i < contexts_.size(); ++i)
     if (has_certificate(contexts_[i])) {
       const ListenerContext& files = contexts_[i]->files();
-      figures.push_back(
+      stats.push_back(
           {addresses_[i], files.expires_at_s - now.ms / kMsPerSecond, files.validity_s});
     }
-  return figures;
+  return stats;
 }
 
 }  // namespace tandemq

@@ -6,7 +6,7 @@
 #include "base/json.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "net/net_figures.hpp"
+#include "net/net_stats.hpp"
 #include "net/tls/tls_context.hpp"
 
 #include <memory>
@@ -32,7 +32,7 @@ class Certificates {
   [[nodiscard]] bool any() const { return keys_ != nullptr; }
   [[nodiscard]] std::vector<std::string> warnings() const;
   [[nodiscard]] std::vector<Json> rows() const;
-  [[nodiscard]] std::vector<CertificateFigures> figures(Instant now) const;
+  [[nodiscard]] std::vector<CertificateStats> stats(Instant now) const;
 
  private:
   // "mqtts://0.0.0.0:8883"; one a listener, and one more if admin.http has TLS.

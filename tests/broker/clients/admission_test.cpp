@@ -259,7 +259,8 @@ TEST_CASE("a reload without limits lets in a client that was about to be refused
   CHECK(first.closed());
 }
 
-TEST_CASE("beyond their limits new lasting sessions and wills are refused, and others are served") {
+TEST_CASE(
+    "beyond their limits new persistent sessions and wills are refused, and others are served") {
   Config config = quiet();
   config.limits.sessions_max = 2;
   config.limits.wills_bytes_max = 11;

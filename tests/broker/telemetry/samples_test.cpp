@@ -25,10 +25,10 @@ Instant at(std::int64_t number) {
 Samples samples_of(std::uint64_t count) {
   Samples samples;
   for (std::uint64_t i = 0; i <= count; ++i) {
-    Samples::Figures figures;
-    figures.queued = figures.deepest_queue = i;
-    figures.received = 10 * i;
-    samples.take(std::move(figures), at(static_cast<std::int64_t>(i)));
+    Samples::Stats stats;
+    stats.queued = stats.deepest_queue = i;
+    stats.received = 10 * i;
+    samples.take(std::move(stats), at(static_cast<std::int64_t>(i)));
   }
   return samples;
 }
@@ -56,9 +56,9 @@ TEST_CASE("a slow commit among a hundred does not move the p99, two do") {
   Histogram commits({1'000'000, 50'000'000});
   Samples samples;
   const auto take = [&](std::int64_t number) {
-    Samples::Figures figures;
-    figures.commit_ns = commits.snapshot();
-    samples.take(std::move(figures), at(number));
+    Samples::Stats stats;
+    stats.commit_ns = commits.snapshot();
+    samples.take(std::move(stats), at(number));
     return samples.since(at(number), 1);
   };
   commits.observe(50'000'000);  // Before the first look: it counts no more.

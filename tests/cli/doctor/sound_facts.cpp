@@ -37,8 +37,8 @@ Facts sound_facts() {
   facts.disk_free_bytes = 100ULL << 30U;
   facts.kernel = {4'096, 1'000, 262'144, 1};
   facts.secret.exists = true;
-  facts.role_folder.exists = true;
-  facts.claim_folder.exists = true;
+  facts.role_directory.exists = true;
+  facts.claim_directory.exists = true;
   facts.keepalived_runs = true;
   facts.keepalived_path = "/etc/keepalived/keepalived.conf";
   facts.keepalived = read_keepalived_file(tidy::read_file("etc/keepalived.conf.a"));

@@ -39,13 +39,13 @@ TEST_CASE("the address is where the primary is, and anywhere else it is an error
   CHECK(found(placed(false, true, false), "vip", kError, "this node does not lead"));
 }
 
-TEST_CASE("the folder of a role or claim file that is missing is told, without a broker too") {
+TEST_CASE("the directory of a role or claim file that is missing is told, without a broker too") {
   Facts facts = sound_facts();
   facts.no_answer = "Nobody answers.";
-  facts.role_folder.exists = false;
-  CHECK(
-      found(facts, "vip", kError, "vip.role_file = /run/tandemq/role: its folder does not exist"));
-  facts.claim_folder.exists = false;
+  facts.role_directory.exists = false;
+  CHECK(found(facts, "vip", kError,
+              "vip.role_file = /run/tandemq/role: its directory does not exist"));
+  facts.claim_directory.exists = false;
   CHECK(found(facts, "vip", kError, "vip.claim_file"));
 }
 

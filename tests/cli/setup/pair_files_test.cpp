@@ -106,14 +106,14 @@ TEST_CASE("only root may read the key of the CA on the joining machine") {
 }
 
 TEST_CASE("the joining machine does not replace a file that it uses for something else") {
-  const tests::TempFolder folder;
-  const std::string path = folder.path() + "/file";
+  const tests::TempDirectory directory;
+  const std::string path = directory.path() + "/file";
   Config own;
   CHECK(check_replaceable({{path, "theirs"}}, own));
   std::ofstream(path) << "ours";
   CHECK(check_replaceable({{path, "ours"}}, own));
   CHECK_FALSE(check_replaceable({{path, "theirs"}}, own));
-  CHECK_FALSE(check_replaceable({{folder.path(), ""}}, own));
+  CHECK_FALSE(check_replaceable({{directory.path(), ""}}, own));
   own.auth.acl_file = path;
   CHECK(check_replaceable({{path, "theirs"}}, own));
 }
@@ -141,10 +141,10 @@ TEST_CASE("the inviting machine takes only a plain name and plain addresses from
 }
 
 TEST_CASE("a follower is sent the follower key and never the secret of the pair") {
-  const tests::TempFolder folder;
+  const tests::TempDirectory directory;
   const std::string secret(64, 's');
   Config config;
-  config.replication.secret_file = folder.path() + "/secret";
+  config.replication.secret_file = directory.path() + "/secret";
   std::ofstream(config.replication.secret_file) << secret;
   const Json offer = make_offer(follower_settings("far", {"192.0.2.10:7402"}, config).value(),
                                 follower_files(config, {"a", "far"}).value())

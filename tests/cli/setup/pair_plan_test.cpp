@@ -114,7 +114,7 @@ TEST_CASE("all that speaks against a pair is said at once") {
   b.clock_ms = 60'000;
   b.peer = "192.0.2.3:7400";
   b.sessions = 3;
-  b.obstacles = {"keepalived is missing."};
+  b.blockers = {"keepalived is missing."};
   b.addresses = {{"eth0", "198.51.100.2", 24}};
   const std::vector<std::string> all = pair_objections(kVip, a, b, false);
   CHECK(all.size() == 7);

@@ -15,11 +15,11 @@ namespace tandemq {
 namespace {
 
 using tests::Authority;
-using tests::TempFolder;
+using tests::TempDirectory;
 
-struct TlsFolder {
-  TempFolder folder;
-  Authority authority{folder.path(), "authority"};
+struct TlsDirectory {
+  TempDirectory directory;
+  Authority authority{directory.path(), "authority"};
 
   [[nodiscard]] ListenerConfig listener(tests::Validity validity = {}) const {
     const ReplicationConfig files = authority.issue("server", validity);
@@ -40,7 +40,7 @@ std::string complaint_about(const ListenerConfig& listener) {
 }  // namespace
 
 TEST_CASE("a context has the certificate, its end and the least version of the listener") {
-  const TlsFolder files;
+  const TlsDirectory files;
   ListenerConfig listener = files.listener({-3'600, 86'400});
   const auto made = make_listener_context(listener);
   REQUIRE(made.has_value());
@@ -63,7 +63,7 @@ TEST_CASE("a context has the certificate, its end and the least version of the l
 }
 
 TEST_CASE("what is wrong with the files of a listener names it, the parameter and the file") {
-  const TlsFolder files;
+  const TlsDirectory files;
   const ListenerConfig sound = files.listener();
   const auto with = [&](auto parameter, const std::string& value) {
     ListenerConfig listener = sound;
@@ -96,9 +96,9 @@ TEST_CASE("what is wrong with the files of a listener names it, the parameter an
 }
 
 TEST_CASE("a certificate that is not valid now is a warning") {
-  const TlsFolder files;
+  const TlsDirectory files;
   Config config;
-  config.data_dir = files.folder.path();
+  config.data_dir = files.directory.path();
   for (const auto& [validity, words] :
        {std::pair(tests::Validity{-7'200, -3'600}, "has expired"),
         std::pair(tests::Validity{3'600, 7'200}, "is not valid before")}) {
@@ -115,11 +115,11 @@ TEST_CASE("a certificate that is not valid now is a warning") {
 }
 
 TEST_CASE("shared keys need no certificate, and a short one is told") {
-  const TempFolder folder;
+  const TempDirectory directory;
   ListenerConfig listener;
   listener.url = "mqtts://h?psk=keys";
   listener.tls = ListenerTls{};
-  listener.tls->psk = folder.path() + "/keys";
+  listener.tls->psk = directory.path() + "/keys";
   std::ofstream(listener.tls->psk) << "long:" + std::string(32, '1') + "\nshort:11\n";
   const auto made = make_listener_context(listener);
   REQUIRE(made.has_value());
@@ -134,9 +134,9 @@ TEST_CASE("shared keys need no certificate, and a short one is told") {
 }
 
 TEST_CASE("an OCSP response that is not valid is refused, and one is shown only while it holds") {
-  const TlsFolder files;
+  const TlsDirectory files;
   ListenerConfig listener = files.listener();
-  listener.tls->ocsp = files.folder.path() + "/ocsp.der";
+  listener.tls->ocsp = files.directory.path() + "/ocsp.der";
   CHECK(complaint_about(listener).find("cannot be read") != std::string::npos);
   for (const std::string& bytes :
        {std::string(), std::string("no DER"), std::string("\x30\x03", 2)}) {

@@ -18,22 +18,22 @@ FOR_S = 3  # Instead of a minute.
 
 
 class Prometheus:
-    def __init__(self, folder, ports, token):
+    def __init__(self, directory, ports, token):
         """`ports` are those of admin.http, by the name of the node."""
         self.url = f"http://127.0.0.1:{free_port()}"
         rules = (ROOT / "etc/prometheus/tandemq.rules.yml").read_text()
         rules = re.sub(r"(?<=interval: )\w+", "1s", rules)
-        (folder / "rules.yml").write_text(re.sub(r"(?<=for: )1m", f"{FOR_S}s", rules))
+        (directory / "rules.yml").write_text(re.sub(r"(?<=for: )1m", f"{FOR_S}s", rules))
         job = (ROOT / "etc/prometheus/tandemq.scrape.yml").read_text()
         job = re.sub(r"(?<=interval: )\w+", "1s", job)
         job = job.replace("/etc/prometheus/metrics.token", str(token))
         job = job.replace("/etc/prometheus/tandemq.rules.yml", "rules.yml")
         for name, port in ports.items():
             job = job.replace(f"{name}.example:9883", f"127.0.0.1:{port}")
-        (folder / "prometheus.yml").write_text(job)
+        (directory / "prometheus.yml").write_text(job)
         self.process = subprocess.Popen(
-            [TOOLS / "prometheus", f"--config.file={folder / 'prometheus.yml'}",
-             f"--storage.tsdb.path={folder / 'tsdb'}",
+            [TOOLS / "prometheus", f"--config.file={directory / 'prometheus.yml'}",
+             f"--storage.tsdb.path={directory / 'tsdb'}",
              f"--web.listen-address={self.url.removeprefix('http://')}"],
             stderr=subprocess.DEVNULL)
 

@@ -100,7 +100,7 @@ def test_an_edit_of_an_outdated_acl_is_refused_until_it_is_repeated_on_the_curre
     assert "version 2 is in force on a and b" in reload(a)
     assert states(b) == {"acl": "outdated"}
     assert "is outdated" in reload(b)
-    plant.pair.until((b.folder / "config-outdated").exists, "the request for a pull")
+    plant.pair.until((b.directory / "config-outdated").exists, "the request for a pull")
 
     rule = "user carl\ntopic readwrite yard/#\n"
     append(plant.file(b, "acl"), rule)
@@ -133,7 +133,7 @@ def test_a_user_deleted_while_the_standby_is_off_stays_deleted(plant, is_emptied
         anna.publish("hall/1", b"still here", qos=1)
     assert "carl" not in plant.file(a, "passwd").read_text()
     if is_emptied:
-        shutil.rmtree(b.folder / "data")
+        shutil.rmtree(b.directory / "data")
     b.launch()
     plant.pair.await_sync()
     plant.pair.kill()
@@ -203,19 +203,19 @@ def test_a_file_that_only_one_node_names_is_in_force_on_both(plant):
 
 def test_a_broken_or_missing_file_fails_the_reload_and_does_not_stop_a_start(daemon):
     one = daemon()
-    users = (one.folder / "passwd").read_text()
+    users = (one.directory / "passwd").read_text()
     for break_it, words in ((lambda path: path.write_text("anna:plain\n"), "line 1"),
                             (lambda path: path.rename(path.with_suffix(".x")) and path.mkdir(),
                              "cannot be read")):
-        break_it(one.folder / "passwd")
+        break_it(one.directory / "passwd")
         assert words in ctl_of(one).refused("config", "reload")
         one.restart()
         assert lets_in(one, *one.login)
         wait_until(lambda: refusals(one), "the file to be a problem", one.text)
         assert b"configuration is valid" not in ctl_of(one).run("doctor").stdout
-    (one.folder / "passwd").rmdir()
+    (one.directory / "passwd").rmdir()
     ctl_of(one).text("config", "pull")
-    assert (one.folder / "passwd").read_text() == users
+    assert (one.directory / "passwd").read_text() == users
     wait_until(lambda: not refusals(one), "the problem to end", one.text)
 
 
@@ -321,7 +321,7 @@ def test_a_follower_gets_the_users_and_changes_none(tmp_path):
         ctl_of(site.pair.primary).text("passwd", "set", "dora", "--kind=scram",
                                        input=b"dora-password")
         site.await_equal()
-        (site.far.folder / "acl").write_text(OPEN_RULES)
+        (site.far.directory / "acl").write_text(OPEN_RULES)
         assert "Only the primary changes acl" in ctl_of(site.far).refused("config", "reload")
         site.lose_site()
         ctl_of(site.far).text("promote", "--force")

@@ -19,9 +19,9 @@ from support.ports import free_port
 from support.wait import wait_until
 
 
-def make_certificate(folder):
+def make_certificate(directory):
     """One for both nodes, as 'pair create' makes it."""
-    cert, key = folder / "console.crt", folder / "console.key"
+    cert, key = directory / "console.crt", directory / "console.key"
     openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
             "-days", 2, "-subj", "/CN=pair", "-addext", "subjectAltName=IP:127.0.0.1",
             "-keyout", key, "-out", cert)

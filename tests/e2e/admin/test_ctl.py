@@ -48,14 +48,14 @@ def test_the_status_counts_what_is_there(started):
 
 def test_only_owner_and_group_may_use_the_socket(started):
     one, _ = started
-    assert stat.S_IMODE(os.stat(one.folder / "admin.sock").st_mode) == 0o660
+    assert stat.S_IMODE(os.stat(one.directory / "admin.sock").st_mode) == 0o660
 
 
 def test_a_script_that_shuts_down_its_output_gets_the_whole_list(started):
     one, _ = started
     with one.connected(5, "press-7"), socket.socket(socket.AF_UNIX) as script:
         script.settimeout(TIMEOUT_S)
-        script.connect(str(one.folder / "admin.sock"))
+        script.connect(str(one.directory / "admin.sock"))
         script.sendall(b"POST /v1/clients/list HTTP/1.1\r\nContent-Length: 0\r\n\r\n")
         script.shutdown(socket.SHUT_WR)  # As socat does at the end of its input.
         answer = script.makefile("rb").read()
@@ -67,7 +67,7 @@ def test_a_stream_ends_when_its_script_leaves_with_a_stray_newline(started):
     body = b'{"filter": ["quiet"]}'
     with socket.socket(socket.AF_UNIX) as script:
         script.settimeout(TIMEOUT_S)
-        script.connect(str(one.folder / "admin.sock"))
+        script.connect(str(one.directory / "admin.sock"))
         script.sendall(b"POST /v1/subscribe HTTP/1.1\r\nContent-Length: %d\r\n\r\n" % len(body))
         script.sendall(body)
         assert b" 200 " in script.recv(4096)
@@ -252,6 +252,6 @@ def test_a_stop_ends_the_streams_and_removes_the_socket(daemon):
     one.stop()
     assert stream.wait(TIMEOUT_S) == 1
     stream.communicate()
-    assert not (one.folder / "admin.sock").exists()
+    assert not (one.directory / "admin.sock").exists()
     one.start()
     await_count(one, "connections", 0)

@@ -106,8 +106,8 @@ def test_clocks_apart_are_told(lone_primary):
         await_finding(node, "clocks", WARNING, "set both with NTP (chrony)")
 
 
-def vip_options(folder, address):
-    return (f"--vip.role_file={folder}/role", f"--vip.claim_file={folder}/claim",
+def vip_options(directory, address):
+    return (f"--vip.role_file={directory}/role", f"--vip.claim_file={directory}/claim",
             f"--vip.address={address}")
 
 
@@ -146,7 +146,7 @@ def offline(tmp_path, *words):
             for row in map(json.loads, done.stdout.splitlines())]
 
 
-def test_a_folder_of_the_role_file_that_is_missing_is_told_without_a_broker(tmp_path):
+def test_a_directory_of_the_role_file_that_is_missing_is_told_without_a_broker(tmp_path):
     secret = write_secret(tmp_path / "secret")
     address = f"127.0.0.1:{free_port()}"
     path = written(tmp_path, f"data.dir = {tmp_path}", f"replication.listen = {address}",
@@ -155,7 +155,7 @@ def test_a_folder_of_the_role_file_that_is_missing_is_told_without_a_broker(tmp_
     findings = offline(tmp_path, f"--config={path}")
     assert any(check == "daemon" and state == ERROR and "systemctl start tandemq" in text
                for check, state, text in findings)
-    assert any(check == "vip" and state == ERROR and "its folder does not exist" in text
+    assert any(check == "vip" and state == ERROR and "its directory does not exist" in text
                for check, state, text in findings)
     assert any(check == "peer" and "is the address of this node" in text
                for check, _, text in findings)
@@ -164,7 +164,7 @@ def test_a_folder_of_the_role_file_that_is_missing_is_told_without_a_broker(tmp_
                            f"--admin.socket={tmp_path}/x.sock"],
                           capture_output=True, text=True, timeout=TIMEOUT_S)
     assert done.returncode == 1
-    assert "there is no folder" in done.stderr and "make it" in done.stderr
+    assert "there is no directory" in done.stderr and "make it" in done.stderr
 
 
 def test_a_configuration_that_is_wrong_is_told_without_a_broker(tmp_path):

@@ -112,8 +112,8 @@ def test_sockets_are_closed_to_other_users_of_the_machine(daemon, tmp_path):
     require(OTHER_USER)
     tmp_path.chmod(0o755)
     one = daemon(f"--listener=unix://{tmp_path}/mqtt.sock")
-    one.folder.chmod(0o755)  # The modes of the sockets count, not that of their folder.
-    for path in (one.folder / "admin.sock", tmp_path / "mqtt.sock"):
+    one.directory.chmod(0o755)  # The modes of the sockets count, not that of their directory.
+    for path in (one.directory / "admin.sock", tmp_path / "mqtt.sock"):
         with socket.socket(socket.AF_UNIX) as ours:
             ours.connect(str(path))
         tried = subprocess.run(

@@ -63,7 +63,7 @@ def test_a_drill_under_load_ends_as_it_began(pair):
 def test_a_drill_is_shown_as_a_table(pair):
     one = pair()
     one.await_sync()
-    done = subprocess.run([CTL, f"--socket={one.primary.folder / 'admin.sock'}", "drill",
+    done = subprocess.run([CTL, f"--socket={one.primary.directory / 'admin.sock'}", "drill",
                            probes(one)], capture_output=True, text=True, timeout=2 * PATIENCE_S)
     assert done.returncode == 0, done.stderr
     lines = done.stdout.splitlines()
@@ -121,4 +121,4 @@ def test_a_drill_waits_for_a_frozen_node_no_longer_than_its_timeout(pair):
 
 
 def test_a_broker_alone_has_nothing_to_rehearse(daemon):
-    assert "no peer" in Ctl(daemon().folder / "admin.sock").refused("drill")
+    assert "no peer" in Ctl(daemon().directory / "admin.sock").refused("drill")

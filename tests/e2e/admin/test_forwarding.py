@@ -35,7 +35,7 @@ def on_socket(node, command, **arguments):
     connection = http.client.HTTPConnection("localhost")
     with socket.socket(socket.AF_UNIX) as connection.sock:
         connection.sock.settimeout(TIMEOUT_S)
-        connection.sock.connect(str(node.folder / "admin.sock"))
+        connection.sock.connect(str(node.directory / "admin.sock"))
         return post(connection, command, arguments)
 
 
@@ -77,7 +77,7 @@ def comparable(value):
 
 
 def start(node, *words):
-    return subprocess.Popen([CTL, f"--socket={node.folder / 'admin.sock'}", "--json", *words],
+    return subprocess.Popen([CTL, f"--socket={node.directory / 'admin.sock'}", "--json", *words],
                             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
 

@@ -27,8 +27,8 @@ class Moved(Daemon):
     def launch(self):
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
-                [DAEMON, f"--config={self.conf}", f"--data.dir={self.folder / 'data'}",
-                 f"--admin.socket={self.folder / 'admin.sock'}", "--admin.http=", "--node.id=a",
+                [DAEMON, f"--config={self.conf}", f"--data.dir={self.directory / 'data'}",
+                 f"--admin.socket={self.directory / 'admin.sock'}", "--admin.http=", "--node.id=a",
                  f"--threads.net={profile.net_threads}"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
@@ -40,13 +40,13 @@ class Moved(Daemon):
 
 @pytest.fixture(scope="module")
 def pki():
-    with tempfile.TemporaryDirectory() as folder:
-        yield Pki(pathlib.Path(folder))
+    with tempfile.TemporaryDirectory() as directory:
+        yield Pki(pathlib.Path(directory))
 
 
 def expected(case):
     """Those of a Mosquitto that CI does not have are recorded: MOSQUITTO_2_1=PROGRAM and
-    MOSQUITTO_PLUGINS=FOLDER write them anew."""
+    MOSQUITTO_PLUGINS=DIRECTORY write them anew."""
     recorded = case.source / "answers"
     if not case.source.name.endswith("2.1"):
         return case.ask_mosquitto()
@@ -80,7 +80,7 @@ def test_nobody_gets_further_than_in_mosquitto(tmp_path, pki, name):
 
 def test_a_certificate_without_its_chain_is_warned_of(tmp_path, pki):
     def findings(name):
-        url = f"mqtts://127.0.0.1:0?cert={pki.folder / name}&key={pki.folder / 'server.key'}"
+        url = f"mqtts://127.0.0.1:0?cert={pki.directory / name}&key={pki.directory / 'server.key'}"
         done = subprocess.run([DAEMON, "--check-config", f"--listener={url}",
                                f"--data.dir={tmp_path}"], capture_output=True, text=True)
         assert done.returncode == 0, done.stderr

@@ -48,11 +48,11 @@ def test_a_broker_that_serves_already_gives_clients_what_has_waited(daemon, mosq
         sender.publish("kept", b"old", 1, retain=True)
     old.stop()
     one = daemon()
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = Ctl(one.directory / "admin.sock")
     with resume(one, wire.V311, "early", present=False) as early, one.connected() as sender:
         sender.publish("kept", b"new", 1, retain=True)
         for _ in range(2):
-            done = ctl.run("import", "mosquitto", f"--db={old.folder / 'mosquitto.db'}")
+            done = ctl.run("import", "mosquitto", f"--db={old.directory / 'mosquitto.db'}")
             assert done.returncode == 0, done.stderr
         early.take("waits", qos=1)
         early.expect_silence()
@@ -80,8 +80,8 @@ def test_clients_go_on(daemon, mosquitto, version):
         sender.publish("kept", b"r", 1, 4, retain=True)
     old.stop()
     one = daemon()
-    ctl = Ctl(one.folder / "admin.sock")
-    done = ctl.run("import", "mosquitto", f"--db={old.folder / 'mosquitto.db'}")
+    ctl = Ctl(one.directory / "admin.sock")
+    done = ctl.run("import", "mosquitto", f"--db={old.directory / 'mosquitto.db'}")
     assert done.returncode == 0, done.stderr
     assert b"holds no wills" in done.stderr
     with resume(one, version, "away") as away:
@@ -128,7 +128,7 @@ def test_the_translated_configuration_serves_its_users_and_their_rights(daemon, 
     assert subprocess.run([DAEMON, "--check-config", f"--config={conf}"]).returncode == 0
 
     one = daemon(f"--config={conf}")
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = Ctl(one.directory / "admin.sock")
     done = ctl.run("import", "mosquitto", f"--conf={old.conf}")
     assert done.returncode == 0, done.stderr
     with Client(one.port, wire.V311) as stranger:
@@ -144,14 +144,14 @@ def test_the_translated_configuration_serves_its_users_and_their_rights(daemon, 
         assert "published to 'other'" in one.text()
 
 
-def test_a_folder_of_included_files_is_read_by_name(mosquitto, tmp_path):
-    folder = tmp_path / "conf.d"
-    folder.mkdir()
-    (folder / "b.conf").write_text("max_queued_messages 77\n")
-    (folder / "a.conf").write_text("max_queued_messages 66\n")
-    (folder / "c.conf.off").write_text("max_queued_messages 88\n")
+def test_a_directory_of_included_files_is_read_by_name(mosquitto, tmp_path):
+    directory = tmp_path / "conf.d"
+    directory.mkdir()
+    (directory / "b.conf").write_text("max_queued_messages 77\n")
+    (directory / "a.conf").write_text("max_queued_messages 66\n")
+    (directory / "c.conf.off").write_text("max_queued_messages 88\n")
     conf = tmp_path / "main.conf"
-    conf.write_text(f"include_dir {folder}\n")
+    conf.write_text(f"include_dir {directory}\n")
     nobody = Ctl(tmp_path / "no.sock")
     done = nobody.run("import", "mosquitto", f"--conf={conf}", "--no-db")
     assert done.returncode == 0

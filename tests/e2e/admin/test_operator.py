@@ -31,7 +31,7 @@ def test_the_status_says_why_a_node_has_its_role_and_what_it_would_do(pair):
     standby = one.standby.status()["failover"]
     assert standby["role"] == "insync" and standby["event"] == "in sync"
     assert standby["if_peer_dies"].startswith("takes over: at once if only its process dies")
-    text = subprocess.run([CTL, f"--socket={one.standby.folder / 'admin.sock'}", "status"],
+    text = subprocess.run([CTL, f"--socket={one.standby.directory / 'admin.sock'}", "status"],
                           capture_output=True, text=True, timeout=PATIENCE_S).stdout
     assert "fails, this node takes over" in text
 
@@ -88,16 +88,16 @@ def test_a_damaged_file_of_events_is_no_reason_not_to_start(pair):
 def test_a_damaged_tail_of_another_life_does_not_hide_what_comes_later(daemon):
     one = daemon()
     one.stop()
-    (one.folder / "data" / "role.events").write_bytes(b"\0" * 100)
+    (one.directory / "data" / "role.events").write_bytes(b"\0" * 100)
     one.start()
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = Ctl(one.directory / "admin.sock")
     wait_until(lambda: one.ask("status"), "the admin socket", one.text)
     rows = ctl.rows("events")
     assert [(row["event"], row["to"]) for row in rows] == [("started", "solo")]
 
 
 def waiting(node, *words):
-    command = [CTL, f"--socket={node.folder / 'admin.sock'}", "--json", "wait", *words]
+    command = [CTL, f"--socket={node.directory / 'admin.sock'}", "--json", "wait", *words]
     return subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
 
@@ -139,7 +139,7 @@ def test_wait_waits_for_a_broker_that_is_not_there_yet(daemon):
     assert waits.returncode == 0, err
     assert json.loads(out)["failover"] == "solo"
     one.stop()
-    done = Ctl(one.folder / "admin.sock").refused("wait", "--timeout=200ms")
+    done = Ctl(one.directory / "admin.sock").refused("wait", "--timeout=200ms")
     assert "in vain" in done and "cannot connect to a broker" in done
     one.start()
 
@@ -211,7 +211,7 @@ def test_verify_that_could_not_be_done_is_neither_yes_nor_no(pair):
 
 def test_events_of_a_broker_alone_and_its_settings_are_there_too(daemon):
     one = daemon()
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = Ctl(one.directory / "admin.sock")
     wait_until(lambda: one.ask("status"), "the admin socket", one.text)
     assert [row["event"] for row in ctl.rows("events")] == ["started"]
     assert run_health(one, "--serving").returncode == 0
@@ -242,7 +242,7 @@ VIP = ("--vip.address=203.0.113.10/24", "--vip.role_file={}/role", "--vip.claim_
 def test_keepalived_config_is_made_of_the_nodes_own_settings(daemon, tmp_path):
     words = [word.format(tmp_path) for word in VIP]
     one = daemon("--node.id=n1", *words)
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = Ctl(one.directory / "admin.sock")
     wait_until(lambda: one.ask("status"), "the admin socket", one.text)
     named = ("--interface=eth9", "--own-ip=203.0.113.1", "--peer-ip=203.0.113.2", "--router-id=7")
     text = ctl.text("keepalived-config", *named)

@@ -37,12 +37,12 @@ def connection_from(host, port):
 class Plant:
     """A broker with a port of each kind, and devices that come from addresses of their own."""
 
-    def __init__(self, daemon, folder):
-        self.door = Door(folder)
-        self.strict = Door(folder / "strict").asks_clients()
+    def __init__(self, daemon, directory):
+        self.door = Door(directory)
+        self.strict = Door(directory / "strict").asks_clients()
         self.websocket, self.small, self.slow = free_port(), free_port(), free_port()
-        users = written(folder / "passwords", profile.PASSWORDS + scram_line("line4", "right"))
-        rules = written(folder / "rules", RULES)
+        users = written(directory / "passwords", profile.PASSWORDS + scram_line("line4", "right"))
+        rules = written(directory / "rules", RULES)
         self.one = daemon(
             self.door.option(), self.strict.option(), f"--listener=ws://127.0.0.1:{self.websocket}",
             f"--listener=mqtt://127.0.0.1:{self.small}?"
@@ -103,7 +103,7 @@ def test_connections_that_are_refused(plant, symptoms):
         client.connect("too-many", reason=0x97)
     for client in full:
         client.drop()
-    strange = Authority(plant.one.folder / "strange")
+    strange = Authority(plant.one.directory / "strange")
     for host, of in ((17, context(strange)), (18, context(plant.door.authority))):
         with pytest.raises((ssl.SSLError, ConnectionError)), \
                 connection_from(host, plant.door.port) as plain:

@@ -51,8 +51,8 @@ class Site:
 
     def start(self, *options):
         """Root starts tandemqd, which becomes the owner of the directory above data.dir."""
-        self.broker = Daemon((OPEN, *options), lambda folder: give(folder) or [])
-        self.data, self.socket = self.broker.folder / "data", self.broker.folder / "admin.sock"
+        self.broker = Daemon((OPEN, *options), lambda directory: give(directory) or [])
+        self.data, self.socket = self.broker.directory / "data", self.broker.directory / "admin.sock"
         return self.broker
 
     def ctl(self, *words, status=0, text=""):
@@ -165,9 +165,9 @@ def schedule_backups(site):
 def test_a_standby_makes_its_nightly_backup_only_while_it_is_in_sync(site, pair):
     both = pair()
     a, b = both.nodes
-    site.data = b.folder / "data"
+    site.data = b.directory / "data"
     schedule_backups(site)
-    site.socket = b.folder / "admin.sock"
+    site.socket = b.directory / "admin.sock"
     both.await_sync()
     site.ctl("backup", "run")
     b.stop()

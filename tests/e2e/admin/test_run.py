@@ -17,15 +17,15 @@ from support.wait import TIMEOUT_S, wait_until
 
 
 class Run:
-    """packaging/run in a folder and a network of its own; `beside` another one in the same ones."""
+    """packaging/run in a directory and a network of its own; `beside` another one in the same ones."""
 
-    def __init__(self, folder, beside=None, **settings):
-        self.log = folder / unique("log")
+    def __init__(self, directory, beside=None, **settings):
+        self.log = directory / unique("log")
         enter = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$0"']
         if beside:
             enter = beside.inside()
         with self.log.open("wb") as log:
-            self.process = subprocess.Popen([*enter, str(folder / "packaging/run")], stdout=log,
+            self.process = subprocess.Popen([*enter, str(directory / "packaging/run")], stdout=log,
                                             stderr=log, env={**os.environ, **settings},
                                             start_new_session=True)
 

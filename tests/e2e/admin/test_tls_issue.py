@@ -17,18 +17,18 @@ class Site:
     """A broker with two listeners. One has a certificate of the CA in pair/, the other one a
     certificate of a company."""
 
-    def __init__(self, folder, daemon):
-        (folder / "pair").mkdir()
-        self.ca, self.ca_key = folder / "pair/ca.crt", folder / "pair/ca.key"
-        self.cert, self.key = folder / "pair/tls.crt", folder / "pair/tls.key"
+    def __init__(self, directory, daemon):
+        (directory / "pair").mkdir()
+        self.ca, self.ca_key = directory / "pair/ca.crt", directory / "pair/ca.key"
+        self.cert, self.key = directory / "pair/tls.crt", directory / "pair/tls.key"
         new = ("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
         openssl(*new, "-subj", "/CN=ca", "-addext", "keyUsage=keyCertSign", "-keyout", self.ca_key,
                 "-out", self.ca)
         openssl(*new, "-subj", f"/CN={HERE}", "-CA", self.ca, "-CAkey", self.ca_key, "-addext",
                 f"subjectAltName=IP:{HERE},DNS:a", "-addext", "basicConstraints=CA:FALSE",
                 "-keyout", self.key, "-out", self.cert)
-        self.company = Authority(folder / "company").issue("server")
-        self.port, self.config = free_port(), folder / "tandemq.conf"
+        self.company = Authority(directory / "company").issue("server")
+        self.port, self.config = free_port(), directory / "tandemq.conf"
         listeners = [f"mqtts://{HERE}:{self.port}?cert={self.cert}&key={self.key}",
                      f"mqtts://{HERE}:{free_port()}?cert={self.company.cert}&key={self.company.key}"]
         self.config.write_text("".join(f"listener = {url}\n" for url in listeners))

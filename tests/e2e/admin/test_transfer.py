@@ -23,9 +23,9 @@ def pair(daemon):
     return start
 
 
-def move(source, target, folder):
+def move(source, target, directory):
     """Everything from one broker to the other; what the import says."""
-    path = folder / "export.jsonl"
+    path = directory / "export.jsonl"
     done = source.run("export", f"--file={path}")
     assert done.returncode == 0 and done.stdout == b"", done.stderr
     assert b"lines exported: session" in done.stderr

@@ -60,7 +60,7 @@ def test_bridges_that_do_not_answer_are_an_error_and_not_an_empty_list(daemon, t
 def test_a_removed_bridge_leaves_nothing_behind(daemon, edge, tmp_path):
     file = write_bridge(tmp_path / "b.conf", edge.port, "a both 1")
     one = daemon(f"--bridge.file={file}")
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = Ctl(one.directory / "admin.sock")
     await_connected(one)
     pause(one)
     with one.connected(V5) as client:
@@ -94,10 +94,10 @@ def test_what_a_site_refuses_is_kept_and_sent_again(daemon, tmp_path):
         there.take("passes")
         there.expect_silence("ok/")
         wait_until(lambda: show(one)["refused_kept"] == 2, "the refusals", one.text)
-        rows = Ctl(one.folder / "admin.sock").rows("queue", "peek", f"{WEST}/refused")
+        rows = Ctl(one.directory / "admin.sock").rows("queue", "peek", f"{WEST}/refused")
         assert [row["topic"] for row in rows] == ["no", "no"]
         rules.write_text("topic readwrite #\n")
-        assert Ctl(other.folder / "admin.sock").run("config", "reload").returncode == 0
+        assert Ctl(other.directory / "admin.sock").run("config", "reload").returncode == 0
         assert act(one, "retry")["result"] == "sent again: 2"
         assert one.ask("bridge retry", name="misspelt") is None
         assert {there.take().payload for _ in range(2)} == {b"1", b"2"}
@@ -233,10 +233,10 @@ def test_a_restored_copy_does_not_take_the_place_of_the_original(daemon, tmp_pat
     one, copy = daemon(f"--bridge.file={file}"), daemon()
     await_connected(one)
     backup = str(tmp_path / "backup")
-    Ctl(one.folder / "admin.sock").text("backup", "create", backup)
+    Ctl(one.directory / "admin.sock").text("backup", "create", backup)
     copy.stop()
-    Ctl(copy.folder / "admin.sock").record("backup", "restore", backup,
-                                           f"--data-dir={copy.folder / 'data'}", "--replace")
+    Ctl(copy.directory / "admin.sock").record("backup", "restore", backup,
+                                           f"--data-dir={copy.directory / 'data'}", "--replace")
     copy.options = one.options
     copy.start()
     wait_until(lambda: bridge_of(copy)["state"] == "paused", "the pause", copy.text)
@@ -257,7 +257,7 @@ def test_the_doctor_sees_what_a_bridge_will_lack(daemon, tmp_path):
     file = write_bridge(tmp_path / "b.conf", free_port(), "a out 1", scheme="mqtts",
                         query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
     one = daemon(f"--bridge.file={file}")
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = Ctl(one.directory / "admin.sock")
 
     def findings():
         done = subprocess.run([*ctl.run("status").args[:2], "--json", "doctor"],

@@ -39,7 +39,7 @@ def test_what_waits_in_both_directions_comes_once(daemon, tmp_path):
         one = daemon()
         one.stop()
         conf = tmp_path / "tandemq.conf"
-        conf.write_text(f"data.dir = {one.folder / 'data'}\n")
+        conf.write_text(f"data.dir = {one.directory / 'data'}\n")
         done = subprocess.run([CTL, "import", "mosquitto", f"--conf={old.conf}",
                                f"--out={tmp_path / 'moved.conf'}", f"--config={conf}"],
                               capture_output=True, text=True, timeout=30)

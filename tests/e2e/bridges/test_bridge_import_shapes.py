@@ -115,12 +115,12 @@ class Site:
         return self.received + retained
 
 
-def hub_lines(folder, port, authority):
+def hub_lines(directory, port, authority):
     """The bridge has a listener of its own, with TLS and a password if there is an authority."""
     lines = ["per_listener_settings true", *BROKER, f"listener {port} 127.0.0.1"]
     if not authority:
         return [*lines, "allow_anonymous true"]
-    server, passwords = authority.issue("server"), folder / "passwords"
+    server, passwords = authority.issue("server"), directory / "passwords"
     subprocess.run([TOOLS / "mosquitto_passwd", "-b", "-c", passwords, "plant7", "two words"],
                    check=True)
     return [*lines, f"certfile {server.cert}", f"keyfile {server.key}",
@@ -128,13 +128,13 @@ def hub_lines(folder, port, authority):
 
 
 @contextlib.contextmanager
-def played(shape, folder, port, authority, start_edge):
+def played(shape, directory, port, authority, start_edge):
     """Publishes each kind of message at a new hub and at the edge, whose bridge connects to `port`.
     Yields a function that returns the messages that both sites have received and retained."""
     with contextlib.ExitStack() as stack:
-        folder.mkdir()
+        directory.mkdir()
         bridge_listener = collections.namedtuple("Listener", "port")(free_port())
-        broker = Mosquitto(folder, *hub_lines(folder, bridge_listener.port, authority))
+        broker = Mosquitto(directory, *hub_lines(directory, bridge_listener.port, authority))
         stack.callback(broker.kill)
         hub = Site("hub", broker.port, stack)
         hub.publish("earlier", level="/earlier", retain=True)

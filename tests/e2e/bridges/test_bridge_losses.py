@@ -11,8 +11,8 @@ from support.wait import wait_until
 from support.wire import V5
 
 
-def apply(one, folder, port, *rows, words=(), **more):
-    file = write_bridge(folder / "b.conf", port, *rows, **more)
+def apply(one, directory, port, *rows, words=(), **more):
+    file = write_bridge(directory / "b.conf", port, *rows, **more)
     return ctl_of(one).text("bridge", "apply", str(file), *words)
 
 
@@ -44,7 +44,7 @@ def test_a_restored_copy_exchanges_messages_with_the_original(daemon, tmp_path):
     act(one, "remove")
     ctl_of(one).text("backup", "create", backup)
     copy.stop()
-    ctl_of(copy).text("backup", "restore", backup, f"--data-dir={copy.folder / 'data'}", "--replace")
+    ctl_of(copy).text("backup", "restore", backup, f"--data-dir={copy.directory / 'data'}", "--replace")
     copy.start()
     apply(copy, tmp_path, one.port, "in in 1", "out out 1")
     await_connected(copy)

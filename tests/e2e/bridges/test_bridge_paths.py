@@ -14,13 +14,13 @@ from support.wire import V5
 ROUNDS = 30
 
 
-def start(daemon, folder, name, port, *others, rows=("t/# both 2", "state/# both 1"), options=()):
+def start(daemon, directory, name, port, *others, rows=("t/# both 2", "state/# both 1"), options=()):
     """A site with a bridge to each of the other ports."""
     lines = []
     for other in others:
         lines += [f"[to{other}]", f"address = mqtt://127.0.0.1:{other}",
-                  *(f"topic = {row}" for row in rows), *login_lines(folder)]
-    file = folder / f"{name}.conf"
+                  *(f"topic = {row}" for row in rows), *login_lines(directory)]
+    file = directory / f"{name}.conf"
     file.write_text("\n".join(lines) + "\n")
     return daemon(f"--bridge.file={file}", f"--listener=mqtt://127.0.0.1:{port}",
                   f"--cluster.id={name}", ANY_PORT, *options)
@@ -100,7 +100,7 @@ def test_a_ring_without_trust_loses_nothing_and_comes_to_rest(daemon, tmp_path):
     readers[0].expect_silence()
     for one, reader in zip(sites, readers):
         reader.drop()
-        problems = Ctl(one.folder / "admin.sock").run("problems").stdout.decode()
+        problems = Ctl(one.directory / "admin.sock").run("problems").stdout.decode()
         assert "'auth.trust = bridge user plant'" in " ".join(problems.split())
 
 
@@ -113,14 +113,14 @@ def test_bridges_in_both_directions_take_each_message_once(daemon, tmp_path):
     with sites[1].connected(V5, "late", clean=False, props={"session_expiry": 1000}) as reader:
         reader.subscribe(("t/#", 2))
         name = bridges(sites[0])[0]["name"]
-        Ctl(sites[0].folder / "admin.sock").record("bridge", "pause", name)
+        Ctl(sites[0].directory / "admin.sock").record("bridge", "pause", name)
         with sites[0].connected(V5) as device:
             device.publish("t/late", "once", 2)
         reader.take("once")
         reader.ping()
         reader.publish("behind", "it", 1, retain=True)  # Now the PUBCOMP is on the disk, too.
     sites[1].restart()
-    Ctl(sites[0].folder / "admin.sock").record("bridge", "resume", name)
+    Ctl(sites[0].directory / "admin.sock").record("bridge", "resume", name)
     await_bridges(sites)
     await_empty(sites)
     with sites[1].connected(V5, "late", clean=False, props={"session_expiry": 1000}) as reader:

@@ -57,7 +57,7 @@ def test_a_restored_backup_keeps_its_settings(daemon, tmp_path):
     ctl_of(one).text("bridge", "apply", str(write_bridge(tmp_path / "new", port, "new out 1")))
     ctl_of(one).text("backup", "create", backup)
     copy.stop()
-    ctl_of(copy).text("backup", "restore", backup, f"--data-dir={copy.folder / 'data'}", "--replace")
+    ctl_of(copy).text("backup", "restore", backup, f"--data-dir={copy.directory / 'data'}", "--replace")
     copy.options = one.options
     copy.start()
     assert topics_of(copy) == ["new out 1"]

@@ -18,25 +18,25 @@ from support.ports import free_port
 class Site:
     """A Mosquitto with TLS that wants a certificate and a password."""
 
-    def __init__(self, folder):
-        self.folder, self.port = folder, free_port()
-        self.authority = Authority(folder / "authority")
+    def __init__(self, directory):
+        self.directory, self.port = directory, free_port()
+        self.authority = Authority(directory / "authority")
         self.own = self.authority.issue("plant7")
         server = self.authority.issue("server", san="IP:127.0.0.1")
-        passwords = folder / "passwords"
+        passwords = directory / "passwords"
         subprocess.run(["mosquitto_passwd", "-b", "-c", passwords, "plant7", "right"], check=True,
                        stderr=subprocess.DEVNULL)
         passwords.chmod(0o600)
-        self.secret = folder / "password"
+        self.secret = directory / "password"
         self.secret.write_text("right\n")
-        self.edge = Edge(folder, None, f"listener {self.port} 127.0.0.1",
+        self.edge = Edge(directory, None, f"listener {self.port} 127.0.0.1",
                          f"cafile {self.authority.pem}", f"certfile {server.cert}",
                          f"keyfile {server.key}", "require_certificate true",
                          f"password_file {passwords}")
 
     def file(self, host="127.0.0.1", port=None, ca=None, own=None):
         own = own or self.own
-        path = self.folder / "bridges.conf"
+        path = self.directory / "bridges.conf"
         path.write_text("\n".join([
             "[west]", f"address = mqtts://{host}:{port or self.port}?ca={ca or self.authority.pem}"
             f"&cert={own.cert}&key={own.key}", "user = plant7", f"password_file = {self.secret}",
@@ -53,7 +53,7 @@ def fixture_site(tmp_path):
 
 def steps_of(one, code, *words):
     """The steps of both nodes, and what is said about the first that has failed."""
-    done = Ctl(one.folder / "admin.sock").run("--json", "bridge", "test", "west", *words)
+    done = Ctl(one.directory / "admin.sock").run("--json", "bridge", "test", "west", *words)
     assert done.returncode == code, done.stdout + done.stderr
     rows = [json.loads(line) for line in done.stdout.splitlines()]
     return [row for row in rows if "step" in row], done.stderr.decode()
@@ -176,14 +176,14 @@ def test_the_standby_lacks_a_key_file(pair, site, tmp_path, monkeypatch):
 def test_what_becomes_of_a_topic(daemon, tmp_path):
     file = write_bridge(tmp_path / "b.conf", free_port(), "line/# out 1 plant/ site7/", "cmd/# in 1")
     one = daemon(f"--bridge.file={file}")
-    text = Ctl(one.folder / "admin.sock").text("bridge", "test", "west", "--topic=plant/line/t")
+    text = Ctl(one.directory / "admin.sock").text("bridge", "test", "west", "--topic=plant/line/t")
     assert "goes out and is 'site7/line/t' there (topic = line/# out 1 plant/ site7/)" in text
     assert "published there: 'plant/line/t' does not come in" in text
 
 
 def test_the_columns_are_aligned(daemon, site):
     one = daemon(f"--bridge.file={site.file()}")
-    titles, *rows = Ctl(one.folder / "admin.sock").text("bridge", "test", "west").splitlines()
+    titles, *rows = Ctl(one.directory / "admin.sock").text("bridge", "test", "west").splitlines()
     assert {re.search(" (ok|note) ", row).start(1) for row in rows} == {titles.index("RESULT")}
 
 

@@ -66,10 +66,10 @@ def proxy_login(file, password):
     return f"&proxy_user=plant&proxy_password_file={file}"
 
 
-def bridge_option(folder, *addresses):
-    file = folder / "bridges.conf"
+def bridge_option(directory, *addresses):
+    file = directory / "bridges.conf"
     file.write_text("\n".join(["[west]", *(f"address = {one}" for one in addresses),
-                               "topic = up/# out 2", "topic = down/# in 2", *login_lines(folder),
+                               "topic = up/# out 2", "topic = down/# in 2", *login_lines(directory),
                                ""]))
     return f"--bridge.file={file}"
 

@@ -22,11 +22,11 @@ ROWS = ("sensors/# both 1", "up/# in 2", "down/# out 2", "state/# both 1")
 class OwnSites(Sites):
     """The bridge is ours, and the Mosquitto knows nothing of it."""
 
-    def __init__(self, folder, one, edge):
+    def __init__(self, directory, one, edge):
         self.given = edge
-        super().__init__(folder, one)
+        super().__init__(directory, one)
 
-    def make_edge(self, folder, lines):
+    def make_edge(self, directory, lines):
         return self.given
 
     def await_bridge(self):
@@ -86,7 +86,7 @@ def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
     (tmp_path / "edge").mkdir()
     edge = Edge(tmp_path / "edge", None)
     write_bridge(file, edge.port, "a out 1")
-    assert Ctl(one.folder / "admin.sock").run("config", "reload").returncode == 0
+    assert Ctl(one.directory / "admin.sock").run("config", "reload").returncode == 0
     await_connected(one)
     wait_until(lambda: bridge_of(one)["queued"] == 0, "the early message to leave", one.text)
     with Client(edge.port, V5) as there:
@@ -115,7 +115,7 @@ def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
     edge.stop()
     # Without its bridge the session is left, and somebody has to decide.
     file.write_text("")
-    assert Ctl(one.folder / "admin.sock").run("config", "reload").returncode == 0
+    assert Ctl(one.directory / "admin.sock").run("config", "reload").returncode == 0
     one.await_text("no longer has the bridge 'west'")
 
 
@@ -157,11 +157,11 @@ def test_tls_and_passwords(daemon, tmp_path):
         write_bridge(file, port, "a out 1", "b out 1", scheme="mqtts",
                      more=("user = plant7", f"password_file = {secret}"),
                      query=f"?ca={authority.pem}&cert={own.cert}&key={own.key}")
-        assert Ctl(one.folder / "admin.sock").run("config", "reload").returncode == 0
+        assert Ctl(one.directory / "admin.sock").run("config", "reload").returncode == 0
         await_connected(one)
         # Somebody else's certificate.
         write_bridge(file, port, "a out 1", scheme="mqtts", query="")
-        assert Ctl(one.folder / "admin.sock").run("config", "reload").returncode == 0
+        assert Ctl(one.directory / "admin.sock").run("config", "reload").returncode == 0
         wait_until(lambda: "its certificate is refused" in bridge_of(one).get("why", ""), "the reason")
     finally:
         edge.stop()

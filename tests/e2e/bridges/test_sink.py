@@ -303,7 +303,7 @@ def test_a_refused_subscription_is_reported_and_repeated(daemon, postgres, sink)
     one = daemon()
     program = sink(one, "topic = restricted/a")
     wait_until(lambda: "restricted/a" in problem(one, "sink_unsubscribed"), "the problem")
-    (one.folder / "acl").write_text(profile.RULES.replace("topic deny restricted/#\n", ""))
+    (one.directory / "acl").write_text(profile.RULES.replace("topic deny restricted/#\n", ""))
     reload(one)
     wait_until(lambda: not problem(one, "sink_unsubscribed"), "the subscription", program.text)
     with one.connected() as client:

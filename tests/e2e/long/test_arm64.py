@@ -13,7 +13,7 @@ def test_a_package_for_another_processor_holds_a_broker_that_runs(monkeypatch, t
     subprocess.run(["dpkg", "--extract", package, tmp_path], check=True)
     monkeypatch.setattr("support.daemon.DAEMON", str(tmp_path / "usr/sbin/tandemqd"))
     processor = ["qemu-aarch64-static", "-L", str(ROOT / "build/arm64/root")]
-    daemon = Daemon([], wrapper=lambda folder: processor)
+    daemon = Daemon([], wrapper=lambda directory: processor)
     try:
         broker = ["-p", str(daemon.port), *TOOL_LOGIN]
         subprocess.run(["mosquitto_pub", *broker, "-q", "2", "-r", "-t", "hall/3", "-m", "21.5"],

@@ -24,9 +24,9 @@ def serves(one):
 
 def test_a_lost_site(tmp_path):
     for number in range(1, ROUNDS + 1):
-        folder = tmp_path / str(number)
-        folder.mkdir()
-        with Sites(folder, delay_s=DELAY_S) as one:
+        directory = tmp_path / str(number)
+        directory.mkdir()
+        with Sites(directory, delay_s=DELAY_S) as one:
             queue = Queue(one.pair)
             with Flow(one.pair, window=64, rate=RATE) as flow:
                 one.await_follower()

@@ -17,7 +17,7 @@ CLIENTS = FILES - 124
 @pytest.fixture
 def short_of_files():
     one = Daemon([ANY_PORT, "--limits.max_connections=100000"],
-                 wrapper=lambda folder: ["prlimit", f"--nofile={FILES}:{FILES}"])
+                 wrapper=lambda directory: ["prlimit", f"--nofile={FILES}:{FILES}"])
     yield one
     stop_and_remove([one])
 

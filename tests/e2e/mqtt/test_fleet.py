@@ -17,9 +17,9 @@ def names(count):
     return [f"device-{i}" for i in range(count)]
 
 
-def logins_of(folder, users, kind="scram"):
+def logins_of(directory, users, kind="scram"):
     """Returns the options of a daemon that lets in these users only."""
-    path = password_file(folder / "passwords", users, kind=kind)
+    path = password_file(directory / "passwords", users, kind=kind)
     return f"--auth.password_file={path}", "--auth.anonymous=false"
 
 

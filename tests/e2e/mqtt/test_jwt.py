@@ -38,8 +38,8 @@ def user_of(one, client):
 
 @pytest.fixture(scope="session")
 def keys(scratch):
-    with tempfile.TemporaryDirectory(prefix="keys-") as folder:
-        yield {alg: Key(pathlib.Path(folder), alg) for alg in ("HS256", *ALGORITHMS)}
+    with tempfile.TemporaryDirectory(prefix="keys-") as directory:
+        yield {alg: Key(pathlib.Path(directory), alg) for alg in ("HS256", *ALGORITHMS)}
 
 
 @pytest.fixture

@@ -23,8 +23,8 @@ VERSIONS = pytest.mark.parametrize("version", ["-tls1_2", "-tls1_3"])
 class KeyDoor:
     """A listener with shared keys, of a daemon that lets nobody in without a name."""
 
-    def __init__(self, daemon, folder, query="", *options):
-        self.port, self.keys = free_port(), folder / "keys"
+    def __init__(self, daemon, directory, query="", *options):
+        self.port, self.keys = free_port(), directory / "keys"
         self.write(f"sensor:{KEY}")
         self.one = daemon(f"--listener=mqtts://127.0.0.1:{self.port}?psk={self.keys}{query}",
                           ANY_PORT, *options)

@@ -17,9 +17,9 @@ CLIENTS = ((mosquitto_sub, 5), (mqttjs, 4))
 
 
 @contextlib.contextmanager
-def subscribers(folder, port, login=lambda name: LOGIN):
+def subscribers(directory, port, login=lambda name: LOGIN):
     with contextlib.ExitStack() as stack:
-        yield [stack.enter_context(Subscriber(folder, make(port, login(make.__name__), version)))
+        yield [stack.enter_context(Subscriber(directory, make(port, login(make.__name__), version)))
                for make, version in CLIENTS]
 
 

@@ -37,8 +37,8 @@ PAGES = "https://app.example"
 class Served:
     """A daemon with both kinds of listeners, and one more that asks for the Origin."""
 
-    def __init__(self, folder, threads):
-        self.authority = Authority(folder / "authority")
+    def __init__(self, directory, threads):
+        self.authority = Authority(directory / "authority")
         server = self.authority.issue("server")
         self.ws, self.wss, self.strict = free_port(), free_port(), free_port()
         self.daemon = Daemon([
@@ -60,8 +60,8 @@ class Served:
 
 @pytest.fixture(scope="module", params=[0, 2], ids=["threads 0", "threads 2"])
 def served(request):
-    with tempfile.TemporaryDirectory() as folder:
-        one = Served(pathlib.Path(folder), request.param)
+    with tempfile.TemporaryDirectory() as directory:
+        one = Served(pathlib.Path(directory), request.param)
         yield one
         stop_and_remove([one.daemon])
 

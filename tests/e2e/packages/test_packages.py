@@ -28,16 +28,16 @@ WITH_REPO = pytest.mark.xdist_group("repo")  # One worker makes it.
 def repo(scratch):
     """The directory that `make repo` makes. It builds the packages a second time."""
     built_package()
-    folder = pathlib.Path(scratch, "repo")
+    directory = pathlib.Path(scratch, "repo")
     with tempfile.TemporaryDirectory(prefix="gpg-", dir=scratch) as home:
         gpg = {"env": {**os.environ, "GNUPGHOME": home}, "check": True}
         try:
             subprocess.run(["gpg", "--batch", "--quiet", "--passphrase=", "--quick-generate-key",
                             KEY, "ed25519", "sign"], **gpg)
-            make("repo", f"KEY={KEY}", f"REPO={folder}", GNUPGHOME=home)
+            make("repo", f"KEY={KEY}", f"REPO={directory}", GNUPGHOME=home)
         finally:
             subprocess.run(["gpgconf", "--kill", "all"], **gpg)
-    return folder
+    return directory
 
 
 def files(machine):
@@ -140,14 +140,14 @@ def test_apt_and_rpm_install_what_is_signed(machines, repo, tmp_path):
     machine.run("test", "-e", "/var/lib/tandemq/store")
 
 
-def fetched(machine, folder, *packages):
+def fetched(machine, directory, *packages):
     """What the machine lacks of Debian's packages, which this host downloads for it."""
-    (folder / "partial").mkdir(parents=True)
+    (directory / "partial").mkdir(parents=True)
     subprocess.run(["apt-get", "install", "--yes", "--no-install-recommends", "--download-only",
                     f"--option=Dir::State::status={machine.debian}/var/lib/dpkg/status",
-                    f"--option=Dir::Cache::archives={folder}", *packages], check=True,
+                    f"--option=Dir::Cache::archives={directory}", *packages], check=True,
                    stdout=subprocess.DEVNULL)
-    return folder
+    return directory
 
 
 OLD_SINK = """

@@ -77,7 +77,7 @@ def test_one_listener_and_one_user_ask_for_something_else(daemon, tmp_path):
     rule = "standby_flushed user meter"
     one = daemon(f"--listener=mqtt://127.0.0.1:{port}?ack=memory", f"--ack={rule}",
                  f"--auth.password_file={passwords}", f"--auth.acl_file={rights}")
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = Ctl(one.directory / "admin.sock")
     with Client(port) as fast, Client(port) as meter, Client(one.port) as usual:
         usual.connect("usual")
         fast.connect("fast")
@@ -102,7 +102,7 @@ def test_a_rule_changes_without_a_restart(daemon, tmp_path):
     file = tmp_path / "tandemq.conf"
     file.write_text("ack = memory topic telemetry/#\n")
     one = daemon(f"--config={file}")
-    ctl = Ctl(one.folder / "admin.sock")
+    ctl = Ctl(one.directory / "admin.sock")
     with one.connected() as client:
         client.publish("telemetry/1", b"x", qos=1, retain=True)
         file.write_text("# As replication.mode says.\n")

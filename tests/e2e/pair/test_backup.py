@@ -23,7 +23,7 @@ def started(daemon):
 
 
 def data_dir(one):
-    return f"--data-dir={one.folder / 'data'}"
+    return f"--data-dir={one.directory / 'data'}"
 
 
 def leave_session(one, name="away", topic="t"):
@@ -97,13 +97,13 @@ def test_a_crash_during_a_backup_loses_nothing(started, tmp_path, delay_ms):
     sent = [f"<{n}>" + "x" * 1000 for n in range(300)]
     publish(one, *sent)
     stream = ctl.stream("backup", "create", str(tmp_path / "backup"))
-    wait_until(lambda: (one.folder / "data/backup.tmp").exists(), "the copy to begin")
+    wait_until(lambda: (one.directory / "data/backup.tmp").exists(), "the copy to begin")
     time.sleep(delay_ms / 1000)
     one.restart()
     stream.communicate()
     assert queued(one) == sent
     target = f"--data-dir={tmp_path / 'target'}"
-    assert not (one.folder / "data/backup.tmp").exists()
+    assert not (one.directory / "data/backup.tmp").exists()
     if stream.returncode != 0:
         assert not list(tmp_path.glob("backup*"))
     else:
@@ -146,9 +146,9 @@ def test_a_store_is_replaced_only_on_demand_and_never_under_a_broker(started, tm
     one.start()
     assert queued(one) == ["backed up"]
     one.kill()
-    (one.folder / "data" / "store").rename(tmp_path / "restored")
-    (one.folder / "data" / "quarantine" / old.split("/")[-1] / "store").rename(
-        one.folder / "data" / "store")
+    (one.directory / "data" / "store").rename(tmp_path / "restored")
+    (one.directory / "data" / "quarantine" / old.split("/")[-1] / "store").rename(
+        one.directory / "data" / "store")
     one.start()
     assert queued(one) == ["backed up", "later"]
 
@@ -212,7 +212,7 @@ def test_a_point_in_time_is_brought_back(daemon, tmp_path):
     one.start()
     publish(one, "third")
     one.stop()
-    shutil.rmtree(one.folder / "data")
+    shutil.rmtree(one.directory / "data")
     one.start()
     one.stop()
     assert restore()[1] == ["1", "2", "3", "third"]
@@ -249,7 +249,7 @@ def test_an_archive_that_cannot_be_written_holds_nobody_up(daemon, tmp_path):
 def damage(one, marker):
     """Flips a bit wherever the text stands in the store."""
     found = 0
-    for path in (one.folder / "data" / "store").iterdir():
+    for path in (one.directory / "data" / "store").iterdir():
         if path.suffix != ".sst" and not path.name.startswith("records-"):
             continue
         content = bytearray(path.read_bytes())
@@ -295,7 +295,7 @@ def test_what_is_not_damaged_is_served_and_the_rest_kept(damaged, option):
     payloads = queued(one)
     assert not any(payload.startswith("<100>") for payload in payloads)
     assert len(payloads) > 100
-    assert list((one.folder / "data" / "quarantine").glob("*/damage.jsonl"))
+    assert list((one.directory / "data" / "quarantine").glob("*/damage.jsonl"))
     one.stop()
     assert ctl.record("store", "verify", data_dir(one))["sound"] is True
     one.options = usual

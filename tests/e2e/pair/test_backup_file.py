@@ -30,7 +30,7 @@ def test_tar_and_sha256sum_read_a_backup_and_no_copy_stays(saved, tmp_path):
     one, backup = saved
     assert backup.stat().st_mode & 0o777 == 0o600
     assert [path.name for path in tmp_path.iterdir()] == ["backup.tar"]
-    wait_until(lambda: not any((one.folder / "data/backup.tmp").iterdir()), "the copy to go")
+    wait_until(lambda: not any((one.directory / "data/backup.tmp").iterdir()), "the copy to go")
     subprocess.run("tar -xf backup.tar && sha256sum --quiet --check SHA256SUMS", shell=True,
                    cwd=tmp_path, check=True)
     assert ctl_of(one).record("store", "verify", f"--data-dir={tmp_path}")["messages"] == 1
@@ -125,8 +125,8 @@ def test_a_missed_night_is_a_problem_on_either_node(pair):
                     if row.get("kind") == "no_backup" and not row["over"]]
 
         def last_backup(hours):
-            (node.folder / "status").write_text(f"{int(time.time() - hours * 3600) * 1000}\n")
-            (node.folder / "status").rename(node.folder / "data/backup.status")
+            (node.directory / "status").write_text(f"{int(time.time() - hours * 3600) * 1000}\n")
+            (node.directory / "status").rename(node.directory / "data/backup.status")
 
         last_backup(hours=28)
         assert any("has not run since" in one for one in wait_until(findings, "the problem"))

@@ -51,7 +51,7 @@ def await_problem(node, kind):
 
 def flip_bit(node, pattern, share):
     """Damages the largest file that matches, at this share of its size."""
-    path = max((node.folder / "data").glob(pattern), key=lambda one: one.stat().st_size)
+    path = max((node.directory / "data").glob(pattern), key=lambda one: one.stat().st_size)
     with path.open("r+b") as file:
         file.seek(int(path.stat().st_size * share))
         byte = file.read(1)[0]
@@ -138,6 +138,6 @@ def test_the_records_before_and_after_the_damage_are_kept_when_the_peer_is_force
     forced.launch()
     one.until(lambda: ctl_of(forced).run("promote", "--force").returncode == 0, "the promotion")
     one.until(lambda: damaged.says("a full sync was taken"), "a full sync")
-    files = (damaged.folder / "data").glob("diverged/diverged-*")
+    files = (damaged.directory / "data").glob("diverged/diverged-*")
     kept = b"".join(path.read_bytes() for path in files)
     assert sum(payload(number) in kept for number in range(COUNT)) == COUNT - 1

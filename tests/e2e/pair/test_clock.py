@@ -24,7 +24,7 @@ def library(tmp_path):
 
 def restart_ahead(node, library, ahead_s):
     """With a wall clock of its own; returns what sets that."""
-    clock = node.folder / "wall_clock"
+    clock = node.directory / "wall_clock"
     clock.write_text(str(ahead_s))
     node.stop()
     node.wrapper = ["env", f"LD_PRELOAD={library}", f"WALL_CLOCK={clock}"]
@@ -59,7 +59,7 @@ def test_a_clock_that_is_set_right_lets_nothing_expire(daemon, library, ahead_s)
     ctl = ctl_of(node)
     shown = ctl.record("sessions", "show", "pump")
     assert began - SLACK_S < shown["suspended_at"] / 1000 < time.time() + SLACK_S, shown
-    file = str(node.folder / "export")
+    file = str(node.directory / "export")
     ctl.text("export", f"--file={file}")
     ctl.text("sessions", "delete", "pump")
     ctl.text("import", file)

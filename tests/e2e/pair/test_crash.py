@@ -91,7 +91,7 @@ def test_a_crash_during_a_backup_loses_nothing(daemon, tmp_path):
 
     def back_up(load):
         backups.append(tmp_path / f"backup-{len(backups)}")
-        return subprocess.Popen([CTL, f"--socket={load.daemon.folder / 'admin.sock'}", "backup",
+        return subprocess.Popen([CTL, f"--socket={load.daemon.directory / 'admin.sock'}", "backup",
                                  "create", str(backups[-1])], stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT)
 

@@ -34,8 +34,8 @@ def small_disk():
 
     def start(size, *options):
         mount = (f'mkdir -p "$0" && mount -t tmpfs -o size={size} tmpfs "$0" && exec "$@"')
-        started.append(Daemon([*SETTINGS, *options], lambda folder: [
-            "unshare", "--map-root-user", "--mount", "sh", "-c", mount, str(folder / "data")]))
+        started.append(Daemon([*SETTINGS, *options], lambda directory: [
+            "unshare", "--map-root-user", "--mount", "sh", "-c", mount, str(directory / "data")]))
         return started[-1]
 
     yield start
@@ -44,7 +44,7 @@ def small_disk():
 
 def take_room(one, size):
     """Returns a new file of `size` bytes on the daemon's disk."""
-    filler = pathlib.Path(f"/proc/{one.process.pid}/root{one.folder}/data/filler")
+    filler = pathlib.Path(f"/proc/{one.process.pid}/root{one.directory}/data/filler")
     with open(filler, "wb") as taken:
         os.posix_fallocate(taken.fileno(), 0, size)
     return filler

@@ -133,7 +133,7 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
     one.await_equal()
 
 
-def test_a_tail_is_named_without_its_folder_and_a_damaged_one_is_said_to_be(pair):
+def test_a_tail_is_named_without_its_directory_and_a_damaged_one_is_said_to_be(pair):
     one = pair()
     a, b = one.nodes
     tail = diverge(one)

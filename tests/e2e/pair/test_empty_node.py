@@ -22,7 +22,7 @@ def lose_power(one):
 def lose_both_and_the_data_of(one, empty):
     """Then the empty one comes back alone."""
     lose_power(one)
-    shutil.rmtree(empty.folder / "data")
+    shutil.rmtree(empty.directory / "data")
     empty.launch()
 
 

@@ -15,10 +15,10 @@ from support.paths import CTL
 class Fence:
     """A script that ends the process whose number stands in `target`."""
 
-    def __init__(self, folder):
-        self.path = folder / "fence"
-        self.target = folder / "target"
-        self.gate = folder / "gate"  # It waits while this is here.
+    def __init__(self, directory):
+        self.path = directory / "fence"
+        self.target = directory / "target"
+        self.gate = directory / "gate"  # It waits while this is here.
         self.path.write_text(f"""#!/bin/sh
 echo "ending $1"
 while [ -e {self.gate} ]; do sleep 0.05; done
@@ -88,7 +88,7 @@ def test_two_fences_never_run_at_once(pair, fence):
     one.await_sync()
     fence.gate.touch()
     fence.aim(one.standby)
-    words = [CTL, f"--socket={one.primary.folder / 'admin.sock'}", "fence", "--force"]
+    words = [CTL, f"--socket={one.primary.directory / 'admin.sock'}", "fence", "--force"]
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as first:
         one.until(lambda: one.primary.says("as the operator has ordered"), "the command to run")
         second = one.primary.ctl("fence", "--force")
@@ -107,4 +107,4 @@ def test_without_a_command_or_a_peer_nothing_is_ended(pair, daemon):
     one.await_sync()
     done = one.primary.ctl("fence", "--force")
     assert done.returncode == 1 and "failover.fence_command is not set" in done.stderr
-    assert "no peer" in Ctl(daemon().folder / "admin.sock").refused("fence")
+    assert "no peer" in Ctl(daemon().directory / "admin.sock").refused("fence")

@@ -172,8 +172,8 @@ def test_the_old_site_follows_the_new_one_and_keeps_what_it_had_more(sites):
     back = one.follower(old.name, "far")
     try:
         back.stop()
-        shutil.rmtree(back.folder / "data")
-        shutil.copytree(old.folder / "data", back.folder / "data")
+        shutil.rmtree(back.directory / "data")
+        shutil.copytree(old.directory / "data", back.directory / "data")
         back.launch()
         one.until(lambda: back.status()["peer"]["in_sync"], "the old node to follow")
         assert not back.leads()

@@ -6,7 +6,7 @@ from support.ctl import TIMEOUT_S, Ctl
 
 
 def log_files(one):
-    return sorted((one.folder / "data" / "store").glob("records-*"))
+    return sorted((one.directory / "data" / "store").glob("records-*"))
 
 
 def queued(one):
@@ -33,7 +33,7 @@ def test_a_flipped_bit_in_the_last_record_is_damage(one, stop, tmp_path):
     content = bytearray(path.read_bytes())
     content[len(content.rstrip(b"\0")) - 10] ^= 1
     path.write_bytes(content)
-    verify = Ctl(tmp_path / "none.sock").run("store", "verify", f"--data-dir={one.folder / 'data'}")
+    verify = Ctl(tmp_path / "none.sock").run("store", "verify", f"--data-dir={one.directory / 'data'}")
     assert verify.returncode == 1
     one.launch()
     assert one.process.wait(TIMEOUT_S) == 1

@@ -55,8 +55,8 @@ def test_a_primary_that_hangs_is_outbid_and_gives_the_address_up_when_it_wakes(n
     pair.until(lambda: not hung.leads(), "the old primary to step down")
     pair.await_equal()
     pair.await_vip(heir)
-    assert (hung.run_folder / "role").read_text() == "0\n"
-    pair.until(lambda: (heir.run_folder / "claim").read_text() == "0\n", "the end of the claim")
+    assert (hung.run_directory / "role").read_text() == "0\n"
+    pair.until(lambda: (heir.run_directory / "claim").read_text() == "0\n", "the end of the claim")
 
 
 def test_after_a_partition_the_newer_term_wins_and_nothing_is_thrown_away(net_pair):
@@ -82,7 +82,7 @@ def test_after_a_partition_the_newer_term_wins_and_nothing_is_thrown_away(net_pa
 def test_a_drill_measures_the_virtual_address(net_pair):
     pair = net_pair()
     leader = pair.primary
-    words = [CTL, f"--socket={leader.folder / 'admin.sock'}", "--json", "drill"]
+    words = [CTL, f"--socket={leader.directory / 'admin.sock'}", "--json", "drill"]
     shown = pair.network.run(leader.name, words)  # It must not fail.
     rows = {(row["step"], row["what"]): row["value"] for row in map(json.loads, shown.splitlines())}
     there, back = (rows[step, "time without service, ms"] for step in ("there", "back"))

@@ -68,7 +68,7 @@ def test_by_gateway_the_side_that_is_cut_off_steps_aside_and_the_other_one_leads
     pair.until(b.leads, "b to take over")
     pair.until(lambda: not a.leads(), "a to step aside")
     assert a.says("clients may not reach this node (no carrier)")
-    pair.until(lambda: (a.run_folder / "role").read_text() == "0\n", "a to give the address up")
+    pair.until(lambda: (a.run_directory / "role").read_text() == "0\n", "a to give the address up")
     with pair.connect("reader") as client:
         client.subscribe(("hall/1", 1))
         assert client.take().payload == b"before"

@@ -11,7 +11,7 @@ def retained(node):
 
 
 def restore(node, backup):
-    done = node.ctl("backup", "restore", str(backup), f"--data-dir={node.folder / 'data'}",
+    done = node.ctl("backup", "restore", str(backup), f"--data-dir={node.directory / 'data'}",
                     "--replace")
     assert done.returncode == 0, done.stderr
 

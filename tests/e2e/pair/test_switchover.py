@@ -80,7 +80,7 @@ def test_a_switchover_is_refused_while_no_standby_is_in_sync(pair):
 
 
 def test_a_broker_without_a_peer_has_nobody_to_hand_over_to(daemon):
-    done = Ctl(daemon().folder / "admin.sock").run("switchover")
+    done = Ctl(daemon().directory / "admin.sock").run("switchover")
     assert done.returncode == 1 and b"no peer" in done.stderr
 
 
@@ -109,7 +109,7 @@ def test_a_switchover_that_is_interrupted_by_a_crash_loses_nothing(pair, victim)
             one.until(lambda: flow.acknowledged >= wanted, "traffic")
             dies, leads = getattr(one, victim), one.primary
             begun = leads.says("clients wait") + 1
-            words = [CTL, f"--socket={leads.folder / 'admin.sock'}", "switchover"]
+            words = [CTL, f"--socket={leads.directory / 'admin.sock'}", "switchover"]
             with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
                 one.until(lambda: leads.says("clients wait") >= begun, "the switchover to begin")
                 time.sleep(delay_ms / 1000)  # Into the middle of it.

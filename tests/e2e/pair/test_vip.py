@@ -24,8 +24,8 @@ class Holders:
 
     def __init__(self, network):
         self.network = network
-        self.folders = {host: network.folder / f"run-{host}" for host in "ab"}
-        self.keepalived = {host: Keepalived(network, host, self.folders[host]) for host in "ab"}
+        self.directories = {host: network.directory / f"run-{host}" for host in "ab"}
+        self.keepalived = {host: Keepalived(network, host, self.directories[host]) for host in "ab"}
 
     def begin(self):
         for host in "ab":
@@ -34,10 +34,10 @@ class Holders:
         return self
 
     def role(self, host, text):
-        say(self.folders[host], "role", text)
+        say(self.directories[host], "role", text)
 
     def claim(self, host, text):
-        say(self.folders[host], "claim", text)
+        say(self.directories[host], "claim", text)
 
     def text(self):
         return "\n".join(f"--- {host}\n{one.text()[-3000:]}"
@@ -61,7 +61,7 @@ def holders(network):
 
 def test_keepalived_accepts_what_is_shipped(network):
     for host in "ab":
-        one = Keepalived(network, host, network.folder / f"run-{host}")
+        one = Keepalived(network, host, network.directory / f"run-{host}")
         network.run(host, ["keepalived", "-t", "-f", str(one.config)])
 
 
@@ -97,7 +97,7 @@ def test_a_role_file_that_says_no_1_takes_the_address_away(holders, text):
     holders.role("a", "1\n")
     holders.await_on("a")
     if text is None:
-        (holders.folders["a"] / "role").unlink()
+        (holders.directories["a"] / "role").unlink()
     else:
         holders.role("a", text)
     holders.await_on()
@@ -118,9 +118,9 @@ def test_a_node_without_a_runtime_directory_does_not_get_the_address(network):
 def test_a_runtime_directory_that_is_removed_means_no_until_keepalived_restarts(holders):
     holders.role("a", "1\n")
     holders.await_on("a")
-    shutil.rmtree(holders.folders["a"])
+    shutil.rmtree(holders.directories["a"])
     holders.await_on()
-    holders.role("a", "1\n")  # In a new folder, which keepalived does not know.
+    holders.role("a", "1\n")  # In a new directory, which keepalived does not know.
     holders.stay_on()
     holders.keepalived["a"].stop()
     holders.keepalived["a"].start()
@@ -230,7 +230,7 @@ def test_a_network_leaves_nothing_behind(network):
     other.run("b", ["sh", "-c", "sleep 1000 > /dev/null 2>&1 &"])
     assert other.run("a", ["ip", "-br", "link"]).count("\n") == 4
     other.close()
-    assert process.poll() is not None and not other.folder.exists()
+    assert process.poll() is not None and not other.directory.exists()
     names = {path.name for path in pathlib.Path("/run/netns").iterdir()}
     assert other.name("switch") not in names and network.name("switch") in names
 

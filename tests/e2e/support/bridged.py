@@ -56,12 +56,12 @@ class Edge(Mosquitto):
     """An open Mosquitto with one bridge, which logs in as the strict profile requires; `lines`
     follow its address. Without `hub_port` it has no bridge, and `lines` are broker settings."""
 
-    def __init__(self, folder, hub_port, *lines):
+    def __init__(self, directory, hub_port, *lines):
         bridge = ("connection site", f"address 127.0.0.1:{hub_port}",
                   "restart_timeout 1") if hub_port else ()  # The default is 5 s and more.
         if hub_port and not any(line.startswith("remote_username") for line in lines):
             bridge += (f"remote_username {USER}", f"remote_password {PASSWORD}")
-        super().__init__(folder, "allow_anonymous true", *bridge, *lines)
+        super().__init__(directory, "allow_anonymous true", *bridge, *lines)
 
 
 class End:
@@ -151,9 +151,9 @@ class Sites:
     ROWS = ("topic sensors/# both 1", "topic up/# out 2", "topic down/# in 2",
             "topic state/edge/# out 1", "topic state/hub/# in 1")
 
-    def __init__(self, folder, one, *lines):
+    def __init__(self, directory, one, *lines):
         self.one, self.address = one, Address(one)
-        self.edge = self.make_edge(folder, lines)
+        self.edge = self.make_edge(directory, lines)
         self.hub_end = End("hub", self.address.port, "sensors/#", "up/#", "state/#")
         self.edge_end = End("edge", self.edge.port, "sensors/#", "down/#", "state/#")
         self.states = []
@@ -167,8 +167,8 @@ class Sites:
         self.number = 0
         self.await_bridge()
 
-    def make_edge(self, folder, lines):
-        return Edge(folder, self.address.port, *self.ROWS, *lines)
+    def make_edge(self, directory, lines):
+        return Edge(directory, self.address.port, *self.ROWS, *lines)
 
     def await_bridge(self):
         wait_until(lambda: self.states and self.states[-1] == b"1", "the bridge", self.edge.text)

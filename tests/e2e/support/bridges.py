@@ -13,9 +13,9 @@ READER = {"client_id": "reader", "clean": False, "props": {"session_expiry": 100
 RIGHTS = "topic read #\ntopic write ok/#\n"
 
 
-def login_lines(folder):
+def login_lines(directory):
     """The settings with which a bridge logs in at a site that has the strict profile."""
-    password = folder / "plant.password"
+    password = directory / "plant.password"
     if not password.exists():  # A running bridge may be reading it.
         password.write_text(f"{PASSWORD}\n")
     return [f"user = {USER}", f"password_file = {password}"]

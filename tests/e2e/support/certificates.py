@@ -6,13 +6,13 @@ CONFIG = """
 [ca]
 default_ca = own
 [own]
-dir = {folder}
-database = {folder}/index.txt
-new_certs_dir = {folder}
-serial = {folder}/serial
-crlnumber = {folder}/crlnumber
-private_key = {folder}/ca.key
-certificate = {folder}/ca.pem
+dir = {directory}
+database = {directory}/index.txt
+new_certs_dir = {directory}
+serial = {directory}/serial
+crlnumber = {directory}/crlnumber
+private_key = {directory}/ca.key
+certificate = {directory}/ca.pem
 default_md = sha256
 default_days = 2
 default_crl_days = 2
@@ -41,51 +41,51 @@ class Certificate:
 
 
 class Authority:
-    """Signs certificates in a folder of its own, and revokes them."""
+    """Signs certificates in a directory of its own, and revokes them."""
 
-    def __init__(self, folder):
-        folder.mkdir(parents=True)
-        self.folder = folder
-        self.pem = folder / "ca.pem"
+    def __init__(self, directory):
+        directory.mkdir(parents=True)
+        self.directory = directory
+        self.pem = directory / "ca.pem"
         for name, text in (("index.txt", ""), ("index.txt.attr", "unique_subject = no\n"),
                            ("serial", "01\n"), ("crlnumber", "01\n"),
-                           ("ca.cnf", CONFIG.format(folder=folder))):
-            (folder / name).write_text(text)
-        self._request("ca", f"/CN={folder.name}", self.pem, "-x509", "-days", 2)
+                           ("ca.cnf", CONFIG.format(directory=directory))):
+            (directory / name).write_text(text)
+        self._request("ca", f"/CN={directory.name}", self.pem, "-x509", "-days", 2)
 
     def _request(self, name, subject, out, *words, key="ec"):
         kind = {"ec": ("ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"), "rsa": ("rsa:2048",)}
         openssl("req", "-newkey", *kind[key], "-nodes",
-                "-subj", subject, "-keyout", self.folder / f"{name}.key", "-out", out, *words)
+                "-subj", subject, "-keyout", self.directory / f"{name}.key", "-out", out, *words)
 
     def _ca(self, *words):
-        return openssl("ca", "-batch", "-config", self.folder / "ca.cnf", *words)
+        return openssl("ca", "-batch", "-config", self.directory / "ca.cnf", *words)
 
     def issue(self, name, san="DNS:localhost,IP:127.0.0.1", subject=None, dates=None, key="ec"):
         """A certificate for `name`; `dates` are its begin and its end."""
-        cert, request = self.folder / f"{name}.pem", self.folder / f"{name}.csr"
+        cert, request = self.directory / f"{name}.pem", self.directory / f"{name}.csr"
         self._request(name, subject or f"/CN={name}", request, key=key)
-        extensions = self.folder / f"{name}.ext"
+        extensions = self.directory / f"{name}.ext"
         extensions.write_text(f"subjectAltName = {san}\n" if san else "basicConstraints = CA:FALSE")
         times = ("-startdate", dates[0], "-enddate", dates[1]) if dates else ()
         self._ca("-in", request, "-out", cert, "-notext", "-extfile", extensions, *times)
-        return Certificate(cert, self.folder / f"{name}.key")
+        return Certificate(cert, self.directory / f"{name}.key")
 
     def revoke(self, certificate):
         self._ca("-revoke", certificate.cert)
 
     def ocsp(self, certificate, name="ocsp.der", minutes=60):
         """What a responder of this authority says of the certificate now."""
-        request, answer = self.folder / "ocsp.req", self.folder / name
+        request, answer = self.directory / "ocsp.req", self.directory / name
         openssl("ocsp", "-issuer", self.pem, "-cert", certificate.cert, "-no_nonce",
                 "-reqout", request)
-        openssl("ocsp", "-index", self.folder / "index.txt", "-rsigner", self.pem,
-                "-rkey", self.folder / "ca.key", "-CA", self.pem, "-reqin", request,
+        openssl("ocsp", "-index", self.directory / "index.txt", "-rsigner", self.pem,
+                "-rkey", self.directory / "ca.key", "-CA", self.pem, "-reqin", request,
                 "-respout", answer, "-nmin", minutes)
         return answer
 
     def crl(self):
         """The list of those that were revoked until now."""
-        path = self.folder / "crl.pem"
+        path = self.directory / "crl.pem"
         self._ca("-gencrl", "-out", path)
         return path

@@ -44,7 +44,7 @@ def end(process):
 
 
 def ctl_of(one):
-    return Ctl(one.folder / "admin.sock")
+    return Ctl(one.directory / "admin.sock")
 
 
 def dropped(one):

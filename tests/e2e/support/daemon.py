@@ -21,15 +21,15 @@ RUN_TIMEOUT_S = 30
 
 
 class Daemon:
-    def __init__(self, options, wrapper=lambda folder: []):
+    def __init__(self, options, wrapper=lambda directory: []):
         """`wrapper` gives the words of a command that runs the daemon."""
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-e2e-"))
-        self.wrapper = wrapper(self.folder)
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-e2e-"))
+        self.wrapper = wrapper(self.directory)
         self.port = free_port()
         self.options = options
         self.login = None  # What its clients log in with; None: they are anonymous.
         self.process = None
-        self.log = self.folder / "stderr.log"
+        self.log = self.directory / "stderr.log"
         try:
             self.begin()
         except BaseException:
@@ -41,11 +41,11 @@ class Daemon:
 
     def launch(self):
         """Starts the process and waits for nothing."""
-        strict, self.login = strict_options(self.folder, self.options)
+        strict, self.login = strict_options(self.directory, self.options)
         command = [
-            *self.wrapper, DAEMON, f"--data.dir={self.folder / 'data'}",
+            *self.wrapper, DAEMON, f"--data.dir={self.directory / 'data'}",
             f"--listener=mqtt://127.0.0.1:{self.port}",
-            f"--admin.socket={self.folder / 'admin.sock'}", *strict, *self.options
+            f"--admin.socket={self.directory / 'admin.sock'}", *strict, *self.options
         ]
         if not any(option.startswith("--admin.http") for option in self.options):
             command.append("--admin.http=")  # Two of them would want one port.
@@ -63,7 +63,7 @@ class Daemon:
         def listens():
             self.check()
             # The admin socket opens a moment after the listeners.
-            return is_open(self.folder / "admin.sock") and is_listening(self.port)
+            return is_open(self.directory / "admin.sock") and is_listening(self.port)
 
         wait_until(listens, "the daemon to listen", self.text)
         names = {option.partition("=")[0] for option in self.options}
@@ -78,7 +78,7 @@ class Daemon:
 
     def ask_rows(self, command, **arguments):
         """The same for a command that lists rows."""
-        return call(self.folder / "admin.sock", command, arguments)
+        return call(self.directory / "admin.sock", command, arguments)
 
     def stop(self):
         """SIGTERM must end it in order: exit code 0 and nothing alarming said."""
@@ -123,7 +123,7 @@ class Daemon:
         if self.process and self.process.poll() is None:
             self.process.kill()
             self.process.wait()
-        shutil.rmtree(self.folder, ignore_errors=True)
+        shutil.rmtree(self.directory, ignore_errors=True)
 
     def client(self, version=wire.V5):
         return Client(self.port, version, login=self.login)

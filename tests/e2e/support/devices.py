@@ -9,8 +9,8 @@ from support.tls_client import TlsClient
 
 
 class Devices:
-    def __init__(self, folder):
-        self.program = folder / "mbedtls_client"
+    def __init__(self, directory):
+        self.program = directory / "mbedtls_client"
         subprocess.run(["g++", "-o", self.program, SUPPORT / "mbedtls_client.cpp", "-lmbedtls",
                         "-lmbedx509", "-lmbedcrypto"], check=True)
 

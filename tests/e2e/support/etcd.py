@@ -25,7 +25,7 @@ class Etcd:
     def __init__(self, network, quota_bytes=0):
         self.network = network
         self.url = f"http://{address('witness', 'witness')}:{PORT}"
-        self.log = network.folder / "etcd.log"
+        self.log = network.directory / "etcd.log"
         self.quota_bytes = quota_bytes  # 0: etcd's own, 2 GiB.
         self.process = None
         self.start()
@@ -33,7 +33,7 @@ class Etcd:
     def start(self):
         with self.log.open("ab") as log:
             self.process = self.network.popen("witness", [
-                "etcd", "--name", "witness", "--data-dir", str(self.network.folder / "etcd"),
+                "etcd", "--name", "witness", "--data-dir", str(self.network.directory / "etcd"),
                 "--listen-client-urls", self.url, "--advertise-client-urls", self.url,
                 "--listen-peer-urls", PEER, "--initial-advertise-peer-urls", PEER,
                 "--initial-cluster", f"witness={PEER}", "--heartbeat-interval", "20",
@@ -88,13 +88,13 @@ class Etcd:
             assert done.returncode == 0, done
 
     def back_up(self):
-        assert self.ctl("snapshot", "save", str(self.network.folder / "backup")).returncode == 0
+        assert self.ctl("snapshot", "save", str(self.network.directory / "backup")).returncode == 0
 
     def restore(self):
         self.kill()
-        shutil.rmtree(self.network.folder / "etcd")
-        done = self.ctl("snapshot", "restore", str(self.network.folder / "backup"), "--name",
-                        "witness", "--data-dir", str(self.network.folder / "etcd"),
+        shutil.rmtree(self.network.directory / "etcd")
+        done = self.ctl("snapshot", "restore", str(self.network.directory / "backup"), "--name",
+                        "witness", "--data-dir", str(self.network.directory / "etcd"),
                         "--initial-cluster", f"witness={PEER}", "--initial-advertise-peer-urls",
                         PEER)
         assert done.returncode == 0, done

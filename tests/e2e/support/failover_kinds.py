@@ -23,7 +23,7 @@ def end_unit(node):
     """What systemd runs after the daemon's process has ended, as the unit says."""
     for line in (ROOT / "systemd/tandemq.service").read_text().splitlines():
         if line.startswith("ExecStopPost="):
-            command = line.partition("=")[2].replace("%t/tandemq", str(node.run_folder))
+            command = line.partition("=")[2].replace("%t/tandemq", str(node.run_directory))
             subprocess.run(shlex.split(command), check=True)
 
 

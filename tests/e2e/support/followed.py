@@ -68,16 +68,16 @@ class LongLine:
 
 
 class Sites:
-    def __init__(self, folder, *options, delay_s=0, far=(), **how):
+    def __init__(self, directory, *options, delay_s=0, far=(), **how):
         """`delay_s` is how long a byte needs from one site to the other; `far` are options of the
         follower alone."""
         self.doors = {name: free_port() for name in ("a", "b", "far")}
         self.lines = {}
-        self.pair = Pair(folder, *options, own=lambda name: (self.door(name),), **how)
+        self.pair = Pair(directory, *options, own=lambda name: (self.door(name),), **how)
         self.options = (*options, *far)
         if delay_s:
             self.lines = {name: LongLine(self.doors[name], delay_s) for name in "ab"}
-        self.key = folder / "follower.key"
+        self.key = directory / "follower.key"
         self.key.touch(mode=0o600)
         self.key.write_bytes(
             subprocess.check_output([CTL, "pair", "follower-key", self.pair.secret]))

@@ -20,13 +20,13 @@ SUBSCRIPTIONS_MAX = 10_000
 
 
 class Fortress:
-    def __init__(self, folder, config=None):
+    def __init__(self, directory, config=None):
         """With the file `config`, limits.connect_timeout_ms is left to it."""
-        passwords, rules = folder / "passwords", folder / "rules"
+        passwords, rules = directory / "passwords", directory / "rules"
         subprocess.run(["mosquitto_passwd", "-c", "-b", passwords, USER, PASSWORD], check=True,
                        timeout=60)
         rules.write_text(RULES)
-        server = Authority(folder / "authority").issue("server")
+        server = Authority(directory / "authority").issue("server")
         self.open_port, self.tls_port, self.web_port = free_port(), free_port(), free_port()
         self.options = (
             f"--listener=mqtt://0.0.0.0:{self.open_port}",

@@ -33,7 +33,7 @@ class Disk:
     def adopt(self, daemon):
         """Restarts `daemon` with its data on this disk."""
         daemon.stop()
-        data = daemon.folder / "data"
+        data = daemon.directory / "data"
         data.symlink_to(shutil.move(data, self.path / "data"))
         daemon.options = (*daemon.options, "--store.low_bytes=16M", "--store.floor_bytes=2M")
         daemon.begin()

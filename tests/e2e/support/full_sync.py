@@ -26,7 +26,7 @@ def start_with_long_log(pair, bytes_per_s, *options, **how):
     one.await_sync()
     one.standby.await_text("this node is in sync")
     one.standby.kill()
-    shutil.rmtree(one.standby.folder / "data")
+    shutil.rmtree(one.standby.directory / "data")
     filled = fill(one, "bulk", 6000, 1000)
     one.until(lambda: forgotten(one.primary), "the log to be trimmed")
     return one, filled

@@ -25,9 +25,9 @@ SOURCE = "127.0.0.9"
 class Haproxy:
     """Leaves with `with`. `server` are the words of HAProxy about the daemon."""
 
-    def __init__(self, folder, to, server, bind=""):
+    def __init__(self, directory, to, server, bind=""):
         self.port = free_port()
-        file = folder / f"haproxy-{self.port}.cfg"
+        file = directory / f"haproxy-{self.port}.cfg"
         file.write_text(CONFIG.format(port=self.port, to=to, server=server, bind=bind,
                                       source=SOURCE))
         self.process = subprocess.Popen(["haproxy", "-db", "-f", str(file)],

@@ -34,9 +34,9 @@ def scram_line(user, password, salt=b"0123456789abcdef"):
     return f"{user}:$scram-sha-256${ITERATIONS}${'$'.join(parts)}\n"
 
 
-def mosquitto_lines(folder, users):
+def mosquitto_lines(directory, users):
     """The lines that Debian's mosquitto_passwd writes for (user, password, hash)."""
-    path = folder / "mosquitto.passwd"
+    path = directory / "mosquitto.passwd"
     path.touch(mode=0o600)
     for user, password, kind in users:
         subprocess.run(["mosquitto_passwd", "-H", kind, "-b", path, user, password], check=True,

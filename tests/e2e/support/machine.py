@@ -52,24 +52,24 @@ test "$can_kill" || {{ echo 'no cgroup has the file cgroup.kill' >&2; false; }}
 
 
 def debian(suite):
-    """The folder of a Debian on which all machines lay their own changes. Made once, in minutes,
+    """The directory of a Debian on which all machines lay their own changes. Made once, in minutes,
     and again when PACKAGES change."""
-    folder = ROOT / "build/machines" / suite
-    folder.parent.mkdir(parents=True, exist_ok=True)
+    directory = ROOT / "build/machines" / suite
+    directory.parent.mkdir(parents=True, exist_ok=True)
     command = ["mmdebstrap", "--variant=minbase", f"--include={','.join(PACKAGES)}",
-               "--dpkgopt=force-unsafe-io", f"--customize-hook={CUSTOMIZE}", suite, str(folder),
+               "--dpkgopt=force-unsafe-io", f"--customize-hook={CUSTOMIZE}", suite, str(directory),
                "-"]
-    made = folder.with_suffix(".made")
-    with open(folder.with_suffix(".lock"), "w", encoding="utf-8") as lock:
+    made = directory.with_suffix(".made")
+    with open(directory.with_suffix(".lock"), "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not made.exists() or made.read_text() != repr(command):
             made.unlink(missing_ok=True)
-            shutil.rmtree(folder, ignore_errors=True)
+            shutil.rmtree(directory, ignore_errors=True)
             done = subprocess.run(command, input=_archives(suite), capture_output=True, text=True,
                                   check=False)
             assert done.returncode == 0, done.stderr
             made.write_text(repr(command))
-    return folder
+    return directory
 
 
 def _archives(suite):
@@ -88,14 +88,14 @@ class Machine:
         self.network = network
         self.host = host
         self.debian = debian(suite)
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-machine-"))
-        self.cgroups = [tree / self.folder.name for tree in CGROUPS]
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-machine-"))
+        self.cgroups = [tree / self.directory.name for tree in CGROUPS]
         self.process = None
         try:
             for name in ("upper/etc", "work", "root"):
-                (self.folder / name).mkdir(parents=True)
-            (self.folder / "upper/etc/hostname").write_text(f"{host}\n")
-            (self.folder / "upper/etc/hosts").write_text(f"127.0.0.1 localhost\n127.0.1.1 {host}\n")
+                (self.directory / name).mkdir(parents=True)
+            (self.directory / "upper/etc/hostname").write_text(f"{host}\n")
+            (self.directory / "upper/etc/hosts").write_text(f"127.0.0.1 localhost\n127.0.1.1 {host}\n")
             self.boot()
         except BaseException:
             self.close()
@@ -109,7 +109,7 @@ class Machine:
         self.network.plug(self.host)
         self.network.ip(self.host, f"route replace default via {GATEWAY}")
         self.process = subprocess.Popen(
-            ["unshare", "--mount", "sh", "-euc", BOOT, str(self.folder), str(self.debian),
+            ["unshare", "--mount", "sh", "-euc", BOOT, str(self.directory), str(self.debian),
              " ".join(map(str, self.cgroups)), "--register=no", "--keep-unit", "--console=pipe",
              "--link-journal=no", "--resolv-conf=off", "--timezone=off",
              "--capability=CAP_NET_ADMIN", f"--machine={self.host}",
@@ -143,7 +143,7 @@ class Machine:
 
     def close(self):
         self._end()
-        shutil.rmtree(self.folder)
+        shutil.rmtree(self.directory)
 
     # --- commands
 
@@ -180,7 +180,7 @@ class Machine:
         return f"/proc/{self._init()}/root"
 
     def copy(self, source, path):
-        """A file or folder of this host."""
+        """A file or directory of this host."""
         subprocess.run(["cp", "-r", source, self.root() + path], check=True)
 
     def install(self, package=None):
@@ -195,6 +195,6 @@ class Machine:
 
     def text(self):
         """The end of its journal, also when the machine is off."""
-        journal = self.folder / "upper/var/log/journal"
+        journal = self.directory / "upper/var/log/journal"
         return subprocess.run(["journalctl", f"--directory={journal}", "--no-pager", "--lines=100"],
                               capture_output=True, text=True, check=False).stdout

@@ -14,14 +14,14 @@ from support.wait import wait_until
 
 
 class Mosquitto:
-    """Listens on a free port and persists into `folder`. `lines` are further settings."""
+    """Listens on a free port and persists into `directory`. `lines` are further settings."""
 
-    def __init__(self, folder, *lines):
-        self.folder, self.port = folder, free_port()
-        self.conf, self.log = folder / "mosquitto.conf", folder / "mosquitto.log"
+    def __init__(self, directory, *lines):
+        self.directory, self.port = directory, free_port()
+        self.conf, self.log = directory / "mosquitto.conf", directory / "mosquitto.log"
         self.conf.write_text("\n".join([
             f"listener {self.port} 127.0.0.1", "persistence true",
-            f"persistence_location {folder}/", f"user {getpass.getuser()}", *lines]) + "\n")
+            f"persistence_location {directory}/", f"user {getpass.getuser()}", *lines]) + "\n")
         self.start()
 
     def start(self):
@@ -80,9 +80,9 @@ def move_sessions(daemon, mosquitto, sessions, messages=4):
     old.stop()
     one = daemon()
     one.stop()
-    conf = old.folder / "tandemq.conf"
-    conf.write_text(f"data.dir = {one.folder / 'data'}\n")
-    done = subprocess.run([CTL, "import", "mosquitto", f"--db={old.folder / 'mosquitto.db'}",
+    conf = old.directory / "tandemq.conf"
+    conf.write_text(f"data.dir = {one.directory / 'data'}\n")
+    done = subprocess.run([CTL, "import", "mosquitto", f"--db={old.directory / 'mosquitto.db'}",
                            f"--config={conf}"], capture_output=True)
     assert done.returncode == 0, done.stderr
     one.start()

@@ -1,4 +1,4 @@
-"""A folder of tests/data/mosquitto-conf: a mosquitto.conf with its files, and a table of probes.
+"""A directory of tests/data/mosquitto-conf: a mosquitto.conf with its files, and a table of probes.
 
 A line of `probes` is LISTENER USER [KEY=VALUE ...] ACTION ..., and what the report of the import
 says of it behind a `|`, if it fails here and succeeds in Mosquitto. LISTENER is the number of a port
@@ -47,45 +47,45 @@ def encoded(password):
 class Pki:
     """A root, an authority below it that has signed the server, and machines."""
 
-    def __init__(self, folder):
-        root, between = Authority(folder / "root"), Authority(folder / "between")
-        request, extensions = folder / "between.csr", folder / "between.ext"
-        openssl("req", "-new", "-key", between.folder / "ca.key", "-subj", "/CN=between",
+    def __init__(self, directory):
+        root, between = Authority(directory / "root"), Authority(directory / "between")
+        request, extensions = directory / "between.csr", directory / "between.ext"
+        openssl("req", "-new", "-key", between.directory / "ca.key", "-subj", "/CN=between",
                 "-out", request)
         extensions.write_text("basicConstraints = critical,CA:TRUE\n")
         root._ca("-in", request, "-out", between.pem, "-notext", "-extfile", extensions)
-        self.folder, self.trusted = folder, root
+        self.directory, self.trusted = directory, root
         server = between.issue("server")
         chain = between.pem.read_text() + root.pem.read_text()
         for name, text in (("server.pem", server.cert.read_text()),
                            ("full.pem", server.cert.read_text() + between.pem.read_text()),
                            ("server.key", server.key.read_text()), ("chain.pem", chain),
                            ("ca.pem", root.pem.read_text())):
-            (folder / name).write_text(text)
+            (directory / name).write_text(text)
         self.machines = {name: root.issue(name) for name in ("press1", "robot", "revoked")}
-        self.machines["stranger"] = Authority(folder / "others").issue("press1")
+        self.machines["stranger"] = Authority(directory / "others").issue("press1")
         root.revoke(self.machines["revoked"])
-        shutil.copy(root.crl(), folder / "crl.pem")
+        shutil.copy(root.crl(), directory / "crl.pem")
 
 
 class Case:
-    def __init__(self, name, folder, pki):
-        self.source, self.folder, self.pki = DATA / name, folder, pki
-        shutil.copytree(self.source, folder, dirs_exist_ok=True)
+    def __init__(self, name, directory, pki):
+        self.source, self.directory, self.pki = DATA / name, directory, pki
+        shutil.copytree(self.source, directory, dirs_exist_ok=True)
         self.ports = {str(n): free_port() for n in range(1, 5)}
         self.plugins = os.environ.get("MOSQUITTO_PLUGINS", PLUGINS)
-        for path in folder.rglob("*"):
+        for path in directory.rglob("*"):
             if path.is_file():
                 path.write_text(self.filled(path))
                 path.chmod(0o600)
-        self.conf = folder / "mosquitto.conf"
-        lines = (folder / "probes").read_text().splitlines()
+        self.conf = directory / "mosquitto.conf"
+        lines = (directory / "probes").read_text().splitlines()
         self.writer = lines[0].removeprefix("writer ")
         self.probes = lines[1:]
 
     def filled(self, path):
         text = path.read_text()
-        for mark, value in (("DIR", self.folder), ("PKI", self.pki.folder),
+        for mark, value in (("DIR", self.directory), ("PKI", self.pki.directory),
                             ("PLUGINS", self.plugins)):
             text = text.replace(f"@{mark}@", str(value))
         for number, port in self.ports.items():
@@ -144,7 +144,7 @@ class Case:
         if where.startswith("unix:"):
             client.socket = socket.socket(socket.AF_UNIX)
             client.socket.settimeout(TIMEOUT_S)
-            client.socket.connect(str(self.folder / where.removeprefix("unix:")))
+            client.socket.connect(str(self.directory / where.removeprefix("unix:")))
             return client
         plain = socket.create_connection(("127.0.0.1", self.ports[where]), timeout=TIMEOUT_S)
         if not self.uses_tls(where):
@@ -213,13 +213,13 @@ class Case:
 
     def ask_mosquitto(self, program=MOSQUITTO):
         text = self.conf.read_text()
-        own = self.folder / "own.conf"
+        own = self.directory / "own.conf"
         own.write_text(text if "\nuser " in text else f"user {getpass.getuser()}\n" + text)
-        with (self.folder / "mosquitto.err").open("wb") as log:
+        with (self.directory / "mosquitto.err").open("wb") as log:
             process = subprocess.Popen([program, "-c", str(own)], stdout=log, stderr=log)
         try:
             wait_until(lambda: process.poll() is not None or self.listens(), "Mosquitto to listen")
-            assert process.poll() is None, (self.folder / "mosquitto.err").read_text()
+            assert process.poll() is None, (self.directory / "mosquitto.err").read_text()
             return self.answers()
         finally:
             process.kill()
@@ -227,5 +227,5 @@ class Case:
 
     def listens(self):
         """All ports that the configuration names."""
-        text = "".join(path.read_text() for path in self.folder.rglob("*.conf"))
+        text = "".join(path.read_text() for path in self.directory.rglob("*.conf"))
         return all(is_listening(port) for port in self.ports.values() if str(port) in text)

@@ -104,7 +104,7 @@ class Network:
         require(NETWORK_NAMESPACES)
         self.wrapper = wrapper
         self.prefix = f"tandemq-{os.getpid()}-{next(_numbers)}"
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-netns-"))
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-netns-"))
         self.namespaces = []
         self.processes = []
         self.cuts = {}  # (receiver, network) to {sender: percent}
@@ -275,7 +275,7 @@ class Network:
             if os.path.exists(self._file(host)))
         self.namespaces.clear()
         self.processes.clear()
-        shutil.rmtree(self.folder, ignore_errors=True)
+        shutil.rmtree(self.directory, ignore_errors=True)
 
     def pids(self, *hosts):
         """The processes on these hosts. This test has started all of them."""
@@ -289,17 +289,17 @@ class Network:
 
 class Keepalived:
     """keepalived of one node, with etc/keepalived.conf.NODE; its role and claim files stand in
-    `run_folder`. VRRP only, in the foreground, with pid files of its own."""
+    `run_directory`. VRRP only, in the foreground, with pid files of its own."""
 
-    def __init__(self, network, host, run_folder):
+    def __init__(self, network, host, run_directory):
         self.network = network
         self.host = host
-        self.run_folder = run_folder
+        self.run_directory = run_directory
         self.process = None
-        self.log = network.folder / f"keepalived-{host}.log"
-        self.config = network.folder / f"keepalived-{host}.conf"
+        self.log = network.directory / f"keepalived-{host}.log"
+        self.config = network.directory / f"keepalived-{host}.conf"
         text = (ROOT / f"etc/keepalived.conf.{host}").read_text()
-        for shipped, ours in (("/run/tandemq", str(run_folder)), ("eth0", "clients")):
+        for shipped, ours in (("/run/tandemq", str(run_directory)), ("eth0", "clients")):
             assert shipped in text, f"etc/keepalived.conf.{host} has no {shipped}"
             text = text.replace(shipped, ours)
         self.config.write_text(text)
@@ -332,42 +332,42 @@ class Keepalived:
         self.process.kill()
         self.process.wait()
         # The next one takes an orphan that nobody has reaped yet for one that runs.
-        for file in self.network.folder.glob(f"{self.config.name}.*pid"):
+        for file in self.network.directory.glob(f"{self.config.name}.*pid"):
             file.unlink()
 
     def text(self):
         return self.log.read_text(errors="replace") if self.log.exists() else ""
 
 
-def say(folder, name, text):
+def say(directory, name, text):
     """As the daemon does: by rename."""
-    folder.mkdir(exist_ok=True)
-    (folder / f"{name}.new").write_text(text)
-    (folder / f"{name}.new").rename(folder / name)
+    directory.mkdir(exist_ok=True)
+    (directory / f"{name}.new").write_text(text)
+    (directory / f"{name}.new").rename(directory / name)
 
 
 class NetNode(Node):
     """A node of a pair whose daemon runs on the host of its name, and serves there on every
-    address. It writes its role and claim files into `run_folder`. `wrapper` stands before its
+    address. It writes its role and claim files into `run_directory`. `wrapper` stands before its
     command; on a `small_disk` its data.dir is one of so many bytes, that ends with it."""
 
     def __init__(self, network, name, options, wrapper=(), small_disk=0):
         self.name = name
         self.is_away = False
         self.network = network
-        self.run_folder = network.folder / f"run-{name}"
-        self.run_folder.mkdir()
+        self.run_directory = network.directory / f"run-{name}"
+        self.run_directory.mkdir()
         mount = f'mkdir -p "$0" && mount -t tmpfs -o size={small_disk} tmpfs "$0" && exec "$@"'
-        disk = lambda folder: (["unshare", "--mount", "sh", "-c", mount, str(folder / "data")]
+        disk = lambda directory: (["unshare", "--mount", "sh", "-c", mount, str(directory / "data")]
                                if small_disk else [])
         Daemon.__init__(self, (f"--node.id={name}", f"--listener=mqtt://0.0.0.0:{MQTT_PORT}",
-                               f"--vip.role_file={self.run_folder}/role",
-                               f"--vip.claim_file={self.run_folder}/claim",
+                               f"--vip.role_file={self.run_directory}/role",
+                               f"--vip.claim_file={self.run_directory}/claim",
                                f"--vip.address={VIP}", *options),
-                        wrapper=lambda folder: [*network.words(name), *wrapper, *disk(folder)])
+                        wrapper=lambda directory: [*network.words(name), *wrapper, *disk(directory)])
 
     def may_hold_vip(self):
-        return (self.run_folder / "role").read_text() == "1\n"
+        return (self.run_directory / "role").read_text() == "1\n"
 
     def fill_disk(self, free):
         """Leaves so many bytes of a small disk. Its mount is to be seen by the daemon alone."""
@@ -390,7 +390,7 @@ class NetPair(Pair):
         self.network = network
         self.policy = policy
         self.tries_both = False
-        self.secret = write_secret(network.folder / "secret")
+        self.secret = write_secret(network.directory / "secret")
         self.nodes = []
         self.keepalived = {}
         try:
@@ -404,7 +404,7 @@ class NetPair(Pair):
                     f"--failover.policy={policy}", *timing(options),
                     *(paths if second_path else ()), *options),
                     wrapper, (small_disks or {}).get(name, 0)))
-                self.keepalived[name] = Keepalived(network, name, self.nodes[-1].run_folder)
+                self.keepalived[name] = Keepalived(network, name, self.nodes[-1].run_directory)
                 self.keepalived[name].start()
         except BaseException:
             self.remove()
@@ -530,7 +530,7 @@ class NetPair(Pair):
     def return_host(self, node):
         """As after a boot: without the virtual IP, and with an empty runtime directory."""
         self.network.forget_vip(node.name)
-        for file in node.run_folder.iterdir():
+        for file in node.run_directory.iterdir():
             file.unlink()
         self.network.plug(node.name)
         self.keepalived[node.name].start()

@@ -61,9 +61,9 @@ def built_package(name="tandemq"):
     return package
 
 
-def with_epoch(package, epoch, folder):
+def with_epoch(package, epoch, directory):
     """The same package with a higher version."""
-    raw, made = folder / f"epoch{epoch}", folder / f"epoch{epoch}.deb"
+    raw, made = directory / f"epoch{epoch}", directory / f"epoch{epoch}.deb"
     subprocess.run(["dpkg-deb", "--raw-extract", package, raw], check=True)
     control = raw / "DEBIAN/control"
     control.write_text(control.read_text().replace("\nVersion: ", f"\nVersion: {epoch}:"))

@@ -10,7 +10,7 @@
 
 namespace {
 
-constexpr unsigned long kPatienceMs = 20'000;
+constexpr unsigned long kTimeoutMs = 20'000;
 
 void check(int result, const char* what) {
   if (result == MQTTCLIENT_SUCCESS || result == MQTTCLIENT_TOPICNAME_TRUNCATED) return;
@@ -24,14 +24,14 @@ void publish(MQTTClient client, const std::string& topic, const char* payload, i
   check(MQTTClient_publish(client, topic.c_str(), static_cast<int>(std::strlen(payload)), payload,
                            qos, retained ? 1 : 0, &token),
         "publish");
-  if (qos > 0) check(MQTTClient_waitForCompletion(client, token, kPatienceMs), "acknowledgement");
+  if (qos > 0) check(MQTTClient_waitForCompletion(client, token, kTimeoutMs), "acknowledgement");
 }
 
 void take(MQTTClient client) {
   char* topic = nullptr;
   int size = 0;
   MQTTClient_message* message = nullptr;
-  check(MQTTClient_receive(client, &topic, &size, &message, kPatienceMs), "receive");
+  check(MQTTClient_receive(client, &topic, &size, &message, kTimeoutMs), "receive");
   if (message == nullptr) check(MQTTCLIENT_FAILURE, "a message that has not come");
   std::printf("%.*s q%d r%d\n", message->payloadlen, static_cast<const char*>(message->payload),
               message->qos, message->retained);

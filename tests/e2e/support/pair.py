@@ -82,7 +82,7 @@ class Node(Daemon):
         self.is_away = True
 
     def ctl(self, *words):
-        return subprocess.run([CTL, f"--socket={self.folder / 'admin.sock'}", "--json", *words],
+        return subprocess.run([CTL, f"--socket={self.directory / 'admin.sock'}", "--json", *words],
                               capture_output=True, text=True, timeout=PATIENCE_S)
 
     def status(self):
@@ -99,7 +99,7 @@ class Node(Daemon):
         return sum(text in line for line in self.log.read_text(errors="replace").splitlines())
 
     def data(self, name):
-        return self.folder / "data" / name
+        return self.directory / "data" / name
 
     def rss_mb(self):
         with open(f"/proc/{self.process.pid}/status", encoding="ascii") as status:
@@ -132,7 +132,7 @@ class Node(Daemon):
 
 
 class Pair:
-    def __init__(self, folder, *options, mode="written", policy="manual", peer_ports=None,
+    def __init__(self, directory, *options, mode="written", policy="manual", peer_ports=None,
                  timing=long_timeouts, own=lambda name: ()):
         """`peer_ports` makes of the ports of a and b those at which they reach each other, if there
         is something in between. Unless `policy` says otherwise the test is who decides. `timing`
@@ -140,7 +140,7 @@ class Pair:
         self.policy = policy
         self.tries_both = False
         self._luck = random.Random(0)
-        self.secret = write_secret(folder / "secret")
+        self.secret = write_secret(directory / "secret")
         self.listen_ports = [free_port(), free_port()]
         reach = peer_ports(self.listen_ports) if peer_ports else self.listen_ports[::-1]
         self.nodes = []

@@ -54,11 +54,11 @@ class Postgres:
         is_root = os.getuid() == 0  # The server refuses to run as root.
         if is_root:
             require(OTHER_USER)
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-pg-"))
-        self.folder.chmod(0o755)
-        self.data, self.log, self.port = self.folder / "data", self.folder / "log", free_port()
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-pg-"))
+        self.directory.chmod(0o755)
+        self.data, self.log, self.port = self.directory / "data", self.directory / "log", free_port()
         self.data.mkdir(0o700)
-        self.small_disk = self.folder / "small"
+        self.small_disk = self.directory / "small"
         self.small_disk.mkdir()
         root, self.user = UNPACKED, {}
         if is_root:
@@ -78,7 +78,7 @@ class Postgres:
 
     def _copy_programs(self):
         """Another user may be unable to enter the repository, for example below /root."""
-        root = self.folder / "root"
+        root = self.directory / "root"
         for part in ("usr/lib/postgresql", "usr/share/postgresql", LIBRARIES):
             shutil.copytree(UNPACKED / part, root / part, symlinks=True,
                             ignore=shutil.ignore_patterns("bitcode", "libLLVM*", "man"))
@@ -138,22 +138,22 @@ class Postgres:
     def remove(self):
         self.process.send_signal(signal.SIGQUIT)  # SIGKILL would leave its shared memory behind.
         self.process.wait(TIMEOUT_S)
-        shutil.rmtree(self.folder)
+        shutil.rmtree(self.directory)
 
 
 class Sink:
     """As it runs beside a broker; `lines` are further settings."""
 
-    def __init__(self, folder, broker_port, postgres, *lines, password=PASSWORD):
-        self.folder = folder
-        folder.mkdir(exist_ok=True)
-        self.log, self.password_file = folder / "sink.log", folder / "password"
+    def __init__(self, directory, broker_port, postgres, *lines, password=PASSWORD):
+        self.directory = directory
+        directory.mkdir(exist_ok=True)
+        self.log, self.password_file = directory / "sink.log", directory / "password"
         self.password_file.write_text(password + "\n")
         if not any(line.startswith("broker.user") for line in lines):
-            (folder / "broker.password").write_text(f"{profile.PASSWORD}\n")
+            (directory / "broker.password").write_text(f"{profile.PASSWORD}\n")
             lines += (f"broker.user = {profile.USER}",
-                      f"broker.password_file = {folder / 'broker.password'}")
-        self.conf = folder / "sink.conf"
+                      f"broker.password_file = {directory / 'broker.password'}")
+        self.conf = directory / "sink.conf"
         self.conf.write_text("\n".join([
             f"broker = mqtt://127.0.0.1:{broker_port}",
             f"database = host=127.0.0.1 port={postgres.port} dbname=plant user=sink",

@@ -35,9 +35,9 @@ def switch_off():
     wire.logs_in = False
 
 
-def strict_options(folder, options):
+def strict_options(directory, options):
     """Returns the options that the profile adds to the test's `options`, and the login that clients
-    then use, or None. Writes the password file and the ACL file into `folder`."""
+    then use, or None. Writes the password file and the ACL file into `directory`."""
     own = _settings_in(options)
     if not wire.logs_in:
         return [] if own.intersection(ACCESS_SETTINGS) else [OPEN], None
@@ -52,7 +52,7 @@ def strict_options(folder, options):
     if "auth.trust" not in own:
         added += [f"--auth.trust={role} user {USER}" for role in ("bridge", "sink")]
     for setting, name, text in (("password_file", "passwd", PASSWORDS), ("acl_file", "acl", RULES)):
-        path = folder / name
+        path = directory / name
         if not path.exists():  # A restart keeps the changes of the test.
             path.touch(0o600)
             path.write_text(text)
@@ -62,7 +62,7 @@ def strict_options(folder, options):
 
 def add_rules(one, rules):
     """Appends lines to the profile's ACL of a running daemon, and waits until they are in force."""
-    with (one.folder / "acl").open("a") as acl:
+    with (one.directory / "acl").open("a") as acl:
         acl.write(rules + "\n")
     reload(one)
 

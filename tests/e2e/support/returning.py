@@ -31,8 +31,8 @@ def mqttjs(port, login, version):
 class Subscriber:
     """Runs a command that prints the payloads of TOPIC. Ends with `with`."""
 
-    def __init__(self, folder, command):
-        self.output = folder / unique("subscriber")
+    def __init__(self, directory, command):
+        self.output = directory / unique("subscriber")
         with self.output.open("wb") as output:
             self.process = subprocess.Popen(list(map(str, command)), stdout=output, stderr=output)
 

@@ -53,9 +53,9 @@ class Site:
 
     def __init__(self, name, network):
         self.name = name
-        file = network.folder / "bridges.conf"
+        file = network.directory / "bridges.conf"
         file.write_text("\n".join([f"[{name}]", f"address = mqtt://{GATEWAY}:{FORWARDED_PORT}",
-                                   f"topic = {name}/# both 2", *login_lines(network.folder), ""]))
+                                   f"topic = {name}/# both 2", *login_lines(network.directory), ""]))
         self.pair = serving_pair(network, f"--bridge.file={file}", policy="gateway")
 
     def bridge(self):

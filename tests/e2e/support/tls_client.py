@@ -50,8 +50,8 @@ class TlsClient(Client):
 class Door:
     """A listener with TLS, its authority and its certificate."""
 
-    def __init__(self, folder, **parameters):
-        self.authority = Authority(folder / "authority")
+    def __init__(self, directory, **parameters):
+        self.authority = Authority(directory / "authority")
         self.server = self.authority.issue("server")
         self.port = free_port()
         self.parameters = {"cert": self.server.cert, "key": self.server.key, **parameters}

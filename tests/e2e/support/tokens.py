@@ -44,9 +44,9 @@ def raw_signature(der):
 class Key:
     """A key pair of openssl, or the secret."""
 
-    def __init__(self, folder, alg, kid=None):
+    def __init__(self, directory, alg, kid=None):
         self.alg, self.kid = alg, kid or alg
-        self.path = folder / f"{unique('key')}.pem"
+        self.path = directory / f"{unique('key')}.pem"
         if alg != "HS256":
             openssl("genpkey", *ALGORITHMS[alg], "-out", self.path)
 

@@ -79,9 +79,9 @@ def _renumber_and_restart(pair):
 
 
 def _recreate_run_directory(pair):
-    folder = pair.standby.run_folder
-    shutil.rmtree(folder.rename(folder.with_name("old-run")))
-    folder.mkdir()
+    directory = pair.standby.run_directory
+    shutil.rmtree(directory.rename(directory.with_name("old-run")))
+    directory.mkdir()
 
 
 def _take_port(pair):
@@ -155,10 +155,10 @@ def seeing_keepalived_conf(network):
     """Returns a wrapper with which each daemon finds keepalived.conf where the package has it."""
     require(OVERLAYS)
     for host in "ab":
-        etc = network.folder / network.name(host)
+        etc = network.directory / network.name(host)
         (etc / "tandemq").mkdir(parents=True)
-        (etc / "tandemq/keepalived.conf").symlink_to(network.folder / f"keepalived-{host}.conf")
-    mount = f"mount -t overlay -o lowerdir={network.folder}/$(ip netns identify):/etc overlay /etc"
+        (etc / "tandemq/keepalived.conf").symlink_to(network.directory / f"keepalived-{host}.conf")
+    mount = f"mount -t overlay -o lowerdir={network.directory}/$(ip netns identify):/etc overlay /etc"
     return ("unshare", "--mount", "sh", "-c", f'{mount} && exec "$@"', "sh")
 
 

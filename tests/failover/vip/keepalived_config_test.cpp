@@ -92,7 +92,7 @@ TEST_CASE("virtual addresses of the other family stand in a block of their own")
   CHECK(keepalived_config(node_a()).value().find("excluded") == std::string::npos);
 }
 
-TEST_CASE("the folders of both files are made, each once") {
+TEST_CASE("the directories of both files are made, each once") {
   KeepalivedConfig config = node_a();
   config.claim_file = "/run/other/claim";
   CHECK(has_line(keepalived_config(config).value(),

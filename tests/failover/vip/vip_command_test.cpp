@@ -16,11 +16,11 @@ namespace {
 namespace fs = std::filesystem;
 
 using Deed = VipCommand::Deed;
-using tests::TempFolder;
+using tests::TempDirectory;
 
 // A script that says what it was told; told to fail, it fails.
-std::vector<std::string> script_in(const TempFolder& folder) {
-  const std::string path = folder.path() + "/move";
+std::vector<std::string> script_in(const TempDirectory& directory) {
+  const std::string path = directory.path() + "/move";
   std::ofstream(path) << "#!/bin/sh\necho \"$@\"\n[ \"$1\" != fail ]\n";
   fs::permissions(path, fs::perms::owner_all);
   return {path};
@@ -29,14 +29,15 @@ std::vector<std::string> script_in(const TempFolder& folder) {
 }  // namespace
 
 TEST_CASE("vip.command is told take or release, and the address") {
-  const TempFolder folder;
+  const TempDirectory directory;
   asio::io_context io;
   std::vector<std::string> said;
-  VipCommand command(io, script_in(folder), {"192.0.2.10"}, [&](Deed deed, const CommandEnd& end) {
-    CHECK(end.succeeded);
-    said.push_back(std::string(name_of(deed)) + ": " + end.output);
-    if (deed == Deed::take) command.run(Deed::release);
-  });
+  VipCommand command(io, script_in(directory), {"192.0.2.10"},
+                     [&](Deed deed, const CommandEnd& end) {
+                       CHECK(end.succeeded);
+                       said.push_back(std::string(name_of(deed)) + ": " + end.output);
+                       if (deed == Deed::take) command.run(Deed::release);
+                     });
   command.run(Deed::take);
   CHECK(command.is_busy());
   io.run();
@@ -46,11 +47,11 @@ TEST_CASE("vip.command is told take or release, and the address") {
 }
 
 TEST_CASE("what is asked for while vip.command runs comes after it, and only the last of it") {
-  const TempFolder folder;
+  const TempDirectory directory;
   asio::io_context io;
   std::vector<Deed> done;
   std::vector<bool> busy;
-  VipCommand command(io, script_in(folder), {"192.0.2.10"}, [&](Deed deed, const CommandEnd&) {
+  VipCommand command(io, script_in(directory), {"192.0.2.10"}, [&](Deed deed, const CommandEnd&) {
     done.push_back(deed);
     busy.push_back(command.is_busy());
   });
@@ -64,9 +65,9 @@ TEST_CASE("what is asked for while vip.command runs comes after it, and only the
 }
 
 TEST_CASE("a vip.command that fails is told, and the next one runs all the same") {
-  const TempFolder folder;
+  const TempDirectory directory;
   asio::io_context io;
-  std::vector<std::string> words = script_in(folder);
+  std::vector<std::string> words = script_in(directory);
   words.emplace_back("fail");
   std::vector<std::string> ends;
   VipCommand command(io, words, {"192.0.2.10"}, [&](Deed, const CommandEnd& end) {
@@ -82,8 +83,8 @@ TEST_CASE("a vip.command that fails is told, and the next one runs all the same"
 }
 
 TEST_CASE("a take that fails is repeated until it succeeds") {
-  const TempFolder folder;
-  const std::vector<std::string> words = script_in(folder);
+  const TempDirectory directory;
+  const std::vector<std::string> words = script_in(directory);
   std::ofstream(words[0]) << "#!/bin/sh\necho >> \"$0.runs\"\n[ $(wc -l < \"$0.runs\") = 3 ]\n";
   asio::io_context io;
   std::vector<bool> results;
@@ -95,8 +96,8 @@ TEST_CASE("a take that fails is repeated until it succeeds") {
 }
 
 TEST_CASE("a release ends the repeats of a take, and is not repeated itself") {
-  const TempFolder folder;
-  std::vector<std::string> words = script_in(folder);
+  const TempDirectory directory;
+  std::vector<std::string> words = script_in(directory);
   words.emplace_back("fail");
   asio::io_context io;
   std::vector<Deed> done;
@@ -110,15 +111,16 @@ TEST_CASE("a release ends the repeats of a take, and is not repeated itself") {
 }
 
 TEST_CASE("who hears of the end of vip.command may let go of it") {
-  const TempFolder folder;
+  const TempDirectory directory;
   asio::io_context io;
   std::unique_ptr<VipCommand> command;
   int ends = 0;
-  command = std::make_unique<VipCommand>(
-      io, script_in(folder), std::vector<std::string>{"192.0.2.10"}, [&](Deed, const CommandEnd&) {
-        ++ends;
-        command.reset();
-      });
+  command =
+      std::make_unique<VipCommand>(io, script_in(directory), std::vector<std::string>{"192.0.2.10"},
+                                   [&](Deed, const CommandEnd&) {
+                                     ++ends;
+                                     command.reset();
+                                   });
   command->run(Deed::take);
   command->run(Deed::release);
   io.run();

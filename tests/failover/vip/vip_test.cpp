@@ -14,7 +14,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-using tests::TempFolder;
+using tests::TempDirectory;
 
 std::string content_of(const std::string& path) {
   std::ifstream file(path);
@@ -27,8 +27,8 @@ ino_t inode_of(const std::string& path) {
   return status.st_ino;
 }
 
-VipConfig files_in(const TempFolder& folder) {
-  return {folder.path() + "/role", folder.path() + "/claim", ""};
+VipConfig files_in(const TempDirectory& directory) {
+  return {directory.path() + "/role", directory.path() + "/claim", ""};
 }
 
 std::string error_of(const VipConfig& config) {
@@ -43,8 +43,8 @@ bool is_here(const std::string& address) {
 }  // namespace
 
 TEST_CASE("who opens a Vip takes its claim back, and leaves an address that is held where it is") {
-  const TempFolder folder;
-  const VipConfig config = files_in(folder);
+  const TempDirectory directory;
+  const VipConfig config = files_in(directory);
   std::ofstream(config.role_file) << "1\n";
   std::ofstream(config.claim_file) << "50\n";
   CHECK(Vip::open(config).value().says_held());
@@ -59,8 +59,8 @@ TEST_CASE("who opens a Vip takes its claim back, and leaves an address that is h
 }
 
 TEST_CASE("at its end a process says 0 when the address is gone") {
-  const TempFolder folder;
-  VipConfig config = files_in(folder);
+  const TempDirectory directory;
+  VipConfig config = files_in(directory);
   config.address = "192.0.2.10";  // Of the documentation; no machine has it.
   leave_address(config);
   CHECK_FALSE(fs::exists(config.role_file));
@@ -70,8 +70,8 @@ TEST_CASE("at its end a process says 0 when the address is gone") {
 }
 
 TEST_CASE("role and claim are said in their files, each in its own") {
-  const TempFolder folder;
-  const VipConfig config = files_in(folder);
+  const TempDirectory directory;
+  const VipConfig config = files_in(directory);
   Vip vip = Vip::open(config).value();
   REQUIRE(vip.set_role(true).has_value());
   CHECK(content_of(config.role_file) == "1\n");
@@ -85,20 +85,20 @@ TEST_CASE("role and claim are said in their files, each in its own") {
 }
 
 TEST_CASE("a role file is replaced, never written in its place, and leaves nothing beside it") {
-  const TempFolder folder;
-  const VipConfig config = files_in(folder);
+  const TempDirectory directory;
+  const VipConfig config = files_in(directory);
   Vip vip = Vip::open(config).value();
-  const std::string kept = folder.path() + "/kept";
+  const std::string kept = directory.path() + "/kept";
   fs::create_hard_link(config.role_file, kept);
   REQUIRE(vip.set_role(true).has_value());
   CHECK(content_of(kept) == "0\n");  // What a reader has open does not change under it.
   CHECK(inode_of(kept) != inode_of(config.role_file));
-  CHECK(std::distance(fs::directory_iterator(folder.path()), fs::directory_iterator{}) == 3);
+  CHECK(std::distance(fs::directory_iterator(directory.path()), fs::directory_iterator{}) == 3);
 }
 
 TEST_CASE("a role file that somebody removed comes back with the next word") {
-  const TempFolder folder;
-  const VipConfig config = files_in(folder);
+  const TempDirectory directory;
+  const VipConfig config = files_in(directory);
   Vip vip = Vip::open(config).value();
   REQUIRE(vip.set_role(true).has_value());
   fs::remove(config.role_file);
@@ -107,9 +107,9 @@ TEST_CASE("a role file that somebody removed comes back with the next word") {
 }
 
 TEST_CASE("a role file is not written through a link that waits at its temporary name") {
-  const TempFolder folder;
-  const VipConfig config = files_in(folder);
-  const std::string victim = folder.path() + "/victim";
+  const TempDirectory directory;
+  const VipConfig config = files_in(directory);
+  const std::string victim = directory.path() + "/victim";
   std::ofstream(victim) << "precious";
   fs::create_symlink(victim, config.role_file + ".new");
   CHECK_FALSE(Vip::open(config).has_value());
@@ -124,22 +124,23 @@ TEST_CASE("a Vip without files says nothing and is content") {
 }
 
 TEST_CASE("a wrong vip setting is named in one line that says what to do") {
-  const TempFolder folder;
+  const TempDirectory directory;
   const auto says = [](const VipConfig& config, const std::string& words) {
     const std::string error = error_of(config);
     CHECK_MESSAGE(error.find(words) != std::string::npos, error);
     CHECK(error.find('\n') == std::string::npos);
   };
-  const std::string missing = folder.path() + "/missing";
+  const std::string missing = directory.path() + "/missing";
   says({missing + "/role", "", ""},
-       "vip.role_file = '" + missing + "/role': there is no folder " + missing + "; make it");
+       "vip.role_file = '" + missing + "/role': there is no directory " + missing + "; make it");
   says({"", missing + "/claim", ""}, "vip.claim_file = '" + missing);
   says({"role", "", ""}, "vip.role_file = 'role': expected a whole path");
-  says({folder.path() + "/role", folder.path() + "/role", ""}, "vip.role_file is the same file");
-  const std::string taken = folder.path() + "/taken";
-  fs::create_directory(taken);  // Where a file shall be: root could write to any folder.
+  says({directory.path() + "/role", directory.path() + "/role", ""},
+       "vip.role_file is the same file");
+  const std::string taken = directory.path() + "/taken";
+  fs::create_directory(taken);  // Where a file shall be: root could write to any directory.
   says({taken, "", ""}, "it cannot be written: ");
-  says({taken, "", ""}, "let the user of tandemqd write to " + folder.path());
+  says({taken, "", ""}, "let the user of tandemqd write to " + directory.path());
   for (const char* address : {"broker", "192.0.2", "192.0.2.10/33", "192.0.2.10/", "192.0.2.10/a",
                               "2001:db8::10/129", "/24"})
     says({"", "", address}, std::string("vip.address = '") + address + "': expected an IPv4 or");

@@ -19,18 +19,18 @@ class Bed {
   // What keepalived reads: the role and the claim.
   [[nodiscard]] std::string files() const { return content_of("role") + " " + content_of("claim"); }
 
-  tests::TempFolder folder;
+  tests::TempDirectory directory;
   Instant now{1'000'000};
   std::vector<LogLine> lines;
   asio::io_context io;
   VirtualIp ip{io,
-               {folder.path() + "/role", folder.path() + "/claim", ""},
+               {directory.path() + "/role", directory.path() + "/claim", ""},
                {},
                {[this] { return now; }, [this](const LogLine& line) { lines.push_back(line); }}};
 
  private:
   [[nodiscard]] std::string content_of(const char* name) const {
-    std::ifstream file(folder.path() + "/" + name);
+    std::ifstream file(directory.path() + "/" + name);
     std::string text;
     std::getline(file, text);
     return text;

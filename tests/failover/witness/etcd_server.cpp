@@ -56,20 +56,20 @@ void EtcdServer::start() {
   while (!is_healthy()) {
     check_alive();
     REQUIRE_MESSAGE(std::chrono::steady_clock::now() < deadline,
-                    "etcd does not become healthy: ", text_of(folder_.path() + "/log"));
+                    "etcd does not become healthy: ", text_of(directory_.path() + "/log"));
     ::poll(nullptr, 0, kLook_ms);
   }
 }
 
 void EtcdServer::spawn() {
   const std::string peer = url_of("http", peer_connector_);
-  const std::string log = folder_.path() + "/log";
+  const std::string log = directory_.path() + "/log";
   // The fastest election and hashes that it has: a test waits for them.
   std::vector<std::string> arguments = {"etcd",
                                         "--name",
                                         "test",
                                         "--data-dir",
-                                        folder_.path() + "/data",
+                                        directory_.path() + "/data",
                                         "--listen-client-urls",
                                         url_,
                                         "--advertise-client-urls",
@@ -114,7 +114,7 @@ void EtcdServer::check_alive() {
   pid_ = -1;
   REQUIRE_MESSAGE(!(WIFEXITED(status) && WEXITSTATUS(status) == kNotInstalled),
                   "etcd is not in PATH: `make check` takes it from build/tools/bin");
-  FAIL("etcd has ended: ", text_of(folder_.path() + "/log"));
+  FAIL("etcd has ended: ", text_of(directory_.path() + "/log"));
 }
 
 bool EtcdServer::is_healthy() const {

@@ -1,6 +1,6 @@
 // EtcdServer: a real etcd as a child process, for tests: alone, on free ports of the loopback, with
-// its data in a folder of its own. It ends with the object, and with the test program too. If etcd
-// is not installed, the test fails and says so.
+// its data in a directory of its own. It ends with the object, and with the test program too. If
+// etcd is not installed, the test fails and says so.
 #pragma once
 
 #include "config/config.hpp"
@@ -36,7 +36,7 @@ class EtcdServer {
   [[nodiscard]] bool is_healthy() const;
   void check_alive();
 
-  TempFolder folder_;
+  TempDirectory directory_;
   ReplicationConfig certificates_;
   std::uint16_t port_ = 0;
   std::uint16_t peer_connector_ = 0;

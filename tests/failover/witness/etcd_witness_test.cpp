@@ -22,11 +22,11 @@ namespace {
 using tests::Authority;
 using tests::EtcdServer;
 using tests::FakeHttpServer;
-using tests::TempFolder;
+using tests::TempDirectory;
 using Clock = std::chrono::steady_clock;
 using Urls = std::vector<std::string>;
 
-constexpr std::chrono::seconds kPatience{20};
+constexpr std::chrono::seconds kTimeout{20};
 
 WitnessRecord record_of(const std::string& node, std::uint64_t counter) {
   return first_record({node, 1, "boot"}, {counter, 1}, ReplicationMode::written);
@@ -57,10 +57,10 @@ struct Lab {
   std::unique_ptr<Witness> connect(const Urls& urls) { return connect(config_of(urls)); }
 
   void run_until(const std::function<bool()>& is_done) {
-    const auto deadline = Clock::now() + kPatience;
+    const auto deadline = Clock::now() + kTimeout;
     while (!is_done() && Clock::now() < deadline) {
       io.restart();
-      io.run_one_for(kPatience);
+      io.run_one_for(kTimeout);
     }
     REQUIRE(is_done());
   }
@@ -273,9 +273,9 @@ TEST_CASE("etcd with users wants the right one, and a lost token is fetched anew
 }
 
 TEST_CASE("over TLS etcd and the witness prove themselves, or nothing is known") {
-  const TempFolder folder;
-  const Authority authority(folder.path(), "authority");
-  const Authority stranger(folder.path(), "stranger");
+  const TempDirectory directory;
+  const Authority authority(directory.path(), "authority");
+  const Authority stranger(directory.path(), "stranger");
   const EtcdServer etcd(authority.issue("localhost"));
   const ReplicationConfig files = authority.issue("witness");
   Lab lab;

@@ -64,9 +64,9 @@ void MemoryWitness::clean() {
   });
 }
 
-WitnessOutcome MemoryWitness::carry_out(const Request& request) {
+WitnessOutcome MemoryWitness::execute(const Request& request) {
   if (!request.expects) return WitnessDone{entry_};
-  if (request.struck) return carry_out_strike(request);
+  if (request.struck) return execute_strike(request);
   if (full_) return WitnessUnknown{"it is full", 0, true};
   if (*request.expects != entry_.revision) return WitnessConflict{entry_};
   entry_ = {request.record, ++revision_};
@@ -74,7 +74,7 @@ WitnessOutcome MemoryWitness::carry_out(const Request& request) {
   return WitnessDone{entry_};
 }
 
-WitnessOutcome MemoryWitness::carry_out_strike(const Request& request) {
+WitnessOutcome MemoryWitness::execute_strike(const Request& request) {
   if (!has_heir_ || *request.expects != entry_.revision) return WitnessConflict{entry_};
   entry_ = {without(*request.struck, *entry_.record), ++revision_};
   has_heir_ = false;
@@ -85,7 +85,7 @@ void MemoryWitness::arrive(const std::string& node) {
   if (stalled_) return;
   for (Request& request : requests_)
     if (request.node == node && !request.lost && !request.outcome)
-      request.outcome = carry_out(request);
+      request.outcome = execute(request);
   clean();
 }
 

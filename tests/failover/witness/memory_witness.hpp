@@ -59,8 +59,8 @@ class MemoryWitness {
   void send(Request request);
   void forget(std::uint64_t port);
   void clean();
-  WitnessOutcome carry_out(const Request& request);
-  WitnessOutcome carry_out_strike(const Request& request);
+  WitnessOutcome execute(const Request& request);
+  WitnessOutcome execute_strike(const Request& request);
 
   WitnessEntry entry_;
   std::uint64_t revision_ = 0;

@@ -1,7 +1,7 @@
 // Two nodes that speak with a witness in memory.
 #pragma once
 
-#include "failover/witness/witness_dialogue.hpp"
+#include "failover/witness/witness_protocol.hpp"
 #include "tests/failover/witness/memory_witness.hpp"
 
 #include <cstdint>
@@ -12,26 +12,26 @@
 
 namespace tandemq::tests {
 
-using failover::WitnessDialogue;
+using failover::WitnessProtocol;
 
 // A node, its dialogue, and its way to the witness.
 struct Speaker {
   Speaker(MemoryWitness& witness, const std::string& name, std::uint64_t incarnation)
       : way(witness.connect(name)),
-        dialogue({name, incarnation, "boot " + name}, ReplicationMode::written) {}
+        protocol({name, incarnation, "boot " + name}, ReplicationMode::written) {}
 
   // Asks what is due; true: there was something.
   bool ask(Instant now) {
-    const auto request = dialogue.due(now);
+    const auto request = protocol.due(now);
     if (!request) return false;
     swapped = request->expects.has_value();
-    const auto done = [this, now](const WitnessOutcome& outcome) { dialogue.take(outcome, now); };
+    const auto done = [this, now](const WitnessOutcome& outcome) { protocol.take(outcome, now); };
     request->send(*way, done);
     return true;
   }
 
   std::unique_ptr<Witness> way;
-  WitnessDialogue dialogue;
+  WitnessProtocol protocol;
   bool swapped = false;  // The last question.
 };
 
@@ -43,14 +43,14 @@ struct WitnessLab {
   void pass(std::int64_t ms) { now = now.plus_ms(ms); }
   // The node `a` leads in term 1, with `b` in sync.
   void make_pair() {
-    a.dialogue.establish(first_record(a.dialogue.us(), Term{}, ReplicationMode::written));
+    a.protocol.establish(first_record(a.protocol.us(), Term{}, ReplicationMode::written));
     talk(a);
-    a.dialogue.claim({Term{1, 1}});
+    a.protocol.claim({Term{1, 1}});
     talk(a);
-    a.dialogue.hold();
-    a.dialogue.admit(b.dialogue.us(), now);
+    a.protocol.hold();
+    a.protocol.admit(b.protocol.us(), now);
     talk(a);
-    REQUIRE(a.dialogue.verdict() == WitnessDialogue::Verdict::done);
+    REQUIRE(a.protocol.verdict() == WitnessProtocol::Verdict::done);
     pass(1'000);
     talk(b);
   }

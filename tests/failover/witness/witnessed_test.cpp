@@ -21,7 +21,7 @@ TEST_CASE("what the record means: who may claim, who is left out, since when it 
   Lab lab;
   lab.make_pair();
   const Standing kept = in_sync(Term{1, 1});
-  Witnessed seen = witnessed(lab.b.dialogue, kept, 2, lab.now);
+  Witnessed seen = witnessed(lab.b.protocol, kept, 2, lab.now);
   CHECK(seen.answers);
   CHECK(seen.may_claim);
   CHECK_FALSE(seen.left_out);
@@ -29,18 +29,18 @@ TEST_CASE("what the record means: who may claim, who is left out, since when it 
   const Instant since = seen.unmoved_since;
   lab.pass(2'000);
   lab.talk(lab.b);
-  seen = witnessed(lab.b.dialogue, kept, 2, lab.now);
+  seen = witnessed(lab.b.protocol, kept, 2, lab.now);
   CHECK(seen.unmoved_since == since);
-  CHECK(witnessed(lab.a.dialogue, kept, 1, lab.now).own);
+  CHECK(witnessed(lab.a.protocol, kept, 1, lab.now).own);
 
   Standing part = kept;
   part.whole = false;
-  CHECK_FALSE(witnessed(lab.b.dialogue, part, 2, lab.now).may_claim);
-  lab.a.dialogue.alone();
+  CHECK_FALSE(witnessed(lab.b.protocol, part, 2, lab.now).may_claim);
+  lab.a.protocol.alone();
   lab.talk(lab.a);
   lab.pass(1'000);
   lab.talk(lab.b);
-  seen = witnessed(lab.b.dialogue, kept, 2, lab.now);
+  seen = witnessed(lab.b.protocol, kept, 2, lab.now);
   CHECK(seen.left_out);
   CHECK_FALSE(seen.may_claim);
 }
@@ -48,28 +48,28 @@ TEST_CASE("what the record means: who may claim, who is left out, since when it 
 TEST_CASE("a node whose data are older than the record may not claim by its name") {
   Lab lab;
   lab.make_pair();
-  CHECK_FALSE(witnessed(lab.b.dialogue, in_sync(Term{}), 2, lab.now).may_claim);
-  CHECK_FALSE(witnessed(lab.a.dialogue, in_sync(Term{}), 1, lab.now).may_claim);
-  CHECK(witnessed(lab.a.dialogue, in_sync(Term{1, 1}), 1, lab.now).may_claim);
+  CHECK_FALSE(witnessed(lab.b.protocol, in_sync(Term{}), 2, lab.now).may_claim);
+  CHECK_FALSE(witnessed(lab.a.protocol, in_sync(Term{}), 1, lab.now).may_claim);
+  CHECK(witnessed(lab.a.protocol, in_sync(Term{1, 1}), 1, lab.now).may_claim);
 }
 
 TEST_CASE("a primary that has released waits for its standby, and not if it has none") {
   Lab lab;
   lab.make_pair();
-  lab.a.dialogue.release();
+  lab.a.protocol.release();
   lab.talk(lab.a);
   lab.pass(1'000);
   lab.talk(lab.b);
   const Standing kept = in_sync(Term{1, 1});
-  CHECK(witnessed(lab.b.dialogue, kept, 2, lab.now).released);
-  CHECK_FALSE(witnessed(lab.a.dialogue, kept, 1, lab.now).own);
+  CHECK(witnessed(lab.b.protocol, kept, 2, lab.now).released);
+  CHECK_FALSE(witnessed(lab.a.protocol, kept, 1, lab.now).own);
 }
 
 TEST_CASE(
     "both that are in sync are here after both were rebooted: the one with no less may lead") {
   Lab lab;
   lab.make_pair();
-  WitnessDialogue again({"a", 3, "another boot"}, ReplicationMode::written);
+  WitnessProtocol again({"a", 3, "another boot"}, ReplicationMode::written);
   again.take(WitnessDone{lab.witness.entry()}, lab.now);
   Standing standing = in_sync(Term{1, 1});
   CHECK_FALSE(witnessed(again, standing, 1, lab.now).may_claim);
@@ -82,23 +82,23 @@ TEST_CASE(
 TEST_CASE("the record lets no damaged node claim, and need not list the node that replaces one") {
   Lab lab;
   lab.make_pair();
-  lab.a.dialogue.alone();
+  lab.a.protocol.alone();
   lab.talk(lab.a);
   lab.pass(1'000);
   lab.talk(lab.b);
   Standing a = in_sync(Term{1, 1});
   a.damaged = true;
-  CHECK_FALSE(witnessed(lab.a.dialogue, a, 1, lab.now).may_claim);
+  CHECK_FALSE(witnessed(lab.a.protocol, a, 1, lab.now).may_claim);
   a.damaged = false;
   a.refilled = true;
-  CHECK_FALSE(witnessed(lab.a.dialogue, a, 1, lab.now).may_claim);
+  CHECK_FALSE(witnessed(lab.a.protocol, a, 1, lab.now).may_claim);
 
   Standing b = in_sync(Term{1, 1});
   b.peer_end = b.end;
   b.peer_term = b.term_seen;
-  CHECK_FALSE(witnessed(lab.b.dialogue, b, 2, lab.now).may_claim);
+  CHECK_FALSE(witnessed(lab.b.protocol, b, 2, lab.now).may_claim);
   b.peer_damaged = true;
-  CHECK(witnessed(lab.b.dialogue, b, 2, lab.now).may_claim);
+  CHECK(witnessed(lab.b.protocol, b, 2, lab.now).may_claim);
   ++b.peer_end->lsn;
-  CHECK_FALSE(witnessed(lab.b.dialogue, b, 2, lab.now).may_claim);
+  CHECK_FALSE(witnessed(lab.b.protocol, b, 2, lab.now).may_claim);
 }

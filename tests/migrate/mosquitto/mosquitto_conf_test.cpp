@@ -63,7 +63,7 @@ TEST_CASE("a file as a distribution ships it is translated whole") {
   CHECK(conf.database == "/var/lib/mosquitto/mosquitto.db");
   CHECK(has_note(conf, "m.conf:3: pid_file: ", "not needed"));
   CHECK(has_note(conf, "m.conf:8: log_dest: ", "journal"));
-  CHECK(included_folders("include_dir /a b\n include_dir  c\nuser x\n") == Lines{"/a b", "c"});
+  CHECK(included_directories("include_dir /a b\n include_dir  c\nuser x\n") == Lines{"/a b", "c"});
   CHECK(has_note(translated("include_dir none\n"), "m.conf:1: include_dir", "no file was read"));
 }
 

@@ -40,7 +40,7 @@ MosquittoDb db_sample() {
 }
 
 // Returns the path of a copy of the sample that `statements` have changed.
-std::string changed_sample(const tests::TempFolder& directory, const char* statements) {
+std::string changed_sample(const tests::TempDirectory& directory, const char* statements) {
   const std::string path = directory.path() + "/changed.sqlite3";
   std::filesystem::copy_file("tests/data/mosquitto-2.1.2.sqlite3", path);
   sqlite3* database = nullptr;
@@ -52,7 +52,7 @@ std::string changed_sample(const tests::TempFolder& directory, const char* state
 }
 
 MosquittoDb read_changed(const char* statements) {
-  const tests::TempFolder directory;
+  const tests::TempDirectory directory;
   const std::string path = changed_sample(directory, statements);
   return collect([&](const MosquittoSinks& sinks) {
     return read_mosquitto_sqlite(path, {kNow, kNow}, sinks);
@@ -160,7 +160,7 @@ TEST_CASE("a client of Mosquitto does not become a bridge or a sink by its clien
 }
 
 TEST_CASE("a view in place of a table is not run") {
-  const tests::TempFolder directory;
+  const tests::TempDirectory directory;
   const std::string path =
       changed_sample(directory, "DROP TABLE retains; CREATE VIEW retains AS SELECT 1 AS store_id");
   const auto report = read_mosquitto_sqlite(path, {kNow, kNow}, {[](Line&&) {}, [](Line&&) {}});

@@ -30,7 +30,7 @@ struct KeyLab {
   explicit KeyLab(bool with_certificate = false) {
     listener.url = "mqtts://h";
     listener.tls = ListenerTls{};
-    listener.tls->psk = folder.path() + "/keys";
+    listener.tls->psk = directory.path() + "/keys";
     std::ofstream(listener.tls->psk) << "sensor:" << kSharedKeyHex << "\nother:ff00\n";
     if (!with_certificate) return;
     const ReplicationConfig files = authority.issue("server");
@@ -43,8 +43,8 @@ struct KeyLab {
     return *made;
   }
 
-  tests::TempFolder folder;
-  tests::Authority authority{folder.path(), "authority"};
+  tests::TempDirectory directory;
+  tests::Authority authority{directory.path(), "authority"};
   ListenerConfig listener;
 };
 
@@ -272,7 +272,7 @@ TEST_CASE("an OCSP response is shown to who asks, while it is valid") {
       CAPTURE(version);
       KeyLab lab(true);
       lab.listener.tls->psk.clear();
-      lab.listener.tls->ocsp = lab.folder.path() + "/ocsp.der";
+      lab.listener.tls->ocsp = lab.directory.path() + "/ocsp.der";
       std::ofstream(lab.listener.tls->ocsp)
           << good_answer(*lab.listener.tls, row.begins_in_s, row.ends_in_s);
       const auto context = lab.context();

@@ -1,4 +1,4 @@
-// net_figures: what the threads that serve MQTT clients count, for the metrics. Plain values.
+// net_stats: what the threads that serve MQTT clients count, for the metrics. Plain values.
 #pragma once
 
 #include "net/net_event.hpp"
@@ -10,16 +10,16 @@
 
 namespace tandemq {
 
-struct CertificateFigures {
+struct CertificateStats {
   std::string listener;
   std::int64_t expires_in_s = 0;  // Less than 0: it has expired.
   std::int64_t validity_s = 0;    // From its first to its last moment.
 };
 
-struct NetFigures {
+struct NetStats {
   std::array<bool, 3> has{};  // By NetPart: a listener has it.
   NetCounts counts{};
-  std::vector<CertificateFigures> certificates{};
+  std::vector<CertificateStats> certificates{};
   std::uint32_t threads_in_use = 0;  // Net threads that serve their connections now.
 };
 

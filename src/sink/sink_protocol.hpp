@@ -1,6 +1,6 @@
-// SinkDialogue: what the sink says to the broker in one connection: CONNECT with a lasting session,
-// the subscriptions, and the acknowledgement of each message that is in the database. The broker
-// keeps all that is not acknowledged, on both nodes, so the sink remembers nothing.
+// SinkProtocol: what the sink says to the broker in one connection: CONNECT with a persistent
+// session, the subscriptions, and the acknowledgement of each message that is in the database. The
+// broker keeps all that is not acknowledged, on both nodes, so the sink remembers nothing.
 //
 // It subscribes with QoS 1 also to what is published with QoS 2: a message that comes twice is
 // known by its identity. It repeats a refused SUBSCRIBE, and reports problems to the broker.
@@ -21,10 +21,10 @@
 
 namespace tandemq {
 
-class SinkDialogue {
+class SinkProtocol {
  public:
   // Begins with CONNECT.
-  SinkDialogue(const SinkSettings& settings, std::optional<std::string> password, Instant now);
+  SinkProtocol(const SinkSettings& settings, std::optional<std::string> password, Instant now);
 
   void take(mqtt::Packet&& packet, Instant now);
   // Once a second or so. `reads`: what the broker sends is read, so its silence means something.

@@ -1,4 +1,4 @@
-#include "sink/sink_dialogue.hpp"
+#include "sink/sink_protocol.hpp"
 
 #include "base/excerpt.hpp"
 
@@ -42,7 +42,7 @@ bool announces(const mqtt::Connack& packet, std::string_view property) {
 
 }  // namespace
 
-SinkDialogue::SinkDialogue(const SinkSettings& settings, std::optional<std::string> password,
+SinkProtocol::SinkProtocol(const SinkSettings& settings, std::optional<std::string> password,
                            Instant now)
     : settings_(settings), begun_at_(now), received_at_(now), pinged_at_(now) {
   mqtt::Connect connect;
@@ -58,7 +58,7 @@ SinkDialogue::SinkDialogue(const SinkSettings& settings, std::optional<std::stri
   packets_.emplace_back(std::move(connect));
 }
 
-void SinkDialogue::take(mqtt::Packet&& packet, Instant now) {
+void SinkProtocol::take(mqtt::Packet&& packet, Instant now) {
   if (!end_.empty()) return;
   received_at_ = now;
   if (auto* message = std::get_if<mqtt::Publish>(&packet)) return take_message(std::move(*message));
@@ -68,7 +68,7 @@ void SinkDialogue::take(mqtt::Packet&& packet, Instant now) {
     fail("the broker ends the connection: " + std::string(name(disconnect->reason)));
 }
 
-void SinkDialogue::take_connack(const mqtt::Connack& packet) {
+void SinkProtocol::take_connack(const mqtt::Connack& packet) {
   refused_ = is_error(packet.reason) || !announces(packet, mqtt::kIdentityProperty);
   if (is_error(packet.reason)) return fail(refusal(packet.reason));
   if (refused_)
@@ -88,7 +88,7 @@ void SinkDialogue::take_connack(const mqtt::Connack& packet) {
   may_report_ = announces(packet, mqtt::kReportProperty);
 }
 
-void SinkDialogue::subscribe() {
+void SinkProtocol::subscribe() {
   mqtt::Subscribe packet;
   packet.packet_id = kSubscribeId;
   for (const std::string& topic : ungranted_) {
@@ -100,7 +100,7 @@ void SinkDialogue::subscribe() {
   packets_.emplace_back(std::move(packet));
 }
 
-void SinkDialogue::take_suback(const mqtt::SubscriptionAck& packet) {
+void SinkProtocol::take_suback(const mqtt::SubscriptionAck& packet) {
   if (packet.type != PacketType::suback) return;
   if (packet.reasons.size() != ungranted_.size())
     return fail("the broker answers SUBSCRIBE with another number of reasons");
@@ -126,7 +126,7 @@ void SinkDialogue::take_suback(const mqtt::SubscriptionAck& packet) {
     for (std::size_t kind = 0; kind < reports_.size(); ++kind) send_report(kind);
 }
 
-void SinkDialogue::report(mqtt::SinkReport kind, std::string_view text) {
+void SinkProtocol::report(mqtt::SinkReport kind, std::string_view text) {
   const auto index = static_cast<std::size_t>(kind);
   std::string shortened = excerpt(text);
   if (shortened == reports_[index]) return;
@@ -134,7 +134,7 @@ void SinkDialogue::report(mqtt::SinkReport kind, std::string_view text) {
   send_report(index);
 }
 
-void SinkDialogue::send_report(std::size_t kind) {
+void SinkProtocol::send_report(std::size_t kind) {
   if (!may_report_ || !serves()) return;
   mqtt::Publish packet;
   packet.topic = "$SYS/sink";
@@ -143,7 +143,7 @@ void SinkDialogue::send_report(std::size_t kind) {
   packets_.emplace_back(std::move(packet));
 }
 
-void SinkDialogue::take_message(mqtt::Publish&& packet) {
+void SinkProtocol::take_message(mqtt::Publish&& packet) {
   std::optional<SinkRow> row = make_row(std::move(packet));
   if (!row) return fail("the broker sends a message without its identity");
   // It comes once. Only if the outcome of a commit is not known it is written twice.
@@ -155,12 +155,12 @@ void SinkDialogue::take_message(mqtt::Publish&& packet) {
   rows_.push_back(std::move(*row));
 }
 
-void SinkDialogue::acknowledge(const std::vector<std::uint16_t>& packet_ids) {
+void SinkProtocol::acknowledge(const std::vector<std::uint16_t>& packet_ids) {
   for (const std::uint16_t id : packet_ids)
     packets_.emplace_back(mqtt::Ack{PacketType::puback, id, {}, {}});
 }
 
-void SinkDialogue::tick(Instant now, bool reads) {
+void SinkProtocol::tick(Instant now, bool reads) {
   if (!end_.empty()) return;
   if (!reads) received_at_ = now;
   if (phase_ != Phase::serving && ms_between(begun_at_, now) > kGreetingMax_ms)
@@ -178,19 +178,19 @@ void SinkDialogue::tick(Instant now, bool reads) {
   packets_.emplace_back(mqtt::Ping{PacketType::pingreq});
 }
 
-void SinkDialogue::fail(std::string why) {
+void SinkProtocol::fail(std::string why) {
   if (end_.empty()) end_ = std::move(why);
 }
 
-std::vector<mqtt::Packet> SinkDialogue::take_packets() {
+std::vector<mqtt::Packet> SinkProtocol::take_packets() {
   return std::exchange(packets_, {});
 }
 
-std::vector<SinkRow> SinkDialogue::take_rows() {
+std::vector<SinkRow> SinkProtocol::take_rows() {
   return std::exchange(rows_, {});
 }
 
-std::vector<std::string> SinkDialogue::take_warnings() {
+std::vector<std::string> SinkProtocol::take_warnings() {
   return std::exchange(warnings_, {});
 }
 

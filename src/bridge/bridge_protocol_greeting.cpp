@@ -1,6 +1,6 @@
-// BridgeDialogue: the CONNECT to each side, and what the other site's CONNACK means.
-#include "bridge/bridge_dialogue.hpp"
+// BridgeProtocol: the CONNECT to each side, and what the other site's CONNACK means.
 #include "bridge/bridge_echoes.hpp"
+#include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_suspects.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "mqtt/via.hpp"
@@ -19,8 +19,8 @@ constexpr std::uint16_t kReceiveMaximum = 1'000;  // Towards us: it is a whole s
 constexpr std::uint16_t kAheadMax = 1'000;        // Messages that wait here for room in the window.
 constexpr std::uint16_t kMosquittoInflightMax = 20;  // The default of max_inflight_messages.
 
-BridgeDialogue::End::Kind kind_of(ReasonCode reason) {
-  using Kind = BridgeDialogue::End::Kind;
+BridgeProtocol::End::Kind kind_of(ReasonCode reason) {
+  using Kind = BridgeProtocol::End::Kind;
   switch (reason) {
     case ReasonCode::unsupported_protocol_version:
     case ReasonCode::malformed_packet:
@@ -52,12 +52,12 @@ void announce_bridge(mqtt::Connect& connect, const std::string& name) {
 
 // Clean Session of MQTT 3 also ends the session with this connection. So a new bridge removes an
 // old session, which is not its own, with a connection of its own.
-bool BridgeDialogue::is_probe() const {
+bool BridgeProtocol::is_probe() const {
   const bool is_new = !joined_ && !settings_.resume && is_persistent();
   return greeting_.only_probes || (is_new && !is_v5() && !greeting_.was_probed);
 }
 
-void BridgeDialogue::greet() {
+void BridgeProtocol::greet() {
   mqtt::Connect connect;
   connect.version = greeting_.dialect.version;
   if (greeting_.dialect.says_bridge) announce_bridge(connect, settings_.name);
@@ -75,7 +75,7 @@ void BridgeDialogue::greet() {
   packets_.there.emplace_back(std::move(connect));
 }
 
-void BridgeDialogue::take_connack(const mqtt::Connack& packet) {
+void BridgeProtocol::take_connack(const mqtt::Connack& packet) {
   if (packet.reason != ReasonCode::success) {
     const End::Kind kind = kind_of(packet.reason);
     finish(kind, "it refuses the connection: " + std::string(name(packet.reason)) +
@@ -96,7 +96,7 @@ void BridgeDialogue::take_connack(const mqtt::Connack& packet) {
   compare();
 }
 
-void BridgeDialogue::take_limits(const mqtt::Properties& properties) {
+void BridgeProtocol::take_limits(const mqtt::Properties& properties) {
   const auto number = [&properties](PropertyId id, std::uint32_t absent) {
     return properties.number(id).value_or(absent);
   };
@@ -126,7 +126,7 @@ void BridgeDialogue::take_limits(const mqtt::Properties& properties) {
   limits_.lacks_bridge_flag = greeting_.echoes->is_active();
 }
 
-void BridgeDialogue::take_session_flag() {
+void BridgeProtocol::take_session_flag() {
   if (session_present_) {
     has_lost_session_ = session_flag_ == SessionFlag::checking;
     session_flag_ = SessionFlag::reliable;
@@ -144,7 +144,7 @@ void BridgeDialogue::take_session_flag() {
 }
 
 // MQTT 3 cannot announce this limit. The mark keeps it for later connections, also of the standby.
-void BridgeDialogue::note_lack_of_qos2() {
+void BridgeProtocol::note_lack_of_qos2() {
   limits_.qos_max = std::min<std::uint8_t>(limits_.qos_max, 1);
   if (is_v5() || std::exchange(lacks_qos2_, true) || phase_ != Phase::serving) return;
   mqtt::Subscribe mark;
@@ -153,7 +153,7 @@ void BridgeDialogue::note_lack_of_qos2() {
   packets_.here.emplace_back(std::move(mark));
 }
 
-void BridgeDialogue::connect_here() {
+void BridgeProtocol::connect_here() {
   if (std::exchange(early_.connected_here, true)) return;
   mqtt::Connect connect;
   connect.version = mqtt::Version::v5;
@@ -170,7 +170,7 @@ void BridgeDialogue::connect_here() {
 }
 
 // With QoS 0, so that a site without room for the state does not hold up the messages behind it.
-void BridgeDialogue::announce_state() {
+void BridgeProtocol::announce_state() {
   if (settings_.state_topic.empty()) return;
   const auto state = [this](bool retain) {
     mqtt::Publish packet;

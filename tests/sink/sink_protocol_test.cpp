@@ -1,4 +1,4 @@
-#include "sink/sink_dialogue.hpp"
+#include "sink/sink_protocol.hpp"
 
 #include "mqtt/identity.hpp"
 
@@ -20,8 +20,8 @@ SinkSettings settings_of(std::vector<std::string> topics) {
 }
 
 template <class Packet>
-Packet sole(SinkDialogue& dialogue) {
-  std::vector<mqtt::Packet> packets = dialogue.take_packets();
+Packet sole(SinkProtocol& protocol) {
+  std::vector<mqtt::Packet> packets = protocol.take_packets();
   REQUIRE(packets.size() == 1);
   REQUIRE(std::holds_alternative<Packet>(packets.front()));
   return std::get<Packet>(std::move(packets.front()));
@@ -51,16 +51,16 @@ mqtt::Publish message(std::uint16_t packet_id, const std::string& id) {
 
 TEST_CASE("the session lasts, its filters become those of the settings, and messages are rows") {
   const SinkSettings settings = settings_of({"a", "b/#"});
-  SinkDialogue dialogue(settings, "secret", kStart);
-  const auto connect = sole<mqtt::Connect>(dialogue);
+  SinkProtocol protocol(settings, "secret", kStart);
+  const auto connect = sole<mqtt::Connect>(protocol);
   CHECK_FALSE(connect.clean_start);
   CHECK(connect.client_id == "$sink/postgresql");
   CHECK(connect.password == "secret");
   CHECK(connect.properties.number(mqtt::PropertyId::session_expiry_interval) == UINT32_MAX);
   CHECK(connect.properties.number(mqtt::PropertyId::receive_maximum) == 1'000);
 
-  dialogue.take(welcome({"a", "old"}), kStart);
-  const auto packets = dialogue.take_packets();
+  protocol.take(welcome({"a", "old"}), kStart);
+  const auto packets = protocol.take_packets();
   REQUIRE(packets.size() == 2);
   const auto& subscribe = std::get<mqtt::Subscribe>(packets[0]);
   REQUIRE(subscribe.entries.size() == 2);
@@ -69,28 +69,28 @@ TEST_CASE("the session lasts, its filters become those of the settings, and mess
   CHECK(std::get<mqtt::Unsubscribe>(packets[1]).filters == std::vector<std::string>{"old"});
 
   // What has waited comes before the answer.
-  dialogue.take(message(5, "7"), kStart);
-  CHECK_FALSE(dialogue.serves());
-  dialogue.take(suback({ReasonCode::granted_qos1, ReasonCode::not_authorized}), kStart);
-  CHECK(dialogue.serves());
-  const auto warnings = dialogue.take_warnings();
+  protocol.take(message(5, "7"), kStart);
+  CHECK_FALSE(protocol.serves());
+  protocol.take(suback({ReasonCode::granted_qos1, ReasonCode::not_authorized}), kStart);
+  CHECK(protocol.serves());
+  const auto warnings = protocol.take_warnings();
   REQUIRE(warnings.size() == 1);
   CHECK(warnings.front().find("'b/#'") != std::string::npos);
 
-  const auto rows = dialogue.take_rows();
+  const auto rows = protocol.take_rows();
   REQUIRE(rows.size() == 1);
   CHECK(rows.front().id == 7);
-  CHECK(dialogue.take_packets().empty());  // Not before it is in the database.
-  dialogue.acknowledge({5});
-  CHECK(sole<mqtt::Ack>(dialogue) == mqtt::Ack{PacketType::puback, 5, {}, {}});
+  CHECK(protocol.take_packets().empty());  // Not before it is in the database.
+  protocol.acknowledge({5});
+  CHECK(sole<mqtt::Ack>(protocol) == mqtt::Ack{PacketType::puback, 5, {}, {}});
 }
 
 TEST_CASE("messages of QoS 0 get rising ids that no other message has") {
   const SinkSettings settings = settings_of({"#"});
-  SinkDialogue dialogue(settings, {}, kStart);
-  for (int i = 0; i < 2; ++i) dialogue.take(message(0, "0"), kStart);
-  dialogue.take(message(0, "0"), kStart.plus_ms(1));
-  const auto rows = dialogue.take_rows();
+  SinkProtocol protocol(settings, {}, kStart);
+  for (int i = 0; i < 2; ++i) protocol.take(message(0, "0"), kStart);
+  protocol.take(message(0, "0"), kStart.plus_ms(1));
+  const auto rows = protocol.take_rows();
   REQUIRE(rows.size() == 3);
   CHECK(rows[0].id < rows[1].id);
   CHECK(rows[1].id < rows[2].id);
@@ -99,101 +99,101 @@ TEST_CASE("messages of QoS 0 get rising ids that no other message has") {
 
 TEST_CASE("it ends with a reason that says what to do") {
   const SinkSettings settings = settings_of({"#"});
-  SinkDialogue dialogue(settings, {}, kStart);
+  SinkProtocol protocol(settings, {}, kStart);
   std::string part;
   bool refused = false;
   SUBCASE("a wrong password") {
-    dialogue.take(mqtt::Connack{false, ReasonCode::bad_user_name_or_password, {}}, kStart);
+    protocol.take(mqtt::Connack{false, ReasonCode::bad_user_name_or_password, {}}, kStart);
     part = "check broker.user and broker.password_file";
     refused = true;
   }
   SUBCASE("a client id that is not ours") {
-    dialogue.take(mqtt::Connack{false, ReasonCode::client_identifier_not_valid, {}}, kStart);
+    protocol.take(mqtt::Connack{false, ReasonCode::client_identifier_not_valid, {}}, kStart);
     part = "auth.trust = sink user NAME";
     refused = true;
   }
   SUBCASE("another broker") {
-    dialogue.take(mqtt::Connack{}, kStart);
+    protocol.take(mqtt::Connack{}, kStart);
     part = "is not a tandemq";
     refused = true;
   }
   SUBCASE("a message without identity") {
-    dialogue.take(welcome(), kStart);
-    dialogue.take(mqtt::Publish{}, kStart);
+    protocol.take(welcome(), kStart);
+    protocol.take(mqtt::Publish{}, kStart);
     part = "without its identity";
   }
   SUBCASE("a DISCONNECT") {
-    dialogue.take(mqtt::Disconnect{ReasonCode::session_taken_over, {}}, kStart);
+    protocol.take(mqtt::Disconnect{ReasonCode::session_taken_over, {}}, kStart);
     part = "the broker ends the connection";
   }
   SUBCASE("no answer") {
-    dialogue.tick(kStart.plus_s(31), true);
+    protocol.tick(kStart.plus_s(31), true);
     part = "does not answer";
   }
-  CAPTURE(dialogue.end());
-  CHECK(dialogue.end().find(part) != std::string::npos);
-  CHECK(dialogue.was_refused() == refused);
-  CHECK_FALSE(dialogue.serves());
+  CAPTURE(protocol.end());
+  CHECK(protocol.end().find(part) != std::string::npos);
+  CHECK(protocol.was_refused() == refused);
+  CHECK_FALSE(protocol.serves());
 }
 
 TEST_CASE("it sends pings, and silence ends it only while it reads") {
   const SinkSettings settings = settings_of({"#"});
-  SinkDialogue dialogue(settings, {}, kStart);
-  dialogue.take(welcome(), kStart);
-  dialogue.take(suback({ReasonCode::granted_qos1}), kStart);
-  dialogue.take_packets();
-  dialogue.tick(kStart.plus_s(29), true);
-  CHECK(dialogue.take_packets().empty());
-  dialogue.tick(kStart.plus_s(30), true);
-  CHECK(sole<mqtt::Ping>(dialogue) == mqtt::Ping{PacketType::pingreq});
-  dialogue.tick(kStart.plus_s(89), false);
-  dialogue.tick(kStart.plus_s(178), true);
-  CHECK(dialogue.serves());
-  dialogue.tick(kStart.plus_s(180), true);
-  CHECK(dialogue.end() == "the broker has sent nothing for 90 s");
+  SinkProtocol protocol(settings, {}, kStart);
+  protocol.take(welcome(), kStart);
+  protocol.take(suback({ReasonCode::granted_qos1}), kStart);
+  protocol.take_packets();
+  protocol.tick(kStart.plus_s(29), true);
+  CHECK(protocol.take_packets().empty());
+  protocol.tick(kStart.plus_s(30), true);
+  CHECK(sole<mqtt::Ping>(protocol) == mqtt::Ping{PacketType::pingreq});
+  protocol.tick(kStart.plus_s(89), false);
+  protocol.tick(kStart.plus_s(178), true);
+  CHECK(protocol.serves());
+  protocol.tick(kStart.plus_s(180), true);
+  CHECK(protocol.end() == "the broker has sent nothing for 90 s");
 }
 
 TEST_CASE("a refused filter is requested again, at growing intervals, until it has QoS 1") {
   const SinkSettings settings = settings_of({"a", "b"});
-  SinkDialogue dialogue(settings, {}, kStart);
-  dialogue.take(welcome(), kStart);
-  dialogue.take(suback({ReasonCode::granted_qos1, ReasonCode::not_authorized}), kStart);
-  dialogue.take_packets();
+  SinkProtocol protocol(settings, {}, kStart);
+  protocol.take(welcome(), kStart);
+  protocol.take(suback({ReasonCode::granted_qos1, ReasonCode::not_authorized}), kStart);
+  protocol.take_packets();
   std::vector<int> times;
   for (int tick = 1; tick <= 200; ++tick) {
-    dialogue.tick(kStart, true);
-    for (const mqtt::Packet& packet : dialogue.take_packets()) {
+    protocol.tick(kStart, true);
+    for (const mqtt::Packet& packet : protocol.take_packets()) {
       const auto& entries = std::get<mqtt::Subscribe>(packet).entries;
       REQUIRE(entries.size() == 1);
       CHECK(entries.front().filter == "b");
-      CHECK(dialogue.unsubscribed().starts_with("'b' ("));
+      CHECK(protocol.unsubscribed().starts_with("'b' ("));
       times.push_back(tick);
       // Success means QoS 0.
-      dialogue.take(suback({tick < 90 ? ReasonCode::success : ReasonCode::granted_qos1}), kStart);
+      protocol.take(suback({tick < 90 ? ReasonCode::success : ReasonCode::granted_qos1}), kStart);
     }
   }
   CHECK(times == std::vector<int>{1, 3, 7, 15, 31, 61, 91});
-  CHECK(dialogue.unsubscribed().empty());
-  CHECK(dialogue.take_warnings().size() == 2);
+  CHECK(protocol.unsubscribed().empty());
+  CHECK(protocol.take_warnings().size() == 2);
 }
 
 TEST_CASE("problems are reported on connecting, when they change, and while they last") {
   const SinkSettings settings = settings_of({"#"});
-  SinkDialogue dialogue(settings, {}, kStart);
-  dialogue.report(mqtt::SinkReport::stalled, "why");
-  sole<mqtt::Connect>(dialogue);
+  SinkProtocol protocol(settings, {}, kStart);
+  protocol.report(mqtt::SinkReport::stalled, "why");
+  sole<mqtt::Connect>(protocol);
   mqtt::Connack connack = welcome();
   connack.properties.add_user(mqtt::kReportProperty, "1");
-  dialogue.take(connack, kStart);
-  sole<mqtt::Subscribe>(dialogue);
-  dialogue.take(suback({ReasonCode::granted_qos1}), kStart);
-  CHECK(dialogue.take_packets().size() == mqtt::kSinkReports.size());
-  for (int i = 0; i < 10; ++i) dialogue.tick(kStart, true);
-  const auto report = sole<mqtt::Publish>(dialogue);
+  protocol.take(connack, kStart);
+  sole<mqtt::Subscribe>(protocol);
+  protocol.take(suback({ReasonCode::granted_qos1}), kStart);
+  CHECK(protocol.take_packets().size() == mqtt::kSinkReports.size());
+  for (int i = 0; i < 10; ++i) protocol.tick(kStart, true);
+  const auto report = sole<mqtt::Publish>(protocol);
   CHECK(report.payload == "why");
   CHECK(report.properties.list().front().value == "sink_stalled");
-  dialogue.report(mqtt::SinkReport::stalled, "");
-  CHECK(sole<mqtt::Publish>(dialogue).payload.empty());
-  for (int i = 0; i < 10; ++i) dialogue.tick(kStart, true);
-  CHECK(dialogue.take_packets().empty());
+  protocol.report(mqtt::SinkReport::stalled, "");
+  CHECK(sole<mqtt::Publish>(protocol).payload.empty());
+  for (int i = 0; i < 10; ++i) protocol.tick(kStart, true);
+  CHECK(protocol.take_packets().empty());
 }

@@ -1,4 +1,4 @@
-#include "replication/follower.hpp"
+#include "replication/standby_replay.hpp"
 
 #include "tests/replication/sample_log.hpp"
 #include "tests/session/mutations.hpp"
@@ -36,7 +36,7 @@ struct Pair {
 
   SampleLog log;
   State state;
-  Follower follower{state, Position{}};
+  StandbyReplay follower{state, Position{}};
 };
 
 }  // namespace
@@ -61,7 +61,7 @@ TEST_CASE("records that follow are applied at once and given out to be appended"
 TEST_CASE("a follower that begins behind a log has all of it on its disk") {
   Pair pair;
   State state;
-  const Follower follower(state, pair.log.position(3));
+  const StandbyReplay follower(state, pair.log.position(3));
   CHECK(follower.progress() == Durable{3, 3, 3});
   CHECK(follower.settled() == 0);
   CHECK(follower.end() == pair.log.position(3));
@@ -221,7 +221,7 @@ TEST_CASE("a follower of a long random life has the primary's State at each reco
     INFO("seed ", seed);
     SampleLog log;
     State state;
-    Follower follower(state, Position{});
+    StandbyReplay follower(state, Position{});
     follower.begin({1, 1});
     log.begin_term({1, 1});
     RandomSteps steps(seed, /*volatile_too=*/false);

@@ -1,4 +1,4 @@
-#include "failover/witness/witness_dialogue.hpp"
+#include "failover/witness/witness_protocol.hpp"
 
 #include "replication/node_state.hpp"
 #include "tests/failover/witness/witness_lab.hpp"
@@ -13,12 +13,12 @@ using tests::Speaker;
 
 namespace {
 
-using Verdict = WitnessDialogue::Verdict;
+using Verdict = WitnessProtocol::Verdict;
 constexpr ReplicationMode kMode = ReplicationMode::written;
 
 // Of what the primary of term 1 offers.
-WitnessDialogue::Claim offered_claim() {
-  WitnessDialogue::Claim claim{Term{2, 2}};
+WitnessProtocol::Claim offered_claim() {
+  WitnessProtocol::Claim claim{Term{2, 2}};
   claim.peer_dead = true;
   claim.offered = Term{1, 1};
   return claim;
@@ -28,19 +28,19 @@ WitnessDialogue::Claim offered_claim() {
 
 TEST_CASE("nobody claims at a witness without a record; the first one names who may") {
   Lab lab;
-  lab.a.dialogue.claim({Term{1, 1}});
+  lab.a.protocol.claim({Term{1, 1}});
   lab.talk(lab.a);
-  CHECK(lab.a.dialogue.verdict() == Verdict::refused);
-  CHECK(lab.a.dialogue.why().find("witness init") != std::string::npos);
-  lab.a.dialogue.establish(first_record(lab.a.dialogue.us(), Term{}, kMode));
+  CHECK(lab.a.protocol.verdict() == Verdict::refused);
+  CHECK(lab.a.protocol.why().find("witness init") != std::string::npos);
+  lab.a.protocol.establish(first_record(lab.a.protocol.us(), Term{}, kMode));
   lab.talk(lab.a);
-  REQUIRE(lab.a.dialogue.verdict() == Verdict::done);
-  lab.b.dialogue.claim({Term{1, 2}});
+  REQUIRE(lab.a.protocol.verdict() == Verdict::done);
+  lab.b.protocol.claim({Term{1, 2}});
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::refused);
-  lab.a.dialogue.claim({Term{1, 1}});
+  CHECK(lab.b.protocol.verdict() == Verdict::refused);
+  lab.a.protocol.claim({Term{1, 1}});
   lab.talk(lab.a);
-  CHECK(lab.a.dialogue.verdict() == Verdict::done);
+  CHECK(lab.a.protocol.verdict() == Verdict::done);
   CHECK(lab.record().term == Term{1, 1});
 }
 
@@ -56,7 +56,7 @@ TEST_CASE("a leader that hears its standby looks at the record, and writes nothi
     lab.witness.deliver();
   }
   CHECK(lab.witness.entry().revision == revision);
-  CHECK(lab.a.dialogue.answered_at() == lab.now);
+  CHECK(lab.a.protocol.answered_at() == lab.now);
 }
 
 TEST_CASE("a leader writes anew what a witness that was restored from a backup has forgotten") {
@@ -64,49 +64,49 @@ TEST_CASE("a leader writes anew what a witness that was restored from a backup h
   lab.make_pair();
   const WitnessEntry paired = lab.witness.entry();
   lab.pass(250);
-  lab.a.dialogue.alone();
+  lab.a.protocol.alone();
   lab.talk(lab.a);
   const WitnessEntry alone = lab.witness.entry();
   SUBCASE("that the standby is out") {
     lab.witness.restore(paired);
   }
   SUBCASE("that the standby is in sync") {
-    lab.a.dialogue.admit(lab.b.dialogue.us(), lab.now);
+    lab.a.protocol.admit(lab.b.protocol.us(), lab.now);
     lab.talk(lab.a);
     lab.witness.restore(alone);
   }
   SUBCASE("its term") {
-    lab.a.dialogue.claim({Term{2, 1}});
+    lab.a.protocol.claim({Term{2, 1}});
     lab.talk(lab.a);
-    lab.a.dialogue.hold();
+    lab.a.protocol.hold();
     lab.witness.restore(paired);
   }
-  const std::size_t listed = lab.a.dialogue.entry().record->insync.size();
+  const std::size_t listed = lab.a.protocol.entry().record->insync.size();
   lab.pass(250);
   lab.talk(lab.a);
   lab.pass(250);
   lab.talk(lab.a);
   CHECK(lab.record().insync.size() == listed);
-  CHECK(lab.record().term == lab.a.dialogue.ours());
-  CHECK(lab.a.dialogue.trouble().empty());
+  CHECK(lab.record().term == lab.a.protocol.ours());
+  CHECK(lab.a.protocol.trouble().empty());
 }
 
 TEST_CASE("by a record that is older than what a node knows only the operator has it lead") {
   Lab lab;
   lab.make_pair();
-  lab.b.dialogue.set_seen(Term{2, 1});
+  lab.b.protocol.set_seen(Term{2, 1});
   lab.pass(1'000);
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.trouble().find("backup") != std::string::npos);
-  WitnessDialogue::Claim claim{Term{3, 2}};
+  CHECK(lab.b.protocol.trouble().find("backup") != std::string::npos);
+  WitnessProtocol::Claim claim{Term{3, 2}};
   claim.peer_dead = true;
-  lab.b.dialogue.claim(claim);
+  lab.b.protocol.claim(claim);
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::refused);
+  CHECK(lab.b.protocol.verdict() == Verdict::refused);
   claim.forced = true;
-  lab.b.dialogue.claim(claim);
+  lab.b.protocol.claim(claim);
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::done);
+  CHECK(lab.b.protocol.verdict() == Verdict::done);
 }
 
 TEST_CASE("of a witness that is full the standby can be struck out, or take over, and only once") {
@@ -115,53 +115,53 @@ TEST_CASE("of a witness that is full the standby can be struck out, or take over
   lab.witness.set_full(true);
   Speaker* last = &lab.a;
   SUBCASE("the primary goes on alone") {
-    lab.a.dialogue.alone();
+    lab.a.protocol.alone();
     lab.talk(lab.a);
-    CHECK(lab.a.dialogue.verdict() == Verdict::done);
+    CHECK(lab.a.protocol.verdict() == Verdict::done);
     CHECK(lab.record().term == Term{1, 1});
   }
   SUBCASE("the primary's process is dead") {
     last = &lab.b;
-    WitnessDialogue::Claim claim{Term{2, term_number_of("b")}};
+    WitnessProtocol::Claim claim{Term{2, term_number_of("b")}};
     claim.peer_dead = true;
-    lab.b.dialogue.claim(claim);
+    lab.b.protocol.claim(claim);
     lab.talk(lab.b);
-    CHECK(lab.b.dialogue.verdict() == Verdict::done);
+    CHECK(lab.b.protocol.verdict() == Verdict::done);
     CHECK(lab.record().term == claim.term);
   }
-  CHECK(last->dialogue.full());
-  CHECK(lab.record().insync == std::vector{last->dialogue.us()});
-  last->dialogue.hold();
-  last->dialogue.admit(lab.b.dialogue.us(), lab.now);
+  CHECK(last->protocol.full());
+  CHECK(lab.record().insync == std::vector{last->protocol.us()});
+  last->protocol.hold();
+  last->protocol.admit(lab.b.protocol.us(), lab.now);
   lab.talk(*last);
-  CHECK(last->dialogue.verdict() == Verdict::refused);
-  WitnessDialogue::Claim again{Term{3, term_number_of("b")}};
+  CHECK(last->protocol.verdict() == Verdict::refused);
+  WitnessProtocol::Claim again{Term{3, term_number_of("b")}};
   again.peer_dead = true;
-  lab.b.dialogue.claim(again);
+  lab.b.protocol.claim(again);
   lab.pass(1'000);
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::refused);
+  CHECK(lab.b.protocol.verdict() == Verdict::refused);
 }
 
 TEST_CASE("a primary that cannot renew is known as alive by what it reads, and by the next write") {
   Lab lab;
   lab.make_pair();
   lab.witness.set_full(true);
-  lab.a.dialogue.set_urgent(true);
+  lab.a.protocol.set_urgent(true);
   for (int i = 0; i < 4; ++i) {
     lab.pass(250);
     lab.talk(lab.a);
   }
-  CHECK(lab.a.dialogue.full());
-  CHECK(ms_between(lab.a.dialogue.renewed_at(), lab.now) <= 250);
-  lab.b.dialogue.claim({Term{2, term_number_of("b")}});  // It has only heard nothing.
+  CHECK(lab.a.protocol.full());
+  CHECK(ms_between(lab.a.protocol.renewed_at(), lab.now) <= 250);
+  lab.b.protocol.claim({Term{2, term_number_of("b")}});  // It has only heard nothing.
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::refused);
-  CHECK(lab.b.dialogue.full());
+  CHECK(lab.b.protocol.verdict() == Verdict::refused);
+  CHECK(lab.b.protocol.full());
   lab.witness.set_full(false);
   lab.pass(250);
   lab.talk(lab.a);
-  CHECK_FALSE(lab.a.dialogue.full());
+  CHECK_FALSE(lab.a.protocol.full());
 }
 
 TEST_CASE("whether the witness takes writes is known before any is needed, and costs no revision") {
@@ -175,9 +175,9 @@ TEST_CASE("whether the witness takes writes is known before any is needed, and c
       lab.talk(lab.a);
       lab.talk(lab.b);
     }
-    CHECK(lab.a.dialogue.full() == full);
-    CHECK(lab.b.dialogue.full() == full);
-    CHECK(ms_between(lab.b.dialogue.answered_at(), lab.now) <= 1'000);
+    CHECK(lab.a.protocol.full() == full);
+    CHECK(lab.b.protocol.full() == full);
+    CHECK(ms_between(lab.b.protocol.answered_at(), lab.now) <= 1'000);
   }
   CHECK(lab.witness.entry().revision == revision);
 }
@@ -185,9 +185,9 @@ TEST_CASE("whether the witness takes writes is known before any is needed, and c
 TEST_CASE("a renewal counts from its sending, and comes every 250 ms while nobody is heard") {
   Lab lab;
   lab.make_pair();
-  lab.a.dialogue.set_urgent(true);
+  lab.a.protocol.set_urgent(true);
   lab.talk(lab.a);
-  const Instant renewed = lab.a.dialogue.renewed_at();
+  const Instant renewed = lab.a.protocol.renewed_at();
   CHECK(renewed == lab.now);
   lab.pass(249);
   CHECK_FALSE(lab.a.ask(lab.now));
@@ -196,49 +196,49 @@ TEST_CASE("a renewal counts from its sending, and comes every 250 ms while nobod
   const Instant sent = lab.now;
   lab.pass(400);
   lab.witness.deliver();
-  CHECK(lab.a.dialogue.renewed_at() == sent);
+  CHECK(lab.a.protocol.renewed_at() == sent);
 }
 
 TEST_CASE("a claim is refused as long as renewals come, unless their sender is dead") {
   Lab lab;
   lab.make_pair();
-  lab.a.dialogue.set_urgent(true);
+  lab.a.protocol.set_urgent(true);
   lab.talk(lab.a);  // b has seen an older one.
-  lab.b.dialogue.claim({Term{2, 2}});
+  lab.b.protocol.claim({Term{2, 2}});
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::refused);
+  CHECK(lab.b.protocol.verdict() == Verdict::refused);
   CHECK(lab.record().primary == "a");
   lab.pass(300);
   lab.talk(lab.a);
-  WitnessDialogue::Claim claim{Term{2, 2}};
+  WitnessProtocol::Claim claim{Term{2, 2}};
   claim.peer_dead = true;
-  lab.b.dialogue.claim(claim);
+  lab.b.protocol.claim(claim);
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::done);
+  CHECK(lab.b.protocol.verdict() == Verdict::done);
   CHECK(lab.record().primary == "b");
   CHECK(lab.record().insync.size() == 1);
   lab.pass(300);
   lab.talk(lab.a);
-  CHECK(lab.a.dialogue.superseded());
+  CHECK(lab.a.protocol.superseded());
 }
 
 TEST_CASE("of a claim and of going alone one wins, and the other one knows") {
   for (const bool claim_first : {false, true}) {
     Lab lab;
     lab.make_pair();
-    lab.b.dialogue.claim({Term{2, 2}});
-    lab.a.dialogue.alone();
+    lab.b.protocol.claim({Term{2, 2}});
+    lab.a.protocol.alone();
     Speaker& first = claim_first ? lab.b : lab.a;
     Speaker& second = claim_first ? lab.a : lab.b;
     REQUIRE(lab.a.ask(lab.now));
     REQUIRE(lab.b.ask(lab.now));
-    lab.witness.deliver(first.dialogue.us().node);
-    lab.witness.deliver(second.dialogue.us().node);
+    lab.witness.deliver(first.protocol.us().node);
+    lab.witness.deliver(second.protocol.us().node);
     lab.talk(second);
-    CHECK(first.dialogue.verdict() == Verdict::done);
-    CHECK(second.dialogue.verdict() == Verdict::refused);
-    CHECK(lab.a.dialogue.superseded() == claim_first);
-    CHECK(lab.record().primary == first.dialogue.us().node);
+    CHECK(first.protocol.verdict() == Verdict::done);
+    CHECK(second.protocol.verdict() == Verdict::refused);
+    CHECK(lab.a.protocol.superseded() == claim_first);
+    CHECK(lab.record().primary == first.protocol.us().node);
   }
 }
 
@@ -247,16 +247,16 @@ TEST_CASE("a swap whose outcome is unknown is asked again until one is done, als
     Lab lab;
     lab.make_pair();
     lab.pass(300);
-    lab.a.dialogue.alone();
+    lab.a.protocol.alone();
     REQUIRE(lab.a.ask(lab.now));
     if (arrives) lab.witness.arrive("a");
     lab.witness.time_out("a");
-    CHECK(lab.a.dialogue.verdict() == Verdict::pending);
-    CHECK_FALSE(lab.a.dialogue.trouble().empty());
+    CHECK(lab.a.protocol.verdict() == Verdict::pending);
+    CHECK_FALSE(lab.a.protocol.trouble().empty());
     CHECK_FALSE(lab.a.ask(lab.now));  // Not at once.
     lab.pass(100);
     lab.talk(lab.a);
-    CHECK(lab.a.dialogue.verdict() == Verdict::done);
+    CHECK(lab.a.protocol.verdict() == Verdict::done);
     CHECK(lab.record().insync.size() == 1);
   }
 }
@@ -267,66 +267,66 @@ TEST_CASE("a claim that was done and whose answer was lost is known by its term"
   lab.pass(2'000);
   lab.talk(lab.b);
   const Instant sent = lab.now;
-  lab.b.dialogue.claim({Term{2, 2}});
+  lab.b.protocol.claim({Term{2, 2}});
   REQUIRE(lab.b.ask(lab.now));
   lab.witness.arrive("b");
   lab.witness.time_out("b");
   lab.pass(100);
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::done);
-  CHECK(lab.b.dialogue.renewed_at() == sent);
+  CHECK(lab.b.protocol.verdict() == Verdict::done);
+  CHECK(lab.b.protocol.renewed_at() == sent);
 }
 
 TEST_CASE("a wish that was asked before does not answer the next one") {
   Lab lab;
   lab.make_pair();
   lab.pass(300);
-  lab.a.dialogue.alone();
+  lab.a.protocol.alone();
   lab.talk(lab.a);
   lab.pass(300);
-  lab.a.dialogue.admit(lab.b.dialogue.us(), lab.now);
+  lab.a.protocol.admit(lab.b.protocol.us(), lab.now);
   REQUIRE(lab.a.ask(lab.now));
-  lab.a.dialogue.alone();  // The standby is lost while it is being admitted.
+  lab.a.protocol.alone();  // The standby is lost while it is being admitted.
   lab.witness.deliver();
   CHECK(lab.record().insync.size() == 2);
-  CHECK(lab.a.dialogue.verdict() == Verdict::pending);
+  CHECK(lab.a.protocol.verdict() == Verdict::pending);
   lab.talk(lab.a);
-  CHECK(lab.a.dialogue.verdict() == Verdict::done);
+  CHECK(lab.a.protocol.verdict() == Verdict::done);
   CHECK(lab.record().insync.size() == 1);
 }
 
 TEST_CASE("a leader that has been alone for long is not cut off while its standby is admitted") {
   Lab lab;
   lab.make_pair();
-  lab.a.dialogue.alone();
+  lab.a.protocol.alone();
   lab.talk(lab.a);
-  lab.a.dialogue.hold();
+  lab.a.protocol.hold();
   lab.pass(60'000);
   lab.talk(lab.a);
-  CHECK(ms_between(lab.a.dialogue.renewed_at(), lab.now) >= 60'000);
-  lab.a.dialogue.admit(lab.b.dialogue.us(), lab.now);
-  CHECK(lab.a.dialogue.renewed_at() == lab.now);
+  CHECK(ms_between(lab.a.protocol.renewed_at(), lab.now) >= 60'000);
+  lab.a.protocol.admit(lab.b.protocol.us(), lab.now);
+  CHECK(lab.a.protocol.renewed_at() == lab.now);
   lab.pass(500);  // The witness does not answer: to ask again proves nothing.
-  lab.a.dialogue.admit(lab.b.dialogue.us(), lab.now);
-  CHECK(ms_between(lab.a.dialogue.renewed_at(), lab.now) == 500);
+  lab.a.protocol.admit(lab.b.protocol.us(), lab.now);
+  CHECK(ms_between(lab.a.protocol.renewed_at(), lab.now) == 500);
 }
 
 TEST_CASE("an operator may lead with whom the witness does not list, in a newer term only") {
   Lab lab;
   lab.make_pair();
   lab.pass(300);
-  lab.a.dialogue.alone();
+  lab.a.protocol.alone();
   lab.talk(lab.a);
-  WitnessDialogue::Claim claim{Term{1, 2}};
+  WitnessProtocol::Claim claim{Term{1, 2}};
   claim.forced = true;
-  lab.b.dialogue.claim(claim);
+  lab.b.protocol.claim(claim);
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::refused);
+  CHECK(lab.b.protocol.verdict() == Verdict::refused);
   claim.term.counter = 2;
-  lab.b.dialogue.claim(claim);
+  lab.b.protocol.claim(claim);
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::done);
-  CHECK(lab.record().insync == std::vector{lab.b.dialogue.us()});
+  CHECK(lab.b.protocol.verdict() == Verdict::done);
+  CHECK(lab.record().insync == std::vector{lab.b.protocol.us()});
 }
 
 TEST_CASE("a witness that has lost its data is told anew by the leader, and only when asked to") {
@@ -336,16 +336,16 @@ TEST_CASE("a witness that has lost its data is told anew by the leader, and only
   lab.pass(300);
   lab.talk(lab.a);
   CHECK_FALSE(lab.witness.entry().record);
-  CHECK(lab.a.dialogue.trouble().find("witness repair") != std::string::npos);
-  WitnessRecord record = first_record(lab.a.dialogue.us(), lab.a.dialogue.ours(), kMode);
-  lab.a.dialogue.establish(record);
+  CHECK(lab.a.protocol.trouble().find("witness repair") != std::string::npos);
+  WitnessRecord record = first_record(lab.a.protocol.us(), lab.a.protocol.ours(), kMode);
+  lab.a.protocol.establish(record);
   lab.talk(lab.a);
-  CHECK(lab.a.dialogue.verdict() == Verdict::done);
-  CHECK(lab.a.dialogue.trouble().empty());
-  lab.a.dialogue.set_urgent(true);
+  CHECK(lab.a.protocol.verdict() == Verdict::done);
+  CHECK(lab.a.protocol.trouble().empty());
+  lab.a.protocol.set_urgent(true);
   lab.pass(300);
   lab.talk(lab.a);
-  CHECK(lab.a.dialogue.renewed_at() == lab.now);
+  CHECK(lab.a.protocol.renewed_at() == lab.now);
 }
 
 TEST_CASE("a standby looks now and then, and often when the primary is silent") {
@@ -354,7 +354,7 @@ TEST_CASE("a standby looks now and then, and often when the primary is silent") 
   CHECK_FALSE(lab.b.ask(lab.now));
   lab.pass(999);
   CHECK_FALSE(lab.b.ask(lab.now));
-  lab.b.dialogue.set_urgent(true);
+  lab.b.protocol.set_urgent(true);
   CHECK(lab.b.ask(lab.now));
   CHECK_FALSE(lab.b.swapped);
 }
@@ -362,70 +362,70 @@ TEST_CASE("a standby looks now and then, and often when the primary is silent") 
 TEST_CASE("what is offered is claimed by what stands there now, and past renewals") {
   Lab lab;
   lab.make_pair();
-  lab.b.dialogue.claim(offered_claim());
+  lab.b.protocol.claim(offered_claim());
   REQUIRE(lab.b.ask(lab.now));
   CHECK_FALSE(lab.b.swapped);  // It may have been listed since it looked last.
   lab.witness.deliver();
   lab.pass(300);
-  lab.a.dialogue.set_urgent(true);
+  lab.a.protocol.set_urgent(true);
   REQUIRE(lab.a.ask(lab.now));
   REQUIRE(lab.b.ask(lab.now));
   lab.witness.deliver("a");
   lab.witness.deliver("b");
-  CHECK(lab.b.dialogue.verdict() == Verdict::pending);
+  CHECK(lab.b.protocol.verdict() == Verdict::pending);
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::done);
+  CHECK(lab.b.protocol.verdict() == Verdict::done);
   CHECK(lab.record().primary == "b");
 }
 
 TEST_CASE("what is offered is claimed only in the term that it was offered in") {
   Lab lab;
   lab.make_pair();
-  lab.a.dialogue.claim({Term{2, 1}});  // Its next life.
+  lab.a.protocol.claim({Term{2, 1}});  // Its next life.
   lab.talk(lab.a);
-  lab.a.dialogue.hold();
-  lab.a.dialogue.admit(lab.b.dialogue.us(), lab.now);
+  lab.a.protocol.hold();
+  lab.a.protocol.admit(lab.b.protocol.us(), lab.now);
   lab.talk(lab.a);
-  lab.b.dialogue.claim(offered_claim());
+  lab.b.protocol.claim(offered_claim());
   lab.talk(lab.b);
-  CHECK(lab.b.dialogue.verdict() == Verdict::refused);
+  CHECK(lab.b.protocol.verdict() == Verdict::refused);
   CHECK(lab.record().primary == "a");
 }
 
 TEST_CASE("what is offered is refused when the witness does not answer, unless it may be claimed") {
   Lab lab;
   lab.make_pair();
-  lab.b.dialogue.claim(offered_claim());
+  lab.b.protocol.claim(offered_claim());
   REQUIRE(lab.b.ask(lab.now));
   SUBCASE("it was not asked for yet") {
     lab.witness.time_out("b");
-    CHECK(lab.b.dialogue.verdict() == Verdict::refused);
+    CHECK(lab.b.protocol.verdict() == Verdict::refused);
   }
   SUBCASE("it may have been done") {
     lab.witness.deliver();
     REQUIRE(lab.b.ask(lab.now));
     REQUIRE(lab.b.swapped);
     lab.witness.time_out("b");
-    CHECK(lab.b.dialogue.verdict() == Verdict::pending);
+    CHECK(lab.b.protocol.verdict() == Verdict::pending);
     lab.pass(100);
     lab.talk(lab.b);
-    CHECK(lab.b.dialogue.verdict() == Verdict::done);
+    CHECK(lab.b.protocol.verdict() == Verdict::done);
   }
 }
 
 TEST_CASE("a primary adopts the witness over an old record of its pair, but over no other") {
   Lab lab;
   lab.make_pair();
-  WitnessDialogue& dialogue = lab.b.dialogue;
-  dialogue.set_needs_record(false);
+  WitnessProtocol& protocol = lab.b.protocol;
+  protocol.set_needs_record(false);
   const auto adopts = [&](Term term, const std::string& standby) {
-    dialogue.adopt(first_record(dialogue.us(), term, kMode), standby);
+    protocol.adopt(first_record(protocol.us(), term, kMode), standby);
     lab.pass(1'000);
     lab.talk(lab.b);
-    return dialogue.verdict() == Verdict::done;
+    return protocol.verdict() == Verdict::done;
   };
   CHECK_FALSE(adopts(Term{5, 2}, "c"));
-  CHECK(dialogue.trouble() == kForeignRecord);
+  CHECK(protocol.trouble() == kForeignRecord);
   CHECK_FALSE(adopts(Term{0, 2}, "a"));
   CHECK(lab.record().primary == "a");
   CHECK(adopts(Term{5, 2}, "a"));

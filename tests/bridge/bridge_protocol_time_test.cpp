@@ -1,4 +1,4 @@
-// BridgeDialogue with sites of other makes, and on slow lines.
+// BridgeProtocol with sites of other makes, and on slow lines.
 #include "tests/bridge/bridge_talk.hpp"
 
 namespace tandemq {
@@ -31,46 +31,46 @@ TEST_CASE("a backlog ahead of the SUBACK is forwarded, however long it takes") {
   talk.answer(mqtt::Connack{});
   const auto asked = talk.there<mqtt::Subscribe>();
   talk.answer(message("first"));
-  talk.dialogue.tick(talk.now);
+  talk.protocol.tick(talk.now);
   talk.here<mqtt::Connect>();
   CHECK(talk.here<mqtt::Publish>().topic == "first");
   for (int i = 0; i < 200; ++i) {
     talk.now = talk.now.plus_s(9);
-    talk.dialogue.tick(talk.now);
-    talk.dialogue.note_traffic(talk.now);
+    talk.protocol.tick(talk.now);
+    talk.protocol.note_traffic(talk.now);
   }
   grant(talk, asked);
-  CHECK(talk.dialogue.serves());
+  CHECK(talk.protocol.serves());
 }
 
 TEST_CASE("an acknowledgement is awaited while bytes move and no later PINGREQ is answered") {
   Talk talk({{"#", out, 1, "", ""}});
   talk.begin();
-  talk.dialogue.from_here(message("large"));
+  talk.protocol.from_here(message("large"));
   for (int i = 0; i < 100; ++i) {
     talk.now = talk.now.plus_s(10);
-    talk.dialogue.note_traffic(talk.now);
-    talk.dialogue.tick(talk.now);
+    talk.protocol.note_traffic(talk.now);
+    talk.protocol.tick(talk.now);
   }
-  CHECK_FALSE(talk.dialogue.end());
-  CHECK(talk.dialogue.stall(talk.now).empty());
+  CHECK_FALSE(talk.protocol.end());
+  CHECK(talk.protocol.stall(talk.now).empty());
 }
 
 TEST_CASE("a site that owes a response stalls the bridge, and an idle one does not") {
   Talk talk({{"#", out, 1, "", ""}});
-  CHECK_FALSE(talk.dialogue.stall(talk.now.plus_ms(kStall_ms)).empty());  // No CONNACK.
+  CHECK_FALSE(talk.protocol.stall(talk.now.plus_ms(kStall_ms)).empty());  // No CONNACK.
   talk.begin();
-  CHECK(talk.dialogue.stall(talk.now.plus_s(20)).empty());
-  talk.dialogue.from_here(message("alarm"));
-  CHECK(talk.dialogue.stall(talk.now.plus_ms(kStall_ms - 1)).empty());
+  CHECK(talk.protocol.stall(talk.now.plus_s(20)).empty());
+  talk.protocol.from_here(message("alarm"));
+  CHECK(talk.protocol.stall(talk.now.plus_ms(kStall_ms - 1)).empty());
   talk.now = talk.now.plus_ms(kStall_ms);
-  talk.dialogue.tick(talk.now);
-  CHECK(talk.dialogue.stall(talk.now).ends_with("has stopped responding"));
+  talk.protocol.tick(talk.now);
+  CHECK(talk.protocol.stall(talk.now).ends_with("has stopped responding"));
   talk.answer(mqtt::Ping{PacketType::pingresp});
-  CHECK(talk.dialogue.stall(talk.now).ends_with("does not acknowledge messages"));
+  CHECK(talk.protocol.stall(talk.now).ends_with("does not acknowledge messages"));
   talk.answer(Ack{PacketType::puback, 7, {}, {}});
-  CHECK(talk.dialogue.stall(talk.now).empty());
-  CHECK(talk.dialogue.serves());
+  CHECK(talk.protocol.stall(talk.now).empty());
+  CHECK(talk.protocol.serves());
 }
 
 TEST_CASE("a steady flow that stops is followed by one PINGREQ, and then by a stall") {
@@ -78,23 +78,23 @@ TEST_CASE("a steady flow that stops is followed by one PINGREQ, and then by a st
   talk.begin();
   for (int i = 0; i < 2; ++i) talk.answer(message("t", QoS::at_most_once, 0));
   const Instant stopped = talk.now;
-  talk.dialogue.tick(stopped.plus_s(3));
+  talk.protocol.tick(stopped.plus_s(3));
   talk.there<mqtt::Ping>();
-  talk.dialogue.tick(stopped.plus_ms(kStall_ms));
+  talk.protocol.tick(stopped.plus_ms(kStall_ms));
   CHECK(talk.there_is_silent());
-  CHECK(talk.dialogue.stall(stopped.plus_ms(kStall_ms)).ends_with("has stopped responding"));
+  CHECK(talk.protocol.stall(stopped.plus_ms(kStall_ms)).ends_with("has stopped responding"));
 }
 
 TEST_CASE("an outgoing message of QoS 0 is followed by one PINGREQ, and then by a stall") {
   Talk talk({{"#", out, 0, "", ""}});
   talk.begin();
-  talk.dialogue.from_here(message("t", QoS::at_most_once, 0));
+  talk.protocol.from_here(message("t", QoS::at_most_once, 0));
   talk.there<mqtt::Publish>();
-  talk.dialogue.tick(talk.now.plus_s(3));
+  talk.protocol.tick(talk.now.plus_s(3));
   talk.there<mqtt::Ping>();
-  talk.dialogue.tick(talk.now.plus_ms(kStall_ms));
+  talk.protocol.tick(talk.now.plus_ms(kStall_ms));
   CHECK(talk.there_is_silent());
-  CHECK(talk.dialogue.stall(talk.now.plus_ms(kStall_ms)).ends_with("has stopped responding"));
+  CHECK(talk.protocol.stall(talk.now.plus_ms(kStall_ms)).ends_with("has stopped responding"));
 }
 
 TEST_CASE("retained messages of `in` lines are fetched again, those of QoS 1 after the backlog") {
@@ -105,14 +105,14 @@ TEST_CASE("retained messages of `in` lines are fetched again, those of QoS 1 aft
   talk.answer(mqtt::Connack{true, {}, {}});
   grant(talk, talk.there<mqtt::Subscribe>());
   for (const char* filter : {"q0", "q1"}) {
-    talk.dialogue.tick(talk.now);
+    talk.protocol.tick(talk.now);
     const auto again = talk.there<mqtt::Subscribe>();
     REQUIRE(again.entries.size() == 1);
     CHECK(again.entries[0].filter == filter);
     CHECK(again.entries[0].retain_handling == 0);
     talk.now = talk.now.plus_s(1);
   }
-  talk.dialogue.tick(talk.now);
+  talk.protocol.tick(talk.now);
   CHECK(talk.there_is_silent());
 }
 
@@ -122,14 +122,14 @@ TEST_CASE("a message above the QoS of the other site goes out with a lower one")
     limits.max_qos = static_cast<std::uint8_t>(most);
     Talk talk({{"#", out, 2, "", ""}}, {}, mqtt::Version::v5, {}, limits);
     talk.begin();
-    talk.dialogue.from_here(message("a", QoS::exactly_once));
+    talk.protocol.from_here(message("a", QoS::exactly_once));
     CHECK(talk.there<mqtt::Publish>().qos == most);
     if (most == QoS::at_least_once) talk.answer(Ack{PacketType::puback, 7, {}, {}});
     CHECK(talk.here<Ack>() == Ack{PacketType::pubrec, 7, {}, {}});
-    talk.dialogue.from_here(Ack{PacketType::pubrel, 7, {}, {}});
+    talk.protocol.from_here(Ack{PacketType::pubrel, 7, {}, {}});
     CHECK(talk.here<Ack>() == Ack{PacketType::pubcomp, 7, {}, {}});
     CHECK(talk.silent());
-    CHECK(talk.dialogue.is_idle());
+    CHECK(talk.protocol.is_idle());
   }
 }
 
@@ -138,22 +138,22 @@ TEST_CASE("with MQTT 3.1.1 a granted QoS of 1 is the limit for what goes out, to
   talk.there<mqtt::Connect>();
   talk.answer(mqtt::Connack{});
   grant(talk, talk.there<mqtt::Subscribe>(), mqtt::ReasonCode::granted_qos1);
-  CHECK(talk.dialogue.limits().qos_max == 1);
+  CHECK(talk.protocol.limits().qos_max == 1);
 }
 
 TEST_CASE("a PUBACK for QoS 2 lowers the limit, and the next connection knows that") {
   const std::string mark = "$bridge/west/qos1";
   Talk talk({{"up", out, 2, "", ""}}, {}, mqtt::Version::v311);
   talk.begin();
-  CHECK(talk.dialogue.limits().window == 20);
-  talk.dialogue.from_here(message("up", QoS::exactly_once));
+  CHECK(talk.protocol.limits().window == 20);
+  talk.protocol.from_here(message("up", QoS::exactly_once));
   talk.answer(Ack{PacketType::puback, 7, {}, {}});
   CHECK(talk.here<mqtt::Subscribe>().entries.at(0).filter == mark);
   CHECK(talk.here<Ack>().type == PacketType::pubrec);
 
   Talk next({{"up", out, 2, "", ""}}, {{"$bridge/west/joined", mark}, {}}, mqtt::Version::v311);
   next.answer(mqtt::Connack{true, {}, {}});
-  CHECK(next.dialogue.limits().qos_max == 1);
+  CHECK(next.protocol.limits().qos_max == 1);
 }
 
 TEST_CASE("a handshake of QoS 2 from before max_qos was lowered is completed at both sides") {
@@ -161,7 +161,7 @@ TEST_CASE("a handshake of QoS 2 from before max_qos was lowered is completed at 
   limits.max_qos = 1;
   Talk talk({{"#", out, 2, "", ""}}, {{}, {7}}, mqtt::Version::v5, {}, limits);
   talk.begin();
-  talk.dialogue.from_here(Ack{PacketType::pubrel, 7, {}, {}});
+  talk.protocol.from_here(Ack{PacketType::pubrel, 7, {}, {}});
   CHECK(talk.there<Ack>().type == PacketType::pubrel);
   CHECK(talk.here<Ack>().type == PacketType::pubcomp);
 }
@@ -178,7 +178,7 @@ TEST_CASE("with MQTT 3.1.1 a line that was compared is subscribed again") {
 TEST_CASE("without No Local a line goes both ways, and our own messages are dropped") {
   Talk talk({{"a", both, 1, "", ""}}, {}, mqtt::Version::v311);
   talk.begin();
-  talk.dialogue.from_here(message("a"));
+  talk.protocol.from_here(message("a"));
   talk.there<mqtt::Publish>();
   talk.answer(message("a", QoS::at_least_once, 1));
   CHECK(talk.there<Ack>().packet_id == 1);
@@ -195,7 +195,7 @@ TEST_CASE("a message with an invalid topic is acknowledged, dropped and reported
     CHECK(talk.there<Ack>().type == PacketType::puback);
   }
   CHECK(talk.silent());
-  CHECK(talk.dialogue.take_dropped().at(0).count == 2);
+  CHECK(talk.protocol.take_dropped().at(0).count == 2);
 }
 
 TEST_CASE("the state topic gets 1 at both sites, and 0 is the will at both") {
@@ -209,7 +209,7 @@ TEST_CASE("the state topic gets 1 at both sites, and 0 is the will at both") {
   const auto state = talk.here<mqtt::Publish>();
   CHECK((state.payload == "1" && state.retain));
   CHECK(talk.there<mqtt::Publish>() == state);
-  talk.dialogue.fail("it is stopped");
+  talk.protocol.fail("it is stopped");
   CHECK(talk.silent());
 }
 

@@ -1,14 +1,14 @@
-#include "replication/follower.hpp"
+#include "replication/standby_replay.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace tandemq {
 
-Follower::Follower(State& state, const Position& end)
+StandbyReplay::StandbyReplay(State& state, const Position& end)
     : state_(state), end_(end), committed_(0), progress_{end.lsn, end.lsn, end.lsn} {}
 
-Result<void> Follower::receive(Records&& records) {
+Result<void> StandbyReplay::receive(Records&& records) {
   if (records.first != end_.lsn + 1)
     return failure("record " + std::to_string(records.first) + " came where " +
                    std::to_string(end_.lsn + 1) + " is the next one");
@@ -19,7 +19,7 @@ Result<void> Follower::receive(Records&& records) {
   return {};
 }
 
-Result<void> Follower::apply(SharedText&& bytes) {
+Result<void> StandbyReplay::apply(SharedText&& bytes) {
   const auto record = open_record(bytes, end_);
   if (!record) return tl::unexpected(record.error());
   const std::string where = "record " + std::to_string(record->position.lsn);
@@ -37,27 +37,27 @@ Result<void> Follower::apply(SharedText&& bytes) {
   return {};
 }
 
-Result<StateDigest> Follower::digest_like(const StateDigest& theirs) const {
+Result<StateDigest> StandbyReplay::digest_like(const StateDigest& theirs) const {
   if (theirs.lsn != end_.lsn) return failure("a digest came where it does not belong");
   StateDigest ours = theirs;
   ours.digest = state_.digest(ours.first_session, ours.last_session);
   return ours;
 }
 
-void Follower::receive(const Ping& ping) {
+void StandbyReplay::receive(const Ping& ping) {
   committed_ = std::max(committed_, ping.committed);
 }
 
-void Follower::local(Lsn written, Lsn flushed) {
+void StandbyReplay::local(Lsn written, Lsn flushed) {
   progress_.written = std::max(progress_.written, written);
   progress_.flushed = std::max(progress_.flushed, flushed);
 }
 
-std::vector<Record> Follower::take_records() {
+std::vector<Record> StandbyReplay::take_records() {
   return std::exchange(records_, {});
 }
 
-Lsn Follower::settled() const {
+Lsn StandbyReplay::settled() const {
   return std::min(committed_, progress_.written);
 }
 

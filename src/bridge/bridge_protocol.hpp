@@ -1,4 +1,4 @@
-// BridgeDialogue: what a bridge says to the other site and to this broker, in one connection: the
+// BridgeProtocol: what a bridge says to the other site and to this broker, in one connection: the
 // greetings, the subscriptions of both sides, then each packet that it hands over.
 //
 // At both ends the bridge is a client. Here it has the durable session `$bridge/NAME`, so its queue
@@ -132,7 +132,7 @@ struct BridgeGreeting {
   std::set<std::string, std::less<>> denied{};  // Filters that are not asked for now.
 };
 
-class BridgeDialogue {
+class BridgeProtocol {
  public:
   // Why the connection has to end.
   struct End {
@@ -167,7 +167,7 @@ class BridgeDialogue {
   };
 
   // Begins with CONNECT to the other site.
-  BridgeDialogue(const BridgeSettings& settings, BridgeGreeting greeting, BridgeSession session,
+  BridgeProtocol(const BridgeSettings& settings, BridgeGreeting greeting, BridgeSession session,
                  Instant now);
 
   void from_there(mqtt::Packet&& packet, Instant now);
@@ -280,7 +280,7 @@ class BridgeDialogue {
   [[nodiscard]] bool is_own(const mqtt::Publish& packet);
   void take_answer_there(mqtt::Ack&& packet);
   void take_answer_here(mqtt::Ack&& packet);
-  [[nodiscard]] std::string_view obstacle_to(const mqtt::Publish& packet);  // Empty: none.
+  [[nodiscard]] std::string_view blocker_of(const mqtt::Publish& packet);  // Empty: none.
   void reject_here(const mqtt::Publish& packet, std::string_view why);
   void name_other_server(const mqtt::Properties& properties);
   void take_goodbye(const mqtt::Disconnect& packet);

@@ -1,8 +1,8 @@
-// Follower: the standby's side of replication: it takes the primary's records one behind the other,
-// and nothing else. Each must follow by lsn, chain and term (invariant I6); what it says is applied
-// to the State at once, which stays warm, and given out to be appended; and how far that has come
-// is acknowledged. What is not the next record of this log ends the link and changes nothing. Never
-// cuts the log, never decides which node leads. Pure; core thread.
+// StandbyReplay: the standby's side of replication: it takes the primary's records one behind the
+// other, and nothing else. Each must follow by lsn, chain and term (invariant I6); what it says is
+// applied to the State at once, which stays warm, and given out to be appended; and how far that
+// has come is acknowledged. What is not the next record of this log ends the link and changes
+// nothing. Never cuts the log, never decides which node leads. Pure; core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -15,10 +15,10 @@
 
 namespace tandemq {
 
-class Follower {
+class StandbyReplay {
  public:
   // The State stands at `end`, all of which is on the disk.
-  Follower(State& state, const Position& end);
+  StandbyReplay(State& state, const Position& end);
 
   // A primary of `term` is going to send what is behind the end.
   void begin(Term term) { leader_ = term; }

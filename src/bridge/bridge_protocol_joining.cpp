@@ -1,7 +1,7 @@
-// BridgeDialogue from the CONNACK until it serves: the subscriptions of both sides.
+// BridgeProtocol from the CONNACK until it serves: the subscriptions of both sides.
 #include "base/excerpt.hpp"
-#include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_echoes.hpp"
+#include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_suspects.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "mqtt/via.hpp"
@@ -59,7 +59,7 @@ std::vector<std::string> filters_marked_there(const BridgeSettings& settings,
 
 // A Mosquitto and a tandemq send those that they have in answer to SUBSCRIBE, before they answer a
 // PINGREQ that comes later. With QoS 0 none waits for an acknowledgement.
-void BridgeDialogue::compare() {
+void BridgeProtocol::compare() {
   std::vector<mqtt::SubscribeEntry> wanted;
   const std::vector<mqtt::SubscribeEntry> all = subscriptions_there();
   // The other site may have lost retained messages that it was sent.
@@ -83,7 +83,7 @@ void BridgeDialogue::compare() {
   packets_.there.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
 }
 
-void BridgeDialogue::take_comparing(mqtt::Packet&& packet) {
+void BridgeProtocol::take_comparing(mqtt::Packet&& packet) {
   if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) {
     if (const auto asked = asked_.extract(suback->packet_id)) note_denial(asked.mapped(), *suback);
     return;
@@ -101,7 +101,7 @@ void BridgeDialogue::take_comparing(mqtt::Packet&& packet) {
   if (!compare_.complete) note_retained(std::move(*message));
 }
 
-void BridgeDialogue::note_retained(mqtt::Publish&& message) {
+void BridgeProtocol::note_retained(mqtt::Publish&& message) {
   compare_.more = true;
   auto name = topic_here(settings_.topics, message.topic);
   if (!name) return;
@@ -126,7 +126,7 @@ void BridgeDialogue::note_retained(mqtt::Publish&& message) {
   compare_.theirs.insert_or_assign(std::move(name->topic), std::move(message));
 }
 
-std::optional<BridgeComparison> BridgeDialogue::take_question() {
+std::optional<BridgeComparison> BridgeProtocol::take_question() {
   if (!std::exchange(compare_.asks, false)) return std::nullopt;
   BridgeComparison question{compare_.question.filters, std::exchange(compare_.question.there, {})};
   if (compare_.topics_bytes <= greeting_.bounds.comparison) return question;
@@ -138,7 +138,7 @@ std::optional<BridgeComparison> BridgeDialogue::take_question() {
   return BridgeComparison{};
 }
 
-void BridgeDialogue::compared(const std::set<std::string>& both) {
+void BridgeProtocol::compared(const std::set<std::string>& both) {
   if (end_ || phase_ != Phase::comparing) return;
   if (!both.empty())
     warnings_.push_back(std::to_string(both.size()) +
@@ -152,7 +152,7 @@ void BridgeDialogue::compared(const std::set<std::string>& both) {
   join();
 }
 
-void BridgeDialogue::join() {
+void BridgeProtocol::join() {
   phase_ = Phase::joining;
   begun_at_ = now_;
   subscribe_there(session_present_);
@@ -161,7 +161,7 @@ void BridgeDialogue::join() {
 
 // ---------------------------------------------------------------- subscriptions
 
-std::vector<mqtt::SubscribeEntry> BridgeDialogue::subscriptions_there() {
+std::vector<mqtt::SubscribeEntry> BridgeProtocol::subscriptions_there() {
   std::vector<mqtt::SubscribeEntry> all;
   std::set<std::string, std::less<>> filters;
   for (const BridgeTopic& row : settings_.topics) {
@@ -180,7 +180,7 @@ std::vector<mqtt::SubscribeEntry> BridgeDialogue::subscriptions_there() {
 // With MQTT 5 it subscribes to everything again, which brings no retained message twice. If the
 // last connection ended before SUBSCRIBE arrived, the session there is a new one without
 // subscriptions.
-void BridgeDialogue::subscribe_there(bool session_present) {
+void BridgeProtocol::subscribe_there(bool session_present) {
   std::vector<mqtt::SubscribeEntry> wanted = subscriptions_there();
   std::vector<std::string> old;
   for (const std::string& filter : filters_marked_there(settings_, session_)) {
@@ -204,14 +204,14 @@ void BridgeDialogue::subscribe_there(bool session_present) {
   give_up(old);
 }
 
-void BridgeDialogue::set_demand(DemandedFilters filters) {
+void BridgeProtocol::set_demand(DemandedFilters filters) {
   demand_.changed |= filters != demand_.wanted;
   demand_.wanted = std::move(filters);
   follow_demand();
 }
 
 // Old filters are given up when the new ones are answered, so that no message falls between them.
-void BridgeDialogue::follow_demand() {
+void BridgeProtocol::follow_demand() {
   if (!demand_.changed || !serves() || !asked_.empty()) return;
   std::vector<mqtt::SubscribeEntry> added;
   for (const auto& [filter, qos] : demand_.wanted)
@@ -244,7 +244,7 @@ void BridgeDialogue::follow_demand() {
   packets_.here.emplace_back(std::move(marks));
 }
 
-void BridgeDialogue::give_up(const std::vector<std::string>& filters) {
+void BridgeProtocol::give_up(const std::vector<std::string>& filters) {
   for (std::size_t i = 0; i < filters.size(); i += kFiltersOfPacket) {
     mqtt::Unsubscribe packet;
     packet.packet_id = free_packet_id();
@@ -255,7 +255,7 @@ void BridgeDialogue::give_up(const std::vector<std::string>& filters) {
 }
 
 // Filters that overlap get one QoS and an identifier each, so that BridgeCopies knows their copies.
-void BridgeDialogue::ask_for(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand) {
+void BridgeProtocol::ask_for(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand) {
   std::vector<mqtt::SubscribeEntry> others;
   for (mqtt::SubscribeEntry& one : wanted) {
     const auto rows = overlapping_rows(settings_.topics, one.filter);
@@ -275,7 +275,7 @@ void BridgeDialogue::ask_for(std::vector<mqtt::SubscribeEntry> wanted, bool on_d
   ask_with(std::move(others), on_demand && limits_.subscription_ids ? mqtt::kDemandIdentifier : 0);
 }
 
-void BridgeDialogue::ask_with(std::vector<mqtt::SubscribeEntry> wanted, std::uint32_t identifier) {
+void BridgeProtocol::ask_with(std::vector<mqtt::SubscribeEntry> wanted, std::uint32_t identifier) {
   for (std::size_t i = 0; i < wanted.size(); i += kFiltersOfPacket) {
     mqtt::Subscribe packet;
     packet.packet_id = free_packet_id();
@@ -290,14 +290,14 @@ void BridgeDialogue::ask_with(std::vector<mqtt::SubscribeEntry> wanted, std::uin
 }
 
 // RabbitMQ closes the connection after such a SUBACK.
-void BridgeDialogue::note_denial(const std::vector<mqtt::SubscribeEntry>& asked,
+void BridgeProtocol::note_denial(const std::vector<mqtt::SubscribeEntry>& asked,
                                  const mqtt::SubscriptionAck& packet) {
   const auto first = static_cast<std::size_t>(std::ranges::find_if(packet.reasons, mqtt::is_error) -
                                               packet.reasons.begin());
   if (first < std::min(asked.size(), packet.reasons.size())) last_denied_ = asked[first].filter;
 }
 
-void BridgeDialogue::take_suback(const mqtt::SubscriptionAck& packet) {
+void BridgeProtocol::take_suback(const mqtt::SubscriptionAck& packet) {
   const auto asked = asked_.find(packet.packet_id);
   if (asked == asked_.end()) return;  // Of an UNSUBSCRIBE.
   if (denied_.empty()) denied_at_ = now_;
@@ -329,7 +329,7 @@ void BridgeDialogue::take_suback(const mqtt::SubscriptionAck& packet) {
 // A broker may send all that has waited for the bridge before it responds to SUBSCRIBE. Ending the
 // connection would only repeat that, so a full buffer or the next tick starts the forwarding early.
 // During a check of the session the packets are ignored: the site repeats them afterwards.
-void BridgeDialogue::take_joining(mqtt::Packet&& packet) {
+void BridgeProtocol::take_joining(mqtt::Packet&& packet) {
   if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) return take_suback(*suback);
   if (early_.connected_here) return take_serving(std::move(packet));
   const auto* const message = std::get_if<mqtt::Publish>(&packet);
@@ -343,11 +343,11 @@ void BridgeDialogue::take_joining(mqtt::Packet&& packet) {
   forward_early();
 }
 
-void BridgeDialogue::forward_early() {
+void BridgeProtocol::forward_early() {
   for (mqtt::Packet& packet : std::exchange(early_.packets, {})) take_serving(std::move(packet));
 }
 
-void BridgeDialogue::join_here() {
+void BridgeProtocol::join_here() {
   if (session_flag_ == SessionFlag::checking)
     return finish(End::Kind::checked, "it connects again");
   connect_here();

@@ -1,4 +1,4 @@
-#include "failover/witness/witness_dialogue.hpp"
+#include "failover/witness/witness_protocol.hpp"
 
 #include <utility>
 #include <variant>
@@ -30,7 +30,7 @@ const std::string kFull =
 
 }  // namespace
 
-void WitnessDialogue::Request::send(Witness& witness, Witness::Callback callback) const {
+void WitnessProtocol::Request::send(Witness& witness, Witness::Callback callback) const {
   if (!expects) return witness.read(std::move(callback));
   if (struck) return witness.strike(*expects, *struck, std::move(callback));
   witness.swap(*expects, record, std::move(callback));
@@ -38,7 +38,7 @@ void WitnessDialogue::Request::send(Witness& witness, Witness::Callback callback
 
 // ---------------------------------------------------------------- what is wanted
 
-void WitnessDialogue::begin(Want want, Verdict verdict) {
+void WitnessProtocol::begin(Want want, Verdict verdict) {
   ++wishes_;
   want_ = want;
   verdict_ = verdict;
@@ -47,56 +47,56 @@ void WitnessDialogue::begin(Want want, Verdict verdict) {
   if (verdict == Verdict::pending) again_at_ = {};
 }
 
-void WitnessDialogue::watch() {
+void WitnessProtocol::watch() {
   begin(Want::watch, Verdict::done);
 }
 
-void WitnessDialogue::claim(const Claim& claim) {
+void WitnessProtocol::claim(const Claim& claim) {
   begin(Want::claim, Verdict::pending);
   claim_ = claim;
   ours_ = claim.term;
   if (claim.offered) knows_ = false;  // It may have been listed a moment ago.
 }
 
-void WitnessDialogue::hold() {
+void WitnessProtocol::hold() {
   begin(Want::hold, Verdict::done);
 }
 
-void WitnessDialogue::admit(const WitnessMember& standby, Instant now) {
+void WitnessProtocol::admit(const WitnessMember& standby, Instant now) {
   const bool alone = want_ != Want::admit && verdict_ == Verdict::done && held_.insync.size() == 1;
   if (alone) renewed_at_ = std::max(renewed_at_, now);
   begin(Want::admit, Verdict::pending);
   standby_ = standby;
 }
 
-void WitnessDialogue::alone() {
+void WitnessProtocol::alone() {
   begin(Want::alone, Verdict::pending);
 }
 
-void WitnessDialogue::release() {
+void WitnessProtocol::release() {
   begin(Want::release, Verdict::pending);
 }
 
-void WitnessDialogue::establish(const WitnessRecord& record) {
+void WitnessProtocol::establish(const WitnessRecord& record) {
   begin(Want::establish, Verdict::pending);
   record_ = record;
 }
 
-void WitnessDialogue::adopt(const WitnessRecord& record, const std::string& standby) {
+void WitnessProtocol::adopt(const WitnessRecord& record, const std::string& standby) {
   begin(Want::adopt, Verdict::pending);
   record_ = record;
   ours_ = record.term;
   standby_.node = standby;
 }
 
-void WitnessDialogue::refuse(std::string why) {
+void WitnessProtocol::refuse(std::string why) {
   verdict_ = Verdict::refused;
   why_ = std::move(why);
 }
 
 // ---------------------------------------------------------------- what is asked
 
-Result<WitnessRecord> WitnessDialogue::claimed(const Claim& claim) const {
+Result<WitnessRecord> WitnessProtocol::claimed(const Claim& claim) const {
   if (!entry_.record) return failure(kNoRecord);
   const WitnessRecord& record = *entry_.record;
   if (claim.offered && record.term != *claim.offered)
@@ -113,7 +113,7 @@ Result<WitnessRecord> WitnessDialogue::claimed(const Claim& claim) const {
   return next;
 }
 
-Result<WitnessRecord> WitnessDialogue::wanted() const {
+Result<WitnessRecord> WitnessProtocol::wanted() const {
   if (want_ == Want::establish || want_ == Want::adopt) return record_;
   if (!entry_.record) return failure(kNoRecord);
   // Only a newer term changes the record of a leader, even if the witness shows an older one.
@@ -133,7 +133,7 @@ Result<WitnessRecord> WitnessDialogue::wanted() const {
   }
 }
 
-std::optional<WitnessDialogue::Request> WitnessDialogue::due(Instant now) {
+std::optional<WitnessProtocol::Request> WitnessProtocol::due(Instant now) {
   if (asked_.waits || now < again_at_) return std::nullopt;
   if (!knows_ || looks_) return read(now);
   if (is_foreign()) return ms_between(asked_.sent_at, now) < kWatch_ms ? std::nullopt : read(now);
@@ -152,7 +152,7 @@ std::optional<WitnessDialogue::Request> WitnessDialogue::due(Instant now) {
   return Request{kNoRevision, *entry_.record, std::nullopt};
 }
 
-std::optional<WitnessDialogue::Request> WitnessDialogue::read(Instant now) {
+std::optional<WitnessProtocol::Request> WitnessProtocol::read(Instant now) {
   asked_.waits = true;
   asked_.swaps = asked_.writes = looks_ = false;
   asked_.seen = std::max(seen_, held_.term);
@@ -160,7 +160,7 @@ std::optional<WitnessDialogue::Request> WitnessDialogue::read(Instant now) {
   return Request{};
 }
 
-std::optional<WitnessDialogue::Request> WitnessDialogue::swap(Instant now) {
+std::optional<WitnessProtocol::Request> WitnessProtocol::swap(Instant now) {
   if (verdict_ != Verdict::pending) want_ = Want::hold;
   auto record = wanted();
   if (!record) {
@@ -184,25 +184,25 @@ std::optional<WitnessDialogue::Request> WitnessDialogue::swap(Instant now) {
 
 // ---------------------------------------------------------------- what is answered
 
-bool WitnessDialogue::is_ours() const {
+bool WitnessProtocol::is_ours() const {
   return entry_.record && entry_.record->term == ours_ && entry_.record->primary == us_.node;
 }
 
-bool WitnessDialogue::is_foreign() const {
+bool WitnessProtocol::is_foreign() const {
   if (want_ != Want::adopt || verdict_ != Verdict::pending || !entry_.record) return false;
   const WitnessRecord& record = *entry_.record;
   return ours_ < record.term || (record.primary != us_.node && record.primary != standby_.node);
 }
 
-bool WitnessDialogue::superseded() const {
+bool WitnessProtocol::superseded() const {
   return knows_ && entry_.record && ours_ < entry_.record->term;
 }
 
-const std::string& WitnessDialogue::concern() const {
+const std::string& WitnessProtocol::concern() const {
   return trouble_.empty() && full_ ? kFull : trouble_;
 }
 
-void WitnessDialogue::know(const WitnessEntry& entry, Instant now) {
+void WitnessProtocol::know(const WitnessEntry& entry, Instant now) {
   if (!knows_) proven_at_ = now;
   if (!knows_ || entry.revision != entry_.revision) unmoved_since_ = now;
   knows_ = true;
@@ -216,7 +216,7 @@ void WitnessDialogue::know(const WitnessEntry& entry, Instant now) {
   }
 }
 
-void WitnessDialogue::take(const WitnessOutcome& outcome, Instant now) {
+void WitnessProtocol::take(const WitnessOutcome& outcome, Instant now) {
   asked_.waits = false;
   if (const auto* unknown = std::get_if<WitnessUnknown>(&outcome)) {
     if (unknown->full) return take_full();
@@ -245,7 +245,7 @@ void WitnessDialogue::take(const WitnessOutcome& outcome, Instant now) {
 
 // If deleting a record achieves the goal, that is requested next. A standby whose only evidence is
 // silence waits longer first: its primary cannot renew, but may be alive (see machine.cpp).
-void WitnessDialogue::take_full() {
+void WitnessProtocol::take_full() {
   full_ = looks_ = true;
   if (!asked_.swaps || verdict_ != Verdict::pending || asked_.wish != wishes_) return;
   const auto record = wanted();
@@ -254,14 +254,14 @@ void WitnessDialogue::take_full() {
   if (!can_strike || waits) refuse(kFull);
 }
 
-void WitnessDialogue::hold_since(Instant sent_at) {
+void WitnessProtocol::hold_since(Instant sent_at) {
   renewed_at_ = sent_at;
   held_ = *entry_.record;
 }
 
 // Of a wish of a leader the next swap finds out what it means; if the witness is full there may be
 // none, for the heir is struck out but once.
-void WitnessDialogue::take_conflict() {
+void WitnessProtocol::take_conflict() {
   if (verdict_ != Verdict::pending || asked_.wish != wishes_) return;
   const bool is_alone =
       want_ == Want::alone && full_ && is_ours() && entry_.record->insync.size() == 1;

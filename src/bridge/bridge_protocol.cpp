@@ -1,4 +1,4 @@
-#include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_protocol.hpp"
 
 #include "base/shell_word.hpp"
 #include "bridge/bridge_echoes.hpp"
@@ -75,7 +75,7 @@ std::vector<mqtt::SubscribeEntry> subscriptions_here(const BridgeSettings& setti
   return wanted;
 }
 
-BridgeDialogue::BridgeDialogue(const BridgeSettings& settings, BridgeGreeting greeting,
+BridgeProtocol::BridgeProtocol(const BridgeSettings& settings, BridgeGreeting greeting,
                                BridgeSession session, Instant now)
     : settings_(settings),
       greeting_(std::move(greeting)),
@@ -97,19 +97,19 @@ BridgeDialogue::BridgeDialogue(const BridgeSettings& settings, BridgeGreeting gr
   greet();
 }
 
-BridgeDialogue::Packets BridgeDialogue::take_packets() {
+BridgeProtocol::Packets BridgeProtocol::take_packets() {
   return std::exchange(packets_, {});
 }
 
-std::vector<std::string> BridgeDialogue::take_warnings() {
+std::vector<std::string> BridgeProtocol::take_warnings() {
   return std::exchange(warnings_, {});
 }
 
-std::vector<BridgeDialogue::Dropped> BridgeDialogue::take_dropped() {
+std::vector<BridgeProtocol::Dropped> BridgeProtocol::take_dropped() {
   return std::exchange(dropped_, {});
 }
 
-void BridgeDialogue::drop(std::string_view topic, std::string_view why) {
+void BridgeProtocol::drop(std::string_view topic, std::string_view why) {
   ++counts_.dropped;
   auto same = std::ranges::find(dropped_, why, &Dropped::why);
   if (same == dropped_.end()) same = dropped_.insert(same, {why, {}, 0});
@@ -118,12 +118,12 @@ void BridgeDialogue::drop(std::string_view topic, std::string_view why) {
   warn("a message of '" + same->topic + "' is dropped: " + std::string(why));
 }
 
-void BridgeDialogue::set_congested(bool congested) {
+void BridgeProtocol::set_congested(bool congested) {
   congested_ = congested;
   send_behind();
 }
 
-void BridgeDialogue::finish(End::Kind kind, std::string why) {
+void BridgeProtocol::finish(End::Kind kind, std::string why) {
   if (end_) return;
   End end;
   end.kind = kind;
@@ -142,26 +142,26 @@ void BridgeDialogue::finish(End::Kind kind, std::string why) {
   if (phase_ != Phase::greeting && !leaves_will) packets_.there.emplace_back(mqtt::Disconnect{});
 }
 
-void BridgeDialogue::fail(std::string why) {
+void BridgeProtocol::fail(std::string why) {
   finish(End::Kind::lost, std::move(why));
 }
 
 // Old brokers do so, without a word, if they do not know the version.
-void BridgeDialogue::closed_there(std::string why) {
+void BridgeProtocol::closed_there(std::string why) {
   if (end_) return;
   finish(phase_ == Phase::greeting ? End::Kind::other_version : End::Kind::lost, std::move(why));
   end_->closed_there = true;
   end_->denied = last_denied_;
 }
 
-void BridgeDialogue::warn(std::string text) {
+void BridgeProtocol::warn(std::string text) {
   if (ms_between(warned_at_, now_) < 1'000) return;
   warned_at_ = now_;
   warnings_.push_back(std::move(text));
 }
 
 // The broker here chooses those of messages, from 1 on.
-std::uint16_t BridgeDialogue::free_packet_id() {
+std::uint16_t BridgeProtocol::free_packet_id() {
   do {
     --last_packet_id_;
   } while (last_packet_id_ == 0 || session_.packet_ids.contains(last_packet_id_) ||
@@ -171,7 +171,7 @@ std::uint16_t BridgeDialogue::free_packet_id() {
 
 // ---------------------------------------------------------------- packets of the other site
 
-void BridgeDialogue::from_there(mqtt::Packet&& packet, Instant now) {
+void BridgeProtocol::from_there(mqtt::Packet&& packet, Instant now) {
   if (end_) return;
   now_ = heard_at_ = now;
   if (const auto* disconnect = std::get_if<mqtt::Disconnect>(&packet))
@@ -197,7 +197,7 @@ void BridgeDialogue::from_there(mqtt::Packet&& packet, Instant now) {
 }
 
 // Returns true for a message that this site has already, because it came from here or was compared.
-bool BridgeDialogue::is_own(const mqtt::Publish& packet) {
+bool BridgeProtocol::is_own(const mqtt::Publish& packet) {
   if (is_v5() || (phase_ == Phase::comparing && packet.retain)) return false;
   if (packet.retain && compare_.repeats.erase(BridgeEchoes::digest_of(packet)) > 0) return true;
   // Such a site gets a SUBSCRIBE on each connection, and sets RETAIN only in response to that.
@@ -208,7 +208,7 @@ bool BridgeDialogue::is_own(const mqtt::Publish& packet) {
   return greeting_.echoes != nullptr && greeting_.echoes->is_echo(packet);
 }
 
-void BridgeDialogue::take_goodbye(const mqtt::Disconnect& packet) {
+void BridgeProtocol::take_goodbye(const mqtt::Disconnect& packet) {
   const bool taken_over = packet.reason == ReasonCode::session_taken_over;
   finish(
       End::Kind::lost,
@@ -224,14 +224,14 @@ void BridgeDialogue::take_goodbye(const mqtt::Disconnect& packet) {
   name_other_server(packet.properties);
 }
 
-void BridgeDialogue::name_other_server(const mqtt::Properties& properties) {
+void BridgeProtocol::name_other_server(const mqtt::Properties& properties) {
   const std::string* const server = properties.text(PropertyId::server_reference);
   if (server == nullptr) return;
   end_->elsewhere = *server;
   end_->why += "; it names the server " + shortened(*server);
 }
 
-void BridgeDialogue::take_serving(mqtt::Packet&& packet) {
+void BridgeProtocol::take_serving(mqtt::Packet&& packet) {
   if (auto* message = std::get_if<mqtt::Publish>(&packet)) return take_message(std::move(*message));
   if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) return take_suback(*suback);
   auto* const ack = std::get_if<Ack>(&packet);
@@ -243,7 +243,7 @@ void BridgeDialogue::take_serving(mqtt::Packet&& packet) {
   packets_.here.emplace_back(Ack{PacketType::pubrel, ack->packet_id, {}, {}});
 }
 
-void BridgeDialogue::take_message(mqtt::Publish&& packet) {
+void BridgeProtocol::take_message(mqtt::Publish&& packet) {
   if (!no_room_here_.empty() && packet.qos != QoS::at_most_once) return;  // It waits there.
   if (copies_.is_copy(packet)) return acknowledge_there(packet);
   if (!is_valid_name(packet.topic)) {
@@ -270,14 +270,14 @@ void BridgeDialogue::take_message(mqtt::Publish&& packet) {
 }
 
 // Of a message that this broker does not get. The PUBREL of QoS 2 is answered by the broker.
-void BridgeDialogue::acknowledge_there(const mqtt::Publish& packet) {
+void BridgeProtocol::acknowledge_there(const mqtt::Publish& packet) {
   if (packet.qos == QoS::at_most_once) return;
   const bool qos2 = packet.qos == QoS::exactly_once;
   packets_.there.emplace_back(
       Ack{qos2 ? PacketType::pubrec : PacketType::puback, packet.packet_id, {}, {}});
 }
 
-void BridgeDialogue::take_answer_there(Ack&& packet) {
+void BridgeProtocol::take_answer_there(Ack&& packet) {
   // This broker would take a response to a message that has not left yet, and send the next one.
   if (!answers_.open[packet.packet_id]) return;
   if (greeting_.suspects != nullptr) greeting_.suspects->note_response(packet.packet_id);
@@ -311,7 +311,7 @@ void BridgeDialogue::take_answer_there(Ack&& packet) {
 // A Mosquitto that was killed reads old messages of QoS 2 from its disk, which wait for a PUBREL
 // that it has had. They use up its quota, until it takes no message at all. So they get a PUBREL
 // again. The connection ends when it has answered: only another one may repeat what was refused.
-void BridgeDialogue::take_no_room(ReasonCode reason) {
+void BridgeProtocol::take_no_room(ReasonCode reason) {
   if (!answers_.no_room.empty()) return;
   const std::string why = "it cannot take messages now: " + std::string(name(reason));
   const bool may_be_old = joined_ && reason == ReasonCode::quota_exceeded && limits_.qos_max == 2 &&
@@ -324,13 +324,13 @@ void BridgeDialogue::take_no_room(ReasonCode reason) {
   packets_.there.emplace_back(mqtt::Ping{PacketType::pingreq});
 }
 
-void BridgeDialogue::expect_answer(std::uint16_t packet_id) {
+void BridgeProtocol::expect_answer(std::uint16_t packet_id) {
   if (answers_.open[packet_id]) return;
   answers_.open.set(packet_id);
   if (answers_.missing++ == 0) answers_.at = now_;
 }
 
-void BridgeDialogue::count_answer(std::uint16_t packet_id) {
+void BridgeProtocol::count_answer(std::uint16_t packet_id) {
   answers_.at = now_;
   ++answers_.count;
   if (answers_.open[packet_id]) --answers_.missing;
@@ -340,7 +340,7 @@ void BridgeDialogue::count_answer(std::uint16_t packet_id) {
 
 // ---------------------------------------------------------------- packets of this broker
 
-void BridgeDialogue::from_here(mqtt::Packet&& packet) {
+void BridgeProtocol::from_here(mqtt::Packet&& packet) {
   if (end_) return;
   if (auto* message = std::get_if<mqtt::Publish>(&packet)) return send_message(std::move(*message));
   if (auto* ack = std::get_if<Ack>(&packet)) return take_answer_here(std::move(*ack));
@@ -355,7 +355,7 @@ void BridgeDialogue::from_here(mqtt::Packet&& packet) {
       finish(End::Kind::lost, "this broker refuses its subscriptions");
 }
 
-std::string_view BridgeDialogue::obstacle_to(const mqtt::Publish& packet) {
+std::string_view BridgeProtocol::blocker_of(const mqtt::Publish& packet) {
   if (size_on_wire(packet, greeting_.dialect.version) >
       std::min(limits_.packet_size_max, greeting_.bounds.encoded_size))
     return "it is larger than the other site takes";
@@ -368,7 +368,7 @@ std::string_view BridgeDialogue::obstacle_to(const mqtt::Publish& packet) {
   return why;
 }
 
-void BridgeDialogue::reject_here(const mqtt::Publish& packet, std::string_view why) {
+void BridgeProtocol::reject_here(const mqtt::Publish& packet, std::string_view why) {
   const bool qos2 = packet.qos == QoS::exactly_once;
   const auto type = qos2 ? PacketType::pubrec : PacketType::puback;
   Ack answer{type, packet.packet_id, ReasonCode::topic_name_invalid, {}};
@@ -376,21 +376,21 @@ void BridgeDialogue::reject_here(const mqtt::Publish& packet, std::string_view w
   packets_.here.emplace_back(std::move(answer));
 }
 
-void BridgeDialogue::send_message(mqtt::Publish&& packet) {
+void BridgeProtocol::send_message(mqtt::Publish&& packet) {
   if (congested_ && packet.qos == QoS::at_most_once)
     return drop(packet.topic, "it has QoS 0, and the other site reads too slowly");
   auto topic = topic_there(settings_.topics, packet.topic);
   const std::string before = std::exchange(packet.topic, topic ? std::move(topic->topic) : "");
   packet.retain = packet.retain && limits_.retains;
   keep_forwarded(packet.properties);
-  const std::string_view obstacle =
-      topic ? obstacle_to(packet) : "no line gives it a name at the other site";
-  if (!obstacle.empty()) {
-    if (packet.qos == QoS::at_most_once) return drop(before, obstacle);
+  const std::string_view blocker =
+      topic ? blocker_of(packet) : "no line gives it a name at the other site";
+  if (!blocker.empty()) {
+    if (packet.qos == QoS::at_most_once) return drop(before, blocker);
     if (topic) ++counts_.refused;
     warn("a message of '" + shortened(before) + "' is not sent, and kept in '" +
-         client_of(settings_) + "/refused': " + std::string(obstacle));
-    return reject_here(packet, obstacle);
+         client_of(settings_) + "/refused': " + std::string(blocker));
+    return reject_here(packet, blocker);
   }
   if (packet.qos == QoS::at_most_once) return transmit(std::move(packet));
   if (is_idle()) answers_.at = now_;
@@ -399,7 +399,7 @@ void BridgeDialogue::send_message(mqtt::Publish&& packet) {
 }
 
 // This broker has committed them already, so that the other site does not wait for its disk.
-void BridgeDialogue::send_behind() {
+void BridgeProtocol::send_behind() {
   while (!answers_.behind.empty() && answers_.missing < limits_.window &&
          answers_.no_room.empty() && !congested_ && !end_) {
     mqtt::Publish packet = std::move(answers_.behind.front());
@@ -424,7 +424,7 @@ void BridgeDialogue::send_behind() {
   }
 }
 
-void BridgeDialogue::transmit(mqtt::Publish&& packet) {
+void BridgeProtocol::transmit(mqtt::Publish&& packet) {
   ++counts_.sent;
   message_at_ = now_;
   if (packet.qos == QoS::at_most_once) checks_silence_ = true;
@@ -434,7 +434,7 @@ void BridgeDialogue::transmit(mqtt::Publish&& packet) {
   packets_.there.emplace_back(std::move(packet));
 }
 
-void BridgeDialogue::take_answer_here(Ack&& packet) {
+void BridgeProtocol::take_answer_here(Ack&& packet) {
   // The message went out with a lower QoS, so its PUBREL ends here. One from an earlier connection
   // may have had QoS 2, and wait at the other site for this packet.
   const std::uint16_t id = packet.packet_id;

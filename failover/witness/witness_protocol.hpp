@@ -1,4 +1,4 @@
-// WitnessDialogue: turns this node's goal into requests to the witness, and evaluates the answers.
+// WitnessProtocol: turns this node's goal into requests to the witness, and evaluates the answers.
 // One request is in flight at a time. A swap with an unknown outcome is retried until one
 // completes, because a read cannot settle it (see WitnessUnknown). Deadlines count from the sending
 // of a request, so they never end earlier at the witness than on this node.
@@ -27,7 +27,7 @@ inline constexpr const char* kForeignRecord =
     "Use another etcd. If no pair uses the record any more, delete the keys /tandemq/CLUSTER and "
     "/tandemq/CLUSTER/heir with 'etcdctl del'";
 
-class WitnessDialogue {
+class WitnessProtocol {
  public:
   enum class Want : std::uint8_t {
     watch,      // To know what stands there.
@@ -63,7 +63,7 @@ class WitnessDialogue {
     bool operator==(const Claim&) const = default;
   };
 
-  WitnessDialogue(WitnessMember us, ReplicationMode mode) : us_(std::move(us)), mode_(mode) {}
+  WitnessProtocol(WitnessMember us, ReplicationMode mode) : us_(std::move(us)), mode_(mode) {}
 
   // ---- What is wanted. A new wish ends the last one; a request under way is waited for.
   void watch();

@@ -1,7 +1,7 @@
-// BridgeDialogue once a second: deadlines, pings, and subscriptions that are made again. No
+// BridgeProtocol once a second: deadlines, pings, and subscriptions that are made again. No
 // deadline expires while bytes cross the line.
-#include "bridge/bridge_dialogue.hpp"
 #include "bridge/bridge_echoes.hpp"
+#include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_suspects.hpp"
 
 #include <algorithm>
@@ -22,7 +22,7 @@ constexpr std::size_t kPingsNoted = 1'000;
 
 }  // namespace
 
-void BridgeDialogue::tick(Instant now) {
+void BridgeProtocol::tick(Instant now) {
   if (end_) return;
   now_ = now;
   check_deadlines();
@@ -39,7 +39,7 @@ void BridgeDialogue::tick(Instant now) {
   watch_echoes();
 }
 
-void BridgeDialogue::check_deadlines() {
+void BridgeProtocol::check_deadlines() {
   const std::int64_t silent_ms = ms_between(heard_at_, now_);
   if (phase_ != Phase::serving) {
     // A site that responds to a later PINGREQ has left the SUBSCRIBE unanswered.
@@ -66,7 +66,7 @@ void BridgeDialogue::check_deadlines() {
     finish(End::Kind::lost, no_room_here_);
 }
 
-std::string_view BridgeDialogue::stall(Instant now) const {
+std::string_view BridgeProtocol::stall(Instant now) const {
   const auto is_old = [now](Instant since) { return ms_between(since, now) >= kStall_ms; };
   const bool lacks_ack = !is_idle() && is_old(answers_.at);
   const bool lacks_pong =
@@ -79,7 +79,7 @@ std::string_view BridgeDialogue::stall(Instant now) const {
   return {};
 }
 
-void BridgeDialogue::ask_again() {
+void BridgeProtocol::ask_again() {
   if (denied_.empty() || ms_between(denied_at_, now_) < kDeniedAgain_ms) return;
   denied_at_ = now_;
   // One by one, because RabbitMQ denies the rest of a SUBSCRIBE together with its first denial.
@@ -91,7 +91,7 @@ void BridgeDialogue::ask_again() {
 
 // Retained messages of QoS 1 join the queue at the other site. They wait for the end of a backlog,
 // so that a link that is cut again and again does not lengthen that queue each time.
-void BridgeDialogue::fetch_retained() {
+void BridgeProtocol::fetch_retained() {
   const bool is_calm = ms_between(backlog_at_, now_) >= kBacklogOver_ms ||
                        ms_between(begun_at_, now_) >= kFetchAnyway_ms;
   std::vector<mqtt::SubscribeEntry> due;
@@ -101,7 +101,7 @@ void BridgeDialogue::fetch_retained() {
   ask_for(std::move(due));
 }
 
-void BridgeDialogue::watch_echoes() {
+void BridgeProtocol::watch_echoes() {
   if (is_v5() || greeting_.echoes == nullptr) return;
   const Instant last = std::max(message_at_, answers_.at);
   greeting_.echoes->tick(is_idle() && ms_between(last, now_) >= kEchoesOver_ms &&
@@ -109,7 +109,7 @@ void BridgeDialogue::watch_echoes() {
   limits_.lacks_bridge_flag = greeting_.echoes->is_active();
 }
 
-void BridgeDialogue::ping() {
+void BridgeProtocol::ping() {
   // If another node of that site has its address now, this ends the connection at once.
   // Neither TCP nor QoS 0 notices a broker that hangs.
   const bool is_silent =

@@ -1,4 +1,4 @@
-#include "bridge/bridge_dialogue.hpp"
+#include "bridge/bridge_protocol.hpp"
 
 #include "mqtt/via.hpp"
 #include "tests/bridge/bridge_talk.hpp"
@@ -19,7 +19,7 @@ using mqtt::PacketType;
 using mqtt::PropertyId;
 using mqtt::QoS;
 using mqtt::ReasonCode;
-using Kind = BridgeDialogue::End::Kind;
+using Kind = BridgeProtocol::End::Kind;
 
 mqtt::Publish message(std::string topic, QoS qos = QoS::at_least_once, std::uint16_t id = 7) {
   mqtt::Publish packet;
@@ -46,13 +46,13 @@ TEST_CASE("a new bridge greets the other site, subscribes there, and then here")
   CHECK(wanted.entries[0] == mqtt::SubscribeEntry{"sensors/#", QoS::at_least_once, true, true, 2});
   CHECK(wanted.entries[1] == mqtt::SubscribeEntry{"site7/cmd/#", QoS::exactly_once, true, true, 1});
   talk.answer(message("site7/cmd/early"));
-  CHECK_FALSE(talk.dialogue.serves());
+  CHECK_FALSE(talk.protocol.serves());
   talk.answer(mqtt::SubscriptionAck{PacketType::suback,
                                     wanted.packet_id,
                                     {},
                                     {ReasonCode::granted_qos1, ReasonCode::not_authorized}});
-  CHECK(talk.dialogue.serves());
-  CHECK(talk.dialogue.take_warnings() ==
+  CHECK(talk.protocol.serves());
+  CHECK(talk.protocol.take_warnings() ==
         std::vector<std::string>{"the other site denies a subscription to 'site7/cmd/#'; it is "
                                  "tried again every 5 minutes"});
   const auto session = talk.here<mqtt::Connect>();
@@ -92,7 +92,7 @@ TEST_CASE("a bridge that comes back ends subscriptions that it has no longer") {
     talk.answer(mqtt::Connack{});
     CHECK(talk.there<mqtt::Subscribe>().entries.size() == 2);
     CHECK(talk.silent());
-    CHECK(talk.dialogue.take_warnings()[0].starts_with("the other site has forgotten the session"));
+    CHECK(talk.protocol.take_warnings()[0].starts_with("the other site has forgotten the session"));
   }
 }
 
@@ -127,13 +127,13 @@ TEST_CASE("a bridge reports to its own broker that the other site has lost the s
 TEST_CASE("a bridge hands handshakes over with their packet ids, and renames topics") {
   Talk talk({{"t/#", both, 2, "here/", "there/"}});
   talk.begin();
-  talk.dialogue.from_here(message("here/t/1", QoS::exactly_once, 9));
+  talk.protocol.from_here(message("here/t/1", QoS::exactly_once, 9));
   const auto sent = talk.there<mqtt::Publish>();
   CHECK(sent.topic == "there/t/1");
   CHECK(sent.packet_id == 9);
   talk.answer(Ack{PacketType::pubrec, 9, {}, {}});
   CHECK(talk.here<Ack>().type == PacketType::pubrec);
-  talk.dialogue.from_here(Ack{PacketType::pubrel, 9, {}, {}});
+  talk.protocol.from_here(Ack{PacketType::pubrel, 9, {}, {}});
   CHECK(talk.there<Ack>().type == PacketType::pubrel);
   talk.answer(Ack{PacketType::pubcomp, 9, ReasonCode::packet_identifier_not_found, {}});
   CHECK(talk.here<Ack>().reason == ReasonCode::success);
@@ -141,33 +141,33 @@ TEST_CASE("a bridge hands handshakes over with their packet ids, and renames top
   talk.answer(message("there/t/2", QoS::at_least_once, 9));
   const auto taken = talk.here<mqtt::Publish>();
   CHECK(taken.topic == "here/t/2");
-  talk.dialogue.from_here(Ack{PacketType::puback, 9, ReasonCode::not_authorized, {}});
+  talk.protocol.from_here(Ack{PacketType::puback, 9, ReasonCode::not_authorized, {}});
   CHECK(talk.there<Ack>().reason == ReasonCode::success);  // It could do nothing about it.
-  CHECK(talk.dialogue.counts().dropped == 1);
+  CHECK(talk.protocol.counts().dropped == 1);
 
   talk.answer(message("elsewhere", QoS::exactly_once, 10));
   CHECK(talk.there<Ack>().type == PacketType::pubrec);
   talk.answer(Ack{PacketType::pubrel, 10, {}, {}});
   CHECK(talk.here<Ack>().type == PacketType::pubrel);
-  CHECK(talk.dialogue.counts().sent == 1);
-  CHECK(talk.dialogue.counts().received == 1);
+  CHECK(talk.protocol.counts().sent == 1);
+  CHECK(talk.protocol.counts().received == 1);
 }
 
 TEST_CASE("a message that the other site refuses is counted, one that it cannot take now is kept") {
   Talk talk({{"#", out, 1, "", ""}});
   talk.begin();
-  talk.dialogue.from_here(message("a"));
+  talk.protocol.from_here(message("a"));
   talk.there<mqtt::Publish>();
   SUBCASE("for good") {
     talk.answer(Ack{PacketType::puback, 7, ReasonCode::not_authorized, {}});
     CHECK(talk.here<Ack>().reason == ReasonCode::not_authorized);
-    CHECK(talk.dialogue.counts().refused == 1);
-    CHECK(talk.dialogue.serves());
+    CHECK(talk.protocol.counts().refused == 1);
+    CHECK(talk.protocol.serves());
   }
   SUBCASE("for now") {
     talk.answer(Ack{PacketType::puback, 7, ReasonCode::quota_exceeded, {}});
-    REQUIRE(talk.dialogue.end());
-    CHECK(talk.dialogue.end()->kind == Kind::lost);
+    REQUIRE(talk.protocol.end());
+    CHECK(talk.protocol.end()->kind == Kind::lost);
     talk.there<mqtt::Disconnect>();
     CHECK(talk.silent());
   }
@@ -181,8 +181,8 @@ TEST_CASE("the answer to CONNECT says whether another try is of use") {
         std::pair(ReasonCode::server_busy, Kind::lost)}) {
     Talk talk({{"#", out, 1, "", ""}});
     talk.answer(mqtt::Connack{false, reason, {}});
-    REQUIRE(talk.dialogue.end());
-    CHECK(talk.dialogue.end()->kind == kind);
+    REQUIRE(talk.protocol.end());
+    CHECK(talk.protocol.end()->kind == kind);
   }
 }
 
@@ -199,14 +199,14 @@ TEST_CASE("the limits of the other site are kept") {
   CHECK(talk.here<mqtt::Subscribe>().entries[0].qos == QoS::at_least_once);
   auto kept = message("a");
   kept.retain = true;
-  talk.dialogue.from_here(std::move(kept));
+  talk.protocol.from_here(std::move(kept));
   talk.there<mqtt::Connect>();
   CHECK_FALSE(talk.there<mqtt::Publish>().retain);
   auto large = message("b");
   large.payload.resize(100'000);
-  talk.dialogue.from_here(std::move(large));
+  talk.protocol.from_here(std::move(large));
   CHECK(is_error(talk.here<Ack>().reason));
-  CHECK(talk.dialogue.take_warnings()[0] ==
+  CHECK(talk.protocol.take_warnings()[0] ==
         "a message of 'b' is not sent, and kept in '$bridge/west/refused': it is larger than the "
         "other site takes");
 }
@@ -214,30 +214,30 @@ TEST_CASE("the limits of the other site are kept") {
 TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
   Talk talk({{"#", out, 1, "", ""}});
   SUBCASE("while it is greeted") {
-    talk.dialogue.tick(talk.now.plus_s(11));
-    CHECK(talk.dialogue.end()->why == "it does not answer CONNECT and SUBSCRIBE in time");
+    talk.protocol.tick(talk.now.plus_s(11));
+    CHECK(talk.protocol.end()->why == "it does not answer CONNECT and SUBSCRIBE in time");
   }
   SUBCASE("later") {
     talk.begin();
     talk.now = talk.now.plus_s(31);
-    talk.dialogue.tick(talk.now);
+    talk.protocol.tick(talk.now);
     CHECK(talk.there<mqtt::Ping>().type == PacketType::pingreq);
     talk.answer(mqtt::Ping{PacketType::pingresp});
-    talk.dialogue.tick(talk.now.plus_s(89));
-    CHECK_FALSE(talk.dialogue.end());
-    talk.dialogue.tick(talk.now.plus_s(91));
-    CHECK(talk.dialogue.end()->why == "it has said nothing for 91 s");
+    talk.protocol.tick(talk.now.plus_s(89));
+    CHECK_FALSE(talk.protocol.end());
+    talk.protocol.tick(talk.now.plus_s(91));
+    CHECK(talk.protocol.end()->why == "it has said nothing for 91 s");
   }
   SUBCASE("with a message on its way") {
     talk.begin();
-    talk.dialogue.from_here(message("a"));
+    talk.protocol.from_here(message("a"));
     for (int i = 0; i < 7; ++i) {
-      CHECK_FALSE(talk.dialogue.end());
+      CHECK_FALSE(talk.protocol.end());
       talk.now = talk.now.plus_s(10);
       talk.answer(mqtt::Ping{PacketType::pingresp});
-      talk.dialogue.tick(talk.now);
+      talk.protocol.tick(talk.now);
     }
-    CHECK(talk.dialogue.end()->why == "it does not acknowledge messages");
+    CHECK(talk.protocol.end()->why == "it does not acknowledge messages");
   }
 }
 
@@ -252,15 +252,15 @@ TEST_CASE("a subscription that was denied is asked for again, and works once it 
     talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {reason}});
   };
   deny(ReasonCode::not_authorized);
-  CHECK(talk.dialogue.serves());
-  CHECK(talk.dialogue.denied_there().contains("cmd/#"));
+  CHECK(talk.protocol.serves());
+  CHECK(talk.protocol.denied_there().contains("cmd/#"));
   talk.begun();
   talk.now = talk.now.plus_s(20);
-  talk.dialogue.tick(talk.now);
+  talk.protocol.tick(talk.now);
   CHECK(talk.silent());
   talk.pass_time(300);
   deny(ReasonCode::granted_qos1);
-  CHECK(talk.dialogue.denied_there().empty());
+  CHECK(talk.protocol.denied_there().empty());
   CHECK(talk.here<mqtt::Subscribe>().entries[0].filter == "$bridge/west/there/cmd/#");
 }
 
@@ -268,12 +268,12 @@ TEST_CASE("refused messages do not stop the ones behind them, however many there
   Talk talk({{"#", out, 1, "", ""}});
   talk.begin();
   for (std::uint16_t id = 1; id <= 200; ++id) {
-    talk.dialogue.from_here(message("a", QoS::at_least_once, id));
+    talk.protocol.from_here(message("a", QoS::at_least_once, id));
     talk.there<mqtt::Publish>();
     talk.answer(Ack{PacketType::puback, id, ReasonCode::not_authorized, {}});
   }
-  CHECK(talk.dialogue.serves());
-  CHECK(talk.dialogue.counts().refused == 200);
+  CHECK(talk.protocol.serves());
+  CHECK(talk.protocol.counts().refused == 200);
 }
 
 TEST_CASE("a site that ends the connection may say why") {
@@ -283,22 +283,22 @@ TEST_CASE("a site that ends the connection may say why") {
   SUBCASE("another client has the same id") {
     goodbye.reason = ReasonCode::session_taken_over;
     talk.answer(std::move(goodbye));
-    CHECK(talk.dialogue.end()->taken_over);
-    CHECK(talk.dialogue.end()->why.find("does the other node of the pair lead") !=
+    CHECK(talk.protocol.end()->taken_over);
+    CHECK(talk.protocol.end()->why.find("does the other node of the pair lead") !=
           std::string::npos);
   }
   SUBCASE("a message is too large for it") {
-    talk.dialogue.from_here(message("a"));
+    talk.protocol.from_here(message("a"));
     goodbye.reason = ReasonCode::packet_too_large;
     talk.answer(std::move(goodbye));
-    CHECK(talk.dialogue.end()->reason == ReasonCode::packet_too_large);
-    CHECK(talk.dialogue.end()->only_unanswered == 7);
+    CHECK(talk.protocol.end()->reason == ReasonCode::packet_too_large);
+    CHECK(talk.protocol.end()->only_unanswered == 7);
   }
   SUBCASE("it has moved") {
     goodbye.reason = ReasonCode::server_moved;
     goodbye.properties.add(PropertyId::server_reference, "b.example.com:1883");
     talk.answer(std::move(goodbye));
-    CHECK(talk.dialogue.end()->elsewhere == "b.example.com:1883");
+    CHECK(talk.protocol.end()->elsewhere == "b.example.com:1883");
   }
 }
 
@@ -314,7 +314,7 @@ TEST_CASE("retained messages that both sides have replace each other on neither"
   talk.compare({retained("x/t/1"), retained("x/t/2")}, {"t/1"});
   CHECK(talk.question->filters == std::vector<std::string>{"t/#"});
   CHECK(talk.question->there == std::set<std::string>{"t/1", "t/2"});
-  CHECK(talk.dialogue.take_warnings()[0].starts_with("1 retained topics exist on both sides"));
+  CHECK(talk.protocol.take_warnings()[0].starts_with("1 retained topics exist on both sides"));
   const auto wanted = talk.there<mqtt::Subscribe>();
   CHECK(wanted.entries[0] == mqtt::SubscribeEntry{"x/t/#", QoS::at_least_once, true, true, 2});
   talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {ReasonCode{}}});
@@ -336,10 +336,10 @@ TEST_CASE("the other site has no more unanswered messages than the window, and t
   connack.properties.add(PropertyId::receive_maximum, 2U);
   talk.answer(std::move(connack));
   talk.begun();
-  talk.dialogue.from_here(Ack{PacketType::pubrel, 9, {}, {}});  // Of the last connection.
+  talk.protocol.from_here(Ack{PacketType::pubrel, 9, {}, {}});  // Of the last connection.
   talk.there<Ack>();
   for (std::uint16_t id = 1; id <= 3; ++id)
-    talk.dialogue.from_here(message(std::to_string(id), QoS::exactly_once, id));
+    talk.protocol.from_here(message(std::to_string(id), QoS::exactly_once, id));
   CHECK(talk.there<mqtt::Publish>().topic == "1");
   CHECK(talk.there_is_silent());
   talk.answer(Ack{PacketType::pubcomp, 9, {}, {}});
@@ -351,19 +351,19 @@ TEST_CASE("the other site has no more unanswered messages than the window, and t
 TEST_CASE("a broker without room answers no message, and its own go out") {
   Talk talk({{"#", both, 1, "", ""}});
   talk.begin();
-  talk.dialogue.from_here(message("out", QoS::at_least_once, 3));
+  talk.protocol.from_here(message("out", QoS::at_least_once, 3));
   talk.there<mqtt::Publish>();
-  talk.dialogue.from_here(Ack{PacketType::puback, 7, ReasonCode::quota_exceeded, {}});
+  talk.protocol.from_here(Ack{PacketType::puback, 7, ReasonCode::quota_exceeded, {}});
   talk.answer(message("b", QoS::at_least_once, 8));
   CHECK(talk.silent());
-  talk.dialogue.tick(talk.now.plus_s(10));
+  talk.protocol.tick(talk.now.plus_s(10));
   CHECK(talk.there<mqtt::Ping>() == mqtt::Ping{PacketType::pingreq});  // It may have moved.
   talk.answer(Ack{PacketType::puback, 3, {}, {}});
-  talk.dialogue.tick(talk.now.plus_s(1));
-  CHECK_FALSE(talk.dialogue.end());  // The next one may be on its way.
-  talk.dialogue.tick(talk.now.plus_s(3));
-  REQUIRE(talk.dialogue.end());
-  CHECK(talk.dialogue.end()->why == "this broker has no room now: Quota exceeded");
+  talk.protocol.tick(talk.now.plus_s(1));
+  CHECK_FALSE(talk.protocol.end());  // The next one may be on its way.
+  talk.protocol.tick(talk.now.plus_s(3));
+  REQUIRE(talk.protocol.end());
+  CHECK(talk.protocol.end()->why == "this broker has no room now: Quota exceeded");
 }
 
 TEST_CASE("a site that was killed gets a PUBREL for the old messages that fill it") {
@@ -371,7 +371,7 @@ TEST_CASE("a site that was killed gets a PUBREL for the old messages that fill i
   talk.there<mqtt::Connect>();
   talk.answer(mqtt::Connack{true, {}, {}});
   talk.begun();
-  talk.dialogue.from_here(message("a", QoS::exactly_once, 7));
+  talk.protocol.from_here(message("a", QoS::exactly_once, 7));
   talk.there<mqtt::Publish>();
   talk.answer(Ack{PacketType::pubrec, 7, ReasonCode::quota_exceeded, {}});
   const std::set<std::uint16_t> released = talk.releases();
@@ -379,24 +379,24 @@ TEST_CASE("a site that was killed gets a PUBREL for the old messages that fill i
   CHECK_FALSE(released.contains(5));
   CHECK_FALSE(released.contains(7));
   talk.there<mqtt::Ping>();
-  CHECK_FALSE(talk.dialogue.end());
+  CHECK_FALSE(talk.protocol.end());
   talk.answer(Ack{PacketType::pubcomp, 9, {}, {}});
   CHECK(talk.silent());
   talk.answer(mqtt::Ping{PacketType::pingresp});
-  REQUIRE(talk.dialogue.end());
-  CHECK(talk.dialogue.end()->why == "it cannot take messages now: Quota exceeded");
-  CHECK_FALSE(talk.dialogue.end()->stuck);
+  REQUIRE(talk.protocol.end());
+  CHECK(talk.protocol.end()->why == "it cannot take messages now: Quota exceeded");
+  CHECK_FALSE(talk.protocol.end()->stuck);
 }
 
 TEST_CASE("a slow site loses messages of QoS 0 alone") {
   Talk talk({{"#", out, 1, "", ""}});
   talk.begin();
-  talk.dialogue.set_congested(true);
-  talk.dialogue.from_here(message("a", QoS::at_most_once, 0));
+  talk.protocol.set_congested(true);
+  talk.protocol.from_here(message("a", QoS::at_most_once, 0));
   CHECK(talk.silent());
-  CHECK(talk.dialogue.counts().dropped == 1);
-  talk.dialogue.from_here(message("b"));
-  talk.dialogue.set_congested(false);
+  CHECK(talk.protocol.counts().dropped == 1);
+  talk.protocol.from_here(message("b"));
+  talk.protocol.set_congested(false);
   CHECK(talk.there<mqtt::Publish>().topic == "b");
 }
 
