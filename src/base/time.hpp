@@ -1,13 +1,25 @@
-// Instant: a point in time, supplied by the shell. Pure code receives it as a value and never asks
-// for it. Unit: milliseconds since the Unix epoch; the shell derives it from a clock that never
-// steps back, anchored to the wall clock at start, so that it can be stored and survives a restart.
+// Points in time and durations. Pure code receives an Instant as a value and never reads a clock.
+// A duration is a std::chrono type, usually Milliseconds; it becomes a number only in a packet, a
+// record, JSON or a text. A duration without an initializer is indeterminate, like an int.
 #pragma once
 
+#include <chrono>
 #include <compare>
 #include <cstdint>
 
 namespace tandemq {
 
+using namespace std::chrono_literals;
+
+using Nanoseconds = std::chrono::nanoseconds;
+using Microseconds = std::chrono::microseconds;
+using Milliseconds = std::chrono::milliseconds;
+using Seconds = std::chrono::seconds;
+using Minutes = std::chrono::minutes;
+using Days = std::chrono::days;
+
+// Milliseconds since the Unix epoch. The clock behind it never steps back and is anchored to the
+// wall clock at start, so an Instant can be stored and survives a restart.
 struct Instant {
   std::int64_t ms = 0;
 
@@ -15,13 +27,25 @@ struct Instant {
   [[nodiscard]] constexpr bool is_never() const { return ms == INT64_MAX; }
   auto operator<=>(const Instant&) const = default;
 
-  // Saturates at never(), an interval that would overflow is as good as endless; and never() stays.
+  // Adds milliseconds or a coarser unit. Returns never() if this is never() or the sum overflows.
+  template <typename Unit>
+  constexpr Instant operator+(std::chrono::duration<std::int64_t, Unit> interval) const {
+    constexpr Milliseconds kUnit = decltype(interval)(1);
+    if (is_never() || interval.count() > INT64_MAX / kUnit.count()) return never();
+    const std::int64_t step = interval.count() * kUnit.count();
+    return step > 0 && ms > INT64_MAX - step ? never() : Instant{ms + step};
+  }
+  template <typename Unit>
+  constexpr Instant operator-(std::chrono::duration<std::int64_t, Unit> interval) const {
+    return *this + -interval;
+  }
+  constexpr Milliseconds operator-(Instant earlier) const { return Milliseconds(ms - earlier.ms); }
+
   [[nodiscard]] constexpr Instant plus_ms(std::int64_t interval_ms) const {
-    const bool beyond = interval_ms > 0 && ms > INT64_MAX - interval_ms;
-    return is_never() || beyond ? never() : Instant{ms + interval_ms};
+    return *this + Milliseconds(interval_ms);
   }
   [[nodiscard]] constexpr Instant plus_s(std::int64_t interval_s) const {
-    return interval_s > INT64_MAX / 1000 ? never() : plus_ms(interval_s * 1000);
+    return *this + Seconds(interval_s);
   }
 };
 
