@@ -1,7 +1,8 @@
 #include "admin/table.hpp"
 
+#include "base/format.hpp"
+
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdint>
 
@@ -17,13 +18,6 @@ constexpr std::size_t kWrappedMin = 24;   // Characters of a column that is wrap
 constexpr std::size_t kWrappedGood = 40;  // and what minor columns must leave to it.
 constexpr std::size_t kNameUsual = 24;    // A name up to this size stays in the line of its row.
 
-struct Unit {
-  std::int64_t ms;
-  std::string_view name;
-};
-constexpr std::array kUnits = {Unit{86'400'000, " d"}, Unit{3'600'000, " h"}, Unit{60'000, " min"},
-                               Unit{1'000, " s"}};
-
 // The value behind "a.b", or null.
 const Json* find_value(const Json& record, std::string_view key) {
   const Json* value = &record;
@@ -38,26 +32,22 @@ const Json* find_value(const Json& record, std::string_view key) {
   }
 }
 
-std::string two_digits(std::uint64_t number) {
-  return (number < 10 ? "0" : "") + std::to_string(number);
-}
-
 std::string show_number(const Json& value, Show show, Instant now) {
   const std::int64_t number = value.get<std::int64_t>();
   const auto positive = static_cast<std::uint64_t>(std::max<std::int64_t>(number, 0));
   switch (show) {
     case Show::count:
-      return show_count(positive);
+      return format_count(positive);
     case Show::bytes:
-      return show_bytes(positive);
+      return format_bytes(positive);
     case Show::time:
-      return show_time(number);
+      return format_time(Instant{number});
     case Show::age:
-      return show_duration(ms_between(Instant{number}, now));
+      return format_duration(std::chrono::milliseconds(ms_between(Instant{number}, now)));
     case Show::duration:
-      return show_duration(number);
+      return format_duration(std::chrono::milliseconds(number));
     case Show::seconds:
-      return positive == kNeverEnding_s ? "never" : show_duration(number * 1000);
+      return positive == kNeverEnding_s ? "never" : format_duration(std::chrono::seconds(number));
     case Show::text:
     case Show::payload:
       break;
@@ -80,46 +70,6 @@ void pad_to(std::string& text, std::size_t begin, std::size_t width) {
 }
 
 }  // namespace
-
-std::string show_count(std::uint64_t count) {
-  std::string text = std::to_string(count);
-  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, ",");
-  return text;
-}
-
-std::string show_bytes(std::uint64_t bytes) {
-  constexpr std::array<std::string_view, 5> kNames = {" B", " KB", " MB", " GB", " TB"};
-  std::uint64_t tenths = bytes * 10;
-  std::size_t name = 0;
-  for (; tenths >= 10'240 && name + 1 < kNames.size(); ++name) tenths /= 1'024;
-  std::string text = std::to_string(tenths / 10);
-  if (name > 0 && tenths < 1'000) text += "." + std::to_string(tenths % 10);
-  return text.append(kNames[name]);
-}
-
-std::string show_duration(std::int64_t ms) {
-  ms = std::max<std::int64_t>(ms, 0);
-  for (std::size_t i = 0; i + 1 < kUnits.size(); ++i) {
-    const Unit& unit = kUnits[i];
-    if (ms < unit.ms) continue;
-    const Unit& smaller = kUnits[i + 1];
-    std::string text = std::to_string(ms / unit.ms).append(unit.name).append(" ");
-    return text.append(std::to_string(ms % unit.ms / smaller.ms)).append(smaller.name);
-  }
-  return std::to_string(ms / 1'000) + " s";
-}
-
-std::string show_time(std::int64_t ms) {
-  const std::chrono::sys_time<std::chrono::milliseconds> at{std::chrono::milliseconds(ms)};
-  const auto day = std::chrono::floor<std::chrono::days>(at);
-  const std::chrono::year_month_day date(day);
-  const std::chrono::hh_mm_ss time(std::chrono::floor<std::chrono::seconds>(at - day));
-  const auto digits = [](auto count) { return two_digits(static_cast<std::uint64_t>(count)); };
-  return std::to_string(static_cast<int>(date.year())) + "-" +
-         digits(static_cast<unsigned>(date.month())) + "-" +
-         digits(static_cast<unsigned>(date.day())) + " " + digits(time.hours().count()) + ":" +
-         digits(time.minutes().count()) + ":" + digits(time.seconds().count()) + "Z";
-}
 
 std::string show_value(const Json& record, const CommandColumn& column, Instant now) {
   const Json* value = find_value(record, column.key);

@@ -48,10 +48,4 @@ class RowTable {
   std::vector<std::size_t> widths_;  // Empty before the first rows.
 };
 
-// "1.5 MB", "3 h 12 min", "1,234,567", "2026-01-31 12:00:00Z"
-std::string show_bytes(std::uint64_t bytes);
-std::string show_duration(std::int64_t ms);
-std::string show_count(std::uint64_t count);
-std::string show_time(std::int64_t ms);
-
 }  // namespace tandemq

@@ -1,5 +1,7 @@
 #include "cli/printer.hpp"
 
+#include "base/format.hpp"
+
 #include <cstddef>
 #include <utility>
 
@@ -22,7 +24,7 @@ std::string Printer::take(std::string_view line, Instant now) {
   }
   if (json_) return harmless_json(line) + "\n";
   if (value->contains("left_out")) {
-    const std::string count = show_count((*value)["left_out"].get<std::uint64_t>());
+    const std::string count = format_count((*value)["left_out"].get<std::uint64_t>());
     return flush(now) + "(" + count + " left out: they came faster than they were taken)\n";
   }
   if (value->contains("sentence")) {
@@ -44,7 +46,7 @@ std::string Printer::begin_second(const Json& row) {
   const std::int64_t at_ms = row.value("at", std::int64_t{0});
   if (std::exchange(second_ms_, at_ms) == at_ms) return {};
   table_ = RowTable(command_.columns, screen_);
-  return (printed_ ? "\n" : "") + show_time(at_ms) + "\n";
+  return (printed_ ? "\n" : "") + format_time(Instant{at_ms}) + "\n";
 }
 
 std::string Printer::finish(bool whole, Instant now) {

@@ -1,6 +1,7 @@
 #include "cli/status_screen.hpp"
 
 #include "admin/table.hpp"
+#include "base/format.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -30,7 +31,7 @@ void add(std::string& list, const std::string& text) {
 // "3 subscriptions"; nothing for none.
 void add_count(std::string& list, std::uint64_t count, std::string_view one,
                std::string_view many) {
-  if (count > 0) add(list, show_count(count) + " " + std::string(count == 1 ? one : many));
+  if (count > 0) add(list, format_count(count) + " " + std::string(count == 1 ? one : many));
 }
 
 class Lines {
@@ -91,7 +92,7 @@ std::string takeover_of(const Json& status) {
   return show_value(last, {"at", "", CommandColumn::Show::time}, Instant{}) +
          ", clients had no broker for " +
          (ms < 10 * kMsPerS ? std::to_string(ms / kMsPerS) + "." + hundredths + " s"
-                            : show_duration(ms));
+                            : format_duration(std::chrono::milliseconds(ms)));
 }
 
 // "b takes over if this node fails. If b fails, this node goes on alone: ..."
@@ -122,9 +123,9 @@ std::string failover_text(const Json& status) {
 std::string followers_of(const Json& status) {
   std::string text;
   for (const Json& one : status.value("followers", Json::array())) {
-    std::string lag = show_count(one.value("lag_records", std::uint64_t{0})) + " records";
+    std::string lag = format_count(one.value("lag_records", std::uint64_t{0})) + " records";
     const std::int64_t lag_ms = one.value("lag_ms", std::int64_t{0});
-    if (lag_ms > 0) lag += " (" + show_duration(lag_ms) + ")";
+    if (lag_ms > 0) lag += " (" + format_duration(std::chrono::milliseconds(lag_ms)) + ")";
     add(text, harmless(one.value("node", "")) + (one.contains("leads_in_term") ? " leads, too"
                                                  : one.value("connected", false)
                                                      ? ", " + lag + " behind"
@@ -170,9 +171,9 @@ void add_counts(Lines& lines, const Json& status) {
     const std::uint64_t connected = number_at(status, "/connections");
     const std::uint64_t sessions = number_at(status, "/sessions");
     const std::uint64_t most = number_at(status, "/connections_max");
-    clients = show_count(connected) + " connected";
-    if (most > 0) clients += " of at most " + show_count(most);
-    if (sessions > connected) add(clients, show_count(sessions - connected) + " away");
+    clients = format_count(connected) + " connected";
+    if (most > 0) clients += " of at most " + format_count(most);
+    if (sessions > connected) add(clients, format_count(sessions - connected) + " away");
     add_count(clients, number_at(status, "/subscriptions"), "subscription", "subscriptions");
     add_count(clients, number_at(status, "/refused"), "refused", "refused");
   }
@@ -220,11 +221,12 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
   lines.add("address", text_at(status, "/vip/address"));
   lines.add("node", text_at(status, "/node") + ", version " + text_at(status, "/version") +
                         (status.contains("uptime_ms")
-                             ? ", up for " + show_duration(status.value("uptime_ms", 0LL))
+                             ? ", up for " + format_duration(std::chrono::milliseconds(
+                                                 status.value("uptime_ms", 0LL)))
                              : ""));
   lines.add("listens for", text_at(status, "/listeners"));
   add_counts(lines, status);
-  lines.add("memory", show_bytes(number_at(status, "/memory_bytes")));
+  lines.add("memory", format_bytes(number_at(status, "/memory_bytes")));
   std::size_t shown = 0;
   for (const Json* one : open) {
     const std::string text =
@@ -236,7 +238,7 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
     lines.put(text);
   }
   const std::string more =
-      shown < count ? show_count(count - shown) + " more: 'tandemqctl problems'. " : "";
+      shown < count ? format_count(count - shown) + " more: 'tandemqctl problems'. " : "";
   lines.put("\n" + more + "All values: 'tandemqctl status --all'.");
   return lines.text();
 }

@@ -1,6 +1,6 @@
 #include "control/audit_line.hpp"
 
-#include "base/time_format.hpp"
+#include "base/format.hpp"
 #include "base/utf8.hpp"
 #include "core/clock.hpp"
 #include "mqtt/reason.hpp"
@@ -21,7 +21,7 @@ std::string_view audit_version(mqtt::Version version) {
 
 Json begin_fields(std::string_view event, Instant at, std::string_view node_id) {
   Json fields;
-  fields["time"] = rfc3339({wall_ms(at.ms)});
+  fields["time"] = format_rfc3339({wall_ms(at.ms)});
   fields["node"] = node_id;
   fields["event"] = event;
   return fields;

@@ -1,6 +1,6 @@
 #include "control/client_filter.hpp"
 
-#include "base/time_format.hpp"
+#include "base/format.hpp"
 #include "broker/clients/admission.hpp"
 #include "diagnostics/problem_watch.hpp"
 #include "topic/name.hpp"

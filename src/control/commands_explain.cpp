@@ -1,8 +1,7 @@
 // `explain`: the core is asked for where the client stands and, page by page, for its events; the
 // log is read and decoded here, on the thread of the admin server.
-#include "admin/table.hpp"
 #include "base/excerpt.hpp"
-#include "base/time_format.hpp"
+#include "base/format.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "config/ip_network.hpp"
 #include "control/ask.hpp"
@@ -58,7 +57,7 @@ Result<Question> question_of(const Json& arguments) {
   if (!arguments.contains("since")) return question;
   const std::string text = text_of(arguments, "since");
   const auto age_ms = parse_age(text);
-  const auto since = age_ms ? Clock().now().plus_ms(-*age_ms) : parse_moment(text);
+  const auto since = age_ms ? Clock().now().plus_ms(-*age_ms) : parse_time(text);
   if (!since) return failure(since.error().text + " An age such as 1h works, too.");
   question.since = log_time(*since);
   return question;

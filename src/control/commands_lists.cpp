@@ -1,5 +1,5 @@
 #include "admin/config_commands.hpp"
-#include "base/time_format.hpp"
+#include "base/format.hpp"
 #include "config/options/options.hpp"
 #include "control/ask.hpp"
 #include "control/client_filter.hpp"

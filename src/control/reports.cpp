@@ -1,6 +1,5 @@
 #include "control/reports.hpp"
 
-#include "admin/table.hpp"
 #include "config/queue_full_rule.hpp"
 #include "core/clock.hpp"
 

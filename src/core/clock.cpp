@@ -1,6 +1,6 @@
 #include "core/clock.hpp"
 
-#include "admin/table.hpp"
+#include "base/format.hpp"
 
 #include <atomic>
 #include <ctime>
@@ -50,7 +50,7 @@ Instant log_time(Instant wall) {
 }
 
 std::string show_log_time(std::int64_t log_ms) {
-  return show_time(wall_ms(log_ms));
+  return format_time(Instant{wall_ms(log_ms)});
 }
 
 }  // namespace tandemq

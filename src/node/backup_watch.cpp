@@ -1,6 +1,6 @@
 #include "node/backup_watch.hpp"
 
-#include "admin/table.hpp"
+#include "base/format.hpp"
 #include "recovery/backup_status.hpp"
 
 #include <chrono>
@@ -16,7 +16,7 @@ std::string backup_problem(const std::string& data_dir, Instant wall_time) {
   const auto status = read_backup_status(data_dir);
   if (!status) return "has an unknown result: " + status.error().text;
   if (!*status) return {};
-  const std::string at = show_time((*status)->at.ms);
+  const std::string at = format_time((*status)->at);
   if (!(*status)->error.empty()) return "failed at " + at + ": " + (*status)->error;
   return (*status)->at < wall_time.plus_s(-kBackupOverdue_s) ? "has not run since " + at : "";
 }

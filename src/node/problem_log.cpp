@@ -1,6 +1,6 @@
 #include "node/problem_log.hpp"
 
-#include "admin/table.hpp"
+#include "base/format.hpp"
 #include "node/queue_log.hpp"
 
 #include <algorithm>
@@ -35,8 +35,8 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
     if (one.newer_term != 0) {
       problems.see({ProblemKind::two_sites, one.node, {}, one.address}, now);
     } else if (one.lag_ms >= kFollowerBehind_ms) {
-      const std::string lacks =
-          std::to_string(one.lag_records) + " records of the last " + show_duration(one.lag_ms);
+      const std::string lacks = std::to_string(one.lag_records) + " records of the last " +
+                                format_duration(std::chrono::milliseconds(one.lag_ms));
       problems.see({ProblemKind::follower_behind, one.node, {}, lacks}, now);
     }
   }
@@ -46,11 +46,12 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
         {ProblemKind::follower_away, pair.followers_at, {}, "none has come since this node leads"},
         now);
   const FollowerStatus& last = pair.followers.front();
-  problems.see({ProblemKind::follower_away,
-                last.node,
-                {},
-                "it was here " + show_duration(last.heard_ms) + " ago"},
-               now);
+  problems.see(
+      {ProblemKind::follower_away,
+       last.node,
+       {},
+       "it was here " + format_duration(std::chrono::milliseconds(last.heard_ms)) + " ago"},
+      now);
 }
 
 }  // namespace
@@ -96,7 +97,7 @@ void note_certificates(Problems& problems, const std::vector<CertificateStats>& 
     if (one.expires_in_s <= 0) {
       problems.see({ProblemKind::certificate_expired, one.listener, {}, {}, {}, 0}, now);
     } else if (one.expires_in_s < std::min(kRenewedBefore_s, one.validity_s / kRenewedBefore)) {
-      const std::string left = show_duration(one.expires_in_s * 1'000);
+      const std::string left = format_duration(std::chrono::seconds(one.expires_in_s));
       problems.see({ProblemKind::certificate_ends, one.listener, {}, left, {}, 0}, now);
     }
   }
@@ -187,9 +188,10 @@ void ProblemLog::report(const std::vector<Problems::News>& news) {
         warn_("problem goes on, " + count + " so far: " + line_of(problem));
         break;
       case Problems::Change::ended:
-        inform_("problem over, " + count + " in " +
-                show_duration(ms_between(problem.since, problem.last)) + ": " + problem.subject +
-                ": " + finding_of(problem));
+        inform_(
+            "problem over, " + count + " in " +
+            format_duration(std::chrono::milliseconds(ms_between(problem.since, problem.last))) +
+            ": " + problem.subject + ": " + finding_of(problem));
         break;
     }
   }

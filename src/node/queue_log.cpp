@@ -1,6 +1,6 @@
 #include "node/queue_log.hpp"
 
-#include "admin/table.hpp"
+#include "core/clock.hpp"
 
 #include <algorithm>
 #include <cstddef>

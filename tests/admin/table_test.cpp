@@ -17,28 +17,6 @@ std::string shown(const Json& value, Show show) {
 
 }  // namespace
 
-TEST_CASE("sizes are short and counts have groups") {
-  CHECK(show_bytes(0) == "0 B");
-  CHECK(show_bytes(1'023) == "1023 B");
-  CHECK(show_bytes(1'024) == "1.0 KB");
-  CHECK(show_bytes(1'536) == "1.5 KB");
-  CHECK(show_bytes(268'435'456) == "256 MB");
-  CHECK(show_count(0) == "0");
-  CHECK(show_count(999) == "999");
-  CHECK(show_count(1'000) == "1,000");
-  CHECK(show_count(1'234'567) == "1,234,567");
-}
-
-TEST_CASE("times are read in the two largest units, and never negative") {
-  CHECK(show_duration(-5) == "0 s");
-  CHECK(show_duration(59'999) == "59 s");
-  CHECK(show_duration(60'000) == "1 min 0 s");
-  CHECK(show_duration(3 * 3'600'000 + 12 * 60'000) == "3 h 12 min");
-  CHECK(show_duration(2 * 86'400'000LL) == "2 d 0 h");
-  CHECK(show_time(0) == "1970-01-01 00:00:00Z");
-  CHECK(show_time(1'709'210'096'789) == "2024-02-29 12:34:56Z");
-}
-
 TEST_CASE("values are shown as their column says") {
   CHECK(shown("a", Show::text) == "a");
   CHECK(shown(1'000, Show::text) == "1000");

@@ -1,6 +1,6 @@
 #include "cli/data/backup_restore.hpp"
 
-#include "base/time_format.hpp"
+#include "base/format.hpp"
 #include "cli/data/backup_config.hpp"
 #include "cli/data/backup_schedule.hpp"
 #include "cli/service.hpp"
@@ -79,7 +79,7 @@ Result<RestoreOrder> restore_order_of(const Json& arguments, const OpenedBackup&
   if (order.timeline != 0 && order.archive.empty())
     return failure("--timeline needs --archive, the archive of the log.");
   if (arguments.contains("until")) {
-    const auto until = parse_moment(text_of(arguments, "until"));
+    const auto until = parse_time(text_of(arguments, "until"));
     if (!until) return tl::unexpected(until.error());
     if (order.archive.empty()) return failure("--until needs --archive, the archive of the log.");
     order.until = *until;

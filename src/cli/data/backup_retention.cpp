@@ -1,6 +1,6 @@
 #include "cli/data/backup_retention.hpp"
 
-#include "base/time_format.hpp"
+#include "base/format.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -20,7 +20,7 @@ std::string backup_prefix(const std::string& node) {
 std::optional<Instant> time_of_backup(const std::string& name, const std::string& node) {
   const std::size_t begin = backup_prefix(node).size();
   if (name.size() < begin + kStampSize) return std::nullopt;
-  const auto at = parse_moment(name.substr(begin, kStampSize).insert(15, ":").insert(13, ":"));
+  const auto at = parse_time(name.substr(begin, kStampSize).insert(15, ":").insert(13, ":"));
   return at && backup_name(node, *at) == name ? std::optional(*at) : std::nullopt;
 }
 
@@ -53,7 +53,7 @@ Result<Retention> parse_retention(std::string_view text) {
 }
 
 std::string backup_name(const std::string& node, Instant at) {
-  std::string stamp = rfc3339(at);
+  std::string stamp = format_rfc3339(at);
   stamp.erase(stamp.find('.'));
   std::erase(stamp, ':');
   return backup_prefix(node) + stamp + "Z.tar";
@@ -77,7 +77,7 @@ std::vector<std::string> expired_backups(std::vector<std::string> names, const s
       const std::int64_t day = at->ms / kDayLength_ms;
       is_kept |= days.contains(day) || add_period(days, day, retention.days);
       is_kept |= add_period(weeks, (day + kFirstWeekday) / 7, retention.weeks);
-      is_kept |= add_period(months, rfc3339(*at).substr(0, 7), retention.months);
+      is_kept |= add_period(months, format_rfc3339(*at).substr(0, 7), retention.months);
     }
     if (!is_kept) expired.push_back(name);
   }

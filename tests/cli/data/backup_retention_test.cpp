@@ -1,6 +1,6 @@
 #include "cli/data/backup_retention.hpp"
 
-#include "base/time_format.hpp"
+#include "base/format.hpp"
 
 #include <algorithm>
 #include <string>
@@ -31,7 +31,7 @@ TEST_CASE("--keep takes days, weeks and months, each once and from 1 up") {
 }
 
 TEST_CASE("nightly pruning keeps the last days, and the last backup of weeks and months") {
-  const Instant first = *parse_moment("2026-08-01T01:00:00Z");
+  const Instant first = *parse_time("2026-08-01T01:00:00Z");
   Names names;
   for (int night = 0; night <= 116; ++night) {  // Until Wednesday, 25 November.
     names.push_back(backup_name("a", first.plus_s(night * 86'400)));

@@ -1,13 +1,14 @@
-#include "base/time_format.hpp"
+#include "base/format.hpp"
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <chrono>
 #include <cstdint>
-#include <cstdio>
 #include <optional>
 #include <string>
+
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -59,7 +60,49 @@ std::optional<Instant> parse_date(std::string_view text) {
 
 }  // namespace
 
-Result<Instant> parse_moment(std::string_view text) {
+std::string format_count(std::uint64_t count) {
+  std::string text = std::to_string(count);
+  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, ",");
+  return text;
+}
+
+std::string format_bytes(std::uint64_t bytes) {
+  constexpr std::array<std::string_view, 5> kUnits = {"B", "KB", "MB", "GB", "TB"};
+  std::uint64_t tenths = bytes * 10;
+  std::size_t unit = 0;
+  for (; tenths >= 10'240 && unit + 1 < kUnits.size(); ++unit) tenths /= 1'024;
+  if (unit == 0 || tenths >= 1'000) return fmt::format("{} {}", tenths / 10, kUnits[unit]);
+  return fmt::format("{}.{} {}", tenths / 10, tenths % 10, kUnits[unit]);
+}
+
+std::string format_duration(std::chrono::milliseconds duration) {
+  const std::int64_t seconds = std::max<std::int64_t>(duration.count(), 0) / 1'000;
+  const std::int64_t minutes = seconds / 60;
+  const std::int64_t hours = minutes / 60;
+  if (hours >= 24) return fmt::format("{} d {} h", hours / 24, hours % 24);
+  if (hours > 0) return fmt::format("{} h {} min", hours, minutes % 60);
+  if (minutes > 0) return fmt::format("{} min {} s", minutes, seconds % 60);
+  return fmt::format("{} s", seconds);
+}
+
+std::string format_time(Instant at) {
+  std::string text = format_rfc3339(at);
+  text[text.find('T')] = ' ';
+  return text.erase(text.find('.')) + 'Z';
+}
+
+std::string format_rfc3339(Instant at) {
+  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(at.ms)};
+  const auto day = std::chrono::floor<std::chrono::days>(time);
+  const std::chrono::year_month_day date(day);
+  const std::chrono::hh_mm_ss clock(time - day);
+  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
+                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
+                     clock.hours().count(), clock.minutes().count(), clock.seconds().count(),
+                     clock.subseconds().count());
+}
+
+Result<Instant> parse_time(std::string_view text) {
   const auto date = parse_date(text);
   if (date) return *date;
   if (const auto ms = number(text)) return Instant{*ms};
@@ -77,21 +120,6 @@ Result<std::int64_t> parse_age(std::string_view text) {
   if (count && *count <= kMost) return *count * kSeconds.at(unit) * 1'000;
   return failure("'" + std::string(text) +
                  "' is not an age: write a number and s, m, h, d or w, such as 7d.");
-}
-
-std::string rfc3339(Instant at) {
-  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(at.ms)};
-  const auto day = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date(day);
-  const std::chrono::hh_mm_ss clock(time - day);
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ",
-                static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
-                static_cast<unsigned>(date.day()), static_cast<int>(clock.hours().count()),
-                static_cast<int>(clock.minutes().count()),
-                static_cast<int>(clock.seconds().count()),
-                static_cast<int>(clock.subseconds().count()));
-  return text.data();
 }
 
 }  // namespace tandemq
