@@ -22,7 +22,7 @@ struct NodeRules {
 
 NodeRules rules_of(const Settings& settings, bool suspended);
 
-// The rules travel as one entry of Readiness::settings, which older versions ignore.
+// The rules travel as one entry of Readiness::settings.
 void add_rules(const NodeRules& rules, Readiness& readiness);
 std::optional<NodeRules> rules_in(const Readiness& readiness);
 

@@ -14,7 +14,6 @@ constexpr ByteView kMagic = "TMQR";
 constexpr std::size_t kGreetingHeadBytes = 6;  // Magic | u16 length.
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::size_t kIdBytesMax = 255;
-constexpr std::uint16_t kUntaggedSince = 8;  // Under TLS.
 // Stands in the place of the acceptor's proof if the dialler's was wrong, so that both logs say so.
 constexpr std::array<char, kSha256Size> kNoProof{};
 // A buffer that one huge frame has made larger is given back.
@@ -245,7 +244,7 @@ Result<void> Channel::take_proof(ByteView step) {
     output_.append(proved ? proof_of(side_) : std::string(view_of(kNoProof)));
   if (!proved)
     return failure("does not know our secret: copy the same replication.secret_file to both nodes");
-  if (below_.empty() || version_ < kUntaggedSince) {
+  if (below_.empty()) {
     sent_.emplace(tags_of(side_));
     received_.emplace(tags_of(other(side_)));
   }

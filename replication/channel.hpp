@@ -23,7 +23,8 @@
 
 namespace tandemq {
 
-inline constexpr std::uint16_t kProtocolOldest = 1;
+// The range of protocol versions that this build offers in its greeting.
+inline constexpr std::uint16_t kProtocolOldest = 9;
 inline constexpr std::uint16_t kProtocolNewest = 9;
 inline constexpr std::size_t kNonceBytes = 32;
 inline constexpr std::size_t kHandshakeBytesMax = 1'024;  // Of one step, before the proof.
@@ -42,8 +43,8 @@ class Channel {
 
   Channel(Side side, Identity us);
   // Sets a secret of the connection below: the channel binding of TLS (RFC 9266). The proofs cover
-  // it, so a relay between two connections fails. TLS then protects the frames, and from version 8
-  // on they have no tag. Call it before the first receive().
+  // it, so a relay between two connections fails. TLS then protects the frames, so they have no
+  // tag. Call it before the first receive().
   void bind(std::string below) { below_ = std::move(below); }
 
   // Appends what has to be sent now, and forgets it.

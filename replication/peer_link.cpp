@@ -244,7 +244,7 @@ void PeerLink::Wire::take(ByteView bytes) {
   const Result<void> valid = channel.receive(bytes, [this](Frame&& frame) {
     report_open();
     // They may close the link, drop it, or give it other ones.
-    if (const auto to = handlers; to && !is_retired(frame)) to->frame(std::move(frame));
+    if (const auto to = handlers; to) to->frame(std::move(frame));
   });
   if (channel.is_open()) report_open();
   if (handlers == nullptr) return;
@@ -405,10 +405,6 @@ void PeerLink::close() {
 
 bool PeerLink::is_open() const {
   return wire_->opened && wire_->handlers != nullptr;
-}
-
-std::uint16_t PeerLink::version() const {
-  return wire_->channel.version();
 }
 
 std::size_t PeerLink::unsent_bytes() const {

@@ -50,7 +50,6 @@ class PeerLink {
   void close();
 
   [[nodiscard]] bool is_open() const;
-  [[nodiscard]] std::uint16_t version() const;       // Of the protocol, when open.
   [[nodiscard]] std::size_t unsent_bytes() const;    // Given to send() and not to the kernel.
   [[nodiscard]] const std::string& peer() const;     // Its node id.
   [[nodiscard]] const std::string& address() const;  // "127.0.0.1:7400".

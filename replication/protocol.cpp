@@ -11,14 +11,17 @@
 namespace tandemq {
 namespace {
 
-// The kind of a frame is its index here, from 1 on.
-constexpr std::array<const char*, 25> kNames = {
-    "Hello",       "Welcome",       "Refused",      "Records",        "Durable",
-    "Ping",        "SnapshotBegin", "SnapshotRows", "SnapshotTaken",  "SnapshotEnd",
-    "StateDigest", "Differs",       "Outdated",     "About",          "HandOver",
-    "Ephemeral",   "KnownLogins",   "Readiness",    "Retired",        "Retired",
-    "Observed",    "ConsoleNews",   "BridgeTrials", "DoctorFindings", "CommandPart"};
+constexpr std::array<const char*, 23> kNames = {
+    "Hello",         "Welcome",      "Refused",       "Records",        "Durable",     "Ping",
+    "SnapshotBegin", "SnapshotRows", "SnapshotTaken", "SnapshotEnd",    "StateDigest", "Differs",
+    "Outdated",      "About",        "HandOver",      "Ephemeral",      "KnownLogins", "Readiness",
+    "Observed",      "ConsoleNews",  "BridgeTrials",  "DoctorFindings", "CommandPart"};
 static_assert(kNames.size() == std::variant_size_v<Frame>);
+
+// Returns the kind byte for an index of Frame. Kinds start at 1, and 19 and 20 are unassigned.
+constexpr std::size_t frame_kind(std::size_t index) {
+  return index < 18 ? index + 1 : index + 3;
+}
 
 constexpr std::size_t kBootIdBytesMax = 255;
 constexpr std::size_t kKeyBytesMax = 4 + 65'535;  // u32 session | filter.
@@ -46,7 +49,6 @@ class Out {
     writer_.u8(static_cast<std::uint8_t>(value));
   }
   void text(const char*, ByteView value) { writer_.varint_bytes(value.substr(0, kTextBytesMax)); }
-  void rest(ByteView value) { writer_.bytes(value); }
   void name(const char*, ByteView value, std::size_t size_max) {
     ENSURE(value.size() <= size_max, "a key or a boot id has a size that the peer accepts");
     writer_.varint_bytes(value);
@@ -100,7 +102,6 @@ class In {
     note(field);
   }
   void text(const char* field, std::string& value) { name(field, value, kTextBytesMax); }
-  void rest(std::string& value) { value = reader_.bytes(reader_.size()); }
   void name(const char* field, std::string& value, std::size_t size_max) {
     const ByteView raw = reader_.varint_bytes();
     if (raw.size() > size_max) reader_.fail();
@@ -316,12 +317,11 @@ void visit_news(F& f, M& m) {
     f.name("samples", samples, kObservedBytesMax), f.fixed("ended", ended), f.closed("used", used);
   } else if constexpr (std::is_same_v<T, DoctorFindings>) {
     f.name("findings", m.findings, kObservedBytesMax);
-  } else if constexpr (std::is_same_v<T, CommandPart>) {
+  } else {
+    static_assert(std::is_same_v<T, CommandPart>);
     auto& [number, say, bytes] = m;
     f.number("number", number), f.one_of("say", say, CommandPart::Say::cancel);
     f.name("bytes", bytes, CommandPart::kBytesMax);
-  } else {
-    f.rest(m.bytes);  // Retired.
   }
 }
 
@@ -407,7 +407,7 @@ Result<Frame> read_fields(const std::string& name, Reader& reader) {
 template <std::size_t index = 0>
 Result<Frame> read_kind(std::size_t kind, Reader& reader) {
   if constexpr (index < std::variant_size_v<Frame>) {
-    if (kind != index + 1) return read_kind<index + 1>(kind, reader);
+    if (kind != frame_kind(index)) return read_kind<index + 1>(kind, reader);
     return read_fields<std::variant_alternative_t<index, Frame>>(kNames[index], reader);
   } else {
     return failure("no frame is of kind " + std::to_string(kind));
@@ -417,7 +417,7 @@ Result<Frame> read_kind(std::size_t kind, Reader& reader) {
 }  // namespace
 
 void write_frame(Writer& writer, const Frame& frame) {
-  writer.u8(static_cast<std::uint8_t>(frame.index() + 1));
+  writer.u8(static_cast<std::uint8_t>(frame_kind(frame.index())));
   Out out(writer);
   std::visit([&](const auto& fields) { visit(out, fields); }, frame);
 }

@@ -193,8 +193,6 @@ struct Ephemeral {
 // Logins that the primary has verified, as digests of access/login_memory.hpp. Both nodes have the
 // secret, so the salt gives the standby the same key. In no log either.
 struct KnownLogins {
-  static constexpr std::uint16_t kSince = 2;  // Version of the protocol.
-
   bool begins = false;  // Those of before are void.
   std::string salt;
   std::string digests;  // 16 bytes each.
@@ -203,7 +201,6 @@ struct KnownLogins {
 
 // What an operator should know of the other node before it is needed, and the time of its log.
 struct Readiness {
-  static constexpr std::uint16_t kSince = 3;  // Version of the protocol.
   using Digests = std::vector<std::pair<std::string, std::string>>;
 
   std::string blocker;       // Why this node could not serve clients: a sentence; empty: it could.
@@ -212,20 +209,10 @@ struct Readiness {
   bool operator==(const Readiness&) const = default;
 };
 
-// A kind of frame that only older versions send: 19 and 20 carried settings beside the log. A link
-// discards these frames.
-template <int kind>
-struct Retired {
-  std::string bytes;
-  bool operator==(const Retired&) const = default;
-};
-
 // What the primary has seen of its clients, so that it is known after a failover too: rows of
 // broker/telemetry/problems.hpp and broker/telemetry/visits.hpp, which have changed. In no log
 // either.
 struct Observed {
-  static constexpr std::uint16_t kSince = 5;  // Version of the protocol.
-
   std::string problems;
   std::string visits;
   bool operator==(const Observed&) const = default;
@@ -233,8 +220,6 @@ struct Observed {
 
 // What the web console needs on both nodes: it goes on after a failover. In no log either.
 struct ConsoleNews {
-  static constexpr std::uint16_t kSince = 6;  // Version of the protocol.
-
   std::string samples;              // Of broker/telemetry/samples.hpp: new ones of the primary.
   std::uint64_t ended_ms = 0;       // Sessions that began until then have ended; 0: nothing new.
   std::vector<std::uint64_t> used;  // Codes that are good no more.
@@ -244,7 +229,6 @@ struct ConsoleNews {
 // Whether a standby reaches the other sites of the bridges, see pair/bridge_reach.hpp. In no log
 // either.
 struct BridgeTrials {
-  static constexpr std::uint16_t kSince = 6;  // Version of the protocol.
   struct Step {
     std::string bridge;
     std::string address;
@@ -263,7 +247,6 @@ struct BridgeTrials {
 // The last results of `doctor` on the machine of the sender, for the console. In no log and no
 // State.
 struct DoctorFindings {
-  static constexpr std::uint16_t kSince = 7;
   std::string findings;  // See control/findings.hpp; empty: none.
 
   bool operator==(const DoctorFindings&) const = default;
@@ -272,7 +255,6 @@ struct DoctorFindings {
 // A part of a command that a standby forwards to its primary, or of a page of the answer: see
 // pair/command_parts.hpp. Parts are small, so that records and heartbeats pass in between.
 struct CommandPart {
-  static constexpr std::uint16_t kSince = 9;
   static constexpr std::size_t kBytesMax = 64U << 10U;
   enum class Say : std::uint8_t {
     more,    // Further parts of this request or page follow.
@@ -288,15 +270,10 @@ struct CommandPart {
   bool operator==(const CommandPart&) const = default;
 };
 
-using Frame =
-    std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin, SnapshotRows,
-                 SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated, About, HandOver,
-                 Ephemeral, KnownLogins, Readiness, Retired<19>, Retired<20>, Observed, ConsoleNews,
-                 BridgeTrials, DoctorFindings, CommandPart>;  // See each kSince.
-
-inline bool is_retired(const Frame& frame) {
-  return std::holds_alternative<Retired<19>>(frame) || std::holds_alternative<Retired<20>>(frame);
-}
+using Frame = std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin,
+                           SnapshotRows, SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated,
+                           About, HandOver, Ephemeral, KnownLogins, Readiness, Observed,
+                           ConsoleNews, BridgeTrials, DoctorFindings, CommandPart>;
 
 // The kind and the fields: what stands between the length and the tag of a frame.
 void write_frame(Writer& writer, const Frame& frame);

@@ -34,12 +34,7 @@ std::vector<std::string> BridgeReach::troubles() const {
   return sentences;
 }
 
-std::vector<Frame> BridgeReach::due(std::uint16_t version, bool follows) {
-  if (version < BridgeTrials::kSince) {
-    if (const Answered answered = std::exchange(answered_, nullptr))
-      answered(failure("its tandemqd is an older version that does not try bridges: upgrade it"));
-    return {};
-  }
+std::vector<Frame> BridgeReach::due(bool follows) {
   if (!follows) {
     trial_.reset();
     if (!std::exchange(asks_, false)) return {};

@@ -37,8 +37,8 @@ class BridgeReach {
   // The primary wants to know it now. `answered` gets the steps of all bridges.
   void ask(Answered answered);
   void reset();  // The link was lost.
-  // What is to be sent now, in this version of the protocol. `follows`: this node is the standby.
-  std::vector<Frame> due(std::uint16_t version, bool follows);
+  // Returns the frames to send now. `follows` is true on the standby.
+  std::vector<Frame> due(bool follows);
   // False: the frame is about something else.
   bool take(const Frame& frame);
 

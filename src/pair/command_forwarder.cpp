@@ -165,10 +165,6 @@ Result<void> CommandForwarder::check_link() const {
     return failure(
         "The command was not run: it needs the primary, and this node is not connected to one. "
         "'tandemqctl status' shows why.");
-  if (link->version() < CommandPart::kSince)
-    return failure(
-        "The command was not run: the primary is an older version that takes no forwarded "
-        "commands. Run the command on the primary.");
   return {};
 }
 

@@ -195,9 +195,8 @@ void LogReceiver::send_frames() {
   if (link_ && link_->is_open())
     for (const Frame& frame : frames) link_->send(frame);
   if (!link_ || !link_->is_open() || standby_.phase() == Standby::Phase::greeting) return;
-  for (const Frame& frame : callbacks_.about.due(clock_.now(), link_->version()))
-    link_->send(frame);
-  for (const Frame& frame : callbacks_.reach.due(link_->version(), true)) link_->send(frame);
+  for (const Frame& frame : callbacks_.about.due(clock_.now())) link_->send(frame);
+  for (const Frame& frame : callbacks_.reach.due(true)) link_->send(frame);
 }
 
 void LogReceiver::obey(Demand&& demand) {

@@ -85,8 +85,8 @@ void LogSender::replicate(Instant now) {
   if (feed_.switchover().take_request()) callbacks_.move_wished();
   send(feed_.take_frames());
   if (link_ && link_->is_open()) {
-    send(callbacks_.about.due(now, link_->version()));
-    send(callbacks_.reach.due(link_->version(), false));
+    send(callbacks_.about.due(now));
+    send(callbacks_.reach.due(false));
   }
   clients_.tell(link_.get());
   share_logins();
@@ -126,7 +126,7 @@ void LogSender::send(std::vector<Frame>&& frames) {
 }
 
 void LogSender::share_logins() {
-  if (!link_ || !link_->is_open() || link_->version() < KnownLogins::kSince) return;
+  if (!link_ || !link_->is_open()) return;
   while (link_->unsent_bytes() < kUnsentBytesMax) {
     KnownLogins logins{std::exchange(logins_begin_, false), "",
                        logins_.take_unshared(kLoginsOfFrame)};
@@ -137,14 +137,13 @@ void LogSender::share_logins() {
 }
 
 void LogSender::share_notes(Instant now) {
-  if (!link_ || !link_->is_open() || link_->version() < Observed::kSince) return;
+  if (!link_ || !link_->is_open()) return;
   if (ms_between(notes_at_, now) < kNotesEvery_ms || link_->unsent_bytes() > kUnsentBytesMax)
     return;
   notes_at_ = now;
   Observed observed{notes_.problems.take_unshared(kNotesOfFrame),
                     notes_.visits.take_unshared(kNotesOfFrame)};
   if (!observed.problems.empty() || !observed.visits.empty()) link_->send(std::move(observed));
-  if (link_->version() < ConsoleNews::kSince) return;
   if (std::string samples = notes_.samples.take_unshared(kNotesOfFrame); !samples.empty())
     link_->send(ConsoleNews{std::move(samples), 0, {}});
 }

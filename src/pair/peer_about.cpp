@@ -13,7 +13,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::int64_t kAboutEvery_ms = 10'000;
-constexpr std::int64_t kAddressMoves_ms = 12'000;  // An older version says each 10 s what it has.
+constexpr std::int64_t kAddressMoves_ms = 12'000;  // Longer than kAboutEvery_ms.
 constexpr std::int64_t kClocksTogether_ms = kClocksApart_ms / 2;
 
 }  // namespace
@@ -23,7 +23,7 @@ void PeerAbout::renew() {
   address_on_both_since_ = Instant::never();  // What it has said may be old.
 }
 
-std::vector<Frame> PeerAbout::due(Instant now, std::uint16_t version) {
+std::vector<Frame> PeerAbout::due(Instant now) {
   look_at_address(now);
   const std::optional<bool> here = callbacks_.address_here();
   if (now < due_at_ && here == said_here_) return {};
@@ -33,14 +33,9 @@ std::vector<Frame> PeerAbout::due(Instant now, std::uint16_t version) {
   about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
   about.version = kVersion;
   if (here) about.address = *here ? About::Address::here : About::Address::absent;
-  std::vector<Frame> frames;
-  frames.reserve(4);  // With push_back() alone, GCC 12 warns of an overflow that cannot happen.
-  frames.emplace_back(about);
-  if (version >= Readiness::kSince)
-    callbacks_.add_rules(std::get<Readiness>(frames.emplace_back(callbacks_.readiness())));
-  if (version >= ConsoleNews::kSince) frames.emplace_back(callbacks_.console());
-  if (version >= DoctorFindings::kSince) frames.emplace_back(callbacks_.findings());
-  return frames;
+  Readiness readiness = callbacks_.readiness();
+  callbacks_.add_rules(readiness);
+  return {std::move(about), std::move(readiness), callbacks_.console(), callbacks_.findings()};
 }
 
 bool PeerAbout::take(const Frame& frame, const std::string& node, Instant now) {

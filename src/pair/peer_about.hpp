@@ -20,7 +20,7 @@ namespace tandemq {
 // Milliseconds: the clock of the primary decides what expires.
 inline constexpr std::int64_t kClocksApart_ms = 1'000;
 
-// An entry of Readiness::settings with the text of vip.address. Older versions ignore it.
+// An entry of Readiness::settings with the text of vip.address.
 inline constexpr const char* kVipEntry = "virtual addresses";
 
 class PeerAbout {
@@ -46,9 +46,8 @@ class PeerAbout {
   // On a new link, or because it has changed: all is said again.
   void renew();
   void execute(const failover::ReportRules&) { renew(); }
-  // What is to be said now, in this version of the protocol: now and then, and when the virtual
-  // address has come or gone.
-  std::vector<Frame> due(Instant now, std::uint16_t version);
+  // Returns the frames to send now: every 10 s, and when the virtual IP has come or gone.
+  std::vector<Frame> due(Instant now);
   // False: the frame is about something else.
   bool take(const Frame& frame, const std::string& node, Instant now);
 

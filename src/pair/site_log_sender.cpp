@@ -220,8 +220,7 @@ void SiteLogSender::tell_about(Remote& remote) {
   about.version = kVersion;
   remote.link->send(about);
   // Without digests: a follower may have other listeners and paths than this site.
-  if (remote.link->version() >= Readiness::kSince)
-    remote.link->send(Readiness{{}, {}, static_cast<std::uint64_t>(now.ms)});
+  remote.link->send(Readiness{{}, {}, static_cast<std::uint64_t>(now.ms)});
 }
 
 // ---------------------------------------------------------------- time

@@ -12,7 +12,7 @@ const NodeRules kSuspended = rules_of({FailoverPolicy::heartbeat, true}, true);
 
 }  // namespace
 
-TEST_CASE("the rules travel in a Readiness, and an older version reports none") {
+TEST_CASE("the rules travel in a Readiness") {
   for (const NodeRules& rules : {kPlain, kReleased, kWitnessed, kSuspended}) {
     Readiness readiness{"", {{"auth.anonymous", "digest"}}, 0};
     CHECK_FALSE(rules_in(readiness));

@@ -39,33 +39,29 @@ TEST_CASE("a node says what it is when it has met the other one, and again after
   Lab lab;
   lab.here = false;
   lab.about.renew();
-  const auto frames = lab.about.due(kNow, Readiness::kSince);
-  REQUIRE(frames.size() == 2);
+  const auto frames = lab.about.due(kNow);
+  REQUIRE(frames.size() == 4);
   const About& said = std::get<About>(frames[0]);
   CHECK(said.at_ms == 1'700'000'000'000);
   CHECK(said.address == About::Address::absent);
   CHECK_FALSE(said.version.empty());
-  CHECK(lab.about.due(kNow.plus_ms(9'999), Readiness::kSince).empty());
-  CHECK(lab.about.due(kNow.plus_ms(10'000), Readiness::kSince - 1).size() == 1);
+  CHECK(lab.about.due(kNow.plus_ms(9'999)).empty());
+  CHECK(lab.about.due(kNow.plus_ms(10'000)).size() == 4);
   lab.about.renew();
-  CHECK_FALSE(lab.about.due(kNow.plus_ms(10'001), Readiness::kSince).empty());
+  CHECK_FALSE(lab.about.due(kNow.plus_ms(10'001)).empty());
 }
 
 TEST_CASE("sessions that have ended and codes that were used are known to both nodes") {
   Lab lab;
-  CHECK(lab.about.due(kNow, ConsoleNews::kSince - 1).size() == 2);
-  lab.about.renew();
-  const auto frames = lab.about.due(kNow, ConsoleNews::kSince);
-  REQUIRE(frames.size() == 3);
+  const auto frames = lab.about.due(kNow);
+  REQUIRE(frames.size() == 4);
   CHECK(lab.about.take(frames[2], "b", kNow));
   CHECK(lab.taken == ConsoleNews{"", 7, {8}});
 }
 
-TEST_CASE("the findings of the doctor go only to a node whose version knows them") {
+TEST_CASE("the findings of the doctor go to the other node") {
   Lab lab;
-  CHECK(lab.about.due(kNow, DoctorFindings::kSince - 1).size() == 3);
-  lab.about.renew();
-  CHECK(lab.about.take(lab.about.due(kNow, DoctorFindings::kSince).at(3), "b", kNow));
+  CHECK(lab.about.take(lab.about.due(kNow).at(3), "b", kNow));
   CHECK(lab.findings == DoctorFindings{"{}"});
 }
 
@@ -91,7 +87,7 @@ TEST_CASE("an address that stays on both machines is logged once") {
   Instant now = kNow;
   const auto pass = [&](std::int64_t ms) {
     now = now.plus_ms(ms);
-    lab.about.due(now, Readiness::kSince);
+    lab.about.due(now);
   };
   lab.here = true;
   lab.hear(0, About::Address::here);
@@ -113,10 +109,10 @@ TEST_CASE("an address that stays on both machines is logged once") {
 TEST_CASE("a node says at once that the address has come or gone") {
   Lab lab;
   lab.here = false;
-  CHECK_FALSE(lab.about.due(kNow, Readiness::kSince).empty());
-  CHECK(lab.about.due(kNow, Readiness::kSince).empty());
+  CHECK_FALSE(lab.about.due(kNow).empty());
+  CHECK(lab.about.due(kNow).empty());
   lab.here = true;
-  const auto frames = lab.about.due(kNow, Readiness::kSince);
+  const auto frames = lab.about.due(kNow);
   REQUIRE_FALSE(frames.empty());
   CHECK(std::get<About>(frames[0]).address == About::Address::here);
 }

@@ -291,10 +291,10 @@ TEST_CASE("a greeting that does not fit is refused with a sentence that says wha
                  "has a node.id that is not valid: 'a?b'");
   expect_refused(greeting(Side::acceptor, identity("a", 'A')), "takes itself for the acceptor");
   expect_refused(greeting(kProtocolNewest + 1, 99, Side::dialler, identity("a", 'A')),
-                 " to 99 of the replication protocol, we speak 1 to ");
-  expect_refused(greeting(0, 0, Side::dialler, identity("a", 'A')), "speaks the versions 0 to 0");
-  expect_refused(greeting(1, 1, Side::dialler, identity("a", 'A'), "x"), "do not fit");
-  expect_refused("TMQR" + std::string("\0\4\0\1\0\1", 6), "do not fit");
+                 " to 99 of the replication protocol, we speak 9 to ");
+  expect_refused(greeting(1, 8, Side::dialler, identity("a", 'A')), "speaks the versions 1 to 8");
+  expect_refused(greeting(9, 9, Side::dialler, identity("a", 'A'), "x"), "do not fit");
+  expect_refused("TMQR" + std::string("\0\4\0\x09\0\x09", 6), "do not fit");
 }
 
 TEST_CASE("a greeting over the limit is refused before it has come") {
@@ -305,7 +305,8 @@ TEST_CASE("a greeting over the limit is refused before it has come") {
 
 TEST_CASE("a newer node that still speaks our version is understood") {
   const auto us = identity("a", 'A');
-  const std::string theirs = greeting(1, 99, Side::dialler, us, "what version 99 has added");
+  const std::string theirs =
+      greeting(kProtocolNewest, 99, Side::dialler, us, "what version 99 has added");
   End acceptor(Side::acceptor, identity("b", 'B'));
   const std::string greetings = theirs + acceptor.said();
   REQUIRE(acceptor.give(theirs));

@@ -286,10 +286,10 @@ TEST_CASE("a proof holds for one connection of TLS only, so nobody can pass it o
   CHECK_FALSE(opens("one", "other"));
 }
 
-TEST_CASE("under TLS frames have no tag, unless the other node is older than version 8") {
-  const auto size_of_ping = [](char newest, const std::string& binding) {
-    const std::string theirs = std::string("TMQR\0\x2D\0\1\0", 9) + newest +
-                               std::string("\0\5plant\1a", 9) + std::string(kNonceBytes, 'a');
+TEST_CASE("under TLS frames have no tag") {
+  const auto size_of_ping = [](const std::string& binding) {
+    const std::string theirs =
+        std::string("TMQR\0\x2D\0\x09\0\x09\0\5plant\1a", 19) + std::string(kNonceBytes, 'a');
     Channel acceptor(Channel::Side::acceptor,
                      {"plant", "b", "a secret", std::string(kNonceBytes, 'b')});
     acceptor.bind(binding);
@@ -302,9 +302,8 @@ TEST_CASE("under TLS frames have no tag, unless the other node is older than ver
     acceptor.send(Ping{});
     return acceptor.output_size();
   };
-  CHECK(size_of_ping(8, "binding") == 8);
-  CHECK(size_of_ping(7, "binding") == 8 + 16);
-  CHECK(size_of_ping(8, "") == 8 + 16);
+  CHECK(size_of_ping("binding") == 8);
+  CHECK(size_of_ping("") == 8 + 16);
 }
 
 }  // namespace tandemq

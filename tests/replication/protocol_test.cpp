@@ -18,11 +18,10 @@ using tests::bytes_of;
 using tests::sample_frames;
 
 constexpr const char* kNames[] = {
-    "Hello",       "Welcome",       "Refused",      "Records",        "Durable",
-    "Ping",        "SnapshotBegin", "SnapshotRows", "SnapshotTaken",  "SnapshotEnd",
-    "StateDigest", "Differs",       "Outdated",     "About",          "HandOver",
-    "Ephemeral",   "KnownLogins",   "Readiness",    "Retired",        "Retired",
-    "Observed",    "ConsoleNews",   "BridgeTrials", "DoctorFindings", "CommandPart"};
+    "Hello",         "Welcome",      "Refused",       "Records",        "Durable",     "Ping",
+    "SnapshotBegin", "SnapshotRows", "SnapshotTaken", "SnapshotEnd",    "StateDigest", "Differs",
+    "Outdated",      "About",        "HandOver",      "Ephemeral",      "KnownLogins", "Readiness",
+    "Observed",      "ConsoleNews",  "BridgeTrials",  "DoctorFindings", "CommandPart"};
 
 template <std::size_t index = 0>
 void add_empty_frames(std::vector<Frame>& frames) {
@@ -52,7 +51,7 @@ void expect_error(ByteView bytes, const std::string& kind, const std::string& fi
   CHECK(error.find("'" + field + "'") != std::string::npos);
 }
 
-// The samples are kept for ever: a change of the protocol adds one, with TANDEMQ_WRITE_SAMPLE=1.
+// Each supported version has a sample. TANDEMQ_WRITE_SAMPLE=1 writes that of a new version.
 // They are: u32 size | bytes of write_frame(), frame for frame.
 std::string sample_path(std::uint16_t version) {
   return "tests/data/replication-protocol-" + std::to_string(version);
@@ -96,7 +95,7 @@ TEST_CASE("frames have the bytes that the README draws") {
         std::string("\x0F\x04\x02\0\0\0\0\0\0\0\xB2\x09\0\0\0\0\0\0\0\xC1\x02no", 23));
 }
 
-TEST_CASE("the frames that this version and every earlier one wrote can be read") {
+TEST_CASE("the sample frames of each supported version can be read") {
   // A sample is never replaced: nodes of its version would no longer understand this one.
   if (std::getenv("TANDEMQ_WRITE_SAMPLE") != nullptr &&
       !std::ifstream(sample_path(kProtocolNewest)))
@@ -118,7 +117,7 @@ TEST_CASE("the frames that this version and every earlier one wrote can be read"
       if (version == kProtocolNewest) CHECK((*frame == frames[count]));
     }
     CHECK(reader.done());
-    CHECK(count >= 13);
+    CHECK(count >= 23);
   }
 }
 
@@ -127,7 +126,6 @@ TEST_CASE("a frame that ends early or late is an error that names its kind") {
     const std::string bytes = bytes_of(frame);
     const std::string kind = std::string(kNames[frame.index()]) + ": ";
     INFO(kind);
-    if (is_retired(frame)) continue;  // It has no fields.
     CHECK(error_of("") == "a frame has a kind at least");
     for (std::size_t size = 1; size < bytes.size(); ++size)
       CHECK(error_of(ByteView(bytes).substr(0, size)).starts_with(kind + "its field '"));
@@ -151,7 +149,7 @@ TEST_CASE("whatever bit is changed, what is read can be written and read again")
 }
 
 TEST_CASE("a kind that does not exist is an error that says its number") {
-  for (const int kind : {0, 26, 255})
+  for (const int kind : {0, 19, 20, 26, 255})
     CHECK(error_of(std::string(5, static_cast<char>(kind))) ==
           "no frame is of kind " + std::to_string(kind));
 }

@@ -55,8 +55,6 @@ std::vector<Frame> sample_frames() {
       sample_clients(),
       KnownLogins{true, std::string(32, 's'), std::string(48, 'd')},
       Readiness{"its port is taken", {{"auth.acl_file", "12345678"}, {"limits.accept_rate", ""}}},
-      Retired<19>{"part"},
-      Retired<20>{"answer"},
       Observed{std::string(20, 'p'), std::string(200, 'v')},
       ConsoleNews{std::string(56, 's'), 1'700'000'000'123, {1, 0xFEDCBA9876543210}},
       BridgeTrials{7, 6, {{"west", "mqtts://w", "TLS", false, "its certificate is refused"}}},

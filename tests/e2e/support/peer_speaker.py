@@ -16,7 +16,7 @@ def short(text):
     return bytes([len(text)]) + text
 
 
-def greeting(node, cluster=b"tandemq", nonce=None, side=0, versions=(1, 1)):
+def greeting(node, cluster=b"tandemq", nonce=None, side=0, versions=(9, 9)):
     fields = struct.pack(">HHB", *versions, side) + short(cluster) + short(node)
     fields += nonce or os.urandom(32)
     return b"TMQR" + struct.pack(">H", len(fields)) + fields
