@@ -15,10 +15,13 @@ std::string text(std::string_view view) {
 }  // namespace
 
 PairController::PairController(Config config, NodeFile& file, std::function<PairView()> see)
-    : config_(std::move(config)), file_(file), see_(std::move(see)), machine_(config_.settings) {
-  if (!config_.settings.witness) return;
+    : config_(std::move(config)),
+      file_(file),
+      see_(std::move(see)),
+      machine_(config_.settings),
+      witness_(machine_, config_.us, config_.mode, config_.term_number) {
   machine_.use_witness(rules().uses_witness());
-  protocol_.emplace(config_.us, config_.mode).set_needs_record(uses_witness());
+  if (!uses_witness()) witness_.suspend();
 }
 
 // What is out of date by now is left out.
@@ -56,7 +59,7 @@ void PairController::look() {
     const Facts seen = facts();
     if (seen.disk == Disk::sound && !lacks_reach(seen, settings(), now())) offer_ = {};
     if (seen.disk == Disk::stalled) disk_steady_at_ = now().plus_ms(kSteady_ms);
-    take_verdict();
+    if (uses_witness()) on_witness_decision(witness_.take_decision(now()));
     while (const auto event = machine_.classify(facts(), now())) take(*event);
     decide_on_offer();
     offer_what_is_drained();
@@ -91,10 +94,8 @@ Action PairController::change(Event event) {
       promoted_above_ = highest_term();
       peer_.rules.reset();
     }
-    proof_.under_way = witness_.awaits_verdict = witness_.admits = false;
-    const bool gives_up = before == Role::claiming && role != Role::promoting &&
-                          !witness_.promotes && !witness_.offered;
-    if (protocol_ && gives_up) protocol_->watch();
+    proof_.under_way = false;
+    witness_.on_role_changed(before);
     log(Severity::info, "failover: " + text(name_of(before)) + " -> " + text(name_of(role)) + " (" +
                             text(name_of(event)) + "): " + text(rule_for(before, event).why));
     actions_.emplace_back(RoleChanged{machine_.changes().back()});
@@ -115,13 +116,9 @@ void PairController::act(Action action) {
       actions_.emplace_back(BeginTerm{});
       return;
     case Action::pair:
-      witness_.admits = uses_witness();
-      if (witness_.admits) return protocol_->admit(standby(), now());
-      [[fallthrough]];
+      return uses_witness() ? witness_.admit(standby(), now()) : permit(QuorumChange::pair);
     case Action::go_alone:
-      permitted_ = action == Action::pair ? QuorumChange::pair : QuorumChange::alone;
-      actions_.emplace_back(GrantWish{});
-      return;
+      return permit(QuorumChange::alone);
     case Action::hand_over:
       return offer_if_better();
     case Action::step_down:
@@ -132,6 +129,11 @@ void PairController::act(Action action) {
   }
 }
 
+void PairController::permit(QuorumChange change) {
+  permitted_ = change;
+  actions_.emplace_back(GrantWish{});
+}
+
 // ---------------------------------------------------------------- what the policy asks for
 
 void PairController::prove() {
@@ -140,15 +142,9 @@ void PairController::prove() {
   // While a fence command runs, no new proof begins. The next one begins kFenceAgain_ms after the
   // command has ended.
   if (fences && (fence_.runs || now() < fence_.again_at)) return;
-  const bool waits =
-      witness_.releases || witness_.promotes || witness_.offered || now() < witness_.again_at;
-  if (uses_witness() && waits) return;
+  if (uses_witness() && !witness_.may_prove(now())) return;
   proof_ = {proof_.number + 1, true};
-  if (uses_witness()) {
-    witness_.awaits_verdict = true;
-    if (machine_.role() == Role::stalled) return protocol_->alone();
-    return begin_claim(false);
-  }
+  if (uses_witness()) return witness_.prove(facts());
   if (!fences) return proven(proof_.number, true, "nothing else is asked for");
   fence_to_prove(proof_.number);
 }
@@ -193,6 +189,56 @@ void PairController::proven(std::uint64_t proof, bool holds, const std::string& 
   take(holds ? Event::proven : Event::refuted);
 }
 
+// ---------------------------------------------------------------- the witness
+
+void PairController::ask_witness() {
+  if (!has_witness()) return;
+  const Facts seen = facts();
+  if (auto request = witness_.due(seen, now()))
+    actions_.emplace_back(AskWitness{std::move(*request)});
+}
+
+void PairController::witness_answered(const WitnessOutcome& outcome) {
+  if (auto line = witness_.on_response(outcome, now())) actions_.emplace_back(std::move(*line));
+  look();
+}
+
+void PairController::on_witness_decision(const WitnessRequests::Decision& decision) {
+  switch (decision.purpose) {
+    case Purpose::none:
+      return;
+    case Purpose::proof:
+      if (decision.agrees && machine_.role() == Role::claiming && witness_.needs_fence())
+        return fence_to_prove(proof_.number);
+      return proven(proof_.number, decision.agrees, decision.why);
+    case Purpose::replaced_proof:
+      proof_.under_way = false;
+      return;
+    case Purpose::promotion:
+      if (decision.agrees) return take(Event::promote);
+      refusal_ = decision.why;
+      return log(Severity::error, "failover: not promoted: " + refusal_);
+    case Purpose::offer:
+      if (decision.agrees) return accept_offer();
+      actions_.emplace_back(DeclineOffer{"the witness: " + decision.why});
+      return;
+    case Purpose::admission:
+      // The witness lists the standby first, then node.state notes it. After that the Feed notifies
+      // the standby that it is in sync.
+      return decision.agrees ? permit(QuorumChange::pair) : witness_.admit(standby(), now());
+  }
+}
+
+void PairController::release() {
+  if (uses_witness() && witness_.release()) ask_witness();
+}
+
+Result<void> PairController::establish() {
+  if (!has_witness()) return failure("There is no witness: witness.etcd is not set.");
+  const auto partner = machine_.role() == Role::paired ? std::optional(standby()) : std::nullopt;
+  return witness_.establish(facts().standing, partner).map([this] { ask_witness(); });
+}
+
 // ---------------------------------------------------------------- a term, and its end
 
 Result<bool> PairController::grants(QuorumChange change) {
@@ -225,7 +271,7 @@ Term PairController::highest_term() const {
 }
 
 Term PairController::new_term() const {
-  return witness_.term.value_or(next_term(highest_term(), config_.term_number, forced_));
+  return witness_.claimed_term().value_or(next_term(highest_term(), config_.term_number, forced_));
 }
 
 Result<Term> PairController::begin_term() {
@@ -245,7 +291,7 @@ void PairController::led(const Result<void>& done) {
     log(Severity::error, noted.error().text);
     return take(Event::failed);
   }
-  if (uses_witness()) protocol_->hold();
+  if (uses_witness()) witness_.hold();
   look();
 }
 
@@ -276,16 +322,16 @@ Objection PairController::objection() const {
 }
 
 Result<void> PairController::promote(bool forced) {
-  if (rule_for(machine_.role(), Event::promote).action != Action::lead || witness_.offered)
+  if (rule_for(machine_.role(), Event::promote).action != Action::lead ||
+      witness_.open_claim() == Purpose::offer)
     return failure("This node is about to change its role: ask again.");
-  witness_.refusal.clear();
+  refusal_.clear();
   forced_ = forced;
   if (!uses_witness()) {
     take(Event::promote);
     return {};
   }
-  witness_.promotes = true;
-  begin_claim(forced);
+  witness_.promote(facts(), forced);
   look();
   return {};
 }

@@ -4,8 +4,8 @@
 // carry the actions out and decide nothing.
 //
 // If something must be on the disk before an action, the controller writes it to node.state itself.
-// rules.hpp has the table of roles. machine.hpp turns facts into events. Reads no clock and no
-// socket. Pure; core thread.
+// rules.hpp has the table of roles. machine.hpp turns facts into events. WitnessRequests tracks the
+// requests to the witness. Reads no clock and no socket. Pure; core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -15,7 +15,7 @@
 #include "failover/probes/gateway_record.hpp"
 #include "failover/probes/heartbeat.hpp"
 #include "failover/probes/reach.hpp"
-#include "failover/witness/witness_protocol.hpp"
+#include "failover/witness/witness_requests.hpp"
 #include "replication/feed.hpp"
 #include "replication/node_file.hpp"
 #include "replication/standby_status.hpp"
@@ -185,7 +185,7 @@ class PairController {
   // Leads without asking objection(): at once, or, if there is a witness, when it agrees. If the
   // witness refuses, refusal() says why. `forced`: acknowledged messages may be missing here.
   Result<void> promote(bool forced);
-  [[nodiscard]] const std::string& refusal() const { return witness_.refusal; }
+  [[nodiscard]] const std::string& refusal() const { return refusal_; }
   // Stops leading: at once, or with `handing` when the switchover that has begun is over.
   Result<void> demote(bool handing);
   Result<void> give_up_restored();
@@ -206,14 +206,16 @@ class PairController {
   // Called while clients are being disconnected: gives up the lead at the witness, so that the
   // standby can claim at once. has_released(): the witness has answered, which may never happen.
   void release();
-  [[nodiscard]] bool has_released() const;
+  [[nodiscard]] bool has_released() const { return witness_.has_released(); }
 
   // ---- What there is to see.
   [[nodiscard]] const Machine& machine() const { return machine_; }
   [[nodiscard]] const Settings& settings() const { return machine_.settings(); }
   [[nodiscard]] const PeerKnowledge& peer() const { return peer_; }
   // Null: no witness.etcd.
-  [[nodiscard]] const WitnessProtocol* witness() const { return protocol_ ? &*protocol_ : nullptr; }
+  [[nodiscard]] const WitnessProtocol* witness() const {
+    return has_witness() ? &witness_.protocol() : nullptr;
+  }
   // Virtual for the simulator, which removes rules to see that it notices.
   [[nodiscard]] virtual Facts facts() const;
 
@@ -221,20 +223,7 @@ class PairController {
   void take(Event event);
 
  private:
-  // What it wants of the witness.
-  struct Asking {
-    std::optional<Term> term;     // That was claimed last.
-    bool awaits_verdict = false;  // Of a proof.
-    bool fences = false;          // The fence command follows, if the witness agrees.
-    bool promotes = false;        // The operator waits.
-    bool admits = false;          // The standby waits.
-    bool offered = false;         // The primary waits.
-    bool releases = false;
-    bool complained = false;  // The last line in the log names a trouble.
-    bool answered = false;    // The last request had a valid answer.
-    Instant again_at;         // The earliest time to repeat a refused request.
-    std::string refusal;      // See refusal().
-  };
+  using Purpose = WitnessRequests::Purpose;
   // What the policy asks for.
   struct Proof {
     std::uint64_t number = 0;  // An answer to an older one means nothing.
@@ -270,6 +259,7 @@ class PairController {
   void log(Severity severity, std::string text);
   Action change(Event event);
   void act(Action action);
+  void permit(QuorumChange change);
   void watch_silence();
   void offer_if_better();
   void offer_what_is_drained();
@@ -283,29 +273,22 @@ class PairController {
   void run_fence(std::optional<std::uint64_t> proof);
   void proven(std::uint64_t proof, bool holds, const std::string& how);
 
-  // pair_controller_witness.cpp
+  [[nodiscard]] bool has_witness() const { return config_.settings.witness; }  // Perhaps suspended.
+  [[nodiscard]] bool uses_witness() const { return settings().witness; }
   void ask_witness();
-  void begin_claim(bool forced);
-  void take_verdict();
-  void end_promotion();
-  void end_offer();
-  void end_admission();
-  void tell_trouble(bool answered);
+  void on_witness_decision(const WitnessRequests::Decision& decision);
 
   // pair_controller_rules.cpp
-  [[nodiscard]] bool uses_witness() const { return settings().witness; }
   void follow_peer_rules();
-  void adopt_witness();
   Result<void> set_suspended(bool suspended);
 
   const Config config_;
   NodeFile& file_;
   const std::function<PairView()> see_;
   Machine machine_;
-  std::optional<WitnessProtocol> protocol_;
+  WitnessRequests witness_;
   PeerKnowledge peer_;
   std::deque<PairAction> actions_;
-  Asking witness_;
   Proof proof_;
   Fence fence_;
   Offer offer_;
@@ -315,6 +298,7 @@ class PairController {
   Instant keepalived_since_ = Instant::never();
   bool lacked_keepalived_ = false;
   QuorumChange permitted_ = QuorumChange::none;
+  std::string refusal_;           // See refusal().
   std::string reach_;             // Of the last hand_over().
   Instant heard_at_;              // Facts::heard_at at the last look.
   Instant paused_until_;          // The end of the last pause with a standby in sync. Zero: none.

@@ -92,7 +92,7 @@ std::string PairController::objection_to_offer(const std::string& reach) const {
   const bool gets_address = seen.address_gone_at.is_never();
   if ((reach.empty() || for_disk) && !gets_address && view.peer_has_address == true)
     return "keepalived does not work there, so vip.address would not come";
-  return witness_.promotes ? "its operator has it promoted already" : "";
+  return witness_.open_claim() == Purpose::promotion ? "its operator has it promoted already" : "";
 }
 
 // Without keepalived on either node the virtual IP is on none, and the primary offers the lead
@@ -121,7 +121,7 @@ void PairController::offered(const std::string& reach) {
   look();
   received_offer_ = {reach, see_().end, now()};
   decide_on_offer();
-  if (witness_.offered) look();
+  if (witness_.open_claim() == Purpose::offer) look();
 }
 
 // The probe may take half of the time for which the primary waits.
@@ -146,13 +146,7 @@ void PairController::decide_on_offer() {
     return;
   }
   if (!uses_witness()) return accept_offer();
-  const Standing standing = facts().standing;
-  WitnessProtocol::Claim claim = claim_of(*protocol_, standing, config_.term_number);
-  claim.offered = standing.end.term;
-  claim.peer_dead = true;  // What it renews means nothing any more.
-  witness_.term = claim.term;
-  witness_.offered = true;
-  protocol_->claim(claim);
+  witness_.claim_offer(facts().standing);
 }
 
 // The primary gets its answer when the new term is on the disk here: from then on the old term

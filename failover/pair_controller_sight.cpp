@@ -231,7 +231,7 @@ Facts PairController::facts() const {
   facts.may_offer = view.now >= offer_.again_at || offer_.disk < view.disk ||
                     reach_of(facts, settings(), view.now) < offer_.reach;
   if (uses_witness())
-    facts.witness = witnessed(*protocol_, facts.standing, config_.term_number, view.now);
+    facts.witness = witnessed(witness_.protocol(), facts.standing, config_.term_number, view.now);
   return facts;
 }
 

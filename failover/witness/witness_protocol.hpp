@@ -4,7 +4,7 @@
 // of a request, so they never end earlier at the witness than on this node.
 // etcd keeps every revision, so a leader writes only in three cases: the record has changed, a
 // witness restored from a backup has lost it, or the standby is missing and a renewal is due.
-// It sends nothing and reads no clock. Owned by PairController; core thread.
+// It sends nothing and reads no clock. Owned by WitnessRequests; core thread.
 #pragma once
 
 #include "base/time.hpp"

@@ -1,0 +1,156 @@
+#include "failover/witness/witness_requests.hpp"
+
+#include <utility>
+
+namespace tandemq::failover {
+namespace {
+
+constexpr auto kWitnessRetryDelay = 200ms;
+constexpr auto kAdoptionRetryDelay = 1s;
+
+}  // namespace
+
+WitnessRequests::WitnessRequests(const Machine& machine, WitnessMember us, ReplicationMode mode,
+                                 std::uint64_t term_number)
+    : machine_(machine), mode_(mode), term_number_(term_number), protocol_(std::move(us), mode) {}
+
+// ---------------------------------------------------------------- requests
+
+void WitnessRequests::prove(const Facts& facts) {
+  proves_ = true;
+  if (machine_.role() == Role::stalled) return protocol_.alone();
+  claim(facts, false);
+}
+
+void WitnessRequests::promote(const Facts& facts, bool forced) {
+  open_claim_ = Purpose::promotion;
+  claim(facts, forced);
+}
+
+void WitnessRequests::claim(const Facts& facts, bool forced) {
+  WitnessProtocol::Claim wanted = claim_of(protocol_, facts.standing, term_number_);
+  wanted.forced = forced;
+  wanted.peer_dead = facts.refused || facts.witness.released || facts.witness.own;
+  claimed_term_ = wanted.term;
+  // Decided now, because the claim itself changes these facts.
+  needs_fence_ = failover::needs_fence(machine_.role(), facts, machine_.settings());
+  protocol_.claim(wanted);
+}
+
+void WitnessRequests::claim_offer(const Standing& standing) {
+  WitnessProtocol::Claim wanted = claim_of(protocol_, standing, term_number_);
+  wanted.offered = standing.end.term;
+  wanted.peer_dead = true;  // The primary's renewals no longer count.
+  claimed_term_ = wanted.term;
+  open_claim_ = Purpose::offer;
+  protocol_.claim(wanted);
+}
+
+void WitnessRequests::admit(const WitnessMember& standby, Instant now) {
+  admits_ = true;
+  protocol_.admit(standby, now);
+}
+
+bool WitnessRequests::release() {
+  if (protocol_.renewed_at().ms == 0 || std::exchange(releases_, true)) return false;
+  protocol_.release();
+  return true;
+}
+
+bool WitnessRequests::has_released() const {
+  return !releases_ || protocol_.verdict() != WitnessProtocol::Verdict::pending;
+}
+
+Result<void> WitnessRequests::establish(const Standing& standing,
+                                        const std::optional<WitnessMember>& standby) {
+  if (!machine_.settings().witness)
+    return failure(
+        "The primary writes the record by itself as soon as both nodes have witness.etcd.");
+  if (!protocol_.knows())
+    return failure("The witness has not answered yet: " + protocol_.trouble());
+  if (protocol_.entry().record)
+    return failure("The witness has a record of this cluster; 'tandemqctl witness show' shows it.");
+  if (standing.follows) return failure("A primary is connected: do this there.");
+  const Term term = traits_of(machine_.role()).leads ? protocol_.ours() : standing.term_seen;
+  WitnessRecord record = first_record(protocol_.us(), term, mode_);
+  if (standby && !admits_) record.insync.push_back(*standby);
+  protocol_.establish(record);
+  return {};
+}
+
+// The record comes first, so a node that uses the witness always finds one. It lists only this
+// node, which is true because no standby is admitted meanwhile.
+bool WitnessRequests::adopt(Term term, const std::string& standby, Instant now) {
+  const bool has_asked = protocol_.want() != WitnessProtocol::Want::watch;
+  if (has_asked && protocol_.verdict() == WitnessProtocol::Verdict::refused) {
+    retry_at_ = now + kAdoptionRetryDelay;
+    protocol_.watch();
+    return false;
+  }
+  if (!has_asked && now >= retry_at_)
+    protocol_.adopt(first_record(protocol_.us(), term, mode_), standby);
+  return has_asked && protocol_.verdict() == WitnessProtocol::Verdict::done;
+}
+
+// ---------------------------------------------------------------- events
+
+void WitnessRequests::on_role_changed(Role before) {
+  proves_ = admits_ = false;
+  const bool gives_up = before == Role::claiming && machine_.role() != Role::promoting;
+  if (gives_up && open_claim_ == Purpose::none) protocol_.watch();
+}
+
+bool WitnessRequests::suspend() {
+  protocol_.set_needs_record(false);
+  protocol_.watch();
+  proves_ = false;
+  claimed_term_.reset();
+  return std::exchange(admits_, false);
+}
+
+std::optional<WitnessProtocol::Request> WitnessRequests::due(const Facts& facts, Instant now) {
+  const Settings& settings = machine_.settings();
+  protocol_.set_urgent(settings.witness && misses_peer(machine_.role(), facts, settings, now));
+  protocol_.set_seen(facts.standing.term_seen);
+  return protocol_.due(now);
+}
+
+std::optional<LogLine> WitnessRequests::on_response(const WitnessOutcome& outcome, Instant now) {
+  protocol_.take(outcome, now);
+  const auto* unknown = std::get_if<WitnessUnknown>(&outcome);
+  const std::string& trouble = protocol_.concern();
+  const bool had_trouble = std::exchange(had_trouble_, !trouble.empty());
+  const bool had_responded = std::exchange(responded_, unknown == nullptr || unknown->full);
+  if (trouble.empty() && had_trouble) return LogLine{Severity::info, "witness: it answers"};
+  if (trouble.empty() || (had_trouble && responded_ == had_responded)) return std::nullopt;
+  return LogLine{Severity::warning, "witness: " + trouble};
+}
+
+WitnessRequests::Decision WitnessRequests::take_decision(Instant now) {
+  using Want = WitnessProtocol::Want;
+  if (releases_ || protocol_.verdict() == WitnessProtocol::Verdict::pending) return {};
+  const Want want = protocol_.want();
+  const bool done = protocol_.verdict() == WitnessProtocol::Verdict::done;
+  if (const Purpose purpose = std::exchange(open_claim_, Purpose::none); purpose != Purpose::none) {
+    if (want == Want::claim && done) return {purpose, true};
+    // A refusal is final: nothing was claimed, and no request under way can still claim the lead.
+    Decision refusal{purpose, false, protocol_.why()};
+    if (purpose == Purpose::promotion && want != Want::claim)
+      refusal.why = "something else was asked of it meanwhile";
+    protocol_.watch();
+    return refusal;
+  }
+  if (admits_) {
+    admits_ = want != Want::admit || !done;
+    if (!admits_) return {Purpose::admission, true};
+    if (now < retry_at_) return {};
+    retry_at_ = now + kWitnessRetryDelay;
+    return {Purpose::admission, false};
+  }
+  if (!std::exchange(proves_, false)) return {};
+  if (want != Want::claim && want != Want::alone) return {Purpose::replaced_proof};
+  if (!done) retry_at_ = now + kWitnessRetryDelay;
+  return {Purpose::proof, done, done ? "the witness agrees" : protocol_.why()};
+}
+
+}  // namespace tandemq::failover

@@ -1,0 +1,102 @@
+// WitnessRequests: tracks what this node has asked the witness for and on whose behalf, and turns
+// the verdicts of the WitnessProtocol into decisions. It never changes the role or node.state: the
+// PairController acts on each decision. Owned by PairController. Pure; core thread.
+#pragma once
+
+#include "failover/log_line.hpp"
+#include "failover/machine.hpp"
+#include "failover/witness/witness_protocol.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace tandemq::failover {
+
+class WitnessRequests {
+ public:
+  enum class Purpose : std::uint8_t {
+    none,
+    proof,           // The failover policy requires the witness's consent.
+    replaced_proof,  // A proof gets no verdict, because an operator's request has replaced it.
+    promotion,       // An operator has ordered this node to lead.
+    offer,           // The primary has offered the lead.
+    admission,       // The standby is to be listed as in sync.
+  };
+  struct Decision {
+    Purpose purpose = Purpose::none;
+    bool agrees = false;
+    std::string why{};  // The reason for the verdict on a proof, or for a refusal.
+  };
+
+  // `us` is this run of the node. For `term_number`, see term_number_of().
+  WitnessRequests(const Machine& machine, WitnessMember us, ReplicationMode mode,
+                  std::uint64_t term_number);
+
+  // ---- Requests. Each one replaces the previous one.
+  // Asks to continue alone if this node is stalled, and to lead otherwise.
+  void prove(const Facts& facts);
+  // Asks to lead by an operator's order. `forced`: acknowledged messages may be missing here.
+  void promote(const Facts& facts, bool forced);
+  // Asks to lead in place of the primary that has offered it.
+  void claim_offer(const Standing& standing);
+  // Asks to list the standby as in sync.
+  void admit(const WitnessMember& standby, Instant now);
+  // Keeps the claimed record from now on, because this node leads.
+  void hold() { protocol_.hold(); }
+  // Gives up the lead. Returns false if this node never held it, or has given it up already.
+  bool release();
+  // Asks to write the first record. `standby` is set if this node leads with a standby in sync.
+  // The error is for the operator.
+  Result<void> establish(const Standing& standing, const std::optional<WitnessMember>& standby);
+  // Advances the first record of a primary that leads in `term` without the witness. Call it
+  // repeatedly; returns true when the record is written.
+  bool adopt(Term term, const std::string& standby, Instant now);
+
+  // ---- Events.
+  // Forgets the proof and the admission of the role `before`, and withdraws an abandoned claim.
+  void on_role_changed(Role before);
+  // Stops using the witness. Returns true if a standby was waiting for its admission.
+  bool suspend();
+  void resume() { protocol_.set_needs_record(true); }
+  // Returns the request to send now, if any. Pass its outcome to on_response().
+  std::optional<WitnessProtocol::Request> due(const Facts& facts, Instant now);
+  // Returns a line for the log when trouble begins or ends, and when a witness that is in trouble
+  // stops or starts to respond.
+  std::optional<LogLine> on_response(const WitnessOutcome& outcome, Instant now);
+  // Returns each decision once; its purpose is `none` if there is no new one. After a refused
+  // admission, call admit() again.
+  Decision take_decision(Instant now);
+
+  // ---- State.
+  [[nodiscard]] const WitnessProtocol& protocol() const { return protocol_; }
+  // Returns `promotion` or `offer` while such a claim awaits its decision, and `none` otherwise.
+  [[nodiscard]] Purpose open_claim() const { return open_claim_; }
+  // Returns true while a promotion or an offer awaits its decision, and after release().
+  [[nodiscard]] bool is_busy() const { return open_claim_ != Purpose::none || releases_; }
+  [[nodiscard]] bool may_prove(Instant now) const { return !is_busy() && now >= retry_at_; }
+  // Returns false while a release awaits its response, which may never come.
+  [[nodiscard]] bool has_released() const;
+  [[nodiscard]] const std::optional<Term>& claimed_term() const { return claimed_term_; }
+  // Returns true if the fence command must follow the last claim once the witness agrees.
+  [[nodiscard]] bool needs_fence() const { return needs_fence_; }
+
+ private:
+  void claim(const Facts& facts, bool forced);
+
+  const Machine& machine_;
+  const ReplicationMode mode_;
+  const std::uint64_t term_number_;
+  WitnessProtocol protocol_;
+  std::optional<Term> claimed_term_;
+  Purpose open_claim_ = Purpose::none;
+  Instant retry_at_;     // The earliest time to repeat a refused request.
+  bool proves_ = false;  // A proof awaits its decision.
+  bool admits_ = false;  // A standby awaits its admission.
+  bool releases_ = false;
+  bool needs_fence_ = false;
+  bool had_trouble_ = false;  // The last line in the log reported trouble.
+  bool responded_ = false;    // The last request got a valid response.
+};
+
+}  // namespace tandemq::failover
