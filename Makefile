@@ -149,8 +149,11 @@ SHARED_SOURCES := $(sort $(wildcard $(shell sed -n 's|^.include "\(tests/.*\)\.h
 # headers form one unit, with their support code, whose local names are therefore unique in the group.
 # A directory that is not listed has a unit of its own.
 TEST_GROUPS := broker+diagnostics+journal+mqtt+session+topic access+base+bridge+config+console+settings+sink+tests+tidy \
-               admin+net+os+outbound control+cli+daemon+node+pair+recovery+migrate \
+               admin+cli+daemon+node+pair+recovery+migrate net+os+outbound \
                core+replication+store
+# A subdirectory shares the units of its parent, except for these. tandemqctl links the command table,
+# and must not get the daemon with it. Only the servers need cpp-httplib.
+OWN_UNITS := src/admin/commands src/admin/http
 define UNIT_OF
 BEGIN {
   for (i = 32; i < 127; ++i) code[sprintf("%c", i)] = i;
@@ -160,6 +163,7 @@ BEGIN {
 {
   depth = split($$0, parts, "/");
   directory = depth > 2 && /^(src|tests)/ ? parts[1] "/" parts[2] : parts[1];
+  if (index(" $(OWN_UNITS) ", " " directory "/" parts[3] " ")) directory = directory "/" parts[3];
   if (/_test.cpp$$/ || (/^tests/ && !/^tests.(sim|bench)/)) {
     sub(".*/", "", directory);
     directory = "tests/" (directory in group ? group[directory] : directory) "_test";
@@ -188,7 +192,7 @@ $(if $(LEFT_OUT),$(error No compile unit has $(LEFT_OUT)))
 LIB_OBJECTS := $(patsubst %,$(B)/unity/%.o,$(filter-out tests%,$(UNITS))) \
                $(call objects_of,$(filter-out $(UNITED),$(LIB_SOURCES)))
 # The web console, whose files are a part of the daemon.
-CONSOLE_FILES := $(B)/obj/src/admin/console_files.o
+CONSOLE_FILES := $(B)/obj/src/admin/http/console_files.o
 LIB_OBJECTS += $(CONSOLE_FILES)
 TEST_OBJECTS := $(patsubst %,$(B)/unity/%.o,$(filter tests%,$(UNITS))) \
                 $(call objects_of,$(filter-out $(UNITED),$(UNIT_SOURCES)))
@@ -239,7 +243,7 @@ $(PROGRAM_OBJECTS): WANTED := $(PROGRAM_OBJECTS)
 $(TEST_OBJECTS): WANTED := $(TEST_OBJECTS)
 LEFT = $$(ls $(WANTED) 2>&1 > /dev/null | sed -n '$$=' | sed 's/.*/(& left)/')
 
-$(CONSOLE_FILES): src/admin/console_files.S $(wildcard src/console/built/*) $(B)/compile.flags
+$(CONSOLE_FILES): src/admin/http/console_files.S $(wildcard src/console/built/*) $(B)/compile.flags
 	@mkdir -p $(@D)
 	$(call say,AS,$<)
 	$(Q)$(COMPILER) $(if $(SYSROOT),--sysroot=$(CURDIR)/$(SYSROOT)) -c $< -o $@

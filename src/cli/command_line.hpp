@@ -1,7 +1,7 @@
 // words: what a command line of tandemqctl asks for. Pure: reads no environment and prints nothing.
 #pragma once
 
-#include "admin/command.hpp"
+#include "admin/commands/command.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
 

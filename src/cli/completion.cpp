@@ -1,6 +1,6 @@
 #include "cli/completion.hpp"
 
-#include "admin/command.hpp"
+#include "admin/commands/command.hpp"
 
 #include <algorithm>
 #include <string_view>

@@ -1,6 +1,6 @@
 #include "cli/drill_command.hpp"
 
-#include "admin/table.hpp"
+#include "admin/commands/table.hpp"
 #include "cli/client.hpp"
 #include "cli/drill.hpp"
 #include "cli/prober.hpp"

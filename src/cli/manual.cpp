@@ -1,6 +1,6 @@
 #include "cli/manual.hpp"
 
-#include "admin/command.hpp"
+#include "admin/commands/command.hpp"
 #include "base/wrap.hpp"
 
 #include <algorithm>

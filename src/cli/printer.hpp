@@ -3,8 +3,8 @@
 // Owned by main. Touches no file: the text comes back.
 #pragma once
 
-#include "admin/command.hpp"
-#include "admin/table.hpp"
+#include "admin/commands/command.hpp"
+#include "admin/commands/table.hpp"
 #include "base/time.hpp"
 
 #include <cstddef>

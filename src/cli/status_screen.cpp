@@ -1,6 +1,6 @@
 #include "cli/status_screen.hpp"
 
-#include "admin/table.hpp"
+#include "admin/commands/table.hpp"
 #include "base/format.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #include "node/config_service.hpp"
 
+#include "admin/handlers/ask.hpp"
 #include "broker/operate.hpp"
 #include "config/reload.hpp"
-#include "control/ask.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 

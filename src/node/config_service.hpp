@@ -8,8 +8,8 @@
 // Owned by node; the public methods are for the core thread.
 #pragma once
 
+#include "admin/handlers/admin_streams.hpp"
 #include "base/json.hpp"
-#include "control/admin_streams.hpp"
 #include "core/runner.hpp"
 #include "node/configuration.hpp"
 
@@ -63,7 +63,7 @@ class ConfigService {
 
   // Applies this node's edits. If anything is wrong, nothing changes. `force`: despite a conflict.
   void reload(bool force, Done<Lines> done);
-  // Runs a command of admin/config_commands.hpp.
+  // Runs a command of admin/commands/config_commands.hpp.
   void run(std::string command, Json arguments, Done<Rows> done);
 
   // Why the newest version cannot be built here, so that this node cannot lead; empty if it can.

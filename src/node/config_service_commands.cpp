@@ -1,6 +1,6 @@
-// ConfigService: the commands of admin/config_commands.hpp. The worker runs them.
+// ConfigService: the commands of admin/commands/config_commands.hpp. The worker runs them.
 #include "access/password_edit.hpp"
-#include "control/ask.hpp"
+#include "admin/handlers/ask.hpp"
 #include "node/config_service.hpp"
 #include "settings/item_diff.hpp"
 

@@ -1,13 +1,13 @@
 // Node: owns all parts of a running broker. It builds each part before the parts that refer to it,
 // and destroys it after them. The core runs in the thread that calls run(). A promotion keeps the
 // node and its State. Any other change of its role or its data ends the run, and main() builds a
-// new node. Requests of operators reach the core through ControlService.
+// new node. Requests of operators reach the core through AdminService.
 // Owned by main; the core thread, but for runner().
 #pragma once
 
+#include "admin/admin_service.hpp"
 #include "base/result.hpp"
 #include "config/config.hpp"
-#include "control/control_service.hpp"
 #include "core/archiver.hpp"
 #include "core/clock.hpp"
 #include "core/connection_log.hpp"
@@ -114,7 +114,7 @@ class Node {
   LoginMemory known_logins_;           // Until this node leads.
   std::unique_ptr<PairService> pair_;  // Null: there is no peer.
   std::optional<MqttServer> server_;
-  std::optional<ControlService> control_;
+  std::optional<AdminService> control_;
   DiskGuard disk_guard_;
   MemoryGuard memory_guard_;
   Scrubber scrubber_;

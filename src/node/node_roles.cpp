@@ -53,7 +53,7 @@ void Node::make_pair() {
 }
 
 void Node::make_control(AdminSocket& admin_socket) {
-  ControlService::Callbacks callbacks;
+  AdminService::Callbacks callbacks;
   callbacks.status = [this] { return status(); };
   callbacks.stats = [this] { return stats(); };
   callbacks.stops = [this] { return !stop_at_.is_never(); };
@@ -74,8 +74,8 @@ void Node::make_control(AdminSocket& admin_socket) {
     server_->bridges().look_again(name);
   };
   callbacks.bridges_set = [this] { start_bridges(); };
-  control_.emplace(ControlService::Parts{io_, clock_, config_, certificates_, admin_socket, data_,
-                                         archiver_.get(), history_, runner_, pair_.get(), log_},
+  control_.emplace(AdminService::Parts{io_, clock_, config_, certificates_, admin_socket, data_,
+                                       archiver_.get(), history_, runner_, pair_.get(), log_},
                    std::move(callbacks));
 }
 

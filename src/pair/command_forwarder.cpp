@@ -1,6 +1,6 @@
 #include "pair/command_forwarder.hpp"
 
-#include "admin/command.hpp"
+#include "admin/commands/command.hpp"
 #include "os/thread_name.hpp"
 
 #include <chrono>

@@ -4,8 +4,8 @@
 // replication/README.md describes the messages. Owned by PairService.
 #pragma once
 
-#include "admin/admin_call.hpp"
-#include "admin/command_handlers.hpp"
+#include "admin/commands/admin_call.hpp"
+#include "admin/commands/command_handlers.hpp"
 #include "base/result.hpp"
 #include "os/worker_pool.hpp"
 #include "pair/command_parts.hpp"

@@ -1,6 +1,6 @@
 #include "pair/forwarded_commands.hpp"
 
-#include "admin/command.hpp"
+#include "admin/commands/command.hpp"
 #include "base/excerpt.hpp"
 #include "os/thread_name.hpp"
 

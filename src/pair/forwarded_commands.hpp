@@ -4,7 +4,7 @@
 // Owned by PairService; core thread.
 #pragma once
 
-#include "admin/command_handlers.hpp"
+#include "admin/commands/command_handlers.hpp"
 #include "os/worker_pool.hpp"
 #include "pair/command_parts.hpp"
 #include "replication/peer_link.hpp"

@@ -77,15 +77,15 @@ struct Exception {
 constexpr Exception kExceptions[] = {
     {"src/base/mailbox.hpp", "std::mutex"},  // It carries values between threads.
                                              // The JSON key "who" of a problem.
-    {"src/admin/client_commands.hpp", "who"},
-    {"src/control/commands_problems.cpp", "who"},
+    {"src/admin/commands/client_commands.hpp", "who"},
+    {"src/admin/handlers/problems.cpp", "who"},
     {"src/cli/doctor/doctor.cpp", "who"},
     {"src/cli/status_screen.cpp", "who"},
     // The JSON key failover.second_path.heard of the status.
-    {"src/admin/operator_commands.hpp", "heard"},
+    {"src/admin/commands/operator_commands.hpp", "heard"},
     {"src/pair/node_status.cpp", "heard"},
     // The JSON value "nobody leads" of replication.phase in the status.
-    {"src/control/health.cpp", "nobody"},
+    {"src/admin/monitoring/health.cpp", "nobody"},
     {"src/cli/doctor/checks.cpp", "nobody"},
     {"src/pair/pair_status.cpp", "nobody"},
 };

@@ -2,7 +2,7 @@
 // Called by main, its thread, which waits.
 #pragma once
 
-#include "admin/command.hpp"
+#include "admin/commands/command.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
 

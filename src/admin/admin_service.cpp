@@ -1,0 +1,198 @@
+#include "admin/admin_service.hpp"
+
+#include "admin/handlers/ask.hpp"
+#include "admin/http/socket_group.hpp"
+#include "admin/monitoring/health.hpp"
+#include "base/version.hpp"
+#include "broker/bridging/refused_messages.hpp"
+#include "config/admin_address.hpp"
+#include "config/files.hpp"
+#include "config/options/options.hpp"
+#include "core/disk_guard.hpp"
+#include "os/process_limits.hpp"
+#include "topic/name.hpp"
+
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kTokenSizeMin = 16;  // Bytes.
+constexpr int kGlances = 10;  // A second: a load balancer has less patience than an operator.
+
+}  // namespace
+
+AdminService::AdminService(Parts parts, Callbacks callbacks)
+    : parts_(std::move(parts)),
+      callbacks_(std::move(callbacks)),
+      config_(parts_.config),
+      audit_log_(config_.audit, config_.node_id,
+                 {[this] { return parts_.clock.now(); },
+                  [log = parts_.log](const std::string& text) { log->error("{}", text); }}),
+      console_(
+          parts_.io, parts_.clock, config_,
+          [this] {
+            if (parts_.pair != nullptr) parts_.pair->renew_about();
+          },
+          [this] { return parts_.pair != nullptr && parts_.pair->status().peer.connected; }) {}
+
+AdminService::~AdminService() {
+  // The handlers of forwarded commands use this object.
+  if (parts_.pair != nullptr) parts_.pair->requests().forwarded().stop();
+}
+
+Result<void> AdminService::open() {
+  if (auto opened = audit_log_.open(); !opened) return opened;
+  return open_http();
+}
+
+Result<void> AdminService::start() {
+  streams_ = std::make_unique<AdminStreams>(parts_.runner);
+  CommandCallbacks callbacks{parts_.runner, *streams_};
+  add_callbacks(callbacks);
+  CommandHandlers handlers = make_command_handlers(callbacks);
+  CallReport report_call;
+  if (audit_log_.active()) {
+    report_call = [this](AdminCall&& call) {
+      call.at = parts_.clock.now();
+      audit_log_.put(std::move(call));
+    };
+  }
+  if (parts_.pair != nullptr) {
+    parts_.pair->requests().forwarded().start(handlers, report_call);
+    handlers.forwarding = parts_.pair->requests().forwarding();
+  }
+  if (config_.admin_socket.empty()) return {};
+  start_http(handlers, report_call);
+  admin_server_ = std::make_unique<AdminServer>(parts_.admin_socket, std::move(handlers),
+                                                std::move(report_call));
+  if (auto started = admin_server_->start(); !started) return started;
+  const bool is_default = config_.admin_group == Config{}.admin_group;
+  if (const auto given = give_to_group(config_.admin_socket, config_.admin_group, is_default);
+      !given)
+    parts_.log->warn("{}", given.error().text);
+  return {};
+}
+
+void AdminService::stop_accepting() {
+  if (admin_server_ != nullptr) admin_server_->stop_accepting();
+}
+
+// ---------------------------------------------------------------- HTTP
+
+Result<void> AdminService::open_http() {
+  if (config_.admin_http.empty()) return {};
+  const auto address = parse_admin_address(config_.admin_http);
+  if (!address) return failure("admin.http = " + address.error().text);
+  const bool is_v6 = address->host.find(':') != std::string::npos;
+  HttpConfig http{(is_v6 ? "[" + address->host + "]" : address->host) + ":" +
+                  std::to_string(address->port)};
+  http.tls = parts_.certificates.admin();
+  if (const std::string& path = config_.admin_http_token_file; !path.empty()) {
+    auto token = read_first_line(path);
+    if (!token) return failure("admin.http_token_file = " + token.error().text);
+    if (token->size() < kTokenSizeMin)
+      return failure("admin.http_token_file = " + path + ": its first line has " +
+                     std::to_string(token->size()) +
+                     " bytes, expected 16 or more; 'openssl rand -hex 32' makes one");
+    http.token = std::move(*token);
+  }
+  http_server_ = std::make_unique<HttpServer>(std::move(http));
+  if (auto opened = http_server_->open(); !opened) return opened;
+  return console_.open(http_server_->port());
+}
+
+void AdminService::set_certificate() {
+  if (http_server_ != nullptr) http_server_->set_tls(parts_.certificates.admin());
+}
+
+void AdminService::start_http(const CommandHandlers& handlers, const CallReport& report) {
+  if (http_server_ == nullptr) return;
+  // Copies of the settings: a reload writes them in the core thread.
+  NodeStats stats;
+  stats.version = kVersion;
+  stats.node_id = config_.node_id;
+  stats.cluster_id = config_.cluster_id;
+  stats.mode = value_of(config_, *find_option("replication.mode"));
+  stats.policy = value_of(config_, *find_option("failover.policy"));
+  stats.disk_low_bytes = config_.store.low_bytes;
+  HttpServer::Callbacks callbacks;
+  callbacks.metrics = [this, stats, directory = config_.data_dir] {
+    return metrics(stats, directory);
+  };
+  callbacks.status = [status = handlers.records.at("status")] { return status(Json::object()); };
+  callbacks.health = [this] { return health(); };
+  callbacks.console = console_.callbacks();
+  callbacks.console.log_in = [this, log_in = callbacks.console.log_in](const std::string& code,
+                                                                       const std::string& address) {
+    auto session = log_in(code, address);
+    if (!session && session.error().why != ConsoleRefusal::Why::no_answer)
+      report_problem(ProblemKind::console_login, network_of(address), 1);
+    return session;
+  };
+  callbacks.report_evicted = [this](const std::string& network, std::uint64_t count) {
+    report_problem(ProblemKind::http_flood, network, count);
+  };
+  callbacks.commands = handlers;
+  callbacks.report = report;
+  parts_.log->info("HTTP for monitoring on port {} of {}", http_server_->port(),
+                   config_.admin_http.substr(0, config_.admin_http.find('?')));
+  http_server_->start(std::move(callbacks));
+}
+
+void AdminService::report_problem(ProblemKind kind, const std::string& network,
+                                  std::uint64_t count) {
+  const auto see = [kind, network, count](ClientNotes& notes, Instant now) {
+    notes.problems.see({kind, network, {}, {}, {}, count}, now);
+  };
+  parts_.runner.post([see](Primary& primary,
+                           Instant now) { see(primary.broker().context().telemetry.notes, now); },
+                     [see, this] { see(parts_.data.notes, parts_.clock.now()); });
+}
+
+std::string AdminService::metrics(NodeStats stats, const std::string& directory) {
+  stats.resident_bytes = resident_bytes();
+  stats.disk_free_bytes = free_disk_bytes(directory);
+  const auto ask = [this] { return callbacks_.stats(); };
+  if (auto core = ask_core(parts_.io, ask, kGlances)) stats.core = std::move(*core);
+  // The reports need the core thread too, and would wait for it longer than Prometheus does.
+  if (stats.core) stats.bridges = bridges().value_or(std::vector<BridgeReport>());
+  if (audit_log_.active()) {
+    stats.audit_lines = audit_log_.counts().lines;
+    stats.audit_lost = audit_log_.counts().lost;
+  }
+  return metrics_text(stats, parts_.runner.timings());
+}
+
+// A standby has none.
+Result<std::vector<BridgeReport>> AdminService::bridges() {
+  auto statuses = callbacks_.bridges();
+  if (!statuses) return tl::unexpected(statuses.error());
+  std::vector<BridgeReport> reports;
+  for (BridgeStatus& status : *statuses) reports.push_back({std::move(status)});
+  if (reports.empty()) return reports;
+  return ask(parts_.runner, [reports](Primary& primary, Instant) {
+    std::vector<BridgeReport> all = reports;
+    for (BridgeReport& one : all) {
+      const State& state = primary.broker().state();
+      const std::string client_id = std::string(kBridgePrefix) + one.status.name;
+      one.refused_kept = count_refused(state, client_id);
+      const Session* const session = state.find_session(client_id);
+      const auto& repeated = primary.broker().context().sites.repeated;
+      if (const auto found = repeated.find(client_id); found != repeated.end())
+        one.repeated = found->second;
+      if (session == nullptr) continue;
+      one.queued = session->outgoing.size();
+      one.queued_bytes = session->outgoing.queued_bytes();
+    }
+    return all;
+  });
+}
+
+HealthReport AdminService::health() {
+  const auto ask = [this] { return health_of(callbacks_.status(), callbacks_.stops()); };
+  const auto health = ask_core(parts_.io, ask, kGlances);
+  return health ? *health : health_of(tl::unexpected(health.error()), false);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,200 @@
+#include "admin/commands/table.hpp"
+
+#include "base/format.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+
+namespace tandemq {
+namespace {
+
+using Show = CommandColumn::Show;
+
+constexpr std::uint64_t kNeverEnding_s = 0xFFFFFFFF;
+constexpr std::string_view kNothing = "-";
+constexpr std::size_t kGap = 2;           // Between columns.
+constexpr std::size_t kWrappedMin = 24;   // Characters of a column that is wrapped,
+constexpr std::size_t kWrappedGood = 40;  // and what minor columns must leave to it.
+constexpr std::size_t kNameUsual = 24;    // A name up to this size stays in the line of its row.
+
+// The value behind "a.b", or null.
+const Json* find_value(const Json& record, std::string_view key) {
+  const Json* value = &record;
+  while (true) {
+    const std::size_t dot = key.find('.');
+    if (!value->is_object()) return nullptr;
+    const auto found = value->find(std::string(key.substr(0, dot)));
+    if (found == value->end()) return nullptr;
+    value = &*found;
+    if (dot == std::string_view::npos) return value;
+    key.remove_prefix(dot + 1);
+  }
+}
+
+std::string show_number(const Json& value, Show show, Instant now) {
+  const std::int64_t number = value.get<std::int64_t>();
+  const auto positive = static_cast<std::uint64_t>(std::max<std::int64_t>(number, 0));
+  switch (show) {
+    case Show::count:
+      return format_count(positive);
+    case Show::bytes:
+      return format_bytes(positive);
+    case Show::time:
+      return format_time(Instant{number});
+    case Show::age:
+      return format_duration(std::chrono::milliseconds(ms_between(Instant{number}, now)));
+    case Show::duration:
+      return format_duration(std::chrono::milliseconds(number));
+    case Show::seconds:
+      return positive == kNeverEnding_s ? "never" : format_duration(std::chrono::seconds(number));
+    case Show::text:
+    case Show::payload:
+      break;
+  }
+  return std::to_string(number);
+}
+
+std::string show_list(const Json& values) {
+  std::string text;
+  for (const Json& value : values) {
+    if (!text.empty()) text += text.ends_with('.') ? " " : "; ";
+    text += harmless(value.is_string() ? value.get_ref<const std::string&>() : json_text(value));
+  }
+  return text.empty() ? std::string(kNothing) : text;
+}
+
+void pad_to(std::string& text, std::size_t begin, std::size_t width) {
+  const std::size_t is = width_of(std::string_view(text).substr(begin));
+  if (is < width) text.append(width - is, ' ');
+}
+
+}  // namespace
+
+std::string show_value(const Json& record, const CommandColumn& column, Instant now) {
+  const Json* value = find_value(record, column.key);
+  if (value == nullptr && column.show == Show::payload) {
+    const Json* encoded = find_value(record, std::string(column.key) + "_base64");
+    return encoded == nullptr ? std::string(kNothing)
+                              : "base64:" + harmless(encoded->get_ref<const std::string&>());
+  }
+  if (value == nullptr || value->is_null()) return std::string(kNothing);
+  if (value->is_boolean()) return value->get<bool>() ? "yes" : "no";
+  if (value->is_number_integer()) return show_number(*value, column.show, now);
+  if (value->is_array()) return show_list(*value);
+  if (!value->is_string()) return harmless(json_text(*value));
+  const auto& text = value->get_ref<const std::string&>();
+  return text.empty() ? std::string(kNothing) : harmless(text);
+}
+
+std::string show_record(std::span<const CommandColumn> columns, const Json& record, Instant now,
+                        const Screen& screen) {
+  std::size_t width = 0;
+  for (const CommandColumn& column : columns) width = std::max(width, column.title.size());
+  std::string text;
+  for (const CommandColumn& column : columns) {
+    if (find_value(record, column.key) == nullptr && column.show != Show::payload) continue;
+    const std::size_t begin = text.size();
+    text += std::string(column.title) + ":";
+    pad_to(text, begin, width + 2);
+    text += wrap(show_value(record, column, now), screen.columns, width + 2) + "\n";
+  }
+  return text;
+}
+
+std::string RowTable::add(const std::vector<Json>& rows, Instant now) {
+  std::vector<Cells> lines;
+  const bool first = widths_.empty();
+  if (first) {
+    Cells titles;
+    for (const CommandColumn& column : columns_) titles.emplace_back(column.title);
+    lines.push_back(std::move(titles));
+  }
+  for (const Json& row : rows) {
+    Cells cells;
+    for (const CommandColumn& column : columns_) cells.push_back(show_value(row, column, now));
+    lines.push_back(std::move(cells));
+  }
+  if (first) begin(lines);
+  for (const Cells& cells : lines) widen_if_it_fits(cells);
+  std::string text;
+  for (const Cells& cells : lines) text += line(cells);
+  return text;
+}
+
+// Chooses the columns that have room.
+void RowTable::begin(std::vector<Cells>& lines) {
+  widths_.resize(columns_.size());
+  for (const Cells& cells : lines) widen(cells);
+  while (!fits(kWrappedGood)) {
+    const auto least =
+        std::max_element(columns_.begin(), columns_.end(),
+                         [](const auto& a, const auto& b) { return a.minor < b.minor; });
+    if (least == columns_.end() || least->minor == 0) break;
+    const auto place = least - columns_.begin();
+    for (Cells& cells : lines) cells.erase(cells.begin() + place);
+    widths_.erase(widths_.begin() + place);
+    columns_.erase(least);
+  }
+  while (!fits(kWrappedGood))
+    if (!narrow(lines)) return;
+}
+
+// Makes the widest column as wide as its next narrower cell. False: none has a long name.
+bool RowTable::narrow(const std::vector<Cells>& lines) {
+  const auto widest = std::max_element(widths_.begin(), widths_.end() - 1);
+  if (widths_.size() == 1 || *widest <= kNameUsual) return false;
+  std::size_t next = 0;
+  for (const Cells& cells : lines) {
+    const std::size_t width = width_of(cells[static_cast<std::size_t>(widest - widths_.begin())]);
+    if (width < *widest) next = std::max(next, width);
+  }
+  *widest = next;
+  return true;
+}
+
+bool RowTable::fits(std::size_t wrapped_min) const {
+  if (screen_.columns == 0 || widths_.empty()) return true;
+  std::size_t width = std::min(widths_.back(), wrapped_min);
+  for (std::size_t i = 0; i + 1 < widths_.size(); ++i) width += widths_[i] + kGap;
+  return width <= screen_.columns;
+}
+
+void RowTable::widen(const Cells& cells) {
+  for (std::size_t i = 0; i < cells.size(); ++i)
+    widths_[i] = std::max(widths_[i], width_of(cells[i]));
+}
+
+void RowTable::widen_if_it_fits(const Cells& cells) {
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const std::size_t was = widths_[i];
+    widths_[i] = std::max(was, width_of(cells[i]));
+    if (i + 1 < cells.size() && widths_[i] > kNameUsual && !fits(kWrappedGood)) widths_[i] = was;
+  }
+}
+
+std::string RowTable::line(const Cells& cells) const {
+  std::string text;
+  std::size_t begin = 0;
+  for (std::size_t i = 0; i + 1 < cells.size(); ++i) {
+    text += coloured(i, cells[i]);
+    begin += widths_[i] + kGap;
+    const std::size_t width = width_of(cells[i]);
+    text += width > widths_[i] ? "\n" + std::string(begin, ' ')
+                               : std::string(widths_[i] + kGap - width, ' ');
+  }
+  if (cells.empty()) return "\n";
+  const bool has_room = begin + kWrappedMin <= screen_.columns;
+  return text + (has_room ? wrap(cells.back(), screen_.columns, begin) : cells.back()) + "\n";
+}
+
+std::string RowTable::coloured(std::size_t column, const std::string& cell) const {
+  if (!screen_.colours || columns_[column].key != "state") return cell;
+  const std::string_view colour = cell == "error"     ? kRedText
+                                  : cell == "warning" ? kYellowText
+                                  : cell == "ok"      ? kGreenText
+                                                      : "";
+  return colour.empty() ? cell : std::string(colour) + cell + std::string(kPlainText);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,220 @@
+#include "admin/console_service.hpp"
+
+#include "admin/handlers/ask.hpp"
+#include "base/base64.hpp"
+#include "config/admin_address.hpp"
+#include "config/files.hpp"
+#include "config/vip_addresses.hpp"
+#include "os/files.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+constexpr const char* kConsoleFile = "/console";
+constexpr std::int64_t kDayMs = 86'400'000;
+constexpr std::chrono::seconds kNewsLifetime{25};  // The peer sends its news every ten seconds.
+
+ConsoleRefusal refusal_of(ConsoleLogins::Refusal refusal) {
+  using Why = ConsoleRefusal::Why;
+  constexpr const char* kAgain = " Run 'tandemqctl console' on a node for a new one.";
+  switch (refusal) {
+    case ConsoleLogins::Refusal::unknown:
+      return {Why::denied, std::string("This code or session is not valid here.") + kAgain};
+    case ConsoleLogins::Refusal::used:
+      return {Why::denied, std::string("This code was used already.") + kAgain};
+    case ConsoleLogins::Refusal::unsure:
+      return {Why::denied,
+              "This code is from before a restart, or from a node that is not connected. Run "
+              "'tandemqctl console' on this node for a new one."};
+    case ConsoleLogins::Refusal::over:
+      return {Why::denied, std::string("This code or session has ended.") + kAgain};
+    case ConsoleLogins::Refusal::paused:
+      break;
+  }
+  return {Why::paused, "Too many wrong codes came from this address. Try again in a minute."};
+}
+
+ConsoleSession session_of(const ConsolePass& pass, std::string token) {
+  return {std::move(token), pass.user, pass.role == ConsolePass::Role::operator_, pass.ends_at_ms};
+}
+
+// Any thread.
+template <class Question>
+ConsoleCallbacks::Answer ask_console(asio::io_context& io, Question question) {
+  auto answer = ask_core(io, std::move(question));
+  if (!answer)
+    return tl::unexpected(ConsoleRefusal{ConsoleRefusal::Why::no_answer, answer.error().text});
+  return std::move(*answer);
+}
+
+std::string random_text(Entropy& entropy) {
+  std::string bytes;
+  for (int i = 0; i < 2; ++i) {
+    const auto random = entropy.take();
+    bytes.append(random.begin(), random.end());
+  }
+  return encode_base64url(bytes);
+}
+
+}  // namespace
+
+ConsoleService::ConsoleService(asio::io_context& io, const Clock& clock, const Config& config,
+                               std::function<void()> changed,
+                               std::function<bool()> is_peer_connected)
+    : io_(io),
+      clock_(clock),
+      config_(config),
+      changed_(std::move(changed)),
+      is_peer_connected_(std::move(is_peer_connected)) {}
+
+Result<void> ConsoleService::open(std::uint16_t port) {
+  port_ = port;
+  std::int64_t ended_ms = 0;
+  const std::string path = config_.data_dir + kConsoleFile;
+  std::error_code error;
+  if (std::filesystem::exists(path, error)) {
+    const auto text = read_text_file(path);
+    if (!text) return failure(text.error().text);
+    const std::size_t space = std::min(text->find(' '), text->size());
+    own_secret_ = text->substr(0, space);
+    const char* const end = text->data() + text->size();
+    if (space < text->size()) std::from_chars(text->data() + space + 1, end, ended_ms);
+  }
+  std::vector<std::string> keys;
+  if (config_.replication.secret_file.empty()) {
+    if (own_secret_.empty()) {
+      own_secret_ = random_text(entropy_);
+      if (auto written = write_file(0); !written) return written;
+    }
+    keys.push_back(console_key(own_secret_));
+  } else {
+    const auto secrets = read_secrets(config_.replication.secret_file);
+    if (!secrets) return failure("replication.secret_file: " + secrets.error().text);
+    for (const std::string& secret : *secrets) keys.push_back(console_key(secret));
+  }
+  logins_.emplace(std::move(keys));
+  logins_->end_before(Instant{ended_ms});
+  return {};
+}
+
+// "SECRET ENDED_MS"
+Result<void> ConsoleService::write_file(std::int64_t ended_ms) const {
+  return replace_file(config_.data_dir + kConsoleFile,
+                      own_secret_ + " " + std::to_string(ended_ms) + "\n");
+}
+
+LoginBrake::Rules ConsoleService::brake_rules() const {
+  return {config_.auth.failures_max, config_.auth.failure_pause_max_s};
+}
+
+// Counts back from now, because the wall clock may have been set since the start.
+Instant ConsoleService::informed_since() const {
+  const auto now = std::chrono::steady_clock::now();
+  if (now >= news_fresh_until_ || !is_peer_connected_()) return Instant::never();
+  return clock_.wall().plus_ms(
+      std::chrono::duration_cast<std::chrono::milliseconds>(started_at_ - now).count());
+}
+
+ConsoleCallbacks ConsoleService::callbacks() {
+  ConsoleCallbacks callbacks;
+  callbacks.log_in = [this](const std::string& code, const std::string& address) {
+    return ask_console(io_, [this, code, address]() -> ConsoleCallbacks::Answer {
+      auto session = logins_->log_in(code, address, brake_rules(), clock_.wall(), informed_since());
+      if (!session) return tl::unexpected(refusal_of(session.error()));
+      changed_();
+      return session_of(session->pass, std::move(session->token));
+    });
+  };
+  callbacks.find = [this](const std::string& token, const std::string& address) {
+    return ask_console(io_, [this, token, address]() -> ConsoleCallbacks::Answer {
+      const auto pass = logins_->find(token, address, brake_rules(), clock_.wall());
+      if (!pass) return tl::unexpected(refusal_of(pass.error()));
+      return session_of(*pass, token);
+    });
+  };
+  return callbacks;
+}
+
+Result<Json> ConsoleService::execute(const Json& arguments) {
+  if (!logins_) return failure("There is no web console: admin.http is not set.");
+  const Instant wall = clock_.wall();
+  if (arguments.value("end", false)) {
+    if (auto ended = end_sessions(wall); !ended) return tl::unexpected(ended.error());
+    changed_();
+    return Json{{"ended", "all sessions of the web console"}};
+  }
+  ConsoleLogins::Asked asked;
+  const bool views = arguments.value("view", false);
+  asked.role = views ? ConsolePass::Role::viewer : ConsolePass::Role::operator_;
+  asked.user = text_of(arguments, "user");
+  if (const auto days = arguments.value("days", std::uint32_t{0}); days > 0)
+    asked.session_ms = days * kDayMs;
+  const std::string code = logins_->make_code(asked, entropy_.take_number(), wall);
+  return Json{{"url", origin() + "/#" + code},
+              {"good_until", wall.ms + ConsoleLogins::kCodeMs},
+              {"role", name(asked.role)},
+              {"session_ms", asked.session_ms}};
+}
+
+Result<void> ConsoleService::end_sessions(Instant until) {
+  if (until.ms <= logins_->ended_ms()) return {};
+  logins_->end_before(until);
+  return write_file(until.ms);
+}
+
+ConsoleNews ConsoleService::news() const {
+  ConsoleNews news;
+  if (!logins_) return news;
+  news.ended_ms = static_cast<std::uint64_t>(logins_->ended_ms());
+  for (const auto& [code, ends_at_ms] : logins_->used())
+    if (ends_at_ms > clock_.wall().ms) news.used.push_back(code);
+  return news;
+}
+
+void ConsoleService::take(const DoctorFindings& theirs) {
+  if (!theirs.findings.empty()) findings_.take_news(theirs.findings);
+}
+
+void ConsoleService::take(const ConsoleNews& news) {
+  if (!logins_) return;
+  const std::int64_t now_ms = clock_.wall().ms;
+  // News with samples comes without the list of used codes.
+  if (news.samples.empty()) news_fresh_until_ = std::chrono::steady_clock::now() + kNewsLifetime;
+  for (const std::uint64_t code : news.used) logins_->use(code, now_ms + ConsoleLogins::kCodeMs);
+  // A clock that is ahead must not end sessions of the future. What is not written is in force.
+  const auto ended_ms = static_cast<std::int64_t>(news.ended_ms);
+  static_cast<void>(end_sessions(Instant{std::min(ended_ms, now_ms)}));
+}
+
+std::vector<Json> ConsoleService::findings() const {
+  return findings_.rows(config_.node_id, !config_.replication.peer.empty());
+}
+
+Result<Json> ConsoleService::take_findings(const Json& arguments) {
+  auto taken = findings_.take(config_.node_id, text_of(arguments, "findings"), clock_.now());
+  if (!taken) return tl::unexpected(taken.error());
+  changed_();
+  return Json{{"node", config_.node_id}};
+}
+
+// Where a browser finds the console: at the virtual address, which is always that of the primary.
+std::string ConsoleService::origin() const {
+  const auto address = parse_admin_address(config_.admin_http);
+  if (!address) return {};
+  std::string host = address->host;
+  if (host == "0.0.0.0" || host == "::") {
+    const auto virtual_ones = vip_addresses(config_.failover.vip_address);
+    host = virtual_ones.empty() ? node_id_of_host() : without_prefix(virtual_ones.front());
+  }
+  if (host.find(':') != std::string::npos) host = "[" + host + "]";
+  return address->scheme + "://" + host + ":" + std::to_string(port_);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,130 @@
+// What the access rules in force say about a client.
+#include "access/access.hpp"
+#include "admin/handlers/ask.hpp"
+#include "admin/handlers/handlers.hpp"
+#include "broker/clients/denied_subscriptions.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace tandemq {
+namespace {
+
+std::vector<std::string> split_roles(const std::string& text) {
+  std::vector<std::string> roles;
+  for (std::size_t begin = 0; begin < text.size();) {
+    const std::size_t end = std::min(text.find(',', begin), text.size());
+    if (end > begin) roles.push_back(text.substr(begin, end - begin));
+    begin = end + 1;
+  }
+  return roles;
+}
+
+std::string joined_roles(const std::vector<std::string>& roles) {
+  std::string text;
+  for (const std::string& role : roles) text += (text.empty() ? "" : ",") + role;
+  return text;
+}
+
+struct AclQuestion {
+  Action action{};
+  std::string topic;
+  std::string client_id;
+  std::string user;
+  std::vector<std::string> roles;
+  bool takes_connection = false;  // User and roles are those of the client, if it is connected.
+  std::string listener;           // Empty: that of the client, if it is connected.
+};
+
+// By its URL without parameters, or by its port alone.
+const ListenerConfig* find_listener(const Config& config, std::string_view name) {
+  for (const ListenerConfig& one : config.listeners)
+    if (name == std::string_view(one.url).substr(0, one.url.find('?')) ||
+        name == std::to_string(one.port))
+      return &one;
+  return nullptr;
+}
+
+Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
+  const Session* session = context.state.find_session(question.client_id);
+  const Connection* connection =
+      session == nullptr ? nullptr : context.clients.connections.of(session->id);
+  if (question.takes_connection && session != nullptr) question.user = session->user_name;
+  if (question.takes_connection && connection != nullptr)
+    question.roles = connection->login_details().roles;
+  PrincipalView client{question.client_id, question.user, question.roles};
+  if (question.takes_connection && session != nullptr)
+    client.operates = identity_of(*session, connection).operates;
+  if (connection != nullptr) client.listener = connection->origin->listener_number;
+  const auto& listeners = context.policy.config.listeners;
+  if (!question.listener.empty()) {
+    const ListenerConfig* named = find_listener(context.policy.config, question.listener);
+    if (named == nullptr)
+      return failure("No listener is '" + question.listener +
+                     "'. Name one by its port or its URL, as 'tandemqctl config show' lists them.");
+    client.listener = static_cast<std::uint16_t>(named - listeners.data() + 1);
+  }
+  if (client.listener == 0 && context.policy.access->rules_differ())
+    return failure("The listeners have different rules: name one with --listener=PORT.");
+  const Acl* const acl = context.policy.access->acl(client.listener);
+  const Verdict verdict = context.policy.access->check(client, question.action, question.topic);
+  Json json{{"allowed", verdict.allowed}};
+  if (!question.user.empty()) json["user"] = question.user;
+  if (!question.roles.empty()) json["roles"] = joined_roles(question.roles);
+  if (context.policy.access->rules_differ() && client.listener > 0) {
+    const std::string& url = listeners[client.listener - 1U].url;
+    json["listener"] = url.substr(0, url.find('?'));
+  }
+  if (acl == nullptr) {
+    json["why"] =
+        "There is no auth.acl_file: every client may publish and subscribe to everything.";
+  } else if (client.operates) {
+    json["why"] = "Access rules do not apply to the bridges of this broker or to tandemqctl.";
+  } else if (verdict.line == 0) {
+    const std::string left_out = acl->rules_left_out(client);
+    json["why"] = "No rule allows it." + (left_out.empty() ? "" : " " + left_out);
+  } else {
+    const Acl::Place place = acl->place_of(verdict.line);
+    json["rule"] = place.text;
+    json["section"] = place.section;
+    json["line"] = verdict.line;
+    json["why"] = verdict.allowed ? "This rule allows it, and none denies it."
+                                  : "This rule denies it, whatever others allow.";
+  }
+  return json;
+}
+
+Result<Json> test_acl(const CommandCallbacks& callbacks, const Json& arguments) {
+  AclQuestion question;
+  const std::string action = text_of(arguments, "action");
+  question.action = action == "publish"     ? Action::publish
+                    : action == "subscribe" ? Action::subscribe
+                                            : Action::receive;
+  question.topic = text_of(arguments, "topic");
+  const bool is_filter = question.action == Action::subscribe;
+  const auto shared = split_shared(question.topic);
+  const bool sound = is_filter ? is_valid_filter(shared ? shared->filter : question.topic)
+                               : is_valid_name(question.topic);
+  if (!sound)
+    return failure("'" + question.topic + "' is not a topic" + (is_filter ? " filter." : "."));
+  question.client_id = text_of(arguments, "client");
+  question.user = text_of(arguments, "user");
+  question.roles = split_roles(text_of(arguments, "roles"));
+  question.listener = text_of(arguments, "listener");
+  question.takes_connection = !arguments.contains("user") && !arguments.contains("roles");
+  auto answer = ask(callbacks.runner, [question](Primary& primary, Instant) {
+    return ask_rules(primary.broker().context(), question);
+  });
+  return answer ? std::move(*answer) : tl::unexpected(std::move(answer.error()));
+}
+
+}  // namespace
+
+void add_acl_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
+  handlers.records["acl test"] = [callbacks](const Json& a) { return test_acl(callbacks, a); };
+}
+
+}  // namespace tandemq

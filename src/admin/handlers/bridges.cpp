@@ -1,0 +1,416 @@
+// `bridge ...`: the links to other sites.
+#include "admin/handlers/ask.hpp"
+#include "admin/handlers/handlers.hpp"
+#include "base/excerpt.hpp"
+#include "base/shell_word.hpp"
+#include "bridge/bridge_topics.hpp"
+#include "bridge/bridge_trial.hpp"
+#include "broker/bridging/refused_messages.hpp"
+#include "broker/bridging/site.hpp"
+#include "broker/operate.hpp"
+#include "net/bridge_session.hpp"
+#include "os/entropy.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <sstream>
+#include <thread>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::chrono::seconds kMeasured{1};
+constexpr std::chrono::seconds kStandbyMax{60};  // It may have to wait for several names.
+
+Instant steady_now() {
+  const auto since = std::chrono::steady_clock::now().time_since_epoch();
+  return Instant{std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
+}
+
+Json to_json(const BridgeReport& report) {
+  const BridgeStatus& status = report.status;
+  Json json{{"name", status.name},
+            {"state", name(status.state)},
+            {"since", status.since.ms},
+            {"address", status.address},
+            {"queued", report.queued},
+            {"queued_bytes", report.queued_bytes},
+            {"sent", status.counts.sent},
+            {"received", status.counts.received},
+            {"subscriptions", status.subscriptions},
+            {"repeated", report.repeated},
+            {"refused", status.counts.refused},
+            {"dropped", status.counts.dropped}};
+  if (!status.protocol.empty()) json["protocol"] = status.protocol;
+  if (!status.why.empty()) json["why"] = status.why;
+  return json;
+}
+
+RowSource sentence_rows(const std::vector<std::string>& lines) {
+  std::vector<Json> rows;
+  for (const std::string& line : lines) rows.push_back(Json{{"sentence", line}});
+  return at_once(std::move(rows));
+}
+
+Result<RowSource> list_bridges(const CommandCallbacks& callbacks) {
+  const auto reports = callbacks.bridges();
+  if (!reports) return tl::unexpected(reports.error());
+  std::vector<Json> rows;
+  for (const BridgeReport& one : *reports) rows.push_back(to_json(one));
+  if (rows.empty())
+    rows.push_back(Json{
+        {"sentence", "No bridge runs on this node: none is set up, or the other node leads."}});
+  return at_once(std::move(rows));
+}
+
+// ---------------------------------------------------------------- bridge test
+
+Result<BridgeSettings> find_bridge(const CommandCallbacks& callbacks, const std::string& name) {
+  auto all = callbacks.bridge_settings();
+  if (!all) return tl::unexpected(std::move(all.error()));
+  const auto found = std::find_if(all->begin(), all->end(),
+                                  [&](const BridgeSettings& one) { return one.name == name; });
+  if (found != all->end()) return std::move(*found);
+  std::string names;
+  for (const BridgeSettings& one : *all) names += (names.empty() ? " It has " : ", ") + one.name;
+  return failure("This broker has no bridge '" + name + "'." + (names.empty() ? "" : names + "."));
+}
+
+// The trial of this node, then that of the standby.
+class BridgeTest {
+ public:
+  BridgeTest(const CommandCallbacks& callbacks, BridgeSettings settings, std::string node,
+             std::string test_topic)
+      : name_(settings.name),
+        node_(std::move(node)),
+        standby_(callbacks.try_bridges()),
+        trial_(io_, std::move(settings), BridgeTrial::Depth::all, steady_now,
+               std::move(test_topic)) {}
+
+  // False: that was all.
+  bool take(std::vector<Json>& rows) {
+    if (!trial_.done()) {
+      io_.restart();
+      io_.run_for(std::chrono::milliseconds(kRowsWait_ms));
+    }
+    for (const BridgeStep& one : trial_.take_steps())
+      add(rows, node_, one.address, one.step, one.passed, one.found);
+    if (!trial_.done()) return true;
+    const auto waited = standby_.wait_for(std::chrono::milliseconds(kRowsWait_ms));
+    if (waited != std::future_status::ready && std::chrono::steady_clock::now() < until_)
+      return true;
+    take_standby(rows, waited == std::future_status::ready
+                           ? standby_.get()
+                           : Result<Json>(failure("it does not answer in time")));
+    if (!failed_.empty()) rows.push_back(Json{{"error", failed_}});
+    return false;
+  }
+
+ private:
+  void take_standby(std::vector<Json>& rows, const Result<Json>& steps) {
+    if (!steps) return add(rows, "standby", "", "standby", false, steps.error().text);
+    for (const Json& one : *steps)
+      if (one.value("bridge", "") == name_)
+        add(rows, one.value("node", ""), one.value("address", ""), one.value("step", ""),
+            one.value("passed", false), one.value("found", ""));
+  }
+
+  void add(std::vector<Json>& rows, const std::string& node, const std::string& address,
+           const std::string& step, bool passed, const std::string& found) {
+    rows.push_back(Json{{"node", node},
+                        {"address", address},
+                        {"step", step},
+                        {"result", step == kCaveatStep     ? "warning"
+                                   : step == kUntestedStep ? "note"
+                                   : passed                ? "ok"
+                                                           : "failed"},
+                        {"found", found}});
+    if (!passed && failed_.empty())
+      failed_ = "Bridge '" + name_ + "', node " + node + ": the step '" + step +
+                "' has failed: " + found + ".";
+  }
+
+  const std::string name_;
+  const std::string node_;
+  const std::chrono::steady_clock::time_point until_ =
+      std::chrono::steady_clock::now() + kStandbyMax;
+  std::future<Result<Json>> standby_;
+  std::string failed_;  // The first step that has; empty: none.
+  asio::io_context io_{1};
+  BridgeTrial trial_;
+};
+
+Result<RowSource> test_bridge(const CommandCallbacks& callbacks, const Json& arguments) {
+  auto settings = find_bridge(callbacks, text_of(arguments, "name"));
+  if (!settings) return tl::unexpected(std::move(settings.error()));
+  if (arguments.contains("topic"))
+    return sentence_rows(explain_topic(settings->topics, text_of(arguments, "topic")));
+  const std::string test_topic = text_of(arguments, "publish");
+  if (arguments.contains("publish") &&
+      (test_topic.empty() || !is_valid_name(test_topic + "/retained")))
+    return failure("--publish needs a topic name without wildcards, such as --publish=test/" +
+                   settings->name + ", not '" + excerpt(test_topic) + "'.");
+  const auto config = callbacks.config();
+  if (!config) return tl::unexpected(config.error());
+  const auto test =
+      std::make_shared<BridgeTest>(callbacks, std::move(*settings), config->node_id, test_topic);
+  return RowSource([test](std::vector<Json>& rows) { return test->take(rows); });
+}
+
+// ---------------------------------------------------------------- what an operator does
+
+std::string client_id_of(const std::string& bridge) {
+  return std::string(kBridgePrefix) + bridge;
+}
+
+// Calls `what` with a Step. When that is committed, the links follow the new settings, even if the
+// command has timed out by then.
+template <class Change>
+auto change_settings(const CommandCallbacks& callbacks, Change what) {
+  auto answer = ask(callbacks.runner, [callbacks, what](Primary& primary, Instant now) {
+    Step step(primary.broker().context(), now, primary.effects());
+    auto done = what(step);
+    callbacks.streams.when_committed(primary, callbacks.bridges_set);
+    return done;
+  });
+  const auto committed = change(callbacks.runner, callbacks.streams, [](Step&) { return true; });
+  return committed ? answer : tl::unexpected(committed.error());
+}
+
+Result<RowSource> apply_bridges(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto config = callbacks.config();
+  if (!config) return tl::unexpected(config.error());
+  if (!arguments.contains("text")) return failure("'bridge apply' needs the text of the file.");
+  const auto wanted =
+      parse_bridges(text_of(arguments, "text"), text_of(arguments, "file"), config->cluster_id);
+  if (!wanted) return failure(wanted.error().text + ". Nothing was changed.");
+  const auto compare = [wanted](Primary& primary, Instant) {
+    return bridge_changes(primary.broker().context(), *wanted);
+  };
+  const auto set = [wanted](Step& step) { return set_bridges(step, *wanted); };
+  const bool dry_run = arguments.value("dry_run", false);
+  auto lines = dry_run ? ask(callbacks.runner, compare) : change_settings(callbacks, set);
+  if (!lines) return tl::unexpected(lines.error());
+  if (lines->empty()) return sentence_rows({"These bridges are in force already."});
+  if (dry_run) lines->emplace_back("This was a dry run. Nothing was changed.");
+  return sentence_rows(*lines);
+}
+
+Result<RowSource> show_bridge_settings(const CommandCallbacks& callbacks) {
+  const auto bridges = callbacks.bridge_settings();
+  if (!bridges) return tl::unexpected(bridges.error());
+  if (bridges->empty()) return sentence_rows({"# There are no bridges."});
+  std::vector<std::string> lines;
+  std::istringstream text(file_text_of(*bridges));
+  for (std::string line; std::getline(text, line);) lines.push_back(line);
+  return sentence_rows(lines);
+}
+
+Result<Json> set_paused(const CommandCallbacks& callbacks, const std::string& name, bool paused) {
+  const auto settings = find_bridge(callbacks, name);
+  if (!settings) return tl::unexpected(settings.error());
+  const auto done = change(callbacks.runner, callbacks.streams, [settings, paused](Step& step) {
+    const std::string client_id = client_of(*settings);
+    prepare_session(step, client_id, subscriptions_here(*settings));
+    set_mark(step, client_id, client_id + std::string(kPausedMark), paused);
+    return true;
+  });
+  if (!done) return tl::unexpected(done.error());
+  callbacks.bridge_changed(name);
+  if (!paused) return Json{{"name", name}, {"result", "connecting"}};
+  return Json{{"name", name},
+              {"result", "paused; messages wait"},
+              {"next", "tandemqctl bridge resume " + shell_argument(name)}};
+}
+
+Result<Json> retry_bridge(const CommandCallbacks& callbacks, const std::string& name) {
+  const auto kept =
+      change(callbacks.runner, callbacks.streams, [client_id = client_id_of(name)](Step& step) {
+        return count_refused(step.state, client_id);
+      });
+  if (!kept) return tl::unexpected(kept.error());
+  if (*kept == 0)
+    if (const auto known = find_bridge(callbacks, name); !known)
+      return tl::unexpected(known.error());
+  std::size_t moved = 0;
+  std::size_t page = kOperatePage;
+  // Messages that are refused again come back, so the loop ends at the initial count.
+  while (page == kOperatePage && moved < *kept) {
+    const auto next = change(
+        callbacks.runner, callbacks.streams,
+        [client_id = client_id_of(name)](Step& step) { return retry_refused(step, client_id); });
+    if (!next) return tl::unexpected(next.error());
+    page = *next;
+    moved += page;
+  }
+  Json json{{"name", name}, {"result", "sent again: " + std::to_string(moved)}};
+  if (moved < *kept)
+    json["next"] = "the queue of the bridge has no room for the other " +
+                   std::to_string(*kept - moved) + "; repeat this command when it is shorter";
+  return json;
+}
+
+// Its session there, under the same client id. The link has ended.
+std::string end_session_there(BridgeSettings settings) {
+  const std::string id = settings.client_id;
+  const std::uint32_t expiry_s = settings.session_expiry_s;
+  settings.addresses.resize(1);
+  asio::io_context io{1};
+  BridgeTrial farewell(io, std::move(settings), BridgeTrial::Depth::ends_session, steady_now);
+  std::string failed;
+  while (!farewell.done()) {
+    io.run_for(std::chrono::milliseconds(kRowsWait_ms));
+    io.restart();
+    for (const BridgeStep& step : farewell.take_steps())
+      if (!step.passed) failed = step.step + ": " + step.found;
+  }
+  if (failed.empty()) return "its session '" + id + "' is deleted";
+  return "its session '" + id + "' could not be deleted (" + failed +
+         "); it ends by itself after " + std::to_string(expiry_s / 3'600) + " hours";
+}
+
+Result<Json> remove_bridge(const CommandCallbacks& callbacks, const std::string& name, bool force) {
+  const auto settings = find_bridge(callbacks, name);
+  const std::string client_id = client_id_of(name);
+  const auto waiting = ask(callbacks.runner, [client_id](Primary& primary, Instant) {
+    std::size_t count = 0;
+    const State& state = primary.broker().state();
+    for (const std::string& one : {client_id, refused_session_of(client_id)})
+      if (const Session* const session = state.find_session(one)) count += session->outgoing.size();
+    return state.find_session(client_id) == nullptr ? std::nullopt : std::optional(count);
+  });
+  if (!waiting) return tl::unexpected(waiting.error());
+  if (!*waiting && !settings) return tl::unexpected(settings.error());
+  const std::size_t count = waiting->value_or(0);
+  if (count > 0 && !force)
+    return failure(std::to_string(count) + " messages wait for '" + name +
+                   "'. To delete them, run: tandemqctl bridge remove --force " +
+                   shell_argument(name));
+  const auto has_file = change_settings(callbacks, [client_id, name](Step& step) {
+    delete_session(step, refused_session_of(client_id));
+    delete_session(step, client_id);
+    step.apply(BridgeSet{name, ""});
+    return !step.context.policy.config.bridge_file.empty();
+  });
+  if (!has_file) return tl::unexpected(has_file.error());
+  Json answer{{"name", name}, {"result", "removed"}, {"deleted", count}};
+  answer["there"] = settings ? end_session_there(*settings)
+                             : "its session ends by itself: the address is no longer known";
+  if (settings && *has_file)
+    answer["next"] = "take [" + name + "] out of bridge.file, then run: tandemqctl config reload";
+  return answer;
+}
+
+// Messages that were published after the copy was made must not keep the name of the original.
+Result<Json> give_site_new_name(const CommandCallbacks& callbacks) {
+  const auto name =
+      change(callbacks.runner, callbacks.streams, [entropy = Entropy().take()](Step& step) {
+        rename_site(step, entropy, false);
+        return step.context.sites.own;
+      });
+  if (!name) return tl::unexpected(name.error());
+  if (name->empty()) return failure("This site has no name yet, because it never had a bridge.");
+  return Json{{"result", "this site is now " + *name}};
+}
+
+// ---------------------------------------------------------------- bridge show
+
+std::string sentence_of(const BridgeStatus& status) {
+  switch (status.state) {
+    case BridgeState::connected:
+      return status.denied.empty() ? "connected" : "connected, but the other site denies topics";
+    case BridgeState::connecting:
+      return "connecting";
+    case BridgeState::waiting:
+      return "waiting for its next try, within a minute: " + status.why;
+    case BridgeState::refused:
+      return "refused, the next try comes within 15 minutes: " + status.why;
+    case BridgeState::stalled:
+      return "stalled: " + status.why;
+    case BridgeState::paused:
+      return status.why;
+  }
+  return {};
+}
+
+Result<BridgeReport> find_report(const CommandCallbacks& callbacks, const std::string& name) {
+  auto reports = callbacks.bridges();
+  if (!reports) return tl::unexpected(reports.error());
+  for (BridgeReport& one : *reports)
+    if (one.status.name == name) return std::move(one);
+  return failure(kNotPrimary);
+}
+
+Result<Json> show_bridge(const CommandCallbacks& callbacks, const std::string& name) {
+  const auto settings = find_bridge(callbacks, name);
+  if (!settings) return tl::unexpected(settings.error());
+  const auto before = find_report(callbacks, name);
+  if (!before) return tl::unexpected(before.error());
+  std::this_thread::sleep_for(kMeasured);
+  const auto report = find_report(callbacks, name);
+  if (!report) return tl::unexpected(report.error());
+  const BridgeStatus& status = report->status;
+  Json json = to_json(*report);
+  json["text"] = sentence_of(status);
+  json["sent_per_s"] = status.counts.sent - before->status.counts.sent;
+  json["received_per_s"] = status.counts.received - before->status.counts.received;
+  if (before->queued > report->queued)
+    json["empty_in_ms"] = report->queued * 1'000 / (before->queued - report->queued);
+  json["caveats"] = status.caveats;
+  json["sessions_lost"] = status.sessions_lost;
+  json["refused_kept"] = report->refused_kept;
+  if (const auto replication = callbacks.replication())
+    for (const Json& one : replication->value("unreached_sites", Json::array()))
+      if (one.get<std::string>().find("bridge '" + name + "'") != std::string::npos)
+        json["standby"] = one;
+  std::string denied;
+  for (const std::string& filter : status.denied) denied += (denied.empty() ? "" : ", ") + filter;
+  if (!denied.empty()) json["denied"] = denied;
+  if (!status.last_error.empty()) {
+    json["last_error"] = status.last_error;
+    json["last_error_at"] = status.last_error_at.ms;
+  }
+  auto oldest = ask(callbacks.runner, [client_id = client_id_of(name)](Primary& primary, Instant) {
+    const Session* const session = primary.broker().state().find_session(client_id);
+    return session == nullptr ? std::vector<DeliveryReport>() : peek_queue(*session, 0, 1);
+  });
+  if (!oldest) return tl::unexpected(oldest.error());
+  read_missing(callbacks, *oldest);
+  if (!oldest->empty() && oldest->front().message)
+    json["oldest_at"] = oldest->front().message->published_at.ms;
+  return json;
+}
+
+}  // namespace
+
+void add_bridge_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
+  handlers.rows["bridge list"] = [callbacks](const Json&) { return list_bridges(callbacks); };
+  handlers.rows["bridge apply"] = [callbacks](const Json& a) {
+    return apply_bridges(callbacks, a);
+  };
+  handlers.rows["bridge settings"] = [callbacks](const Json&) {
+    return show_bridge_settings(callbacks);
+  };
+  const auto about = [&](const char* command,
+                         Result<Json> (*run)(const CommandCallbacks&, const std::string&)) {
+    handlers.records[command] = [callbacks, run](const Json& a) {
+      return run(callbacks, text_of(a, "name"));
+    };
+  };
+  about("bridge show", show_bridge);
+  about("bridge pause", [](auto& all, auto& name) { return set_paused(all, name, true); });
+  about("bridge resume", [](auto& all, auto& name) { return set_paused(all, name, false); });
+  about("bridge retry", retry_bridge);
+  handlers.records["bridge remove"] = [callbacks](const Json& a) {
+    return remove_bridge(callbacks, text_of(a, "name"), a.value("force", false));
+  };
+  handlers.records["bridge rename-site"] = [callbacks](const Json&) {
+    return give_site_new_name(callbacks);
+  };
+  handlers.rows["bridge test"] = [callbacks](const Json& a) { return test_bridge(callbacks, a); };
+}
+
+}  // namespace tandemq

@@ -1,0 +1,99 @@
+#include "admin/handlers/client_filter.hpp"
+
+#include "base/format.hpp"
+#include "broker/clients/admission.hpp"
+#include "diagnostics/problem_watch.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+bool is_at(std::string_view address, const ClientFilter& filter) {
+  const std::string host(host_of(address));
+  if (!filter.network) return host.starts_with(filter.address);
+  const auto parsed = parse_ip_address(host);
+  return parsed && filter.network->contains(*parsed);
+}
+
+// Empty: it is not remembered.
+std::string last_address(const BrokerContext& context, const std::string& client_id) {
+  std::string address;
+  for (HistoryRow& row : context.telemetry.notes.visits.of(client_id))
+    if (row.what == HistoryKind::opened || row.what == HistoryKind::resumed)
+      address = std::move(row.text);
+  return address;
+}
+
+bool subscribes(const BrokerContext& context, const std::string& client_id,
+                std::string_view topic) {
+  const Session* session = context.state.find_session(client_id);
+  return session != nullptr && subscribes_to(*session, topic);
+}
+
+}  // namespace
+
+Result<ClientFilter> ClientFilter::from(const Json& arguments) {
+  ClientFilter filter;
+  filter.user = arguments.value("user", std::string());
+  filter.address = arguments.value("address", std::string());
+  filter.topic = arguments.value("topic", std::string());
+  filter.without_will = arguments.value("without_will", false);
+  if (!filter.topic.empty() && !is_valid_name(filter.topic))
+    return failure("'" + filter.topic + "' is not a topic name.");
+  const std::string& address = filter.address;
+  if (!address.empty() && address != "unix" && !address.ends_with('.') && !address.ends_with(':')) {
+    const auto network = parse_ip_network(address);
+    if (!network) return failure(network.error().text + ".");
+    filter.network = *network;
+  }
+  if (!arguments.contains("idle")) return filter;
+  const auto idle_ms = parse_age(arguments.value("idle", std::string()));
+  if (!idle_ms) return tl::unexpected(idle_ms.error());
+  filter.idle_ms = *idle_ms;
+  return filter;
+}
+
+bool ClientFilter::takes(const BrokerContext& context, const ClientReport& client,
+                         Instant now) const {
+  return (user.empty() || client.user_name == user) &&
+         (address.empty() || is_at(client.address, *this)) &&
+         (!without_will || client.will_topic.empty()) &&
+         // A busy client has sent something after `now`, which is when the list was begun.
+         std::max<std::int64_t>(0, ms_between(client.received_at, now)) >= idle_ms &&
+         (topic.empty() || subscribes(context, client.client_id, topic));
+}
+
+bool ClientFilter::takes(const BrokerContext& context, const SessionReport& session,
+                         Instant now) const {
+  if (const auto client = inspect_client(context, session.client_id))
+    return takes(context, *client, now);
+  ClientReport away;
+  away.client_id = session.client_id;
+  away.user_name = session.user_name;
+  away.received_at = std::min(session.suspended_at, now);
+  if (!address.empty()) away.address = last_address(context, session.client_id);
+  return takes(context, away, now);
+}
+
+void TopRows::add(Json row) {
+  constexpr std::size_t kSpare = 1'000;
+  rows_.push_back(std::move(row));
+  if (rows_.size() >= most_ + kSpare) cut();
+}
+
+std::vector<Json> TopRows::take() {
+  cut();
+  return std::exchange(rows_, {});
+}
+
+void TopRows::cut() {
+  std::stable_sort(rows_.begin(), rows_.end(), [this](const Json& a, const Json& b) {
+    return a.value(column_, std::uint64_t{0}) > b.value(column_, std::uint64_t{0});
+  });
+  if (rows_.size() > most_) rows_.resize(most_);
+}
+
+}  // namespace tandemq

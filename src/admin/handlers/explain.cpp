@@ -1,0 +1,496 @@
+// `explain`: the core is asked for where the client stands and, page by page, for its events; the
+// log is read and decoded here, on the thread of the admin server.
+#include "admin/handlers/ask.hpp"
+#include "admin/handlers/handlers.hpp"
+#include "admin/handlers/meant_client.hpp"
+#include "base/excerpt.hpp"
+#include "base/format.hpp"
+#include "broker/telemetry/problem_notes.hpp"
+#include "config/ip_network.hpp"
+#include "core/clock.hpp"
+#include "diagnostics/explain.hpp"
+#include "diagnostics/problem_watch.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::uint64_t kRowsUsual = 20;
+constexpr std::uint64_t kRowsMax = 10'000;
+constexpr std::size_t kEventPage = 4'000;          // Events looked at in one go.
+constexpr std::size_t kRecordPage = 500;           // Records read in one go.
+constexpr std::uint64_t kRecordsRead = 200'000;    // The last ones of the log,
+constexpr std::uint64_t kBytesRead = 256'000'000;  // as far as they are about this large.
+
+struct Question {
+  std::string client_id;
+  std::string topic;  // Empty: about all.
+  Instant since;
+  std::size_t rows_max = 0;
+};
+
+// What was searched, so that an empty answer is not misread.
+struct Reach {
+  Instant events_since = Instant::never();  // The oldest event; never: there is none.
+  Lsn first_record = 0;                     // 0: no record was read.
+  Instant records_since;
+};
+
+Result<Question> question_of(const Json& arguments) {
+  Question question;
+  question.client_id = arguments.value("client", std::string());
+  question.topic = arguments.value("topic", std::string());
+  const std::uint64_t limit = arguments.value("limit", kRowsUsual);
+  // The sentences need rows, even if none is shown.
+  question.rows_max = static_cast<std::size_t>(limit == 0 ? kRowsUsual : std::min(limit, kRowsMax));
+  if (!question.topic.empty() && !is_valid_name(question.topic))
+    return failure("'" + question.topic + "' is not a topic name.");
+  if (question.client_id.empty() && question.topic.empty())
+    return failure("Name a client, or a topic with --topic, or both.");
+  if (!arguments.contains("since")) return question;
+  const std::string text = text_of(arguments, "since");
+  const auto age_ms = parse_age(text);
+  const auto since = age_ms ? Clock().now().plus_ms(-*age_ms) : parse_time(text);
+  if (!since) return failure(since.error().text + " An age such as 1h works, too.");
+  question.since = log_time(*since);
+  return question;
+}
+
+// The client's events, newest first.
+Result<std::vector<HistoryRow>> read_events(Runner& runner, const Question& question,
+                                            HistoryCursor cursor, Reach& reach) {
+  struct Page {
+    std::vector<HistoryRow> rows;
+    HistoryCursor cursor;
+    Instant oldest;
+  };
+  std::vector<HistoryRow> rows;
+  bool more = !cursor.done;
+  while (more && rows.size() < question.rows_max) {
+    auto page = ask(runner, [cursor](Primary& primary, Instant) {
+      const BrokerContext& context = std::as_const(primary.broker()).context();
+      Page next{{}, cursor, Instant{}};
+      next.rows =
+          context.telemetry.history.page(next.cursor, kEventPage, primary.effects().next_lsn);
+      next.oldest = next.cursor.oldest;
+      return next;
+    });
+    if (!page) return tl::unexpected(page.error());
+    cursor = std::move(page->cursor);
+    reach.events_since = page->oldest;
+    more = !cursor.done && page->oldest >= question.since;
+    std::move(page->rows.begin(), page->rows.end(), std::back_inserter(rows));
+  }
+  return rows;
+}
+
+// When the first record from `lsn` on was sealed; nothing if there is none.
+std::optional<Instant> sealed_at(const Store& store, Lsn lsn) {
+  std::optional<Instant> at;
+  const auto read = store.read(lsn, [&](Lsn, ByteView bytes) {
+    if (const auto record = open_record(bytes)) at = record->at;
+    return !at;
+  });
+  return read ? at : std::nullopt;
+}
+
+// The first record that was sealed at `since` or later: the times in the log rise.
+Lsn first_since(const Store& store, Lsn first, Lsn last, Instant since) {
+  while (first < last) {
+    const Lsn middle = first + (last - first) / 2;
+    const auto at = sealed_at(store, middle);
+    if (at && *at < since) {
+      first = middle + 1;
+    } else {
+      last = middle;
+    }
+  }
+  return first;
+}
+
+// Reads the next records without decoding them: an in-memory store blocks writes while it is read.
+std::vector<std::string> read_records(const Store& store, Lsn from) {
+  std::vector<std::string> records;
+  const auto read = store.read(from, [&](Lsn, ByteView bytes) {
+    records.emplace_back(bytes);
+    return records.size() < kRecordPage;
+  });
+  static_cast<void>(read);  // What cannot be read is not there.
+  return records;
+}
+
+void take(const std::string& bytes, LogTrail& trail, Reach& reach) {
+  const auto record = open_record(bytes);
+  if (!record) return;  // Damaged: `store verify` says so.
+  if (reach.first_record == 0) {
+    reach.first_record = record->position.lsn;
+    reach.records_since = record->at;
+  }
+  trail.take(*record);
+}
+
+LogTrail read_log(const Store& store, const Question& question, SessionId session, Reach& reach) {
+  LogTrail trail(question.client_id, session, question.rows_max);
+  const Lsn last = store.last_lsn();
+  const Lsn first = std::max(store.first_lsn(), Lsn{1});
+  if (first > last) return trail;
+  const std::uint64_t average = store.log_bytes() / (last - first + 1) + 1;
+  const std::uint64_t count = std::min(kRecordsRead, kBytesRead / average + 1);
+  Lsn from = last - first >= count ? last - count + 1 : first;
+  if (question.since.ms > 0) from = first_since(store, from, last, question.since);
+  while (from <= last) {
+    const std::vector<std::string> records = read_records(store, from);
+    if (records.empty()) {
+      if (store.first_lsn() <= from) break;
+      from = store.first_lsn();  // It was trimmed meanwhile.
+      continue;
+    }
+    from += records.size();
+    for (const std::string& bytes : records) take(bytes, trail, reach);
+  }
+  return trail;
+}
+
+// Of messages that are known by their number alone.
+Result<void> find_topics(const CommandCallbacks& callbacks, std::vector<HistoryRow>& rows) {
+  std::map<MessageId, std::string> topics;
+  for (const HistoryRow& row : rows)
+    if (row.message != MessageId::none && row.text.empty()) topics.emplace(row.message, "");
+  auto found = ask(callbacks.runner, [topics](Primary& primary, Instant) {
+    std::map<MessageId, std::string> known = topics;
+    for (auto& [id, topic] : known) {
+      if (const MessageRef body = primary.broker().state().body(id))
+        topic = body->topic.substr(0, History::kTextMax);
+    }
+    return known;
+  });
+  if (!found) return tl::unexpected(found.error());
+  std::vector<MessageId> on_disk;
+  for (const auto& [id, topic] : *found)
+    if (topic.empty()) on_disk.push_back(id);
+  for (const MessageRef& message : read_bodies(*callbacks.store, on_disk).bodies)
+    (*found)[message->id] = message->topic.substr(0, History::kTextMax);
+  for (HistoryRow& row : rows)
+    if (row.message != MessageId::none && row.text.empty()) row.text = (*found)[row.message];
+  return {};
+}
+
+struct FoundFilters {
+  std::vector<SubscriptionReport> matching;
+  std::vector<NearFilter> near;
+};
+
+std::string_view inner_filter(const std::string& filter) {
+  const auto shared = split_shared(filter);
+  return shared ? shared->filter : std::string_view(filter);
+}
+
+Result<FoundFilters> subscriptions_for(Runner& runner, const Question& question) {
+  FoundFilters found;
+  SubscriptionCursor cursor;
+  while (!cursor.session.done) {
+    auto page = ask(runner, [client_id = question.client_id, cursor](Primary& primary, Instant) {
+      SubscriptionCursor next = cursor;
+      auto list = list_subscriptions_of(std::as_const(primary.broker()).context(), client_id, next);
+      return std::pair(std::move(list), next);
+    });
+    if (!page) return tl::unexpected(page.error());
+    cursor = std::move(page->second);
+    for (SubscriptionReport& one : page->first) {
+      const std::string_view filter = inner_filter(one.filter);
+      const NearMiss miss = near_miss(filter, question.topic);
+      if (miss != NearMiss::none) {
+        found.near.push_back({one.filter, miss});
+      } else if (matches(filter, question.topic)) {
+        found.matching.push_back(std::move(one));
+      }
+    }
+  }
+  std::stable_sort(found.near.begin(), found.near.end(),
+                   [](const NearFilter& a, const NearFilter& b) { return a.miss < b.miss; });
+  return found;
+}
+
+// ---------------------------------------------------------------- a topic without a client
+
+struct TopicEvent {
+  HistoryRow row;
+  std::string client;  // Empty: its session is gone.
+};
+
+// Oldest first.
+Result<std::vector<TopicEvent>> topic_events(Runner& runner, const std::string& topic,
+                                             std::size_t rows_max) {
+  std::vector<TopicEvent> events;
+  std::uint64_t before = UINT64_MAX;
+  while (before > 0 && events.size() < rows_max) {
+    auto page = ask(runner, [topic, before](Primary& primary, Instant) {
+      const BrokerContext& context = std::as_const(primary.broker()).context();
+      std::uint64_t next = before;
+      std::vector<TopicEvent> found;
+      for (History::TopicRow& one : context.telemetry.history.page_topic(next, topic, kEventPage)) {
+        const Session* session = context.state.session(one.session);
+        // The number of a session is used again for another client.
+        const bool same = session != nullptr && session->opened_at <= one.row.at;
+        found.push_back({std::move(one.row), same ? excerpt(session->client_id) : std::string()});
+      }
+      return std::pair(std::move(found), next);
+    });
+    if (!page) return tl::unexpected(page.error());
+    before = page->second;
+    std::move(page->first.begin(), page->first.end(), std::back_inserter(events));
+  }
+  if (events.size() > rows_max) events.resize(rows_max);
+  std::reverse(events.begin(), events.end());
+  return events;
+}
+
+Instant last_published(const std::vector<TopicEvent>& events) {
+  Instant last;
+  for (const TopicEvent& one : events)
+    if (one.row.what == HistoryKind::publish_in) last = one.row.at;
+  return last;
+}
+
+struct TopicSubscriptions {
+  std::vector<std::string> getting;  // "'hmi-1' by 'hall/#'"
+  std::vector<std::string> near;     // "'hmi-2': 'Hall/#' differs in upper case"
+  bool whole = false;
+};
+
+Result<TopicSubscriptions> subscriptions_of(Runner& runner, const std::string& topic) {
+  constexpr std::size_t kPagesMax = 200;
+  TopicSubscriptions found;
+  SubscriptionCursor cursor;
+  for (std::size_t pages = 0; pages < kPagesMax && !cursor.session.done; ++pages) {
+    auto page = ask(runner, [cursor](Primary& primary, Instant) {
+      SubscriptionCursor next = cursor;
+      auto list = list_subscriptions(std::as_const(primary.broker()).context(), next);
+      return std::pair(std::move(list), next);
+    });
+    if (!page) return tl::unexpected(page.error());
+    cursor = std::move(page->second);
+    for (const SubscriptionReport& one : page->first) {
+      const std::string_view filter = inner_filter(one.filter);
+      const NearMiss miss = near_miss(filter, topic);
+      if (miss != NearMiss::none)
+        found.near.push_back("'" + excerpt(one.client_id) + "': '" + excerpt(one.filter) + "' " +
+                             std::string(sentence_of(miss)));
+      else if (one.granted && matches(filter, topic))
+        found.getting.push_back("'" + excerpt(one.client_id) + "' by '" + excerpt(one.filter) +
+                                "'");
+    }
+  }
+  found.whole = cursor.session.done;
+  return found;
+}
+
+std::string listed(const std::vector<std::string>& names) {
+  constexpr std::size_t kNamed = 10;
+  std::string text;
+  for (std::size_t i = 0; i < std::min(names.size(), kNamed); ++i)
+    text += (i == 0 ? "" : ", ") + names[i];
+  return names.size() > kNamed ? text + " and " + std::to_string(names.size() - kNamed) + " more"
+                               : text;
+}
+
+Json row_json(const HistoryRow& row);
+
+Result<std::vector<std::string>> about_wills(Runner& runner, const Question& question) {
+  return ask(runner, [question](Primary& primary, Instant) {
+    return explain_wills(primary.broker().context().telemetry.wills, question.client_id,
+                         question.topic, question.since, show_log_time);
+  });
+}
+
+Result<std::vector<Json>> answer_topic(const CommandCallbacks& callbacks,
+                                       const Question& question) {
+  auto events = topic_events(callbacks.runner, question.topic, question.rows_max);
+  if (!events) return tl::unexpected(events.error());
+  std::erase_if(*events, [&](const TopicEvent& one) { return one.row.at < question.since; });
+  std::vector<Json> lines;
+  const TopicEvent* last = nullptr;
+  for (const TopicEvent& one : *events) {
+    if (one.row.what == HistoryKind::publish_in) last = &one;
+    Json json = row_json(one.row);
+    const std::string detail = json.value("detail", std::string());
+    json["client"] = one.client;
+    json["detail"] =
+        (one.client.empty() ? "a client whose session has ended" : "client '" + one.client + "'") +
+        (detail.empty() ? "" : ", " + detail);
+    lines.push_back(std::move(json));
+  }
+  const auto subscribed = subscriptions_of(callbacks.runner, question.topic);
+  if (!subscribed) return tl::unexpected(subscribed.error());
+  const auto say = [&lines](std::string text) {
+    lines.push_back(Json{{"sentence", std::move(text)}});
+  };
+  const auto wills = about_wills(callbacks.runner, question);
+  if (!wills) return tl::unexpected(wills.error());
+  if (last != nullptr) {
+    say("Published last at " + show_log_time(last->row.at.ms) + ", by " +
+        (last->client.empty() ? "a client that has no session any more"
+                              : "'" + last->client + "'") +
+        ".");
+  } else if (wills->empty()) {
+    say("No message of '" + question.topic + "' is among the remembered events.");
+  }
+  for (const std::string& sentence : *wills) say(sentence);
+  say(subscribed->getting.empty()
+          ? "No client gets it."
+          : "These clients get its next message: " + listed(subscribed->getting) + ".");
+  const auto full = ask(callbacks.runner, [topic = question.topic](Primary& primary, Instant) {
+    return full_receivers(std::as_const(primary.broker()).context(), topic);
+  });
+  if (!full) return tl::unexpected(full.error());
+  if (!full->empty()) say(sentence_of(StoppedTopic{question.topic, *full}));
+  const auto denied = ask(callbacks.runner, [topic = question.topic](Primary& primary, Instant) {
+    std::vector<std::string> clients;
+    for (const Problem& one :
+         std::as_const(primary.broker()).context().telemetry.notes.problems.list())
+      if (one.kind == ProblemKind::denied && one.other == kSubscribeTo &&
+          matches(inner_filter(one.detail), topic))
+        clients.push_back("'" + one.subject + "' has no right to subscribe to '" + one.detail +
+                          "'");
+    return clients;
+  });
+  if (!denied) return tl::unexpected(denied.error());
+  if (!denied->empty()) say("These subscriptions were refused: " + listed(*denied) + ".");
+  if (!subscribed->near.empty())
+    say("These subscriptions nearly match: " + listed(subscribed->near) + ".");
+  if (!subscribed->whole) say("Only a part of the subscriptions was looked at.");
+  return lines;
+}
+
+// ---------------------------------------------------------------- the answer
+
+Json row_json(const HistoryRow& row) {
+  Json json{{"at", row.at.ms}, {"event", name(row.what)}};
+  if (row.lsn != 0) json["lsn"] = row.lsn;
+  const bool about_message = is_about_message(row.what);
+  if (row.number != 0 && row.what != HistoryKind::dropped) json["packet_id"] = row.number;
+  if (about_message && row.what != HistoryKind::dropped) json["qos"] = static_cast<int>(row.qos);
+  if (row.message != MessageId::none) json["message"] = number(row.message);
+  if (about_message && !row.text.empty()) json["topic"] = row.text;
+  if (const std::string detail = detail_of(row); !detail.empty()) json["detail"] = detail;
+  return json;
+}
+
+std::string reach_sentence(const Reach& reach) {
+  std::string text = "Searched: ";
+  if (!reach.events_since.is_never())
+    text += "the events since " + show_log_time(reach.events_since.ms) + ", and ";
+  return text + (reach.first_record == 0
+                     ? "an empty log."
+                     : "the log since " + show_log_time(reach.records_since.ms) + ".");
+}
+
+Result<std::vector<std::string>> about_topic(Runner& runner, const Question& question,
+                                             const Present& present,
+                                             const std::vector<HistoryRow>& rows) {
+  const auto filters = subscriptions_for(runner, question);
+  if (!filters) return tl::unexpected(filters.error());
+  auto sentences = conclude_topic(present, question.topic, filters->matching, filters->near);
+  const auto past = topic_events(runner, question.topic, question.rows_max);
+  if (!past) return tl::unexpected(past.error());
+  const auto late = came_too_early(present, rows, question.topic, filters->matching,
+                                   last_published(*past), show_log_time);
+  if (late) sentences.push_back(*late);
+  return sentences;
+}
+
+// Of a client with few subscriptions: topics whose last message came before it subscribed.
+Result<std::vector<std::string>> missed_topics(Runner& runner, const Question& question,
+                                               const Present& present,
+                                               const std::vector<HistoryRow>& rows) {
+  constexpr std::size_t kFew = 5;
+  const auto page = ask(runner, [client_id = question.client_id](Primary& primary, Instant) {
+    SubscriptionCursor cursor;
+    auto list = list_subscriptions_of(std::as_const(primary.broker()).context(), client_id, cursor);
+    return std::pair(std::move(list), cursor.session.done);
+  });
+  if (!page) return tl::unexpected(page.error());
+  std::vector<std::string> sentences;
+  if (!page->second || page->first.size() > kFew) return sentences;
+  for (const SubscriptionReport& one : page->first) {
+    if (!is_valid_name(one.filter)) continue;  // It has a wildcard.
+    const auto past = topic_events(runner, one.filter, question.rows_max);
+    if (!past) return tl::unexpected(past.error());
+    const auto late =
+        came_too_early(present, rows, one.filter, {one}, last_published(*past), show_log_time);
+    if (late) sentences.push_back(*late);
+  }
+  return sentences;
+}
+
+std::string address_sentence(Runner& runner, const std::string& address) {
+  std::vector<std::string> clients = clients_at(runner, address);
+  for (std::string& id : clients) id = "'" + id + "'";
+  return "'" + address + "' is an address, not a client id. " +
+         (clients.empty() ? "No client is connected from it now"
+                          : "These clients are connected from it: " + listed(clients)) +
+         ". See its problems: tandemqctl problems " + address;
+}
+
+Result<std::vector<Json>> answer(const CommandCallbacks& callbacks, const Question& question) {
+  auto present = ask(callbacks.runner, [question](Primary& primary, Instant now) {
+    return present_of(std::as_const(primary.broker()).context(), question.client_id, question.topic,
+                      now);
+  });
+  if (!present) return tl::unexpected(present.error());
+  Reach reach;
+  auto events = read_events(callbacks.runner, question, present->cursor, reach);
+  if (!events) return tl::unexpected(events.error());
+  const LogTrail trail = read_log(*callbacks.store, question, present->session_id, reach);
+  std::vector<HistoryRow> rows =
+      add_visits(merge(std::move(*events), trail.rows()), present->visits);
+  if (const auto found = find_topics(callbacks, rows); !found) return tl::unexpected(found.error());
+  std::erase_if(rows, [&](const HistoryRow& row) { return row.at < question.since; });
+  if (!present->session && rows.empty())
+    present->similar = similar_client(callbacks.runner, question.client_id);
+  std::vector<std::string> sentences = conclude(*present, rows, show_log_time);
+  if (!present->session && rows.empty() && parse_ip_address(question.client_id))
+    sentences.front() = address_sentence(callbacks.runner, question.client_id);
+  auto more = question.topic.empty() ? missed_topics(callbacks.runner, question, *present, rows)
+                                     : about_topic(callbacks.runner, question, *present, rows);
+  if (!more) return tl::unexpected(more.error());
+  std::move(more->begin(), more->end(), std::back_inserter(sentences));
+  const auto wills = about_wills(callbacks.runner, question);
+  if (!wills) return tl::unexpected(wills.error());
+  sentences.insert(sentences.end(), wills->begin(), wills->end());
+  std::erase_if(rows, [&](const HistoryRow& row) {
+    return !question.topic.empty() && !concerns(row, question.topic);
+  });
+  if (rows.size() > question.rows_max)
+    rows.erase(rows.begin(), rows.end() - static_cast<std::ptrdiff_t>(question.rows_max));
+
+  std::vector<Json> lines;
+  for (const HistoryRow& row : rows) lines.push_back(row_json(row));
+  sentences.push_back(reach_sentence(reach));
+  for (std::string& sentence : sentences) lines.push_back(Json{{"sentence", std::move(sentence)}});
+  return lines;
+}
+
+}  // namespace
+
+void add_explain_handler(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
+  handlers.rows["explain"] = [callbacks](const Json& arguments) -> Result<RowSource> {
+    const auto question = question_of(arguments);
+    if (!question) return tl::unexpected(question.error());
+    auto lines = question->client_id.empty() ? answer_topic(callbacks, *question)
+                                             : answer(callbacks, *question);
+    if (!lines) return tl::unexpected(lines.error());
+    if (arguments.value("limit", kRowsUsual) == 0)
+      std::erase_if(*lines, [](const Json& line) { return !line.contains("sentence"); });
+    return at_once(std::move(*lines));
+  };
+}
+
+}  // namespace tandemq

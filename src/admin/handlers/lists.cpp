@@ -1,0 +1,469 @@
+#include "admin/commands/config_commands.hpp"
+#include "admin/handlers/ask.hpp"
+#include "admin/handlers/client_filter.hpp"
+#include "admin/handlers/handlers.hpp"
+#include "admin/handlers/reports.hpp"
+#include "base/format.hpp"
+#include "config/options/options.hpp"
+#include "core/body_reader.hpp"
+#include "diagnostics/inspect.hpp"
+#include "diagnostics/sparkplug_report.hpp"
+#include "topic/name.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <thread>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+// A page of a list, and where the next one begins.
+template <class Item, class Cursor>
+struct Page {
+  std::vector<Item> items;
+  Cursor cursor;
+};
+
+template <class Cursor>
+bool is_done(const Cursor& cursor) {
+  return cursor.done;
+}
+bool is_done(const SubscriptionCursor& cursor) {
+  return cursor.session.done;
+}
+
+Json row_of(const MessageRef& message) {
+  return retained_json(*message);
+}
+Json row_of(const QueueReport& queue) {
+  Json json{{"client", queue.client_id},
+            {"queued", queue.messages},
+            {"queued_bytes", queue.bytes},
+            {"percent", queue.percent},
+            {"per_hour", queue.per_hour}};
+  if (!queue.away_since.is_never()) json["away_since"] = queue.away_since.ms;
+  return json;
+}
+Json row_of(const SparkplugReport& one) {
+  Json json{{"kind", one.kind}, {"name", one.name}, {"state", one.state}};
+  if (!one.client_id.empty()) json["client"] = one.client_id;
+  if (one.since > Instant()) json["since_at"] = one.since.ms;
+  if (one.birth_at > Instant()) json["birth_at"] = one.birth_at.ms;
+  if (one.data_at > Instant()) json["data_at"] = one.data_at.ms;
+  if (!one.birth_seen_by.empty()) json["birth_seen_by"] = one.birth_seen_by;
+  if (one.kind == "node")
+    json.update({{"gaps", one.gaps}, {"rebirths", one.rebirths}, {"unreadable", one.unreadable}});
+  return json;
+}
+template <class Report>
+Json row_of(const Report& report) {
+  return to_json(report);
+}
+
+std::uint64_t limit_of(const Json& arguments) {
+  return arguments.value("limit", std::uint64_t{UINT64_MAX});
+}
+
+struct KeepsAll {
+  template <class Item>
+  bool operator()(const Item&) const {
+    return true;
+  }
+};
+
+// The rows of a list: each call asks the core for the next page. `list` is called there with the
+// BrokerContext and the cursor, and moves it. `keeps` chooses items, outside the core thread.
+template <class Cursor, class List, class Keeps = KeepsAll>
+RowSource pages(Runner& runner, std::uint64_t limit, List list, Keeps keeps = {}) {
+  return [&runner, left = limit, cursor = Cursor{}, list, keeps](std::vector<Json>& rows) mutable {
+    if (left == 0) return false;
+    using Items = std::invoke_result_t<List, const BrokerContext&, Cursor&>;
+    using Item = typename Items::value_type;
+    auto page = ask(runner, [list, cursor](Primary& primary, Instant) {
+      Page<Item, Cursor> next{{}, cursor};
+      next.items = list(std::as_const(primary.broker()).context(), next.cursor);
+      return next;
+    });
+    if (!page) {
+      rows.push_back(Json{{"error", page.error().text}});
+      return false;
+    }
+    cursor = std::move(page->cursor);
+    for (const Item& item : page->items) {
+      if (left == 0) return false;
+      if (!keeps(item)) continue;
+      rows.push_back(row_of(item));
+      --left;
+    }
+    return !is_done(cursor) && left > 0;
+  };
+}
+
+Result<RowSource> list_subscriptions(const CommandCallbacks& callbacks, const Json& arguments) {
+  if (!arguments.contains("client"))
+    return pages<SubscriptionCursor>(callbacks.runner, limit_of(arguments),
+                                     [](const BrokerContext& context, SubscriptionCursor& cursor) {
+                                       return tandemq::list_subscriptions(context, cursor);
+                                     });
+  return pages<SubscriptionCursor>(callbacks.runner, limit_of(arguments),
+                                   [client_id = arguments.value("client", std::string())](
+                                       const BrokerContext& context, SubscriptionCursor& cursor) {
+                                     return list_subscriptions_of(context, client_id, cursor);
+                                   });
+}
+
+Result<RowSource> list_sessions(const CommandCallbacks& callbacks, const Json& arguments) {
+  if (!arguments.contains("idle"))
+    return pages<SessionCursor>(callbacks.runner, limit_of(arguments),
+                                [](const BrokerContext& context, SessionCursor& cursor) {
+                                  return tandemq::list_sessions(context, cursor);
+                                });
+  const auto idle_ms = parse_age(arguments.value("idle", std::string()));
+  if (!idle_ms) return tl::unexpected(idle_ms.error());
+  const auto now = ask(callbacks.runner, [](Primary&, Instant at) { return at; });
+  if (!now) return tl::unexpected(now.error());
+  return pages<SessionCursor>(
+      callbacks.runner, limit_of(arguments),
+      [before = now->plus_ms(-*idle_ms)](const BrokerContext& context, SessionCursor& cursor) {
+        auto sessions = tandemq::list_sessions(context, cursor);
+        std::erase_if(sessions,
+                      [&](const SessionReport& one) { return one.suspended_at > before; });
+        return sessions;
+      });
+}
+
+// --sort takes the heading of a column, or its key.
+std::string key_of_heading(const std::string& word) {
+  constexpr std::pair<std::string_view, const char*> kKeys[] = {{"published", "received"},
+                                                                {"delivered", "sent"},
+                                                                {"bytes", "queued_bytes"},
+                                                                {"full", "percent"},
+                                                                {"grows", "per_hour"}};
+  for (const auto& [heading, key] : kKeys)
+    if (word == heading) return key;
+  return word;
+}
+
+// All rows at once, the largest first, where an order is wished; otherwise as they come.
+RowSource in_order(RowSource source, const Json& arguments, const std::string& usual) {
+  constexpr std::uint64_t kTopUsual = 20;
+  constexpr std::uint64_t kTopMax = 10'000;
+  const std::string column = key_of_heading(arguments.value("sort", usual));
+  if (column.empty() && !arguments.contains("top")) return source;
+  const std::uint64_t most = arguments.value("top", arguments.value("limit", kTopUsual));
+  return [source = std::move(source), column = column.empty() ? "queued" : column,
+          most = std::min(most, kTopMax)](std::vector<Json>& rows) mutable {
+    TopRows top(column, most);
+    for (bool more = true; more;) {
+      std::vector<Json> page;
+      more = source(page);
+      if (!page.empty() && page.back().contains("error")) {
+        rows.push_back(page.back());
+        return false;
+      }
+      for (Json& row : page) top.add(std::move(row));
+    }
+    rows = top.take();
+    return false;
+  };
+}
+
+Result<RowSource> list_clients(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto filter = ClientFilter::from(arguments);
+  if (!filter) return tl::unexpected(filter.error());
+  const auto now = ask(callbacks.runner, [](Primary&, Instant at) { return at; });
+  if (!now) return tl::unexpected(now.error());
+  const bool sorts = arguments.contains("sort") || arguments.contains("top");
+  return in_order(pages<SessionCursor>(callbacks.runner, sorts ? UINT64_MAX : limit_of(arguments),
+                                       [filter = *filter, now = *now](const BrokerContext& context,
+                                                                      SessionCursor& cursor) {
+                                         auto clients = tandemq::list_clients(context, cursor);
+                                         std::erase_if(clients, [&](const ClientReport& one) {
+                                           return !filter.takes(context, one, now);
+                                         });
+                                         return clients;
+                                       }),
+                  arguments, "");
+}
+
+// The clients for which messages wait.
+Result<RowSource> list_queues(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto filter = ClientFilter::from(arguments);
+  if (!filter) return tl::unexpected(filter.error());
+  const auto now = ask(callbacks.runner, [](Primary&, Instant at) { return at; });
+  if (!now) return tl::unexpected(now.error());
+  return in_order(
+      pages<SessionCursor>(
+          callbacks.runner, UINT64_MAX,
+          [filter = *filter, now = *now](const BrokerContext& context, SessionCursor& cursor) {
+            std::vector<QueueReport> queues;
+            for (const auto& one : tandemq::list_sessions(context, cursor))
+              if (one.queued_count > 0 && filter.takes(context, one, now))
+                queues.push_back(
+                    inspect_queue(context, *context.state.find_session(one.client_id), now));
+            return queues;
+          }),
+      arguments, "queued");
+}
+
+Result<RowSource> list_retained(const CommandCallbacks& callbacks, const Json& arguments) {
+  const std::string filter = arguments.value("filter", std::string("#"));
+  if (!is_valid_filter(filter)) return failure("'" + filter + "' is not a topic filter.");
+  return pages<TopicCursor>(callbacks.runner, limit_of(arguments),
+                            [filter](const BrokerContext& context, TopicCursor& cursor) {
+                              return tandemq::list_retained(context, filter, cursor);
+                            });
+}
+
+std::vector<std::string> sparkplug_sentences(const SparkplugView& view) {
+  std::vector<std::string> sentences;
+  if (view.hosts.empty() && view.nodes.empty())
+    sentences.emplace_back("No Sparkplug host or edge node is known.");
+  if (view.lost_count > 0)
+    sentences.push_back("Since the takeover or restart, " + takeover_summary(view));
+  if (view.is_full)
+    sentences.push_back("The list is incomplete: it holds at most " +
+                        std::to_string(SparkplugView::kEntriesMax) + " nodes and devices.");
+  return sentences;
+}
+
+Result<RowSource> show_sparkplug(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto sentences = ask(callbacks.runner, [](Primary& primary, Instant) {
+    return sparkplug_sentences(primary.broker().context().sparkplug);
+  });
+  if (!sentences) return tl::unexpected(sentences.error());
+  return RowSource(
+      [list = pages<SparkplugCursor>(callbacks.runner, limit_of(arguments), &list_sparkplug),
+       sentences = *sentences](std::vector<Json>& rows) {
+        if (list(rows)) return true;
+        if (rows.empty() || !rows.back().contains("error"))
+          for (const std::string& one : sentences) rows.push_back(Json{{"sentence", one}});
+        return false;
+      });
+}
+
+bool has_text(std::string_view name, const std::string& text) {
+  const auto same = [](unsigned char a, unsigned char b) {
+    return std::tolower(a) == std::tolower(b);
+  };
+  return std::search(name.begin(), name.end(), text.begin(), text.end(), same) != name.end();
+}
+
+// Returns a row for each name that contains `text` and is not in the State. The names are searched
+// outside the core thread; `names_of` and `is_stored` are called in it.
+template <class NamesOf, class IsStored>
+Result<std::vector<Json>> find_noted(Runner& runner, const std::string& text, const char* column,
+                                     NamesOf names_of, IsStored is_stored) {
+  auto names = ask(runner, [names_of](Primary& primary, Instant) {
+    return names_of(primary.broker().context().telemetry);
+  });
+  if (!names) return tl::unexpected(names.error());
+  std::erase_if(*names,
+                [&](const std::string& one) { return one.empty() || !has_text(one, text); });
+  const auto found = std::make_shared<std::vector<std::string>>(std::move(*names));
+  const auto checked = ask(runner, [found, is_stored](Primary& primary, Instant) {
+    return std::erase_if(
+        *found, [&](const std::string& one) { return is_stored(primary.broker().state(), one); });
+  });
+  if (!checked) return tl::unexpected(checked.error());
+  std::vector<Json> rows;
+  for (const std::string& one : *found) rows.push_back(Json{{column, one}});
+  return rows;
+}
+
+std::vector<std::string> counted_topics(const Telemetry& telemetry) {
+  std::vector<std::string> topics;
+  for (const auto& [topic, count] : telemetry.topic_meter.counts()) topics.push_back(topic);
+  return topics;
+}
+
+// Clients, connected or not, then topics.
+Result<RowSource> find_names(const CommandCallbacks& callbacks, const Json& arguments) {
+  const std::string text = text_of(arguments, "text");
+  // Topics without a retained message that clients have published to, as far as they are counted.
+  const auto live = find_noted(callbacks.runner, text, "topic", counted_topics,
+                               [](const State& state, const std::string& topic) {
+                                 return state.find_retained(topic) != nullptr;
+                               });
+  if (!live) return tl::unexpected(live.error());
+  // Clients that were refused, or whose session has ended.
+  const auto past = find_noted(
+      callbacks.runner, text, "client",
+      [](const Telemetry& telemetry) { return telemetry.notes.visits.client_ids(); },
+      [](const State& state, const std::string& id) { return state.find_session(id) != nullptr; });
+  if (!past) return tl::unexpected(past.error());
+  std::vector<RowSource> sources = {
+      pages<SessionCursor>(
+          callbacks.runner, UINT64_MAX,
+          [](const BrokerContext& context, SessionCursor& cursor) {
+            return tandemq::list_sessions(context, cursor);
+          },
+          [text](const SessionReport& one) { return has_text(one.client_id, text); }),
+      at_once(*past), at_once(*live),
+      pages<TopicCursor>(
+          callbacks.runner, UINT64_MAX,
+          [](const BrokerContext& context, TopicCursor& cursor) {
+            return tandemq::list_retained(context, "#", cursor);
+          },
+          [text](const MessageRef& one) { return has_text(one->topic, text); })};
+  return RowSource([sources = std::move(sources), at = std::size_t{0},
+                    left = limit_of(arguments)](std::vector<Json>& rows) mutable {
+    const bool more = sources[at](rows);
+    if (!rows.empty() && rows.back().contains("error")) return false;
+    if (rows.size() > left) rows.resize(left);
+    left -= rows.size();
+    if (!more) ++at;
+    return left > 0 && at < sources.size();
+  });
+}
+
+constexpr std::size_t kPeekPage = 100;  // Each may be large.
+
+Result<RowSource> peek(const CommandCallbacks& callbacks, const Json& arguments) {
+  constexpr std::uint64_t kUsual = 10;
+  const std::string client_id = arguments.value("client", std::string());
+  const auto known = ask(callbacks.runner, [client_id](Primary& primary, Instant) {
+    return primary.broker().state().find_session(client_id) != nullptr;
+  });
+  if (!known) return tl::unexpected(known.error());
+  if (!*known) return failure("There is no session of a client '" + client_id + "'.");
+  return RowSource([callbacks, client_id, skip = arguments.value("skip", std::size_t{0}),
+                    left = arguments.value("limit", kUsual)](std::vector<Json>& rows) mutable {
+    const std::size_t count = std::min<std::uint64_t>(left, kPeekPage);
+    auto page = ask(callbacks.runner, [client_id, skip, count](Primary& primary, Instant) {
+      const Session* session = primary.broker().state().find_session(client_id);
+      return session == nullptr ? std::vector<DeliveryReport>() : peek_queue(*session, skip, count);
+    });
+    if (!page) {
+      rows.push_back(Json{{"error", page.error().text}});
+      return false;
+    }
+    read_missing(callbacks, *page);
+    for (const DeliveryReport& delivery : *page) rows.push_back(to_json(delivery));
+    skip += page->size();
+    left -= page->size();
+    return page->size() == kPeekPage && left > 0;
+  });
+}
+
+// What has been dropped, and with --follow what is dropped from now on.
+Result<RowSource> list_drops(const CommandCallbacks& callbacks, const Json& arguments) {
+  struct Seen {
+    std::vector<Drop> drops;
+    std::uint64_t since = 0;
+    bool all = false;
+    Instant started_at;
+  };
+  return RowSource(
+      [&runner = callbacks.runner, client_id = arguments.value("client", std::string()),
+       follow = arguments.value("follow", false), left = limit_of(arguments),
+       since = std::uint64_t{0}, wait = false, none = true](std::vector<Json>& rows) mutable {
+        if (wait) std::this_thread::sleep_for(std::chrono::milliseconds(kRowsWait_ms));
+        const auto seen = ask(runner, [client_id, since](Primary& primary, Instant) {
+          const BrokerContext& context = primary.broker().context();
+          Seen page{{}, since, false, context.telemetry.started_at};
+          page.drops = tandemq::list_drops(context, client_id, page.since);
+          const auto& latest = context.telemetry.drops.latest();
+          page.all = latest.empty() || latest.back().sequence < page.since;
+          return page;
+        });
+        if (!seen) {
+          rows.push_back(Json{{"error", seen.error().text}});
+          return false;
+        }
+        since = seen->since;
+        wait = seen->all;
+        for (const Drop& drop : seen->drops) {
+          if (left == 0) return false;
+          rows.push_back(to_json(drop));
+          none = false;
+          --left;
+        }
+        if (none && seen->all && !follow)
+          rows.push_back(Json{{"sentence", "No message was dropped since " +
+                                               show_log_time(seen->started_at.ms) + "."}});
+        return left > 0 && (follow || !seen->all);
+      });
+}
+
+Result<RowSource> show_config(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto config = callbacks.config();
+  if (!config) return tl::unexpected(config.error());
+  std::vector<Json> rows;
+  for (const ConfigOption& option : config_options()) {
+    const std::string value = value_of(*config, option);
+    const std::string usual = default_of(option);
+    if (value == usual && arguments.value("changed", false)) continue;
+    Json row{
+        {"key", option.key}, {"value", value}, {"default", usual}, {"changed", value != usual}};
+    if (is_repeatable(option)) row["values"] = values_of(*config, option);
+    rows.push_back(std::move(row));
+  }
+  return at_once(std::move(rows));
+}
+
+Result<RowSource> reload_config(const CommandCallbacks& callbacks, const Json& arguments) {
+  const auto lines = callbacks.reload(arguments.value("force", false));
+  if (!lines) return tl::unexpected(lines.error());
+  std::vector<Json> rows;
+  for (const std::string& line : *lines) rows.push_back(Json{{"change", line}});
+  return at_once(std::move(rows));
+}
+
+Result<RowSource> list_certificates(const CommandCallbacks& callbacks) {
+  auto rows = callbacks.certificates();
+  if (!rows) return tl::unexpected(rows.error());
+  return at_once(std::move(*rows));
+}
+
+}  // namespace
+
+RowSource at_once(std::vector<Json> all) {
+  return [all = std::move(all)](std::vector<Json>& rows) {
+    rows = all;
+    return false;
+  };
+}
+
+void read_missing(const CommandCallbacks& callbacks, std::vector<DeliveryReport>& deliveries) {
+  std::vector<MessageId> ids;
+  for (const DeliveryReport& delivery : deliveries)
+    if (delivery.id != MessageId::none && !delivery.message) ids.push_back(delivery.id);
+  if (ids.empty()) return;
+  for (const MessageRef& body : read_bodies(*callbacks.store, ids).bodies)
+    for (DeliveryReport& delivery : deliveries)
+      if (delivery.id == body->id) delivery.message = body;
+}
+
+void add_list_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
+  handlers.rows["clients list"] = [callbacks](const Json& a) { return list_clients(callbacks, a); };
+  handlers.rows["queue list"] = [callbacks](const Json& a) { return list_queues(callbacks, a); };
+  handlers.rows["sessions list"] = [callbacks](const Json& a) {
+    return list_sessions(callbacks, a);
+  };
+  handlers.rows["subscriptions list"] = [callbacks](const Json& a) {
+    return list_subscriptions(callbacks, a);
+  };
+  handlers.rows["retained list"] = [callbacks](const Json& a) {
+    return list_retained(callbacks, a);
+  };
+  handlers.rows["sparkplug"] = [callbacks](const Json& a) { return show_sparkplug(callbacks, a); };
+  handlers.rows["find"] = [callbacks](const Json& a) { return find_names(callbacks, a); };
+  handlers.rows["queue peek"] = [callbacks](const Json& a) { return peek(callbacks, a); };
+  handlers.rows["drops"] = [callbacks](const Json& a) { return list_drops(callbacks, a); };
+  handlers.rows["config show"] = [callbacks](const Json& a) { return show_config(callbacks, a); };
+  handlers.rows["config reload"] = handlers.rows["tls reload"] = [callbacks](const Json& a) {
+    return reload_config(callbacks, a);
+  };
+  for (const std::string_view command : config_commands::kOfConfigService)
+    handlers.rows[std::string(command)] = [callbacks, command](const Json& a) {
+      return callbacks.configure(std::string(command), a).map(at_once);
+    };
+  handlers.rows["tls list"] = [callbacks](const Json&) { return list_certificates(callbacks); };
+}
+
+}  // namespace tandemq

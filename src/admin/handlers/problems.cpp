@@ -1,0 +1,259 @@
+// `problems`, `clients top` and `topics list`: what is wrong, and what makes the load.
+#include "admin/handlers/ask.hpp"
+#include "admin/handlers/handlers.hpp"
+#include "core/clock.hpp"
+#include "diagnostics/topic_branches.hpp"
+#include "diagnostics/traffic.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <map>
+#include <memory>
+#include <thread>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::chrono::milliseconds kWait{kRowsWait_ms};
+constexpr std::chrono::milliseconds kMeasuredFor{1'000};
+constexpr std::uint64_t kTopUsual = 10;
+constexpr std::uint64_t kProblemsMax = 10'000;
+constexpr std::uint64_t kBranchesUsual = 100;
+constexpr std::uint64_t kBranchesMax = 1'000;  // One look in the core thread.
+
+Json to_json(const Problem& problem) {
+  Json json{
+      {"kind", rule_of(problem.kind).name}, {"who", problem.subject},      {"count", problem.count},
+      {"since_at", problem.since.ms},       {"last_at", problem.last.ms},  {"over", problem.over},
+      {"finding", finding_of(problem)},     {"remedy", remedy_of(problem)}};
+  if (!problem.address.empty()) json["address"] = problem.address;
+  std::string text = (problem.over ? "Over: " : "") + finding_of(problem);
+  if (problem.others > 0) {
+    json["others"] = problem.others;
+    text += " Others with this kind of problem: " + std::to_string(problem.others) +
+            ". 'tandemqctl problems --all' lists them.";
+  }
+  if (!problem.over) text += " " + remedy_of(problem);  // It may end with a command.
+  json["text"] = std::move(text);
+  return json;
+}
+
+struct Wanted {
+  std::string subject;  // A client id or an address; empty: any.
+  std::string topic;
+
+  [[nodiscard]] bool is_narrow() const { return !subject.empty() || !topic.empty(); }
+  bool operator()(const Problem& one) const {
+    const auto is_about = [&one](const std::string& text) {
+      return text.empty() || one.subject == text || one.address == text || one.other == text;
+    };
+    return is_about(subject) && (topic.empty() || one.subject == topic || one.detail == topic);
+  }
+};
+
+// Clients that try to connect to a standby are refused. An operator may have come to the wrong
+// node.
+void add_hint_of_standby(const CommandCallbacks& callbacks, std::vector<Json>& rows) {
+  const Result<Json> status = callbacks.replication();
+  if (!status || status->value("role", std::string()) == "primary") return;
+  const auto text_at = [&](const char* pointer) {
+    return status->value(Json::json_pointer(pointer), std::string());
+  };
+  if (text_at("/peer/role") == "primary")
+    rows.push_back(
+        Json{{"sentence", "This node is the standby and takes no clients: they connect to node '" +
+                              text_at("/peer/node") + "'."}});
+}
+
+// With --follow each problem comes again when it begins or ends.
+Result<RowSource> list_problems(const CommandCallbacks& callbacks, const Json& arguments) {
+  const Wanted wanted{std::string(Problems::cut(text_of(arguments, "subject"))),
+                      std::string(Problems::cut(text_of(arguments, "topic")))};
+  const bool follow = arguments.value("follow", false);
+  const bool each = follow || arguments.value("all", false) || wanted.is_narrow();
+  using Shown = std::map<std::pair<ProblemKind, std::string>, std::pair<Instant, bool>>;
+  return RowSource([callbacks, wanted, follow, each, left = arguments.value("limit", kProblemsMax),
+                    shown = Shown(), first = true](std::vector<Json>& rows) mutable {
+    if (!std::exchange(first, false)) std::this_thread::sleep_for(kWait);
+    const auto all = callbacks.problems();
+    if (!all) {
+      rows.push_back(Json{{"error", all.error().text}});
+      return false;
+    }
+    for (const Problem& one : each ? *all : first_of_each_kind(*all)) {
+      if (!wanted(one) || left == 0) continue;
+      const std::pair state(one.since, one.over);
+      const auto known = shown.find({one.kind, one.subject});
+      if (known != shown.end() && known->second == state) continue;
+      shown[{one.kind, one.subject}] = state;
+      rows.push_back(to_json(one));
+      --left;
+    }
+    if (follow) return left > 0;
+    if (std::none_of(all->begin(), all->end(), wanted) || (rows.empty() && left > 0))
+      rows.push_back(Json{{"sentence", "No problems."}});
+    if (!wanted.is_narrow()) add_hint_of_standby(callbacks, rows);
+    return false;
+  });
+}
+
+std::vector<TrafficReport> topics_of(const BrokerContext& context) {
+  std::vector<TrafficReport> reports;
+  for (const auto& [topic, count] : context.telemetry.topic_meter.counts())
+    reports.push_back({topic.empty() ? "(others)" : topic,
+                       {},
+                       {},
+                       count.messages_in,
+                       count.messages_out,
+                       count.bytes,
+                       0});
+  return reports;
+}
+
+Result<std::vector<TrafficReport>> look_at_clients(Runner& runner) {
+  std::vector<TrafficReport> all;
+  for (SessionCursor cursor; !cursor.done;) {
+    auto page = ask(runner, [cursor](Primary& primary, Instant) {
+      SessionCursor next = cursor;
+      auto reports = list_traffic(std::as_const(primary.broker()).context(), next);
+      return std::pair(std::move(reports), next);
+    });
+    if (!page) return tl::unexpected(page.error());
+    cursor = page->second;
+    std::move(page->first.begin(), page->first.end(), std::back_inserter(all));
+  }
+  return all;
+}
+
+// Counts topics as long as it exists.
+class TopicView {
+ public:
+  explicit TopicView(Runner& runner) : runner_(runner) {
+    runner_.post([](Primary& primary, Instant) {
+      primary.broker().context().telemetry.topic_meter.begin();
+    });
+  }
+  ~TopicView() {
+    runner_.post([](Primary& primary, Instant now) {
+      primary.broker().context().telemetry.topic_meter.end(now);
+    });
+  }
+  TopicView(const TopicView&) = delete;
+  TopicView& operator=(const TopicView&) = delete;
+
+  [[nodiscard]] Result<std::vector<TrafficReport>> look() const {
+    return ask(runner_, [](Primary& primary, Instant) {
+      return topics_of(std::as_const(primary.broker()).context());
+    });
+  }
+
+ private:
+  Runner& runner_;
+};
+
+Json to_json(const TrafficRate& rate, const char* name) {
+  Json json{{name, rate.name},
+            {"in_s", std::llround(rate.in_s)},
+            {"out_s", std::llround(rate.out_s)},
+            {"bytes_s", std::llround(rate.bytes_s)},
+            {"qos2_s", std::llround(rate.qos2_s)},
+            {"share_percent", std::llround(rate.share * 100)}};
+  if (!rate.address.empty()) json["address"] = rate.address;
+  json["name"] = rate.name;
+  return json;
+}
+
+Result<RowSource> show_top(const CommandCallbacks& callbacks, const Json& arguments) {
+  const bool topics = arguments.value("topics", false);
+  const auto view = topics ? std::make_shared<TopicView>(callbacks.runner) : nullptr;
+  const auto look = [view, &runner = callbacks.runner] {
+    return view ? view->look() : look_at_clients(runner);
+  };
+  auto before = look();
+  if (!before) return tl::unexpected(before.error());
+  return RowSource([look, topics, before = std::move(*before),
+                    limit = arguments.value("limit", kTopUsual),
+                    follow = arguments.value("follow", false),
+                    at = std::chrono::steady_clock::now()](std::vector<Json>& rows) mutable {
+    std::this_thread::sleep_for(kWait);
+    const auto now = std::chrono::steady_clock::now();
+    if (now - at < kMeasuredFor) return true;
+    auto after = look();
+    if (!after) {
+      rows.push_back(Json{{"error", after.error().text}});
+      return false;
+    }
+    const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(now - at);
+    const Instant measured_at = log_time(Clock().now());
+    for (const TrafficRate& rate : rates_of(before, *after, took.count())) {
+      if (rows.size() >= limit) break;
+      rows.push_back(to_json(rate, topics ? "topic" : "client"));
+      rows.back()["at"] = measured_at.ms;
+    }
+    if (rows.empty() && !follow && limit > 0)
+      rows.push_back(Json{{"sentence", "No messages in this second."}});
+    before = std::move(*after);
+    at = now;
+    return follow;
+  });
+}
+
+// Two looks, a second apart: what has come between them is the rate.
+Result<RowSource> list_topics(const CommandCallbacks& callbacks, const Json& arguments) {
+  std::string branch = arguments.value("branch", std::string());
+  while (branch.ends_with('/')) branch.pop_back();
+  // A wildcard would make one step of the core thread visit all retained topics.
+  if (branch.find_first_of("+#") != std::string::npos)
+    return failure("BRANCH is the beginning of a topic, and cannot contain + or #.");
+  const auto look = [view = std::make_shared<TopicView>(callbacks.runner),
+                     &runner = callbacks.runner, branch,
+                     limit = arguments.value("limit", kBranchesUsual)] {
+    return ask(runner, [branch, limit](Primary& primary, Instant) {
+      return list_branches(std::as_const(primary.broker()).context(), branch,
+                           std::min<std::uint64_t>(limit, kBranchesMax));
+    });
+  };
+  auto before = look();
+  if (!before) return tl::unexpected(before.error());
+  if (arguments.value("limit", kBranchesUsual) == 0) return at_once({});
+  return RowSource([look, before = std::move(*before),
+                    at = std::chrono::steady_clock::now()](std::vector<Json>& rows) {
+    std::this_thread::sleep_for(kWait);
+    const std::chrono::duration<double> took = std::chrono::steady_clock::now() - at;
+    if (took < kMeasuredFor) return true;
+    const auto after = look();
+    if (!after) {
+      rows.push_back(Json{{"error", after.error().text}});
+      return false;
+    }
+    for (const TopicBranch& one : *after) {
+      const auto was = std::find_if(before.begin(), before.end(),
+                                    [&](const TopicBranch& old) { return old.topic == one.topic; });
+      const TopicBranch earlier = was == before.end() ? TopicBranch() : *was;
+      const auto rate = [&](std::uint64_t is, std::uint64_t before_it) {
+        return std::llround(static_cast<double>(is - std::min(is, before_it)) / took.count());
+      };
+      rows.push_back(Json{{"topic", one.topic},
+                          {"has_more", one.has_more},
+                          {"retained", one.retained},
+                          {"in_s", rate(one.messages, earlier.messages)},
+                          {"bytes_s", rate(one.bytes, earlier.bytes)}});
+      if (one.last > Instant()) rows.back()["last_at"] = one.last.ms;
+    }
+    if (rows.empty())
+      rows.push_back(Json{{"sentence", "No messages in this second, and none that is retained."}});
+    return false;
+  });
+}
+
+}  // namespace
+
+void add_problem_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
+  handlers.rows["problems"] = [callbacks](const Json& a) { return list_problems(callbacks, a); };
+  handlers.rows["clients top"] = [callbacks](const Json& a) { return show_top(callbacks, a); };
+  handlers.rows["topics list"] = [callbacks](const Json& a) { return list_topics(callbacks, a); };
+}
+
+}  // namespace tandemq

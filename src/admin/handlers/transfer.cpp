@@ -1,0 +1,102 @@
+#include "admin/handlers/ask.hpp"
+#include "admin/handlers/handlers.hpp"
+#include "base/version.hpp"
+#include "core/body_reader.hpp"
+#include "core/clock.hpp"
+#include "migrate/export.hpp"
+#include "migrate/import_desk.hpp"
+
+#include <memory>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+// ---------------------------------------------------------------- export
+
+struct ExportedPage {
+  std::vector<ExportedLine> lines;
+  ExportCursor cursor;
+  Instant at;
+};
+
+// The lines of an export, page by page, behind a header. A last row says how many deliveries are
+// missing, if any are.
+class ExportRows {
+ public:
+  ExportRows(const CommandCallbacks& callbacks, ExportScope scope)
+      : callbacks_(callbacks), scope_(std::move(scope)) {}
+
+  bool operator()(std::vector<Json>& rows) {
+    auto page =
+        ask(callbacks_.runner, [scope = scope_, cursor = cursor_](Primary& primary, Instant now) {
+          ExportedPage next{{}, cursor, now};
+          next.lines = export_page(primary.broker().state(), scope, next.cursor);
+          return next;
+        });
+    if (!page) {
+      rows.push_back(Json{{"error", page.error().text}});
+      return false;
+    }
+    if (!std::exchange(begun_, true))
+      rows.push_back(
+          line_json(HeaderLine{kLineFormat, "tandemq " + std::string(kVersion), page->at}));
+    cursor_ = std::move(page->cursor);
+    const std::vector<MessageId> wanted = text_->wanted(page->lines);
+    BodiesRead read;
+    if (!wanted.empty()) read = read_bodies(*callbacks_.store, wanted);
+    if (!read.error.empty()) {
+      rows.push_back(Json{{"error", "The export is incomplete: " + read.error + "."}});
+      return false;
+    }
+    for (const Line& line : text_->lines(std::move(page->lines), read.bodies))
+      rows.push_back(line_json(line));
+    if (cursor_.stage != ExportCursor::Stage::done) return true;
+    if (text_->left_out() > 0) rows.push_back(Json{{"left_out", text_->left_out()}});
+    return false;
+  }
+
+ private:
+  CommandCallbacks callbacks_;
+  ExportScope scope_;
+  ExportCursor cursor_;
+  std::shared_ptr<ExportText> text_ = std::make_shared<ExportText>();
+  bool begun_ = false;
+};
+
+Result<RowSource> export_lines(const CommandCallbacks& callbacks, const Json& arguments) {
+  ExportScope scope;
+  scope.client = arguments.value("client", std::string());
+  scope.sessions = !arguments.value("retained_only", false);
+  scope.retained = !arguments.value("sessions_only", false);
+  const bool one = !scope.client.empty();
+  if ((one ? 1 : 0) + (scope.sessions ? 0 : 1) + (scope.retained ? 0 : 1) > 1)
+    return failure("client, retained_only and sessions_only exclude each other.");
+  return RowSource(ExportRows(callbacks, std::move(scope)));
+}
+
+// ---------------------------------------------------------------- import
+
+Result<Json> import_lines(const CommandCallbacks& callbacks,
+                          const std::shared_ptr<ImportDesk>& desk, const Json& arguments) {
+  auto read = read_import_page(arguments, -wall_ms(0));
+  if (!read) return tl::unexpected(std::move(read.error()));
+  const auto page = std::make_shared<const ImportPage>(std::move(*read));
+  auto answer = change(callbacks.runner, callbacks.streams,
+                       [desk, page](Step& step) { return desk->take(step, *page); });
+  if (!answer) return tl::unexpected(std::move(answer.error()));
+  if (!*answer) return tl::unexpected(std::move(answer->error()));
+  return to_json(*page, std::move(**answer));
+}
+
+}  // namespace
+
+void add_transfer_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
+  handlers.rows["export"] = [callbacks](const Json& a) { return export_lines(callbacks, a); };
+  handlers.records["import lines"] = [callbacks,
+                                      desk = std::make_shared<ImportDesk>()](const Json& a) {
+    return import_lines(callbacks, desk, a);
+  };
+}
+
+}  // namespace tandemq

@@ -1,0 +1,43 @@
+#include "admin/http/admin_socket.hpp"
+
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::uint32_t kSocketMode = 0660;
+constexpr int kBacklog = 128;
+
+bool lacks_directory(const std::filesystem::path& path) {
+  std::error_code error;
+  return path.has_parent_path() && !std::filesystem::exists(path.parent_path(), error) && !error;
+}
+
+}  // namespace
+
+AdminSocket::AdminSocket(const std::string& path) : path_(path), file_(path, kSocketMode) {}
+
+AdminSocket::~AdminSocket() {
+  file_.remove();
+  if (descriptor_ >= 0) ::close(descriptor_);
+}
+
+Result<int> AdminSocket::listen() {
+  if (descriptor_ >= 0 && ::access(path_.c_str(), F_OK) == 0) return descriptor_;
+  if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));  // Its file was deleted.
+  const Result<int> opened = file_.open(kBacklog);
+  if (opened) return descriptor_ = *opened;
+  return failure(
+      "admin.socket: " + opened.error().text + "." +
+      (lacks_directory(path_)
+           ? " The directory of the socket does not exist. The service of the package "
+             "makes /run/tandemq; without it create the directory, or set admin.socket to "
+             "another path."
+           : ""));
+}
+
+}  // namespace tandemq

@@ -1,0 +1,44 @@
+#include "admin/http/console_limits.hpp"
+
+#include <utility>
+
+namespace tandemq {
+
+Result<std::shared_ptr<void>> ConsoleLimits::admit(const ConsoleSession& session) {
+  const auto too_many = [](const std::string& subject, std::size_t count) {
+    return failure(subject + " " + std::to_string(count) +
+                   " requests and streams open already. Close some tabs or scripts.");
+  };
+  const std::size_t viewer = session.may_change ? 0 : 1;
+  {
+    const std::lock_guard lock(mutex_);
+    const auto own = by_token_.find(session.token);
+    if (own != by_token_.end() && own->second >= kPerSession)
+      return too_many("This session has", kPerSession);
+    if (viewers_ + viewer > kForViewers) return too_many("The viewers have", kForViewers);
+    if (total_ >= kInTotal) return too_many("The web console has", kInTotal);
+    ++by_token_[session.token];
+    viewers_ += viewer;
+    ++total_;
+  }
+  return std::shared_ptr<void>(nullptr, [this, token = session.token, viewer](void*) {
+    const std::lock_guard lock(mutex_);
+    if (--by_token_[token] == 0) by_token_.erase(token);
+    viewers_ -= viewer;
+    --total_;
+  });
+}
+
+std::uint64_t ConsoleLimits::count_refused_login(std::chrono::steady_clock::time_point now) {
+  const std::lock_guard lock(mutex_);
+  ++refusals_;
+  if (now >= minute_ends_at_) {
+    minute_ends_at_ = now + std::chrono::minutes(1);
+    audit_lines_ = 0;
+  }
+  if (audit_lines_ == kAuditLinesPerMinute) return 0;
+  ++audit_lines_;
+  return std::exchange(refusals_, 0);
+}
+
+}  // namespace tandemq

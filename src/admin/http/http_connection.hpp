@@ -1,0 +1,96 @@
+// HttpConnection: one HTTP request and its response on a socket, with or without TLS. This class
+// reads the request. cpp-httplib only formats the response, and never sees a byte from the client.
+// No call waits for the client before trust(). One thread at a time: first that of HttpLoop, then a
+// worker. Closes the socket.
+#pragma once
+
+#include "admin/http/incoming_request.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <httplib.h>
+#include <openssl/types.h>
+
+namespace tandemq {
+
+// Fills in an error response in the format of one server.
+using RefuseRequest = void (*)(httplib::Response& response, int status, const std::string& why);
+
+class HttpConnection {
+ public:
+  enum class Progress : std::uint8_t { waiting, done, closed };
+
+  // `socket` is non-blocking. With a `context`, the client may use TLS.
+  HttpConnection(int socket, std::shared_ptr<SSL_CTX> context, const std::atomic<bool>& stopping);
+  ~HttpConnection();
+  HttpConnection(const HttpConnection&) = delete;
+  HttpConnection& operator=(const HttpConnection&) = delete;
+
+  // ---- For the event loop. After `waiting`, call again when the socket has awaited_events().
+  // Reads the head, and a body of up to kSmallBodyMax bytes.
+  Progress read_request();
+  // Gives up reading: the request gets an error, or `closed` if the client has sent nothing.
+  Progress abandon_request();
+  Progress flush();                                                // Sends the buffered response.
+  [[nodiscard]] short awaited_events() const { return awaited_; }  // For poll().
+  // Returns the most bytes that the client can make this connection hold in its current state.
+  [[nodiscard]] std::size_t memory_max() const;
+  // Returns whether the next read_request() may have to do the costly work of a TLS handshake.
+  [[nodiscard]] bool may_shake_hands() const;
+  void on_trust(std::function<void()> callback) { on_trust_ = std::move(callback); }
+
+  // ---- For the worker.
+  // Declares the client authenticated. Reads and writes now block, until the client has made no
+  // progress for `timeout` or the server stops. Call it at most once.
+  void trust(std::chrono::milliseconds timeout);
+  // Completes the body of the request. Returns false if the client does not send it.
+  [[nodiscard]] bool read_body();
+  // Writes the response that `handler` fills in. An invalid request, or an exception in `handler`,
+  // gets a response from `refuse` instead. A stream needs trust().
+  void respond(const std::function<void(httplib::Response&)>& handler, RefuseRequest refuse);
+
+  [[nodiscard]] const IncomingRequest& request() const { return request_; }
+  // "192.0.2.7:50123" or "[2001:db8::1]:50123"; empty for a unix socket.
+  [[nodiscard]] const std::string& address() const { return address_; }
+  [[nodiscard]] int socket() const { return socket_; }
+  [[nodiscard]] bool is_secure() const { return tls_ != nullptr; }
+  [[nodiscard]] bool is_trusted() const { return timeout_.count() > 0; }
+
+ private:
+  class ResponseStream;
+  struct Free {
+    void operator()(SSL* connection) const;
+  };
+
+  Progress detect_tls();
+  Progress read_head();
+  Progress read_rest_of_body();
+  Progress receive(std::size_t size_max);  // Appends at least one byte to `input_` if `done`.
+  // Interprets a failed read or write. `event` is the one that a plain socket has to wait for.
+  Progress after_failure(short event);
+  // Repeats `step` until it is done. Returns false after a timeout or an error.
+  [[nodiscard]] bool complete(Progress (HttpConnection::*step)());
+
+  const int socket_;
+  const std::string address_;
+  const std::shared_ptr<SSL_CTX> context_;
+  const std::atomic<bool>& stopping_;
+  std::unique_ptr<SSL, Free> tls_;  // Null without TLS.
+  bool has_begun_ = false;          // The first byte has arrived.
+  bool has_head_ = false;
+  short awaited_;
+  std::chrono::milliseconds timeout_{0};
+  std::function<void()> on_trust_;
+  std::string input_;  // The head so far, then the body so far.
+  IncomingRequest request_;
+  std::string output_;
+  std::size_t sent_ = 0;  // Bytes of `output_`.
+};
+
+}  // namespace tandemq

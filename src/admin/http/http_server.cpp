@@ -1,0 +1,249 @@
+#include "admin/http/http_server.hpp"
+
+#include "admin/http/command_calls.hpp"
+#include "admin/http/console_visit.hpp"
+#include "admin/http/http_loop.hpp"
+#include "base/ensure.hpp"
+#include "config/host_port.hpp"
+#include "config/ip_network.hpp"
+
+#include <cerrno>
+#include <cstring>
+#include <string_view>
+#include <utility>
+
+#include <arpa/inet.h>
+#include <httplib.h>
+#include <netinet/in.h>
+#include <openssl/crypto.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+// More than the viewers can have, and fewer than all requests of the console.
+constexpr int kConsoleStreamsMax = 48;
+constexpr std::size_t kHttpThreads =
+    HttpLoop::kQueues * HttpLoop::kWorkersPerQueue + ConsoleLimits::kInTotal;
+constexpr int kHttpBacklog = 4'096;  // A client that finds it full tries again only after a second.
+constexpr const char* kTextType = "text/plain; charset=utf-8";
+constexpr const char* kJsonPage = "application/json";
+constexpr const char* kMetricsType = "text/plain; version=0.0.4; charset=utf-8";
+constexpr const char* kIndex =
+    "tandemq: /metrics /health/live /health/ready /health/primary /status\n";
+
+// An IPv4 or IPv6 address with its port, as the kernel wants it.
+struct Address {
+  sockaddr_storage storage{};
+  socklen_t size = 0;
+  sockaddr* get() { return reinterpret_cast<sockaddr*>(&storage); }
+};
+
+Result<Address> resolve(const std::string& text) {
+  auto parsed = parse_host_port(text);
+  if (!parsed) return tl::unexpected(std::move(parsed.error()));
+  if (parsed->host == "localhost") parsed->host = "127.0.0.1";
+  Address address;
+  in6_addr six{};
+  in_addr four{};
+  if (inet_pton(AF_INET, parsed->host.c_str(), &four) == 1) {
+    auto* in = reinterpret_cast<sockaddr_in*>(&address.storage);
+    in->sin_family = AF_INET;
+    in->sin_addr = four;
+    in->sin_port = htons(parsed->port);
+    address.size = sizeof *in;
+    return address;
+  }
+  if (inet_pton(AF_INET6, parsed->host.c_str(), &six) != 1)
+    return failure("'" + text + "': HOST is not an IP address");
+  auto* in6 = reinterpret_cast<sockaddr_in6*>(&address.storage);
+  in6->sin6_family = AF_INET6;
+  in6->sin6_addr = six;
+  in6->sin6_port = htons(parsed->port);
+  address.size = sizeof *in6;
+  return address;
+}
+
+// A socket that listens, or -1 with errno.
+int listen_on(Address& address) {
+  const int listening =
+      socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (listening < 0) return -1;
+  const int on = 1;  // A node that restarts does not wait for old connections.
+  setsockopt(listening, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  if (bind(listening, address.get(), address.size) == 0 && listen(listening, kHttpBacklog) == 0)
+    return listening;
+  const int error = errno;
+  close(listening);
+  errno = error;
+  return -1;
+}
+
+void answer(httplib::Response& response, int status, const std::string& body, const char* type) {
+  response.status = status;
+  response.set_content(body, type);
+}
+
+void refuse(httplib::Response& response, int status, const std::string& why) {
+  answer(response, status, why + "\n", kTextType);
+}
+
+// A web page can have its own host name point to this machine (DNS rebinding). Its browser then
+// sends that name, and not an address or localhost.
+bool is_name_of_page(const std::string& authority) {
+  const std::string host = authority.substr(0, authority.find_last_not_of("0123456789") + 1);
+  const bool has_port = host.ends_with(':') && host.size() < authority.size();
+  std::string name = has_port ? host.substr(0, host.size() - 1) : authority;
+  if (name.starts_with('[') && name.ends_with(']')) name = name.substr(1, name.size() - 2);
+  return !name.empty() && name != "localhost" && !parse_ip_address(name);
+}
+
+// Takes the same time wherever the two differ.
+bool is_token(std::string_view shown, std::string_view token) {
+  return shown.size() == token.size() &&
+         CRYPTO_memcmp(shown.data(), token.data(), token.size()) == 0;
+}
+
+void answer_health(httplib::Response& response, const HealthReport& health, bool good) {
+  answer(response, good ? 200 : 503, json_text(to_json(health)) + "\n", kJsonPage);
+}
+
+void answer_status(httplib::Response& response, const Result<Json>& status) {
+  const Json body = status ? *status : Json{{"error", status.error().text}};
+  answer(response, status ? 200 : 503, json_text(body) + "\n", kJsonPage);
+}
+
+}  // namespace
+
+Json to_json(const HealthReport& health) {
+  return {{"role", health.role},
+          {"live", health.live},
+          {"ready", health.live && health.ready},
+          {"primary", health.live && health.primary},
+          {"why", health.why}};
+}
+
+struct HttpServer::Http {
+  Http(int listening_, const HttpConfig& config)
+      : listening(listening_),
+        token(config.token),
+        is_local(is_loopback(parse_host_port(config.address).value().host)),
+        loop({"http", listening_, config.timeout, kHttpThreads}) {
+    loop.set_tls(config.tls);
+  }
+
+  void serve(HttpConnection& connection);
+  void route(const IncomingRequest& request, httplib::Response& response) const;
+  [[nodiscard]] bool goes_to_console(const IncomingRequest& request) const {
+    return calls != nullptr && is_for_console(request);
+  }
+
+  const int listening;
+  const std::string token;
+  const bool is_local;  // Only this machine reaches it.
+  bool is_started = false;
+  Callbacks callbacks;
+  std::unique_ptr<CommandCalls> calls;  // Null: there is no console.
+  ConsoleLimits limits;
+  HttpLoop loop;  // The last member, because its threads use the others.
+};
+
+void HttpServer::Http::route(const IncomingRequest& request, httplib::Response& response) const {
+  const std::string& path = request.path;
+  const std::string& host = request.host;
+  response.set_header("Cache-Control", "no-store");
+  if (is_local && token.empty() && !path.starts_with("/health/") && is_name_of_page(host))
+    return refuse(response, 403,
+                  "Without admin.http_token_file this is for 'localhost' or an address, not for '" +
+                      host + "'.");
+  if (!token.empty() && !path.starts_with("/health/") && !is_token(request.bearer, token)) {
+    response.set_header("WWW-Authenticate", "Bearer");
+    return refuse(response, 401, "Send the token of admin.http_token_file as a Bearer token.");
+  }
+  const bool known = path == "/" || path == "/metrics" || path == "/status" ||
+                     path == "/health/live" || path == "/health/ready" || path == "/health/primary";
+  if (!known) return refuse(response, 404, "There is no such page. / lists the routes.");
+  if (!request.is_read_only()) {
+    response.set_header("Allow", "GET, HEAD");
+    return refuse(response, 405, "Only GET is allowed here.");
+  }
+  if (path == "/") return answer(response, 200, kIndex, kTextType);
+  if (path == "/metrics") return answer(response, 200, callbacks.metrics(), kMetricsType);
+  if (path == "/status") return answer_status(response, callbacks.status());
+  const HealthReport health = callbacks.health();
+  const bool good = path == "/health/live"    ? health.live
+                    : path == "/health/ready" ? health.live && health.ready
+                                              : health.live && health.primary;
+  answer_health(response, health, good);
+}
+
+void HttpServer::Http::serve(HttpConnection& connection) {
+  if (goes_to_console(connection.request()))
+    return ConsoleVisit(connection, {callbacks.console, *calls, limits, loop.has_tls(), is_local})
+        .serve();
+  connection.respond([&](httplib::Response& response) { route(connection.request(), response); },
+                     refuse);
+}
+
+HttpServer::HttpServer(HttpConfig config) : config_(std::move(config)) {}
+
+HttpServer::~HttpServer() {
+  stop();
+}
+
+Result<void> HttpServer::open() {
+  ENSURE(http_ == nullptr, "a server is opened once");
+  auto address = resolve(config_.address);
+  if (!address) return failure("admin.http = " + address.error().text);
+  const int listening = listen_on(*address);
+  if (listening < 0) {
+    const std::string what =
+        errno == EADDRINUSE ? "in use by another process; stop that one ('ss -ltnp' shows it), or"
+                            : "not to be had (" + std::string(std::strerror(errno)) + ");";
+    return failure("admin.http: " + config_.address + " is " + what +
+                   " choose another port in 'admin.http', or none at all");
+  }
+  http_ = std::make_unique<Http>(listening, config_);
+  if (!http_->loop.is_open()) return failure(std::string("admin.http: ") + std::strerror(errno));
+  return {};
+}
+
+void HttpServer::start(Callbacks callbacks) {
+  ENSURE(http_ != nullptr && !http_->is_started, "a server is started once, and open");
+  http_->is_started = true;
+  http_->callbacks = std::move(callbacks);
+  if (http_->callbacks.console.find)
+    http_->calls = std::make_unique<CommandCalls>(
+        std::move(http_->callbacks.commands), std::move(http_->callbacks.report),
+        CommandCalls::Terms{kConsoleStreamsMax, http_->loop.stopping(), refuse_console});
+  Http* const http = http_.get();
+  http->loop.start({[http](HttpConnection& connection) { http->serve(connection); },
+                    [http](const IncomingRequest& request) -> std::size_t {
+                      return http->goes_to_console(request) ? 1 : 0;
+                    },
+                    http->callbacks.report_evicted});
+}
+
+void HttpServer::set_tls(std::shared_ptr<SSL_CTX> tls) {
+  http_->loop.set_tls(std::move(tls));
+}
+
+void HttpServer::stop() {
+  if (http_ == nullptr) return;
+  const int listening = http_->listening;
+  http_.reset();
+  close(listening);
+}
+
+std::uint16_t HttpServer::port() const {
+  if (http_ == nullptr) return 0;
+  Address address;
+  address.size = sizeof address.storage;
+  if (getsockname(http_->listening, address.get(), &address.size) != 0) return 0;
+  return ntohs(address.storage.ss_family == AF_INET
+                   ? reinterpret_cast<const sockaddr_in*>(&address.storage)->sin_port
+                   : reinterpret_cast<const sockaddr_in6*>(&address.storage)->sin6_port);
+}
+
+}  // namespace tandemq

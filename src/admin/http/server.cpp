@@ -1,0 +1,80 @@
+#include "admin/http/server.hpp"
+
+#include "admin/http/command_calls.hpp"
+#include "admin/http/http_loop.hpp"
+#include "base/ensure.hpp"
+
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <utility>
+
+#include <httplib.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::size_t kThreads = 16;             // A stream holds one as long as it runs,
+constexpr int kStreamsMax = 12;                  // so that some are always left for the others.
+constexpr std::size_t kRequestMax = 64U << 20U;  // Bytes; a payload in base64 is the largest part.
+constexpr std::chrono::seconds kRequestTimeout{10};
+constexpr std::chrono::hours kReaderTimeout{24 * 365};  // The output may go to a pager.
+
+void fail(httplib::Response& response, int status, const std::string& why) {
+  answer_json(response, status, Json{{"error", why}});
+}
+
+void serve_command(HttpConnection& connection, CommandCalls& calls) {
+  // A command whose sender has given up waiting for this server must not take effect late.
+  pollfd closed{connection.socket(), 0, 0};
+  if (poll(&closed, 1, 0) == 1) return;
+  connection.trust(kReaderTimeout);  // The mode of the socket file is the authentication.
+  const auto handler = [&](httplib::Response& response) {
+    if (connection.request().method != "POST" || !connection.request().path.starts_with("/v1/"))
+      return fail(response, 404, "Commands are sent as POST /v1/COMMAND.");
+    AdminCall call;
+    ucred peer{};
+    socklen_t size = sizeof peer;
+    if (getsockopt(connection.socket(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0)
+      call.peer = SocketPeer{peer.uid, peer.pid};
+    CallerRights rights;
+    rights.body_max = kRequestMax;
+    calls.answer(connection, response, std::move(call), rights);
+  };
+  connection.respond(handler, fail);
+}
+
+}  // namespace
+
+AdminServer::AdminServer(AdminSocket& socket, CommandHandlers handlers, CallReport report)
+    : socket_(socket), handlers_(std::move(handlers)), report_(std::move(report)) {}
+
+AdminServer::~AdminServer() {
+  stop();
+}
+
+Result<void> AdminServer::start() {
+  ENSURE(calls_ == nullptr, "a server is started once");
+  const Result<int> listening = socket_.listen();
+  if (!listening) return tl::unexpected(listening.error());
+  loop_ = std::make_unique<HttpLoop>(
+      HttpLoop::Settings{"admin", *listening, kRequestTimeout, kThreads});
+  if (!loop_->is_open()) return failure(std::string("admin.socket: ") + std::strerror(errno));
+  calls_ =
+      std::make_unique<CommandCalls>(std::move(handlers_), std::move(report_),
+                                     CommandCalls::Terms{kStreamsMax, loop_->stopping(), fail});
+  loop_->start({[this](HttpConnection& connection) { serve_command(connection, *calls_); }});
+  return {};
+}
+
+void AdminServer::stop_accepting() {
+  if (loop_ != nullptr) loop_->stop_accepting();
+}
+
+void AdminServer::stop() {
+  loop_.reset();
+}
+
+}  // namespace tandemq

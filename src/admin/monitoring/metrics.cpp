@@ -1,0 +1,444 @@
+#include "admin/monitoring/metrics.hpp"
+
+#include "config/ack_rule.hpp"
+
+#include <array>
+#include <cstddef>
+#include <limits>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
+
+namespace tandemq {
+namespace {
+
+using prometheus::ClientMetric;
+using prometheus::MetricFamily;
+using prometheus::MetricType;
+using Label = ClientMetric::Label;
+
+constexpr double kNs = 1e-9;  // In seconds.
+constexpr double kMs = 1e-3;
+constexpr const char* kPrefix = "tandemq_";
+
+// The families in the order in which they are added.
+class MetricsPage {
+ public:
+  // A number that comes and goes, and one that only rises. More values of a family that was added
+  // last carry another label.
+  void gauge(const char* name, const char* help, double value, Label label = {}) {
+    ClientMetric& metric = add(name, help, MetricType::Gauge, std::move(label));
+    metric.gauge.value = value;
+  }
+  void counter(const char* name, const char* help, std::uint64_t value, Label label = {}) {
+    ClientMetric& metric = add(name, help, MetricType::Counter, std::move(label));
+    metric.counter.value = static_cast<double>(value);
+  }
+  void info(const char* name, const char* help, std::vector<Label> labels) {
+    ClientMetric& metric = add(name, help, MetricType::Gauge, {});
+    metric.gauge.value = 1;
+    metric.label = std::move(labels);
+  }
+  // `unit` is what one of the histogram's numbers is in the metric's unit.
+  void histogram(const char* name, const char* help, const Histogram& histogram, double unit) {
+    const Histogram::Snapshot seen = histogram.snapshot();
+    ClientMetric::Histogram& out = add(name, help, MetricType::Histogram, {}).histogram;
+    out.sample_count = seen.count;
+    out.sample_sum = static_cast<double>(seen.sum) * unit;
+    std::uint64_t up_to = 0;
+    for (std::size_t i = 0; i < seen.bounds.size(); ++i) {
+      up_to += seen.counts[i];
+      out.bucket.push_back({up_to, static_cast<double>(seen.bounds[i]) * unit});
+    }
+  }
+  [[nodiscard]] std::string text() const {
+    return prometheus::TextSerializer().prometheus::Serializer::Serialize(families_);
+  }
+
+ private:
+  ClientMetric& add(const char* name, const char* help, MetricType type, Label label) {
+    const std::string full = std::string(kPrefix) + name;
+    if (families_.empty() || families_.back().name != full)
+      families_.push_back({full, help, type, {}});
+    ClientMetric& metric = families_.back().metric.emplace_back();
+    if (!label.name.empty()) metric.label.push_back(std::move(label));
+    return metric;
+  }
+
+  std::vector<MetricFamily> families_;
+};
+
+void add_node(MetricsPage& page, const NodeStats& node) {
+  page.info("node_info", "Always 1; the labels say which node this is and how it is set up.",
+            {{"version", node.version},
+             {"node", node.node_id},
+             {"cluster", node.cluster_id},
+             {"mode", node.mode},
+             {"policy", node.policy}});
+  page.gauge("core_up", "1 if the core thread answers, 0 if it does not.", node.core ? 1 : 0);
+  page.gauge("resident_memory_bytes", "Memory of the process that is in use.",
+             static_cast<double>(node.resident_bytes));
+  page.gauge("disk_free_bytes", "What is free on the disk of data.dir.",
+             static_cast<double>(node.disk_free_bytes));
+  page.gauge("disk_low_bytes", "Free bytes below which nothing new is taken (store.low_bytes).",
+             static_cast<double>(node.disk_low_bytes));
+}
+
+void add_role(MetricsPage& page, const CoreStats& core) {
+  constexpr const char* kRole = "1 at the role that this node has, 0 at the other one.";
+  page.gauge("role", kRole, core.leads ? 1 : 0, {"role", "primary"});
+  page.gauge("role", kRole, core.leads ? 0 : 1, {"role", "standby"});
+  page.gauge("term", "The newest term that this node knows of; each new primary begins one.",
+             static_cast<double>(core.term));
+  page.gauge("log_position", "The number of the last record of this node's log.",
+             static_cast<double>(core.lsn));
+  page.gauge("disk_stalled_seconds", "How long the disk has been stalled; 0 while it responds.",
+             static_cast<double>(core.disk_stalled_ms) / 1'000);
+  page.counter("role_changes_total", "Changes of this node's role since its process has started.",
+               core.role_changes);
+  page.counter("failovers_total", "Times that this node has begun to lead since then.",
+               core.failovers);
+  page.counter("heartbeat_near_misses_total",
+               "Times that the primary was silent for half of heartbeat.timeout_ms or longer, but "
+               "not long enough for a failover.",
+               core.near_misses);
+}
+
+void add_store(MetricsPage& page, const CoreStats& core) {
+  page.gauge("store_damaged", "1 while stored data of this node are known to be damaged.",
+             core.store_damaged ? 1 : 0);
+  page.gauge("scrub_age_seconds", "Time since a scrub last read all stored data without an error.",
+             core.scrubbed_ms_before ? static_cast<double>(*core.scrubbed_ms_before) * kMs
+                                     : std::numeric_limits<double>::infinity());
+}
+
+void add_peer(MetricsPage& page, const PeerStats& peer) {
+  page.gauge("peer_connected", "1 while there is a connection to the other node.",
+             peer.connected ? 1 : 0);
+  page.gauge("peer_in_sync", "1 while acknowledged messages are on both nodes.",
+             peer.in_sync ? 1 : 0);
+  page.gauge("would_serve", "1 if this node would serve the clients if the other one died now.",
+             peer.would_serve ? 1 : 0);
+  page.gauge("standby_ready",
+             "1 if clients would be served if the primary died now; with failover.policy = manual, "
+             "after a promotion.",
+             peer.standby_ready ? 1 : 0);
+  page.gauge("different_settings",
+             "Settings, and files that they name, that should be alike on both nodes and are not.",
+             static_cast<double>(peer.different_settings));
+  page.gauge("replication_lag_records", "Records that the standby lacks, as far as is known.",
+             static_cast<double>(peer.lag_records));
+  if (peer.lag_bytes)
+    page.gauge("replication_lag_bytes", "Bytes of the records that the standby lacks.",
+               static_cast<double>(*peer.lag_bytes));
+  if (peer.lag_ms)
+    page.gauge("replication_lag_seconds",
+               "How long the oldest record that the standby has not acknowledged has waited.",
+               static_cast<double>(*peer.lag_ms) * kMs);
+  if (peer.heard_ms_before)
+    page.gauge("primary_silence_seconds", "Time since the last message from the primary.",
+               static_cast<double>(*peer.heard_ms_before) * kMs);
+  if (peer.has_second_path)
+    page.gauge("second_path_silence_seconds", "Time since the last heartbeat on the second path.",
+               peer.second_path_ms_before ? static_cast<double>(*peer.second_path_ms_before) * kMs
+                                          : std::numeric_limits<double>::infinity());
+  if (peer.gateway_answers)
+    page.gauge("gateway_answers", "1 while one of failover.gateway answers.",
+               *peer.gateway_answers ? 1 : 0);
+  if (peer.witness_answers)
+    page.gauge("witness_answers", "1 while the witness answers, and its record is of use.",
+               *peer.witness_answers ? 1 : 0);
+  if (peer.witness_takes_writes)
+    page.gauge("witness_takes_writes", "1 as long as the witness has not refused a write.",
+               *peer.witness_takes_writes ? 1 : 0);
+  if (peer.witness_ms_before)
+    page.gauge("witness_age_seconds", "How long ago the witness has answered.",
+               static_cast<double>(*peer.witness_ms_before) * kMs);
+}
+
+void add_net(MetricsPage& page, const NetStats& net) {
+  page.gauge("net_threads_in_use",
+             "Network threads that serve connections now. At a low load the core thread does.",
+             net.threads_in_use);
+  for (std::size_t i = 0; i < kNetEvents; ++i) {
+    const NetMetric& metric = net_metrics()[i];
+    if (net.has[static_cast<std::size_t>(metric.part)])
+      page.counter(metric.name, metric.help, net.counts[i], {metric.label, metric.value});
+  }
+  for (const CertificateStats& certificate : net.certificates)
+    page.gauge("tls_certificate_expires_seconds",
+               "How long the certificate of a listener is still valid; less than 0: it is not.",
+               static_cast<double>(certificate.expires_in_s), {"listener", certificate.listener});
+}
+
+void add_state(MetricsPage& page, const StatusReport& broker) {
+  const auto gauge = [&](const char* name, const char* help, auto value) {
+    page.gauge(name, help, static_cast<double>(value));
+  };
+  page.gauge("uptime_seconds", "How long this node has been serving.",
+             static_cast<double>(broker.uptime_ms) * kMs);
+  gauge("connections", "Connections of clients.", broker.connections);
+  gauge("connections_max", "Clients that can be connected at the same time.",
+        broker.connections_max);
+  gauge("sessions", "Sessions, with those whose client is away.", broker.sessions);
+  gauge("subscriptions", "Subscriptions of all sessions.", broker.subscriptions);
+  gauge("filters", "Distinct topic filters of all subscriptions.", broker.filters);
+  gauge("subscription_bytes", "Memory of all subscriptions.", broker.subscription_bytes);
+  gauge("queued_messages", "Deliveries that wait for a client.", broker.queued_count);
+  gauge("deepest_queue_messages", "Messages in the deepest queue of all sessions.",
+        broker.deepest_queue);
+  gauge("inflight_messages", "Deliveries that were sent and not acknowledged.",
+        broker.inflight_count);
+  gauge("stored_messages", "Messages of which the log still holds the payload.",
+        broker.messages_stored);
+  gauge("retained_messages", "Retained messages.", broker.retained_count);
+  gauge("retained_bytes", "Bytes of the retained messages.", broker.retained_bytes);
+  gauge("wills", "Wills that have been left with the broker.", broker.wills);
+  for (std::size_t i = 0; i < broker.queue_levels.size(); ++i)
+    page.gauge("filling_queues", "Sessions whose queue is at least so full, in percent.",
+               static_cast<double>(broker.queue_levels[i]),
+               {"percent", std::to_string(QueueLevels::kPercent[i])});
+  gauge("blocked_publishers", "Publishers that wait for room in a full queue.",
+        broker.publishers_blocked);
+}
+
+void add_messages(MetricsPage& page, const StatusReport& broker) {
+  constexpr std::array kQos = {"0", "1", "2"};
+  const Counters& counters = broker.counters;
+  for (std::size_t i = 0; i < kQos.size(); ++i)
+    page.counter("messages_received_total", "PUBLISH packets from clients, by QoS.",
+                 counters.messages_received[i], {"qos", kQos[i]});
+  for (std::size_t i = 0; i < kQos.size(); ++i)
+    page.counter("messages_sent_total", "PUBLISH packets to clients, by QoS.",
+                 counters.messages_sent[i], {"qos", kQos[i]});
+  page.counter("fast_path_messages_total",
+               "Messages of busy publishers whose receivers were known without matching.",
+               counters.messages_on_route);
+  page.counter("received_bytes_total", "Payload of the PUBLISH packets from clients.",
+               counters.bytes_received);
+  page.counter("sent_bytes_total", "Payload of the PUBLISH packets to clients.",
+               counters.bytes_sent);
+  for (std::size_t i = 0; i < kCommitLevels; ++i)
+    page.counter("messages_acknowledged_total",
+                 "QoS 1 and 2 messages that were acknowledged to their publishers, by what that "
+                 "waited for.",
+                 counters.acknowledged[i],
+                 {"level", std::string(name(static_cast<CommitLevel>(i)))});
+  page.counter("messages_repeated_total",
+               "Messages that bridges have brought, and this broker had already.",
+               counters.messages_repeated);
+  for (std::size_t i = 0; i < broker.drops.size(); ++i)
+    page.counter("messages_dropped_total", "Messages that were not delivered, by reason.",
+                 broker.drops[i], {"reason", std::string(name(static_cast<DropReason>(i)))});
+}
+
+void add_events(MetricsPage& page, const Counters& counters) {
+  page.counter("packets_received_total", "Packets of MQTT from clients.",
+               counters.packets_received);
+  page.counter("connections_opened_total", "Connections of TCP that were accepted.",
+               counters.connections_opened);
+  page.counter("connections_accepted_total", "Clients that were accepted.",
+               counters.connections_accepted);
+  page.counter("connections_refused_total",
+               "Connections that were refused, or on which no CONNECT came.",
+               counters.connections_refused);
+  page.counter("logins_failed_total", "Logins with a wrong password, token or proof.",
+               counters.logins_failed);
+  page.counter("logins_repeated_total", "Of these, wrong ones that had been tried before.",
+               counters.logins_repeated);
+  page.counter("logins_paused_total",
+               "Logins refused without a check, after too many wrong guesses from the address.",
+               counters.logins_paused);
+  page.counter("logins_busy_total", "Logins that could not be checked in time.",
+               counters.logins_busy);
+  page.counter("logins_checked_total",
+               "Logins whose password was hashed, whose token was verified, or about which "
+               "auth.http_url was asked.",
+               counters.logins_checked);
+  page.counter("logins_remembered_total", "Right passwords that needed no hash.",
+               counters.logins_remembered);
+  page.counter("takeovers_total",
+               "Connections that ended because their client connected once more.",
+               counters.takeovers);
+  page.counter("sessions_expired_total", "Sessions that have expired.", counters.sessions_expired);
+  page.counter("protocol_errors_total", "Connections that ended because a client broke a rule.",
+               counters.protocol_errors);
+  page.counter("publisher_blocks_total", "Times that a publisher had to wait for a full queue.",
+               counters.publishers_blocked);
+  page.counter("batches_total", "Batches of events that the core thread has worked through.",
+               counters.batches);
+  page.counter("table_rows_total", "Rows that were written to the tables or deleted there.",
+               counters.table_rows);
+}
+
+void add_limits(MetricsPage& page, const StatusReport& broker) {
+  page.gauge("logins_waiting", "Logins that wait for a check.",
+             static_cast<double>(broker.logins_waiting));
+  page.gauge("login_wait_seconds", "How long the first of them has waited.",
+             static_cast<double>(broker.login_wait_ms) / 1'000);
+  for (std::size_t i = 0; i < kLimits; ++i)
+    page.counter("limit_hits_total", "Times that a limit was reached, by the limit.",
+                 broker.limit_hits[i], {"limit", std::string(name(static_cast<Limit>(i)))});
+  for (std::size_t i = 0; i < kProblemKinds; ++i)
+    page.gauge("problems", "Problems that go on, by their kind: see 'tandemqctl problems'.",
+               static_cast<double>(broker.problems[i]),
+               {"kind", std::string(rule_of(static_cast<ProblemKind>(i)).name)});
+  for (std::size_t i = 0; i < kProblemKinds; ++i)
+    page.counter("problems_seen_total", "Times that such a problem was seen, by its kind.",
+                 broker.problems_seen[i],
+                 {"kind", std::string(rule_of(static_cast<ProblemKind>(i)).name)});
+  page.gauge("memory_max_bytes", "The memory limit of the process (memory.max_bytes).",
+             static_cast<double>(broker.memory_max_bytes));
+  page.gauge("memory_pressure",
+             "0: none; 1: the broker does not read from the clients that publish most; 2: new "
+             "clients are refused, too.",
+             static_cast<double>(broker.pressure));
+  page.gauge("held_publishers", "Publishers that are not read from for lack of memory.",
+             static_cast<double>(broker.publishers_held));
+}
+
+void add_followers(MetricsPage& page, const FollowersStats& followers) {
+  page.gauge("followers_connected", "Followers at other sites that are connected.",
+             static_cast<double>(followers.connected));
+  page.gauge("follower_lag_records", "Committed records that a follower at another site lacks.",
+             static_cast<double>(followers.lag_records));
+  page.gauge("follower_lag_bytes", "About their bytes.", static_cast<double>(followers.lag_bytes));
+  page.gauge("follower_lag_seconds", "The age of the oldest of them.",
+             static_cast<double>(followers.lag_ms) * kMs);
+}
+
+}  // namespace
+
+CoreStats core_stats(const NodeStatus& status) {
+  CoreStats stats;
+  stats.leads = status.leads;
+  stats.term = status.term;
+  stats.lsn = status.lsn;
+  stats.store_damaged = !status.store_damage.empty();
+  stats.scrubbed_ms_before = status.scrubbed_ms;
+  stats.disk_stalled_ms = status.disk_stalled_ms;
+  if (!status.pair) return stats;
+  const PairStatus& pair = *status.pair;
+  if (status.leads && !pair.followers_at.empty()) {
+    FollowersStats& followers = stats.followers.emplace();
+    for (const FollowerStatus& one : pair.followers) {
+      followers.connected += one.connected ? 1U : 0U;
+      followers.lag_records = std::max(followers.lag_records, one.lag_records);
+      followers.lag_bytes = std::max(followers.lag_bytes, one.lag_bytes);
+      followers.lag_ms = std::max(followers.lag_ms, one.lag_ms);
+    }
+  }
+  PeerStats& known = stats.peer.emplace();
+  known.connected = pair.peer.connected;
+  known.in_sync = pair.peer.in_sync;
+  known.lag_records = pair.replication.lag_records;
+  if (pair.replication.leading) {
+    known.lag_bytes = pair.replication.leading->lag_bytes;
+    known.lag_ms = pair.replication.leading->lag_ms;
+  }
+  known.heard_ms_before = pair.peer.heard_ms;
+  known.different_settings = pair.peer.different_settings.size();
+  known.would_serve = pair.failover.serves_if_peer_dies;
+  known.standby_ready = pair.failover.verdict.is_standby_fit();
+  known.has_second_path = pair.failover.has_second_path;
+  known.second_path_ms_before = pair.failover.second_path_ms;
+  known.gateway_answers = pair.failover.gateway_answers;
+  if (pair.witness) {
+    known.witness_answers = pair.witness->answers;
+    known.witness_takes_writes = pair.witness->takes_writes;
+    known.witness_ms_before = pair.witness->age_ms;
+  }
+  return stats;
+}
+
+void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
+  const auto each = [&bridges](auto add) {
+    for (const BridgeReport& one : bridges) add(one, Label{"bridge", one.status.name});
+  };
+  each([&](const BridgeReport& one, Label label) {
+    page.gauge("bridge_up", "1 while a bridge is connected to its other site.",
+               one.status.state == BridgeState::connected ? 1 : 0, std::move(label));
+  });
+  each([&](const BridgeReport& one, Label label) {
+    page.gauge("bridge_queued_messages",
+               "Messages that the other site of a bridge has not acknowledged.",
+               static_cast<double>(one.queued), std::move(label));
+  });
+  each([&](const BridgeReport& one, Label label) {
+    page.gauge("bridge_queued_bytes", "Their bytes, without those in flight.",
+               static_cast<double>(one.queued_bytes), std::move(label));
+  });
+  each([&](const BridgeReport& one, Label label) {
+    page.counter("bridge_sent_total", "Messages to the other site of a bridge.",
+                 one.status.counts.sent, std::move(label));
+  });
+  each([&](const BridgeReport& one, Label label) {
+    page.counter("bridge_received_total", "Messages from the other site of a bridge.",
+                 one.status.counts.received, std::move(label));
+  });
+  each([&](const BridgeReport& one, Label label) {
+    page.counter("bridge_repeated_total",
+                 "Of these, messages that had come by another path, or were from here.",
+                 one.repeated, std::move(label));
+  });
+  each([&](const BridgeReport& one, Label label) {
+    page.counter("bridge_refused_total", "Messages that the other site of a bridge has refused.",
+                 one.status.counts.refused, std::move(label));
+  });
+  each([&](const BridgeReport& one, Label label) {
+    page.gauge("bridge_refused_messages",
+               "Refused messages that are kept until an operator sends them again.",
+               static_cast<double>(one.refused_kept), std::move(label));
+  });
+  each([&](const BridgeReport& one, Label label) {
+    page.counter("bridge_sessions_lost_total",
+                 "Sessions of a bridge that the other site has forgotten.",
+                 one.status.sessions_lost, std::move(label));
+  });
+  each([&](const BridgeReport& one, Label label) {
+    page.counter("bridge_dropped_total",
+                 "Messages of a bridge that were dropped: of QoS 0 because the other site was too "
+                 "slow, and those from it that this broker does not take.",
+                 one.status.counts.dropped, std::move(label));
+  });
+  each([&](const BridgeReport& one, Label label) {
+    page.counter("bridge_connects_total", "Connections to the other site of a bridge.",
+                 one.status.connects, std::move(label));
+  });
+}
+
+std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
+  MetricsPage page;
+  add_node(page, node);
+  if (node.core) add_role(page, *node.core);
+  if (node.core) add_store(page, *node.core);
+  if (node.core && node.core->peer) add_peer(page, *node.core->peer);
+  if (node.core && node.core->followers) add_followers(page, *node.core->followers);
+  if (node.core) add_net(page, node.core->net);
+  add_bridges(page, node.bridges);
+  page.histogram("commit_duration_seconds",
+                 "How long answers waited for their record to be committed.", timings.commit_ns,
+                 kNs);
+  page.histogram("fsync_duration_seconds", "How long it took to force the log to the disk.",
+                 timings.fsync_ns, kNs);
+  page.histogram("fsync_records", "Records that were forced to the disk at once.",
+                 timings.group_records, 1);
+  page.histogram("core_long_step_seconds", "CPU time of long steps of the core thread.",
+                 timings.long_step_ns, kNs);
+  if (node.audit_lines) {
+    page.counter("audit_lines_total", "Lines that were written to the audit trail.",
+                 *node.audit_lines);
+    page.counter("audit_lost_total", "Lines of the audit trail that were lost.", node.audit_lost);
+  }
+  if (!node.core || !node.core->broker) return page.text();
+  add_state(page, *node.core->broker);
+  add_messages(page, *node.core->broker);
+  add_events(page, node.core->broker->counters);
+  add_limits(page, *node.core->broker);
+  return page.text();
+}
+
+}  // namespace tandemq

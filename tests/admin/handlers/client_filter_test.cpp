@@ -1,0 +1,65 @@
+#include "admin/handlers/client_filter.hpp"
+
+#include "tests/broker/lab.hpp"
+
+#include <string>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+// The client ids that these arguments of `clients list` choose.
+std::string chosen(Lab& lab, const Json& arguments) {
+  const auto filter = ClientFilter::from(arguments);
+  REQUIRE(filter.has_value());
+  std::string names;
+  SessionCursor cursor;
+  for (const ClientReport& one : list_clients(lab.context(), cursor))
+    if (filter->takes(lab.context(), one, lab.now)) names += one.client_id + " ";
+  return names;
+}
+
+}  // namespace
+
+TEST_CASE("clients are chosen by address, topic, will and silence") {
+  Lab lab;
+  for (const auto& [client_id, address] :
+       {std::pair("a", "192.0.2.1:5"), std::pair("b", "192.0.2.10:5")}) {
+    Origin origin;
+    origin.address = address;
+    lab.open(std::move(origin)).send(v5(client_id));
+  }
+  lab.advance_s(60);
+  Client& talker = lab.join(v5("c"));
+  talker.subscribe("hall/#", 1);
+  CHECK(chosen(lab, Json::object()) == "a b c ");
+  CHECK(chosen(lab, {{"address", "192.0.2.1"}}) == "a ");
+  CHECK(chosen(lab, {{"address", "192.0.2."}}) == "a b ");
+  CHECK(chosen(lab, {{"address", "192.0.2.8/29"}}) == "b ");
+  CHECK_FALSE(ClientFilter::from({{"address", "192.0.2"}}).has_value());
+  CHECK(chosen(lab, {{"topic", "hall/3/temp"}}) == "c ");
+  CHECK(chosen(lab, {{"idle", "30s"}}) == "a b ");
+  CHECK(chosen(lab, {{"user", "x"}}).empty());
+  CHECK_FALSE(ClientFilter::from({{"idle", "soon"}}).has_value());
+  CHECK_FALSE(ClientFilter::from({{"topic", "hall/#"}}).has_value());
+}
+
+TEST_CASE("a client that sends something while the list is made is in it") {
+  Lab lab;
+  Client& busy = lab.join(v5("busy"));
+  const Instant begun = lab.now;
+  lab.advance_ms(1);
+  busy.publish("t", "x");
+  CHECK(ClientFilter().takes(lab.context(), *inspect_client(lab.context(), "busy"), begun));
+}
+
+TEST_CASE("the largest rows are kept, and the largest is first") {
+  TopRows rows("queued", 3);
+  for (int i = 0; i < 5'000; ++i) rows.add(Json{{"queued", i * 7 % 5'000}});
+  const std::vector<Json> top = rows.take();
+  REQUIRE(top.size() == 3);
+  CHECK(top[0]["queued"] == 4'999);
+  CHECK(top[2]["queued"] == 4'997);
+}
+
+}  // namespace tandemq

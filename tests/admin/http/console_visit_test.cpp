@@ -1,0 +1,352 @@
+// The web console of the HTTP server over loopback, with and without TLS.
+#include "admin/http/console_visit.hpp"
+
+#include "admin/http/console_files.hpp"
+#include "admin/http/http_loop.hpp"
+#include "admin/http/http_server.hpp"
+#include "cli/setup/pair_certificate.hpp"
+
+#include <chrono>
+#include <future>
+#include <latch>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include <doctest/doctest.h>
+#include <httplib.h>
+#include <openssl/bio.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+
+using namespace tandemq;
+
+namespace {
+
+constexpr const char* kJsonBody = "application/json";
+const httplib::Headers kBrowser = {{"Accept", "text/html,*/*;q=0.8"}};
+const httplib::Headers kOperator = {{"Authorization", "Bearer operator"}};
+const httplib::Headers kViewer = {{"Authorization", "Bearer viewer"}};
+
+// Every command, answering with what it was asked.
+CommandHandlers console_echoes() {
+  CommandHandlers handlers;
+  for (const Command& command : commands()) {
+    const std::string name(command.name);
+    if (command.answer == Command::Answer::record) {
+      handlers.records[name] = [](const Json& arguments) -> Result<Json> { return arguments; };
+    } else {
+      handlers.rows[name] = [](const Json& arguments) -> Result<RowSource> {
+        return RowSource([arguments](std::vector<Json>& rows) {
+          rows = {arguments};
+          return false;
+        });
+      };
+    }
+  }
+  return handlers;
+}
+
+// The codes and the tokens are "operator" and "viewer".
+ConsoleCallbacks::Answer enter(const std::string& word, const std::string&) {
+  if (word == "operator" || word == "viewer")
+    return ConsoleSession{word, "root", word == "operator", 1'796'000'000'000};
+  const auto why = word == "guess" ? ConsoleRefusal::Why::paused : ConsoleRefusal::Why::denied;
+  return tl::unexpected(ConsoleRefusal{why, "No."});
+}
+
+std::shared_ptr<SSL_CTX> test_context() {
+  const auto made = make_pair_certificate(make_pair_ca().value(), {"localhost"});
+  REQUIRE(made);
+  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
+  const auto read = [](const std::string& pem, const auto& use) {
+    const std::unique_ptr<BIO, decltype(&BIO_free)> bio(
+        BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
+    use(bio.get());
+  };
+  read(made->certificate, [&](BIO* bio) {
+    X509* const one = PEM_read_bio_X509(bio, nullptr, nullptr, nullptr);
+    REQUIRE(SSL_CTX_use_certificate(context.get(), one) == 1);
+    X509_free(one);
+  });
+  read(made->key, [&](BIO* bio) {
+    EVP_PKEY* const one = PEM_read_bio_PrivateKey(bio, nullptr, nullptr, nullptr);
+    REQUIRE(SSL_CTX_use_PrivateKey(context.get(), one) == 1);
+    EVP_PKEY_free(one);
+  });
+  return context;
+}
+
+class ConsoleServed {
+ public:
+  explicit ConsoleServed(CommandHandlers handlers = console_echoes(),
+                         const std::string& host = "127.0.0.1",
+                         std::shared_ptr<SSL_CTX> tls = nullptr)
+      : server({host + ":0", std::chrono::seconds(60), "", std::move(tls)}) {
+    REQUIRE(server.open().has_value());
+    HttpServer::Callbacks callbacks{[] { return std::string("tandemq_term 7\n"); },
+                                    [] { return Json::object(); },
+                                    [] {
+                                      return HealthReport{true, true, true, "primary", "It is."};
+                                    }};
+    callbacks.console = {enter, enter};
+    callbacks.commands = std::move(handlers);
+    callbacks.report = [this](AdminCall&& call) {
+      const std::lock_guard lock(mutex_);
+      calls_.push_back(std::move(call));
+    };
+    server.start(std::move(callbacks));
+  }
+  ~ConsoleServed() { server.stop(); }  // Before `calls_` goes, to which its threads write.
+  [[nodiscard]] httplib::Client client() const {
+    httplib::Client one("127.0.0.1", server.port());
+    one.set_read_timeout(std::chrono::seconds(60));
+    return one;
+  }
+  [[nodiscard]] httplib::Response get(const char* path, const httplib::Headers& headers) const {
+    const auto answer = client().Get(path, headers);
+    REQUIRE(answer);
+    return *answer;
+  }
+  [[nodiscard]] httplib::Response post(const char* path, const httplib::Headers& headers,
+                                       const std::string& body) const {
+    const auto answer = client().Post(path, headers, body, kJsonBody);
+    REQUIRE(answer);
+    return *answer;
+  }
+  std::vector<AdminCall> calls() {
+    server.stop();
+    return calls_;
+  }
+
+  HttpServer server;
+
+ private:
+  std::mutex mutex_;
+  std::vector<AdminCall> calls_;
+};
+
+std::string code_of(const httplib::Response& response) {
+  const auto body = parse_json(response.body);
+  REQUIRE(body);
+  CHECK_FALSE(text_of(part_of(*body, "error"), "text").empty());
+  return text_of(part_of(*body, "error"), "code");
+}
+
+}  // namespace
+
+TEST_CASE("a browser gets the page and its files, others the text") {
+  const ConsoleServed served;
+  const auto page = served.get("/", kBrowser);
+  CHECK(page.status == 200);
+  CHECK(page.get_header_value("Content-Type") == "text/html; charset=utf-8");
+  CHECK(page.get_header_value("Content-Security-Policy").starts_with("default-src 'none'; "));
+  CHECK(page.get_header_value("X-Content-Type-Options") == "nosniff");
+  CHECK(page.body == find_console_file("/")->bytes);
+  CHECK(served.get("/", {}).body.starts_with("tandemq: /metrics "));
+  for (const char* path : {"/console/app.js", "/console/style.css"}) {
+    const auto file = served.get(path, {});
+    CHECK(file.status == 200);
+    CHECK(file.body == find_console_file(path)->bytes);
+    CHECK(served.get(path, {{"If-None-Match", file.get_header_value("ETag")}}).status == 304);
+  }
+  CHECK(served.get("/console/secret", {}).status == 404);
+}
+
+TEST_CASE("the commands are listed with what a page needs to show them") {
+  const ConsoleServed served;
+  const auto list = parse_json(served.get("/v1/commands", {}).body);
+  REQUIRE(list);
+  CHECK(list->size() > 30);
+  bool has_status = false;
+  for (const Json& command : *list) {
+    const Command* const known = find_command(text_of(command, "name"));
+    REQUIRE(known != nullptr);
+    CHECK(is_for_broker(*known));
+    CHECK(known->effect != Command::Effect::admits);
+    CHECK_FALSE((command["changes"].get<bool>() && command["viewer"].get<bool>()));
+    CHECK(command["columns"].size() == known->columns.size());
+    has_status = has_status || known->name == "status";
+  }
+  CHECK(has_status);
+}
+
+TEST_CASE("an operator may run all commands, a viewer those that only look") {
+  ConsoleServed served;
+  CHECK(served.post("/v1/clients/kick", kOperator, R"({"client":"a"})").body ==
+        "{\"client\":\"a\"}\n");
+  CHECK(served.client().Post("/v1/status", kViewer, "", kJsonBody)->status == 200);
+  for (const char* path : {"/v1/clients/kick", "/v1/queue/peek", "/v1/retained/get"})
+    CHECK(code_of(served.post(path, kViewer, R"({"client":"a"})")) == "not_allowed");
+  CHECK(code_of(served.post("/v1/console", kOperator, "{}")) == "not_allowed");
+  const std::vector<AdminCall> calls = served.calls();
+  REQUIRE(calls.size() == 6);
+  CHECK(calls[0].command == "clients kick");
+  CHECK(calls[0].user == "root");
+  CHECK(calls[0].console.starts_with("127.0.0.1:"));
+  CHECK(calls[0].error.empty());
+  CHECK_FALSE(calls[2].error.empty());
+}
+
+TEST_CASE("without a token there is no answer, and each error has its code") {
+  const ConsoleServed served;
+  const httplib::Headers old = {{"Authorization", "Bearer old"}};
+  const httplib::Headers guess = {{"Authorization", "Bearer guess"}};
+  CHECK(code_of(served.post("/v1/status", {}, "{}")) == "no_session");
+  CHECK(served.post("/v1/status", old, "{}").status == 401);
+  CHECK(served.post("/v1/status", guess, "{}").status == 429);
+  CHECK(code_of(served.post("/v1/clients/dance", kOperator, "{}")) == "not_found");
+  CHECK(code_of(served.post("/v1/clients/kick", kOperator, "{}")) == "wrong_request");
+  CHECK(code_of(served.get("/v1/status", kOperator)) == "wrong_method");
+}
+
+TEST_CASE("a code becomes a session") {
+  const ConsoleServed served;
+  const auto session = parse_json(served.post("/v1/login", {}, R"({"code":"viewer"})").body);
+  REQUIRE(session);
+  CHECK(json_text(*session) ==
+        R"({"token":"viewer","role":"viewer","user":"root","ends_at":1796000000000})");
+  CHECK(served.post("/v1/login", {}, R"({"code":"used"})").status == 401);
+  CHECK(served.post("/v1/login", {}, "{}").status == 400);
+}
+
+TEST_CASE("beyond loopback the console needs TLS, and machines do not") {
+  const ConsoleServed served(console_echoes(), "0.0.0.0");
+  CHECK(served.get("/metrics", {}).status == 200);
+  CHECK(served.get("/health/live", {}).status == 200);
+  CHECK(served.get("/", {}).status == 200);
+  CHECK(code_of(served.get("/", kBrowser)) == "not_allowed");
+  CHECK(served.post("/v1/status", kOperator, "{}").status == 403);
+  CHECK(served.post("/v1/login", {}, R"({"code":"viewer"})").status == 403);
+}
+
+TEST_CASE("one port speaks TLS with browsers, and HTTP with machines") {
+  const ConsoleServed served(console_echoes(), "0.0.0.0", test_context());
+  httplib::SSLClient secure("127.0.0.1", served.server.port());
+  secure.enable_server_certificate_verification(false);
+  CHECK(secure.Get("/metrics")->body == "tandemq_term 7\n");
+  CHECK(secure.Get("/", kBrowser)->body == find_console_file("/")->bytes);
+  const std::string large(300'000, 'x');  // More than a record of TLS.
+  const auto echo = secure.Post("/v1/publish", kOperator,
+                                R"({"topic":"t","payload":")" + large + "\"}", kJsonBody);
+  REQUIRE(echo);
+  CHECK(echo->body.size() > large.size());
+  CHECK(served.get("/metrics", {}).status == 200);
+  const auto moved = served.get("/", kBrowser);
+  CHECK(moved.status == 308);
+  CHECK(moved.get_header_value("Location").starts_with("https://127.0.0.1:"));
+}
+
+TEST_CASE("a stream lasts until its reader goes, and then its source is destroyed") {
+  std::promise<void> destroyed;
+  CommandHandlers handlers = console_echoes();
+  handlers.rows["subscribe"] = [&](const Json&) -> Result<RowSource> {
+    const auto guard = std::shared_ptr<void>(nullptr, [&](void*) { destroyed.set_value(); });
+    return RowSource([guard](std::vector<Json>& rows) {
+      rows.push_back(Json{{"n", 1}});
+      return true;
+    });
+  };
+  const ConsoleServed served(std::move(handlers), "127.0.0.1", test_context());
+  httplib::SSLClient reader("127.0.0.1", served.server.port());
+  reader.enable_server_certificate_verification(false);
+  httplib::Request request;
+  request.method = "POST";
+  request.path = "/v1/subscribe";
+  request.headers = kOperator;
+  request.body = R"({"filter":["#"]})";
+  std::size_t bytes = 0;
+  request.content_receiver = [&](const char*, std::size_t size, std::uint64_t, std::uint64_t) {
+    bytes += size;
+    return bytes < 1'000;
+  };
+  reader.send(request);
+  CHECK(bytes >= 1'000);
+  reader.stop();
+  CHECK(destroyed.get_future().wait_for(std::chrono::seconds(30)) == std::future_status::ready);
+}
+
+TEST_CASE("a valid login is refused unread if it is too long, or claims to be encoded") {
+  ConsoleServed served;
+  const std::string login = R"({"code":"viewer"})";
+  const std::string longest = login + std::string(kSmallBodyMax - login.size(), ' ');
+  CHECK(served.post("/v1/login", {}, longest + " ").status == 413);
+  CHECK(served.post("/v1/login", {{"Content-Encoding", "gzip"}}, login).status == 415);
+  CHECK(served.post("/v1/login", {{"Transfer-Encoding", "chunked"}}, login).status == 411);
+  CHECK(served.post("/v1/login", {}, R"({"code":7})").status == 400);
+  CHECK(served.post("/v1/login", {}, longest).status == 200);
+  CHECK(served.calls().size() == 1);
+}
+
+TEST_CASE("a viewer may send less than an operator") {
+  const ConsoleServed served;
+  const std::string padded = "{}" + std::string(20'000, ' ');
+  CHECK(served.post("/v1/status", kViewer, padded).status == 413);
+  CHECK(served.post("/v1/status", kOperator, padded).status == 200);
+}
+
+TEST_CASE("refused logins take few lines of the audit trail, and a valid one always has its line") {
+  ConsoleServed served;
+  for (int i = 0; i < 40; ++i)
+    CHECK(served.post("/v1/login", {}, R"({"code":"wrong"})").status == 401);
+  CHECK(served.post("/v1/login", {}, R"({"code":"viewer"})").status == 200);
+  const std::vector<AdminCall> calls = served.calls();
+  REQUIRE(calls.size() > ConsoleLimits::kAuditLinesPerMinute);
+  CHECK(calls.size() < 40);
+  CHECK(calls.front().count == 1);
+  CHECK(calls.back().error.empty());
+}
+
+TEST_CASE("a viewer with all its streams open locks out neither an operator nor a machine") {
+  std::latch open(ConsoleLimits::kPerSession);
+  std::latch released(1);
+  CommandHandlers handlers = console_echoes();
+  handlers.rows["watch"] = [&](const Json&) -> Result<RowSource> {
+    return RowSource([&](std::vector<Json>&) {
+      open.count_down();
+      released.wait();
+      return false;
+    });
+  };
+  const ConsoleServed served(std::move(handlers));
+  std::vector<std::thread> tabs;
+  for (std::size_t i = 0; i < ConsoleLimits::kPerSession; ++i)
+    tabs.emplace_back([&] { CHECK(served.post("/v1/watch", kViewer, "{}").status == 200); });
+  open.wait();
+  CHECK(code_of(served.post("/v1/clients/list", kViewer, "{}")) == "busy");
+  CHECK(served.post("/v1/clients/list", kOperator, "{}").status == 200);
+  CHECK(served.get("/health/live", {}).status == 200);
+  released.count_down();
+  for (std::thread& one : tabs) one.join();
+}
+
+TEST_CASE("machines do not wait while all workers of the console check logins") {
+  std::latch waiting(HttpLoop::kWorkersPerQueue);
+  std::latch released(1);
+  HttpServer server({"127.0.0.1:0"});
+  REQUIRE(server.open().has_value());
+  HttpServer::Callbacks callbacks{[] { return std::string("tandemq_term 7\n"); }, nullptr, nullptr};
+  callbacks.console = {[&](const std::string& code, const std::string& address) {
+                         waiting.count_down();
+                         released.wait();
+                         return enter(code, address);
+                       },
+                       enter};
+  callbacks.commands = console_echoes();
+  server.start(std::move(callbacks));
+  const auto client = [&] {
+    httplib::Client one("127.0.0.1", server.port());
+    one.set_read_timeout(std::chrono::seconds(60));
+    return one;
+  };
+  std::vector<std::thread> browsers;
+  for (std::size_t i = 0; i < HttpLoop::kWorkersPerQueue; ++i)
+    browsers.emplace_back(
+        [&] { CHECK(client().Post("/v1/login", R"({"code":"viewer"})", kJsonBody)); });
+  waiting.wait();
+  CHECK(client().Get("/metrics"));
+  released.count_down();
+  for (std::thread& one : browsers) one.join();
+}

@@ -1,0 +1,130 @@
+#include "admin/monitoring/health.hpp"
+
+#include <string>
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+NodeStatus standby(std::string_view phase, bool in_sync, const std::string& blocker = "") {
+  NodeStatus status;
+  PairStatus& pair = status.pair.emplace();
+  pair.replication.phase = phase;
+  pair.failover.verdict = failover::verdict_of(
+      {false, phase == "following", in_sync, FailoverPolicy::manual, blocker, ""});
+  return status;
+}
+
+NodeStatus alone() {
+  NodeStatus status;
+  status.leads = true;
+  return status;
+}
+
+NodeStatus primary(bool connected, bool in_sync) {
+  NodeStatus status = alone();
+  PairStatus& pair = status.pair.emplace();
+  pair.failover.verdict =
+      failover::verdict_of({true, connected, in_sync, FailoverPolicy::heartbeat, "", ""});
+  return status;
+}
+
+}  // namespace
+
+TEST_CASE("a node whose disk is stalled is live, but neither ready nor the primary") {
+  for (NodeStatus status : {alone(), primary(true, true), standby("following", true)}) {
+    status.disk_stalled_ms = 2'000;
+    const HealthReport health = health_of(status, false);
+    CHECK(health.live);
+    CHECK_FALSE(health.ready);
+    CHECK_FALSE(health.primary);
+  }
+}
+
+TEST_CASE("no node is ready while two sites lead, but a primary keeps its clients") {
+  for (NodeStatus status : {primary(true, true), standby("following", true)}) {
+    status.pair->other_site = "far";
+    const HealthReport health = health_of(status, false);
+    CHECK_FALSE(health.ready);
+    CHECK(health.primary == status.leads);
+    CHECK(health.why.starts_with("Two sites lead"));
+  }
+}
+
+TEST_CASE("a node that leads is ready, with its standby or without") {
+  for (const NodeStatus& status : {alone(), primary(false, false), primary(true, true)}) {
+    const HealthReport health = health_of(status, false);
+    CHECK(health.live);
+    CHECK(health.ready);
+    CHECK(health.primary);
+    CHECK(health.role == "primary");
+  }
+  CHECK(health_of(alone(), false).why == "It serves the clients; it has no peer.");
+  CHECK(health_of(primary(true, true), false).why ==
+        "It serves the clients, its standby is in sync.");
+  CHECK(health_of(primary(true, false), false)
+            .why.starts_with(
+                "It serves the clients, its standby could not take over: it is not in sync yet."));
+  CHECK(health_of(primary(false, false), false)
+            .why.starts_with(
+                "It serves the clients, its standby could not take over: it is not connected."));
+}
+
+TEST_CASE("a primary that is short of memory is ready, and says so") {
+  NodeStatus status = primary(true, true);
+  status.memory_pressure = "none";
+  CHECK(health_of(status, false).why == "It serves the clients, its standby is in sync.");
+  status.memory_pressure = "publishers";
+  CHECK(health_of(status, false).ready);
+  CHECK(health_of(status, false).why ==
+        "It serves the clients, its standby is in sync. Memory is short: the broker does not read "
+        "from the clients that publish most.");
+  status.memory_pressure = "connections";
+  CHECK(health_of(status, false).why.ends_with("Memory is short: new clients are refused."));
+}
+
+TEST_CASE("a standby is ready when it follows and is in sync, and never primary") {
+  struct Row {
+    NodeStatus status;
+    bool ready;
+    const char* why;
+  };
+  const Row rows[] = {
+      {standby("following", true), true, "It follows the primary and is in sync."},
+      {standby("following", false), false, "It could not take over: it is not in sync yet."},
+      {standby("no connection", true), false, "It could not take over: it has no connection"},
+      {standby("nobody leads", true), false,
+       "Neither node leads: see 'tandemqctl status' on both."},
+      {standby("following", true, "port 1883 is in use. Free it"), false,
+       "It could not take over: port 1883 is in use. Free it."}};
+  for (const Row& row : rows) {
+    const HealthReport health = health_of(row.status, false);
+    CHECK(health.live);
+    CHECK(health.ready == row.ready);
+    CHECK_FALSE(health.primary);
+    CHECK(health.role == "standby");
+    CHECK(health.why.starts_with(row.why));
+  }
+}
+
+TEST_CASE("a node that stops is alive and nothing else") {
+  for (const NodeStatus& status : {primary(true, true), standby("following", true)}) {
+    const HealthReport health = health_of(status, true);
+    CHECK(health.live);
+    CHECK_FALSE(health.ready);
+    CHECK_FALSE(health.primary);
+    CHECK(health.why == "It is stopping.");
+  }
+}
+
+TEST_CASE("a core that does not answer is not alive") {
+  const HealthReport health = health_of(failure("The broker does not answer."), false);
+  CHECK_FALSE(health.live);
+  CHECK_FALSE(health.ready);
+  CHECK_FALSE(health.primary);
+  CHECK(health.role == "unknown");
+  CHECK(health.why == "The broker does not answer.");
+}
+
+}  // namespace tandemq
