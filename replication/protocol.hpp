@@ -247,7 +247,7 @@ struct BridgeTrials {
 // The last results of `doctor` on the machine of the sender, for the console. In no log and no
 // State.
 struct DoctorFindings {
-  std::string findings;  // See control/findings.hpp; empty: none.
+  std::string findings;  // See admin/monitoring/findings.hpp; empty: none.
 
   bool operator==(const DoctorFindings&) const = default;
 };

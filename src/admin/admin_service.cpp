@@ -1,5 +1,6 @@
 #include "admin/admin_service.hpp"
 
+#include "admin/forwarding.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/http/socket_group.hpp"
 #include "admin/monitoring/health.hpp"
@@ -38,7 +39,7 @@ AdminService::AdminService(Parts parts, Callbacks callbacks)
 
 AdminService::~AdminService() {
   // The handlers of forwarded commands use this object.
-  if (parts_.pair != nullptr) parts_.pair->requests().forwarded().stop();
+  if (parts_.pair != nullptr) parts_.pair->forwarded().stop();
 }
 
 Result<void> AdminService::open() {
@@ -59,8 +60,8 @@ Result<void> AdminService::start() {
     };
   }
   if (parts_.pair != nullptr) {
-    parts_.pair->requests().forwarded().start(handlers, report_call);
-    handlers.forwarding = parts_.pair->requests().forwarding();
+    parts_.pair->forwarded().start(forwarded_command_handler(handlers, report_call));
+    handlers.forwarding = forwarding_through(parts_.pair->forwarder());
   }
   if (config_.admin_socket.empty()) return {};
   start_http(handlers, report_call);

@@ -69,7 +69,7 @@ SessionReport report_session(const Session& session) {
   return report;
 }
 
-// Includes the filters, because the caller may search them (control/client_filter.hpp).
+// Includes the filters, because the caller may search them (admin/handlers/client_filter.hpp).
 std::size_t weight_of_session(const Session& session, std::size_t more_bytes) {
   constexpr std::size_t kBytesPerFilter = 64;
   constexpr std::size_t kSearchSpeed = 8;  // Times faster than a copy.

@@ -1,5 +1,6 @@
 #include "node/config_service.hpp"
 
+#include "admin/forwarding.hpp"
 #include "admin/handlers/ask.hpp"
 #include "broker/operate.hpp"
 #include "config/reload.hpp"
@@ -20,8 +21,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kVersionPoll{100};
 constexpr std::int64_t kRebuildAfter_ms = 5'000;
-constexpr int kForwardGlances = 300;  // The forwarder gives up before that.
-constexpr int kFlushGlances = 200;    // Longer than the usual replication.timeout_ms.
+constexpr int kFlushGlances = 200;  // Longer than the usual replication.timeout_ms.
 constexpr const char* kRoleChanged = "The role of this node is changing. Try again in a moment.";
 // Beside admin.socket. While it exists, tandemq-pull.path runs `tandemqctl config pull`.
 constexpr const char* kPullRequest = "/config-outdated";
@@ -273,7 +273,7 @@ Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigPro
   });
 }
 
-// Only the core thread may call callbacks_: their objects end before this worker does.
+// Only the core thread may call these callbacks: their objects end before this worker does.
 Result<void> ConfigService::record_block(const ConfigPut& block) {
   const auto promise = std::make_shared<std::promise<Result<void>>>();
   const auto refuse = [promise] { promise->set_value(failure(kRoleChanged)); };
@@ -291,15 +291,13 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
                                                               const std::vector<ItemEdit>& edits) {
   Json arguments{{"author", "reload on " + view.in_force.settings.config.node_id}};
   put_payload(arguments, "payload", encode_edits(edits));
-  const auto promise = std::make_shared<std::promise<Result<Json>>>();
-  asio::post(parts_.io, [this, promise, arguments = std::move(arguments)]() mutable {
-    callbacks_.forward("config commit", std::move(arguments),
-                       [promise](Result<Json> rows) { promise->set_value(std::move(rows)); });
-  });
-  const auto rows = await(parts_.io, promise->get_future(), kForwardGlances);
+  CommandForwarder* const forwarder = callbacks_.forwarder();
+  const Result<Rows> rows = forwarder != nullptr
+                                ? forward_for_all_rows(*forwarder, "config commit", arguments)
+                                : failure("This node does not lead.");
   if (!rows)
     return failure("Only the primary changes " + edits.front().name + ". " + rows.error().text);
-  if (!rows->is_array() || rows->empty()) return failure("The primary's answer is empty.");
+  if (rows->empty()) return failure("The primary's answer is empty.");
   return Outcome{{text_of(rows->back(), "change")},
                  rows->back().value("version", std::uint64_t{0})};
 }

@@ -12,6 +12,7 @@
 #include "base/json.hpp"
 #include "core/runner.hpp"
 #include "node/configuration.hpp"
+#include "pair/command_forwarder.hpp"
 
 #include <functional>
 #include <memory>
@@ -49,7 +50,7 @@ class ConfigService {
     std::function<bool()> switches_over;   // Only on a primary. Meanwhile the log must not grow.
     std::function<bool()> has_caught_up;   // Whether a standby can judge edits by its own log.
     std::function<std::string()> holders;  // Which nodes have a committed version: " on a and b".
-    std::function<void(const std::string& command, Json arguments, Done<Json>)> forward;
+    std::function<CommandForwarder*()> forwarder;  // Null: there is no peer. Any thread.
   };
 
   ConfigService(Parts parts, Callbacks callbacks);

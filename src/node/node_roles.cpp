@@ -93,10 +93,7 @@ ConfigService::Callbacks Node::config_callbacks() {
     return " on " + config_.node_id +
            (peer.in_sync ? " and " + peer.node : "; the other node gets it when it is back");
   };
-  callbacks.forward = [this](const std::string& command, Json arguments, auto done) {
-    if (!pair_) return done(failure("This node does not lead."));
-    pair_->forward(command, std::move(arguments), AdminCall(), std::move(done));
-  };
+  callbacks.forwarder = [this] { return pair_ ? &pair_->forwarder() : nullptr; };
   return callbacks;
 }
 

@@ -1,11 +1,8 @@
 #include "pair/command_forwarder.hpp"
 
-#include "admin/commands/command.hpp"
-#include "os/thread_name.hpp"
-
 #include <chrono>
+#include <string>
 #include <utility>
-#include <vector>
 
 #include <asio/post.hpp>
 
@@ -15,22 +12,12 @@ namespace {
 // Without a frame for the command. 'verify' takes up to 25 s, and tandemqctl waits for 30 s.
 constexpr std::chrono::seconds kForwardTimeout{28};
 constexpr std::chrono::milliseconds kForwardPoll{100};
-constexpr std::size_t kOwnForwardsMax = 4;  // At once; further ones wait.
 constexpr const char* kLinkLost = "The link to the primary was lost before the command ended.";
 
 tl::unexpected<Error> unknown_outcome(const std::string& cause) {
   return failure(cause +
                  " If the command changes something, its outcome is unknown: check before "
                  "you repeat it.");
-}
-
-PartedText request_of(std::string_view command, const Json& arguments, const AdminCall& caller) {
-  Json head{{"command", command}, {"user", caller.user}, {"console", caller.console}};
-  if (caller.peer) {
-    head["uid"] = caller.peer->uid;
-    head["pid"] = caller.peer->pid;
-  }
-  return split_into_parts(json_text(head) + "\n" + json_text(arguments));
 }
 
 Result<Json> parse_page(const Result<PartedText>& parts) {
@@ -44,76 +31,7 @@ Result<Json> parse_page(const Result<PartedText>& parts) {
 
 }  // namespace
 
-// Ends the command on both nodes when its last reader is gone.
-class CommandForwarder::Stream {
- public:
-  explicit Stream(CommandForwarder& forwarder)
-      : forwarder_(forwarder), number_(++forwarder.last_number_) {}
-  ~Stream() { forwarder_.cancel(number_); }
-  Stream(const Stream&) = delete;
-  Stream& operator=(const Stream&) = delete;
-
-  Result<Json> fetch(PartedText request = {}) {
-    return forwarder_.fetch(number_, std::move(request));
-  }
-
- private:
-  CommandForwarder& forwarder_;
-  const std::uint64_t number_;
-};
-
-CommandForwarder::CommandForwarder(asio::io_context& core, bool is_follower)
-    : core_(core),
-      is_follower_(is_follower),
-      workers_(kOwnForwardsMax, [] { name_thread("forwarding"); }) {}
-
 // ---------------------------------------------------------------- the threads that wait
-
-CommandForwarding CommandForwarder::forwarding() {
-  return {[this] { return !leads_ && !is_follower_; },
-          [this](std::string_view command, const Json& arguments, const AdminCall& caller) {
-            return ask_record(command, arguments, caller);
-          },
-          [this](std::string_view command, const Json& arguments, const AdminCall& caller) {
-            return ask_rows(command, arguments, caller);
-          }};
-}
-
-Result<Json> CommandForwarder::ask_record(std::string_view command, const Json& arguments,
-                                          const AdminCall& caller) {
-  Result<Json> page = Stream(*this).fetch(request_of(command, arguments, caller));
-  if (!page) return page;
-  return std::move((*page)["record"]);
-}
-
-Result<RowSource> CommandForwarder::ask_rows(std::string_view command, const Json& arguments,
-                                             const AdminCall& caller) {
-  const auto stream = std::make_shared<Stream>(*this);
-  if (const auto begun = stream->fetch(request_of(command, arguments, caller)); !begun)
-    return tl::unexpected(begun.error());
-  return RowSource([stream](std::vector<Json>& rows) {
-    Result<Json> page = stream->fetch();
-    if (!page) {
-      rows.push_back(Json{{"error", page.error().text}});
-      return false;
-    }
-    for (Json& row : (*page)["rows"]) rows.push_back(std::move(row));
-    return (*page)["more"] == true;
-  });
-}
-
-Result<Json> CommandForwarder::ask_all(const std::string& command, const Json& arguments,
-                                       const AdminCall& caller) {
-  const Command* const known = find_command(command);
-  if (known == nullptr || known->answer == Command::Answer::record)
-    return ask_record(command, arguments, caller);
-  const Result<RowSource> source = ask_rows(command, arguments, caller);
-  if (!source) return tl::unexpected(source.error());
-  std::vector<Json> rows;
-  for (bool more = true; more;) more = (*source)(rows);
-  if (!rows.empty() && rows.back().contains("error")) return failure(text_of(rows.back(), "error"));
-  return Json(std::move(rows));
-}
 
 Result<Json> CommandForwarder::fetch(std::uint64_t number, PartedText request) {
   using Clock = std::chrono::steady_clock;
@@ -144,17 +62,6 @@ void CommandForwarder::cancel(std::uint64_t number) {
 }
 
 // ---------------------------------------------------------------- the core thread
-
-void CommandForwarder::forward(std::string command, Json arguments, AdminCall caller, Done done) {
-  const auto shared = std::make_shared<Json>(std::move(arguments));
-  const auto answer = [this, done = std::move(done)](Result<Json> result) {
-    asio::post(core_, [done, result = std::move(result)]() mutable { done(std::move(result)); });
-  };
-  if (!workers_.run([this, command = std::move(command), shared, caller, answer] {
-        answer(ask_all(command, *shared, caller));
-      }))
-    answer(failure("The command was not run: this node cannot start a thread."));
-}
 
 Result<void> CommandForwarder::check_link() const {
   if (leads_) return failure("This node has just become the primary. Run the command again.");

@@ -1,23 +1,21 @@
-// CommandForwarder: the standby's end of forwarded commands. It sends a command with its caller to
-// the primary, and fetches the answer page by page, so a slow reader slows only its own command.
+// CommandForwarder: the standby's end of the transport for forwarded commands. It sends a request
+// to the primary, and fetches the response page by page, so a slow reader slows only its own
+// command. A page is a JSON object; admin/forwarding.hpp gives requests and pages their meaning.
 // The core thread only passes parts on: the thread of the caller writes and parses the JSON.
 // replication/README.md describes the messages. Owned by PairService.
 #pragma once
 
-#include "admin/commands/admin_call.hpp"
-#include "admin/commands/command_handlers.hpp"
+#include "base/json.hpp"
 #include "base/result.hpp"
-#include "os/worker_pool.hpp"
 #include "pair/command_parts.hpp"
 #include "replication/peer_link.hpp"
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <future>
 #include <map>
 #include <memory>
-#include <string>
+#include <utility>
 
 #include <asio/io_context.hpp>
 
@@ -25,25 +23,40 @@ namespace tandemq {
 
 class CommandForwarder {
  public:
-  using Done = std::function<void(Result<Json>)>;
+  // One forwarded command. The destructor ends it on both nodes. Any thread but the core's.
+  class Stream {
+   public:
+    explicit Stream(CommandForwarder& forwarder)
+        : forwarder_(forwarder), number_(++forwarder.last_number_) {}
+    ~Stream() { forwarder_.cancel(number_); }
+    Stream(const Stream&) = delete;
+    Stream& operator=(const Stream&) = delete;
+
+    // Sends the request, or asks for the next page if `request` has no parts, and waits for the
+    // page. Fails if the page has an "error", the link is lost, or the primary stays silent.
+    Result<Json> fetch(PartedText request = {}) {
+      return forwarder_.fetch(number_, std::move(request));
+    }
+
+   private:
+    CommandForwarder& forwarder_;
+    const std::uint64_t number_;
+  };
 
   // `is_follower`: this node is a follower at another site, which forwards nothing.
-  CommandForwarder(asio::io_context& core, bool is_follower);
+  CommandForwarder(asio::io_context& core, bool is_follower)
+      : core_(core), is_follower_(is_follower) {}
 
-  // For the servers of commands. Their threads wait in these functions.
-  [[nodiscard]] CommandForwarding forwarding();
+  // Returns whether this node is a standby, which forwards commands. Any thread.
+  [[nodiscard]] bool is_active() const { return !leads_ && !is_follower_; }
 
   // ---- Core thread.
-  // Runs a command of the table on the primary, and calls `done` later on the core thread, unless
-  // this run of the node ends first. The answer is the record, or the rows as an array.
-  void forward(std::string command, Json arguments, AdminCall caller, Done done);
   // Sees each frame from the primary. True: the frame was for this object alone.
   bool take(Frame& frame, const std::shared_ptr<PeerLink>& link);
   void disconnect();  // Fails the commands under way.
   void retire();      // This node leads.
 
  private:
-  class Stream;
   // A thread that waits for a page.
   struct Waiter {
     std::promise<Result<PartedText>> page;
@@ -51,11 +64,6 @@ class CommandForwarder {
   };
 
   // ---- Any thread but the core's.
-  Result<Json> ask_record(std::string_view command, const Json& arguments, const AdminCall& caller);
-  Result<RowSource> ask_rows(std::string_view command, const Json& arguments,
-                             const AdminCall& caller);
-  Result<Json> ask_all(const std::string& command, const Json& arguments, const AdminCall& caller);
-  // Sends the request, or asks for the next page if `request` has no parts.
   Result<Json> fetch(std::uint64_t number, PartedText request);
   void cancel(std::uint64_t number);
 
@@ -72,7 +80,6 @@ class CommandForwarder {
   CommandParts parts_;
   // The commands under way on this link. Null: no page is awaited at the moment.
   std::map<std::uint64_t, std::shared_ptr<Waiter>> calls_;
-  WorkerPool workers_;  // For forward(). The last member, because its threads use the others.
 };
 
 }  // namespace tandemq

@@ -1,13 +1,9 @@
 #include "pair/forwarded_commands.hpp"
 
-#include "admin/commands/command.hpp"
-#include "base/excerpt.hpp"
 #include "os/thread_name.hpp"
 
-#include <algorithm>
 #include <exception>
 #include <utility>
-#include <vector>
 
 #include <asio/post.hpp>
 
@@ -21,30 +17,10 @@ Json error_page(const std::string& why) {
   return Json{{"error", why}};
 }
 
-void name_caller(const Json& head, AdminCall& call) {
-  call.command = excerpt(text_of(head, "command"));
-  call.user = excerpt(text_of(head, "user"));
-  call.console = excerpt(text_of(head, "console"));
-  if (head.contains("uid"))
-    call.peer = SocketPeer{head.value("uid", std::uint32_t{0}), head.value("pid", 0)};
-}
-
-// The standby has checked the rights of the caller. This does not rely on its version of the table.
-Result<const Command*> find_forwarded(const AdminCall& call) {
-  const Command* const command = find_command(call.command);
-  if (command == nullptr || !is_for_primary(*command))
-    return failure("The primary does not take '" + call.command +
-                   "' from its standby. Do both nodes have the same version?");
-  if (!call.console.empty() && command->effect == Command::Effect::admits)
-    return failure("Run 'tandemqctl " + call.command + "' on the node instead.");
-  return command;
-}
-
 }  // namespace
 
-void ForwardedCommands::start(CommandHandlers handlers, CallReport report) {
-  handlers_ = std::move(handlers);
-  report_ = std::move(report);
+void ForwardedCommands::start(Handler handler) {
+  handler_ = std::move(handler);
   workers_.emplace(kForwardedMax, [] { name_thread("forwarded"); });
 }
 
@@ -54,8 +30,6 @@ void ForwardedCommands::stop() {
   for (const auto& job : busy_) job->source = nullptr;
   jobs_.clear();
 }
-
-// ---------------------------------------------------------------- the core thread
 
 void ForwardedCommands::connect(const std::shared_ptr<PeerLink>& link) {
   disconnect();
@@ -86,8 +60,11 @@ void ForwardedCommands::begin(std::uint64_t number, PartedText request) {
   const auto link = link_.lock();
   if (!link) return;
   run(number, jobs_[number] = std::make_shared<Job>(),
-      [this, node = link->peer(), text = std::make_shared<PartedText>(std::move(request))](
-          Job& job) { return first_page(*text, node, job); });
+      [this, node = link->peer(),
+       text = std::make_shared<PartedText>(std::move(request))](Job& job) {
+        Result<Json> page = handler_(join_parts(*text), node, job.source);
+        return page ? std::move(*page) : error_page(page.error().text);
+      });
 }
 
 void ForwardedCommands::continue_rows(std::uint64_t number) {
@@ -95,10 +72,9 @@ void ForwardedCommands::continue_rows(std::uint64_t number) {
   if (found == jobs_.end() || busy_.contains(found->second) || !found->second->source)
     return refuse(number, "The primary has no further rows of this command.");
   run(number, found->second, [](Job& job) {
-    std::vector<Json> rows;
-    const bool more = job.source(rows);
-    if (!more) job.source = nullptr;
-    return Json{{"rows", std::move(rows)}, {"more", more}};
+    Json page = job.source();
+    if (!page.value("more", false)) job.source = nullptr;
+    return page;
   });
 }
 
@@ -148,43 +124,6 @@ void ForwardedCommands::flush() {
   const auto link = link_.lock();
   if (!link || !link->is_open()) return disconnect();
   for (CommandPart& part : parts_.due()) link->send(std::move(part));
-}
-
-// ---------------------------------------------------------------- the workers
-
-Json ForwardedCommands::first_page(const PartedText& request, const std::string& node,
-                                   Job& job) const {
-  AdminCall call;
-  call.forwarded_by = node;
-  Result<Json> page = execute(request, call, job);
-  if (!page) call.error = excerpt(page.error().text);
-  if (report_) report_(std::move(call));
-  return page ? std::move(*page) : error_page(page.error().text);
-}
-
-Result<Json> ForwardedCommands::execute(const PartedText& request, AdminCall& call,
-                                        Job& job) const {
-  const std::string joined = join_parts(request);
-  const std::string_view text = joined;
-  const std::size_t head_size = std::min(text.find('\n'), text.size());
-  const Result<Json> head = parse_json(text.substr(0, head_size));
-  const Result<Json> arguments = parse_json(text.substr(head_size));
-  if (!head || !head->is_object() || !arguments) return failure("The request is malformed.");
-  name_caller(*head, call);
-  const auto command = find_forwarded(call);
-  if (!command) return tl::unexpected(command.error());
-  if (const auto checked = check_arguments(**command, *arguments); !checked)
-    return tl::unexpected(checked.error());
-  call.arguments = arguments_for_audit(*arguments);
-  if ((*command)->answer == Command::Answer::record) {
-    Result<Json> record = handlers_.records.at(call.command)(*arguments);
-    if (!record) return record;
-    return Json{{"record", std::move(*record)}};
-  }
-  Result<RowSource> source = handlers_.rows.at(call.command)(*arguments);
-  if (!source) return tl::unexpected(source.error());
-  job.source = std::move(*source);
-  return Json::object();
 }
 
 }  // namespace tandemq

@@ -1,10 +1,12 @@
-// ForwardedCommands: the primary's end of forwarded commands. It runs the commands of its standby
-// with the handlers of the admin socket, on threads of its own, and reports them for the audit
-// trail. Only the link to the standby leads here, never that of a follower at another site.
+// ForwardedCommands: the primary's end of the transport for forwarded commands. It hands each
+// request of its standby to a handler, on threads of its own, and sends back the pages that the
+// standby asks for. Only the link to the standby leads here, never that of a follower at another
+// site.
 // Owned by PairService; core thread.
 #pragma once
 
-#include "admin/commands/command_handlers.hpp"
+#include "base/json.hpp"
+#include "base/result.hpp"
 #include "os/worker_pool.hpp"
 #include "pair/command_parts.hpp"
 #include "replication/peer_link.hpp"
@@ -16,6 +18,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include <asio/io_context.hpp>
 
@@ -23,10 +26,16 @@ namespace tandemq {
 
 class ForwardedCommands {
  public:
+  // Returns the next page, a JSON object. It is the last one unless it has "more": true.
+  using PageSource = std::function<Json()>;
+  // Executes a request from the standby `node`, and returns the first page. Sets `next` if further
+  // pages follow. Called on several threads at a time.
+  using Handler = std::function<Result<Json>(std::string_view request, const std::string& node,
+                                             PageSource& next)>;
+
   explicit ForwardedCommands(asio::io_context& core) : core_(core) {}
 
-  // `report` may be null.
-  void start(CommandHandlers handlers, CallReport report);
+  void start(Handler handler);
   // Returns when no handler runs any more. The core thread has stopped.
   void stop();
 
@@ -37,7 +46,7 @@ class ForwardedCommands {
 
  private:
   struct Job {
-    RowSource source;  // Null: the command has no further rows.
+    PageSource source;  // Null: the command has no further pages.
   };
   using Work = std::function<Json(Job&)>;
 
@@ -49,13 +58,8 @@ class ForwardedCommands {
   void refuse(std::uint64_t number, const std::string& why);
   void flush();
 
-  // ---- On a worker.
-  [[nodiscard]] Json first_page(const PartedText& request, const std::string& node, Job& job) const;
-  Result<Json> execute(const PartedText& request, AdminCall& call, Job& job) const;
-
   asio::io_context& core_;
-  CommandHandlers handlers_;
-  CallReport report_;
+  Handler handler_;
   std::weak_ptr<PeerLink> link_;
   CommandParts parts_;
   std::map<std::uint64_t, std::shared_ptr<Job>> jobs_;  // Until the standby cancels them.

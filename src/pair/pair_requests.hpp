@@ -8,9 +8,7 @@
 #include "base/result.hpp"
 #include "failover/pair_controller.hpp"
 #include "failover/promotion.hpp"
-#include "pair/command_forwarder.hpp"
 #include "pair/fence_command.hpp"
-#include "pair/forwarded_commands.hpp"
 #include "pair/listener_trial.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/node_status.hpp"
@@ -36,8 +34,6 @@ class PairRequests {
     BridgeReach& reach;
     PairSwitchover& switchover;
     FenceCommand& fence;
-    CommandForwarder& forwarder;
-    ForwardedCommands& forwarded;
   };
   struct Callbacks {
     std::function<void()> act;    // The controller may have actions.
@@ -69,9 +65,6 @@ class PairRequests {
   // What the witness says; `establish` has its record written where there is none.
   Result<Json> witness(bool establish);
   Result<Json> leave_witness();  // See PairController::leave_witness().
-  // The two ends of commands that a standby forwards to its primary.
-  [[nodiscard]] CommandForwarding forwarding() const { return parts_.forwarder.forwarding(); }
-  [[nodiscard]] ForwardedCommands& forwarded() const { return parts_.forwarded; }
 
   // This node was to lead, and could not.
   void fail_promotion(const Error& why) { answer_promotion(tl::unexpected(why)); }

@@ -78,8 +78,7 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
                 const std::string role(name_of(controller_.machine().role()));
                 note_role(role, failover::kFenced, role, why);
               }}),
-      requests_(node_, controller_, links_,
-                {sites_, listeners_, reach_, switchover_, fence_, forwarder_, forwarded_},
+      requests_(node_, controller_, links_, {sites_, listeners_, reach_, switchover_, fence_},
                 {[this] { act_later(); }, callbacks_.stops, callbacks_.serves, callbacks_.status}),
       look_timer_(node_.io) {}
 

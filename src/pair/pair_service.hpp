@@ -87,11 +87,9 @@ class PairService {
   [[nodiscard]] bool has_released() const { return controller_.has_released(); }  // The witness.
   void stop();
 
-  // Runs a command on the primary, for the standby's own use: see CommandForwarder::forward().
-  void forward(std::string command, Json arguments, AdminCall caller, CommandForwarder::Done done) {
-    forwarder_.forward(std::move(command), std::move(arguments), std::move(caller),
-                       std::move(done));
-  }
+  // The two ends of the transport for commands that a standby forwards to its primary.
+  [[nodiscard]] CommandForwarder& forwarder() { return forwarder_; }
+  [[nodiscard]] ForwardedCommands& forwarded() { return forwarded_; }
 
   [[nodiscard]] PairRequests& requests() { return requests_; }  // Of operators.
   // Every kLookEvery_ms, and when something may have changed.

@@ -1,13 +1,14 @@
-#include "pair/command_forwarder.hpp"
+#include "admin/forwarding.hpp"
 
-#include "pair/forwarded_commands.hpp"
+#include "admin/commands/command.hpp"
 #include "tests/replication/two_nodes.hpp"
 #include "tests/sim/luck.hpp"
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
+#include <future>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,7 +34,8 @@ struct ForwardingPair {
         return pages != last_page;
       };
     };
-    primary.start(std::move(handlers), [this](AdminCall&& call) { audited = std::move(call); });
+    primary.start(forwarded_command_handler(
+        std::move(handlers), [this](AdminCall&& call) { audited = std::move(call); }));
     nodes.dialler.when_frame = [this](Frame&& frame) { standby.take(frame, nodes.dialler.link); };
     nodes.acceptor.when_frame = [this](Frame&& frame) {
       unsent_max = std::max(unsent_max, nodes.dialler.link->unsent_bytes());
@@ -44,6 +46,7 @@ struct ForwardingPair {
   }
   ~ForwardingPair() {
     nodes.io.stop();
+    if (answer.valid()) answer.wait();
     primary.stop();
   }
 
@@ -51,15 +54,24 @@ struct ForwardingPair {
     Frame frame = Welcome{};
     CHECK_FALSE(standby.take(frame, nodes.dialler.link));
   }
-  void begin(const char* command, Json arguments, AdminCall caller = {}) {
-    answer.reset();
-    standby.forward(command, std::move(arguments), std::move(caller),
-                    [this](Result<Json> result) { answer = std::move(result); });
+  // Returns the record or the rows as text, or the error.
+  std::string forward(const char* name, const Json& arguments, const AdminCall& caller) {
+    const Command* const command = find_command(name);
+    if (command == nullptr || command->answer == Command::Answer::record) {
+      const auto record = forwarding_through(standby).record(name, arguments, caller);
+      return record ? json_text(*record) : record.error().text;
+    }
+    const auto rows = forward_for_all_rows(standby, name, arguments, caller);
+    return rows ? json_text(Json(*rows)) : rows.error().text;
   }
-  // The answer as text, or the error.
+  void begin(const char* command, Json arguments, AdminCall caller = {}) {
+    answer = std::async(std::launch::async, &ForwardingPair::forward, this, command,
+                        std::move(arguments), std::move(caller));
+  }
   std::string finish() {
-    REQUIRE(nodes.run_until([this] { return answer.has_value(); }));
-    return *answer ? json_text(**answer) : answer->error().text;
+    REQUIRE(nodes.run_until(
+        [this] { return answer.wait_for(std::chrono::seconds(0)) == std::future_status::ready; }));
+    return answer.get();
   }
   std::string run(const char* command, Json arguments = Json::object(), AdminCall caller = {}) {
     begin(command, std::move(arguments), std::move(caller));
@@ -68,7 +80,7 @@ struct ForwardingPair {
 
   tests::TwoNodes nodes;
   asio::executor_work_guard<asio::io_context::executor_type> running{nodes.io.get_executor()};
-  std::optional<Result<Json>> answer;
+  std::future<std::string> answer;
   AdminCall audited;
   std::size_t unsent_max = 0;
   std::atomic<int> pages{0};
@@ -132,6 +144,6 @@ TEST_CASE("the end of the link ends a forwarded stream on both nodes") {
 TEST_CASE("a follower at another site forwards nothing") {
   ForwardingPair pair(true);
   pair.welcome();
-  CHECK_FALSE(pair.standby.forwarding().applies());
+  CHECK_FALSE(forwarding_through(pair.standby).applies());
   CHECK(pair.run("clients list").starts_with("A follower at another site forwards no commands"));
 }

@@ -1,0 +1,132 @@
+#include "admin/forwarding.hpp"
+
+#include "admin/commands/command.hpp"
+#include "base/excerpt.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+// ---------------------------------------------------------------- the standby
+
+PartedText request_of(std::string_view command, const Json& arguments, const AdminCall& caller) {
+  Json head{{"command", command}, {"user", caller.user}, {"console", caller.console}};
+  if (caller.peer) {
+    head["uid"] = caller.peer->uid;
+    head["pid"] = caller.peer->pid;
+  }
+  return split_into_parts(json_text(head) + "\n" + json_text(arguments));
+}
+
+Result<Json> forward_for_record(CommandForwarder& forwarder, std::string_view command,
+                                const Json& arguments, const AdminCall& caller) {
+  Result<Json> page =
+      CommandForwarder::Stream(forwarder).fetch(request_of(command, arguments, caller));
+  if (!page) return page;
+  return std::move((*page)["record"]);
+}
+
+Result<RowSource> forward_for_rows(CommandForwarder& forwarder, std::string_view command,
+                                   const Json& arguments, const AdminCall& caller) {
+  const auto stream = std::make_shared<CommandForwarder::Stream>(forwarder);
+  if (const auto begun = stream->fetch(request_of(command, arguments, caller)); !begun)
+    return tl::unexpected(begun.error());
+  return RowSource([stream](std::vector<Json>& rows) {
+    Result<Json> page = stream->fetch();
+    if (!page) {
+      rows.push_back(Json{{"error", page.error().text}});
+      return false;
+    }
+    for (Json& row : (*page)["rows"]) rows.push_back(std::move(row));
+    return (*page)["more"] == true;
+  });
+}
+
+// ---------------------------------------------------------------- the primary
+
+void name_caller(const Json& head, AdminCall& call) {
+  call.command = excerpt(text_of(head, "command"));
+  call.user = excerpt(text_of(head, "user"));
+  call.console = excerpt(text_of(head, "console"));
+  if (head.contains("uid"))
+    call.peer = SocketPeer{head.value("uid", std::uint32_t{0}), head.value("pid", 0)};
+}
+
+// The standby has checked the rights of the caller. This does not rely on its version of the table.
+Result<const Command*> find_forwarded(const AdminCall& call) {
+  const Command* const command = find_command(call.command);
+  if (command == nullptr || !is_for_primary(*command))
+    return failure("The primary does not take '" + call.command +
+                   "' from its standby. Do both nodes have the same version?");
+  if (!call.console.empty() && command->effect == Command::Effect::admits)
+    return failure("Run 'tandemqctl " + call.command + "' on the node instead.");
+  return command;
+}
+
+// Returns the first page, and fills in `call` for the audit trail.
+Result<Json> execute_forwarded(const CommandHandlers& handlers, std::string_view request,
+                               AdminCall& call, ForwardedCommands::PageSource& next) {
+  const std::size_t head_size = std::min(request.find('\n'), request.size());
+  const Result<Json> head = parse_json(request.substr(0, head_size));
+  const Result<Json> arguments = parse_json(request.substr(head_size));
+  if (!head || !head->is_object() || !arguments) return failure("The request is malformed.");
+  name_caller(*head, call);
+  const auto command = find_forwarded(call);
+  if (!command) return tl::unexpected(command.error());
+  if (const auto checked = check_arguments(**command, *arguments); !checked)
+    return tl::unexpected(checked.error());
+  call.arguments = arguments_for_audit(*arguments);
+  if ((*command)->answer == Command::Answer::record) {
+    Result<Json> record = handlers.records.at(call.command)(*arguments);
+    if (!record) return record;
+    return Json{{"record", std::move(*record)}};
+  }
+  Result<RowSource> source = handlers.rows.at(call.command)(*arguments);
+  if (!source) return tl::unexpected(source.error());
+  next = [next_rows = std::move(*source)] {
+    std::vector<Json> rows;
+    const bool more = next_rows(rows);
+    return Json{{"rows", std::move(rows)}, {"more", more}};
+  };
+  return Json::object();
+}
+
+}  // namespace
+
+CommandForwarding forwarding_through(CommandForwarder& forwarder) {
+  return {[&forwarder] { return forwarder.is_active(); },
+          std::bind_front(forward_for_record, std::ref(forwarder)),
+          std::bind_front(forward_for_rows, std::ref(forwarder))};
+}
+
+Result<std::vector<Json>> forward_for_all_rows(CommandForwarder& forwarder,
+                                               std::string_view command, const Json& arguments,
+                                               const AdminCall& caller) {
+  const Result<RowSource> source = forward_for_rows(forwarder, command, arguments, caller);
+  if (!source) return tl::unexpected(source.error());
+  std::vector<Json> rows;
+  for (bool more = true; more;) more = (*source)(rows);
+  if (!rows.empty() && rows.back().contains("error")) return failure(text_of(rows.back(), "error"));
+  return rows;
+}
+
+ForwardedCommands::Handler forwarded_command_handler(CommandHandlers handlers, CallReport report) {
+  return
+      [handlers = std::move(handlers), report = std::move(report)](
+          std::string_view request, const std::string& node, ForwardedCommands::PageSource& next) {
+        AdminCall call;
+        call.forwarded_by = node;
+        Result<Json> page = execute_forwarded(handlers, request, call, next);
+        if (!page) call.error = excerpt(page.error().text);
+        if (report) report(std::move(call));
+        return page;
+      };
+}
+
+}  // namespace tandemq
