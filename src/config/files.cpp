@@ -34,23 +34,6 @@ LoadedConfig load_config(const std::string& path, const SettingList& command_lin
   return make_config(read_settings_file(path), command_line);
 }
 
-Result<void> check_no_pushed_settings(const std::string& data_dir) {
-  const std::string directory = data_dir + "/shared";
-  const std::string path = directory + "/now/settings";
-  std::error_code error;
-  // The start fails later, with a better error, if data.dir itself cannot be entered.
-  if (!std::filesystem::exists(std::filesystem::symlink_status(path, error))) return {};
-  const auto text = read_text_file(path);
-  if (!text) return tl::unexpected(text.error());
-  if (parse_config_text(*text, path).settings.empty()) return {};
-  return failure("'" + path +
-                 "' holds settings that 'tandemqctl pair push' of an older version copied to this "
-                 "node. This version does not read them, and the older files in /etc/tandemq could "
-                 "reopen access. Copy these settings, and the files beside them that they name, to "
-                 "/etc/tandemq, then delete '" +
-                 directory + "'");
-}
-
 namespace {
 
 void check_closed(const std::string& key, const std::string& path, std::vector<Finding>& findings) {
@@ -130,8 +113,6 @@ std::vector<Finding> check_files(const Config& config) {
   const auto status = std::filesystem::status(config.data_dir, error);
   if (std::filesystem::exists(status) && !std::filesystem::is_directory(status))
     complain("data.dir", "'" + config.data_dir + "' is not a directory");
-  if (const auto none = check_no_pushed_settings(config.data_dir); !none)
-    complain("data.dir", none.error().text);
   return findings;
 }
 

@@ -2,7 +2,6 @@
 // read.
 #pragma once
 
-#include "base/result.hpp"
 #include "config/finding.hpp"
 #include "config/load.hpp"
 #include "config/settings.hpp"
@@ -18,10 +17,6 @@ std::string node_id_of_host();
 
 // The whole way, at start and again on SIGHUP. An empty path: there is no file.
 LoadedConfig load_config(const std::string& path, const SettingList& command_line);
-
-// Fails if data.dir holds settings that an older version got from the other node. They took the
-// place of the configured ones, so a start without them could reopen access.
-Result<void> check_no_pushed_settings(const std::string& data_dir);
 
 // Root opens the files as the owner of data.dir, as the daemon does.
 std::vector<Finding> check_files(const Config& config);

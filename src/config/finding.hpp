@@ -13,8 +13,7 @@ struct Finding {
   enum class Weight : std::uint8_t { warning, error };
 
   Weight weight = Weight::error;
-  std::string text;            // A whole sentence: where, what, which value, what is allowed.
-  bool former_option = false;  // It is about an option that older versions had.
+  std::string text;  // A whole sentence: where, what, which value, what is allowed.
 };
 
 bool any_error(const std::vector<Finding>& findings);

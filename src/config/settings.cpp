@@ -1,6 +1,5 @@
 #include "config/settings.hpp"
 
-#include "config/former_options.hpp"
 #include "config/options/options.hpp"
 
 #include <algorithm>
@@ -23,8 +22,6 @@ constexpr std::string_view kMosquittoKeys[] = {
 po::options_description known_options(const std::vector<CommandSwitch>& switches) {
   po::options_description known;
   for (const ConfigOption& option : config_options())
-    known.add_options()(std::string(option.key).c_str(), po::value<std::string>());
-  for (const FormerOption& option : former_options())
     known.add_options()(std::string(option.key).c_str(), po::value<std::string>());
   for (const CommandSwitch& extra : switches) {
     const std::string name(extra.name);
@@ -100,9 +97,7 @@ class LineParser {
     try {
       const auto parsed = po::parse_config_file(stream, po::options_description(), true);
       for (const po::option& option : parsed.options) {
-        if (const FormerOption* former = find_former_option(option.string_key))
-          list_.findings.push_back(warning_about(*former, place()));
-        else if (find_option(option.string_key) == nullptr)
+        if (find_option(option.string_key) == nullptr)
           complain(unknown_key(option.string_key));
         else
           list_.settings.push_back({option.string_key, value, place()});
@@ -150,8 +145,6 @@ void take_word(const po::option& option, const std::vector<CommandSwitch>& switc
   if (option.position_key >= 0)
     list.findings.push_back(
         error_at(kCommandLine, "'" + value + "' is not an option" + advice_for_word(value)));
-  else if (const FormerOption* former = find_former_option(option.string_key))
-    list.findings.push_back(warning_about(*former, kCommandLine));
   else if (option.unregistered)
     list.findings.push_back(error_at(kCommandLine, unknown_key(option.string_key)));
   else if (is_switch)

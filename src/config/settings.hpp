@@ -30,7 +30,7 @@ struct SettingList {
 
   std::vector<Setting> settings;       // Keys of the configuration, in the order of the source.
   std::vector<Setting> switches_used;  // On a command line only.
-  // Unknown keys, options of older versions, and text that is not a key-value pair.
+  // Unknown keys, and text that is not a key-value pair.
   std::vector<Finding> findings;
 };
 

@@ -108,8 +108,6 @@ int serve(const Arguments& arguments) {
 
   if (const auto made = make_data_dir(loaded.config.data_dir); !made)
     return fail(made.error().text);
-  if (const auto none = check_no_pushed_settings(loaded.config.data_dir); !none)
-    return fail(none.error().text);
   Configuration configuration(load);
   const Config& config = configuration.in_force.settings.config = loaded.config;
   const auto log = std::make_shared<spdlog::logger>(

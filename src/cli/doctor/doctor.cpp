@@ -192,21 +192,11 @@ void take_status(const Json& status, doctor::Facts& facts) {
   facts.different_settings = peer.value("different_settings", std::vector<std::string>());
 }
 
-// The broker that runs has ignored them. Only its file still names them.
-std::vector<Finding> former_options_in(const std::string& path) {
-  std::error_code error;
-  if (!fs::exists(path, error)) return {};
-  std::vector<Finding> findings = load_config(path, {}).findings;
-  std::erase_if(findings, [](const Finding& finding) { return !finding.former_option; });
-  return findings;
-}
-
 // The settings of the broker; or those of the file that is named, or of the usual one.
 void take_settings(const AdminClient& client, const std::string& file, doctor::Facts& facts) {
   if (file.empty() && facts.no_answer.empty()) {
     auto asked = ask_settings(client);
     if (asked) facts.config = std::move(asked->config);
-    facts.config_findings = former_options_in(kConfigFile);
     add_unapplied_edits(client, facts.config_findings);
     return;
   }

@@ -315,32 +315,6 @@ def test_a_key_behind_a_link_is_not_readable_by_all_in_a_backup(site):
     assert (key.mode, key.gname) == (0o640, "tandemq")
 
 
-def test_settings_that_an_older_version_pushed_are_read_with_the_rights_of_the_broker(site):
-    site.start().stop()
-    site.configure()
-    pushed = site.data / "shared/now"
-    pushed.mkdir(parents=True)
-    plant_link(pushed / "settings", site.private / "secret")
-    (site.private / "secret").write_text("auth.acl_file = for-root\n")
-    checked = run_daemon("--check-config", f"--config={site.etc}/tandemq.conf")
-    assert "Permission denied" in checked.stderr
-    assert "Permission denied" in site.ctl("doctor", status=1)
-
-
-def test_a_node_with_settings_that_an_older_version_pushed_does_not_start(site):
-    site.start().stop()
-    site.configure()
-    pushed = site.data / "shared/now/settings"
-    pushed.parent.mkdir(parents=True)
-    pushed.write_text("# Copied from the other node.\nauth.anonymous = false\n")
-    for words in ((), ("--check-config",)):
-        refused = run_daemon(*words, f"--config={site.etc}/tandemq.conf")
-        assert refused.returncode == 1
-        assert f"to /etc/tandemq, then delete '{site.data}/shared'" in refused.stderr
-    pushed.write_text("# Copied from the other node.\n")  # The push had changed nothing.
-    assert run_daemon("--check-config", f"--config={site.etc}/tandemq.conf").returncode == 0
-
-
 def test_doctor_and_keepalived_config_distrust_the_names_that_the_broker_gives(site):
     run = site.own_directory("run")
     site.start("--vip.address=192.0.2.10/24", f"--vip.role_file={run}/role",
