@@ -5,9 +5,8 @@ namespace tandemq {
 RestartStep restart_step(const Json& status) {
   const Json peer = part_of(status, "peer");
   if (peer.empty() || text_of(status, "role") != "primary") return RestartStep::restart;
-  // During an upgrade the broker may be too old to have a verdict.
   const Json verdict = part_of(part_of(status, "failover"), "verdict");
-  if (verdict.value("may_switch", peer.value("in_sync", false))) return RestartStep::switchover;
+  if (verdict.value("may_switch", false)) return RestartStep::switchover;
   const bool needs_repair = text_of(verdict, "state") == "blocked";
   return peer.value("connected", false) && !needs_repair ? RestartStep::wait : RestartStep::keep;
 }

@@ -106,7 +106,6 @@ std::string failover_text(const Json& status) {
   if (text_at(status, "/role") != "primary") return "I" + then;
   if (!peer.value("connected", false)) return other + " cannot take over now";
   const std::string verdict = text_at(status, "/failover/verdict/state");
-  if (verdict.empty()) return "I" + then;  // The broker is older than this program.
   const bool manual = verdict == "manual";
   const bool ready = manual || verdict == "ready";
   return other +
@@ -151,8 +150,6 @@ std::string trouble_of(const Json& status) {
     add(text, "the other node is not connected");
   } else if (verdict == "behind" || verdict == "blocked") {
     add(text, "the standby could not take over: " + text_at(status, "/failover/verdict/reason"));
-  } else if (verdict.empty() && status.contains("peer")) {
-    add(text, "tandemqd is older than tandemqctl: run 'tandemqctl restart'");
   }
   add(text, text_at(status, "/failover/waits"));
   if (!text_at(status, "/failover/unreachable").empty())

@@ -6,7 +6,9 @@ namespace tandemq {
 namespace {
 
 RestartStep step(const char* role, bool connected, bool in_sync) {
-  return restart_step({{"role", role}, {"peer", {{"connected", connected}, {"in_sync", in_sync}}}});
+  return restart_step({{"role", role},
+                       {"peer", {{"connected", connected}, {"in_sync", in_sync}}},
+                       {"failover", {{"verdict", {{"may_switch", in_sync}}}}}});
 }
 
 }  // namespace

@@ -249,10 +249,6 @@ void check_pair(const Facts& facts, Report& report) {
     return report.error(
         "the standby is lost, and clients wait for their acknowledgements: start it, or see "
         "'tandemqctl status' for what the primary waits for");
-  if (takeover.state.empty())
-    return report.warning(
-        "this version of tandemqd does not say whether the standby could take over: run "
-        "'tandemqctl restart'");
   if (takeover.state != "ready" && takeover.state != "manual") return report.warning(why_not);
   report.ok("both nodes have the same data, and the standby could take over");
 }

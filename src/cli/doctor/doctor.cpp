@@ -226,7 +226,6 @@ void take_certificates(const AdminClient& client, const UnixUser& user, Instant 
     one.key = text_of(*row, "key");
     return true;
   };
-  // An older broker does not know them.
   static_cast<void>(client.run("tls list", Json::object(), false, take));
   const ActingAs acting(user);
   for (doctor::CertificateFacts& one : facts.certificates)
@@ -245,7 +244,6 @@ void take_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
     most = std::max(most, queued);
     return true;
   };
-  // An older broker does not know the argument.
   static_cast<void>(client.run("sessions list", Json{{"idle", doctor::kIdle}}, false, take));
 }
 
@@ -259,7 +257,6 @@ bool is_among_fullest(const Json& problem, const Json& status) {
   });
 }
 
-// An older broker does not know the command.
 void take_problems(const AdminClient& client, const Json& status, doctor::Facts& facts) {
   std::vector<std::string> lines;
   const auto take = [&](std::string_view line) {
@@ -426,7 +423,7 @@ int run_doctor(const std::string& socket, const Request& request, Instant now) {
     ++(is_shown ? shown : hidden);
     if (is_shown) std::cout << printer.take(json_text(to_json(verdict)), now);
   }
-  // Other users see less. Without a broker, or with an older one, they are not kept.
+  // Other users see less. Without a broker, they are not kept.
   if (::geteuid() == 0 && !request.arguments.contains("config"))
     static_cast<void>(AdminClient(socket).ask("findings take", Json{{"findings", json_text(all)}}));
   const std::string count = std::to_string(hidden);

@@ -52,7 +52,7 @@ struct KernelFacts {
 
 // failover::Verdict, as the status has it.
 struct TakeoverFacts {
-  std::string state;  // Empty: the broker is too old to have a verdict.
+  std::string state;
   std::string reason;
   std::string remedy;
 };

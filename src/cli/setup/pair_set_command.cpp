@@ -128,7 +128,7 @@ Result<NodeChange> set_gateway(const Json& arguments, const NodeBefore& before) 
   return change;
 }
 
-// An older version would take over without regard to the change.
+// Fails during an upgrade, because the two versions may apply the change differently.
 Result<void> check_same_version(const NodeBefore& before) {
   const std::string version = text_of(peer_status(before), "version");
   if (version.empty() || version == kVersion) return {};

@@ -221,8 +221,6 @@ TEST_CASE("a node alone has nothing that is about a pair") {
 
 TEST_CASE("a pair without a leader, without a standby in sync or with held acknowledgements") {
   Facts facts = sound_facts();
-  facts.takeover = {};
-  CHECK(found(facts, "pair", Verdict::Level::warning, "does not say whether"));
   facts.takeover = {"behind", "it is not in sync yet", "Wait"};
   CHECK(found(facts, "pair", Verdict::Level::warning, "not in sync"));
   facts.failover_role = "stalled";
