@@ -618,7 +618,6 @@ install-sink-postgresql: $(SINK)
 	  install -Dm644 packaging/sink-postgresql.conf -t $(DESTDIR)$(SYSCONFDIR)/tandemq
 	install -Dm644 packaging/tandemq-sink-postgresql.sysusers \
 	  $(DESTDIR)$(PREFIX)/lib/sysusers.d/tandemq-sink-postgresql.conf
-	install -Dm755 packaging/upgrade-sink-user -t $(DESTDIR)$(PREFIX)/share/tandemq-sink-postgresql
 	install -d $(DESTDIR)$(UNITDIR) $(DESTDIR)$(PREFIX)/share/man/man8
 	sed '$(PLACES)' systemd/tandemq-sink-postgresql.service \
 	  > $(DESTDIR)$(UNITDIR)/tandemq-sink-postgresql.service

@@ -112,7 +112,6 @@ elif systemctl --quiet is-enabled tandemq.service; then
 fi
 
 %post -n tandemq-sink-postgresql
-if [ "$1" -gt 1 ]; then /usr/share/tandemq-sink-postgresql/upgrade-sink-user || :; fi
 systemd-sysusers tandemq-sink-postgresql.conf
 
 %preun -n tandemq-sink-postgresql

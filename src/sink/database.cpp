@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdlib>
 #include <utility>
+#include <vector>
 
 #include <postgresql/libpq-fe.h>
 
@@ -185,16 +186,16 @@ Insertion Database::execute(const std::string& statement, const ColumnArrays& co
   if (!connection_)
     if (const auto connected = connect(); !connected)
       return {Insertion::Kind::failed, connected.error().text, 0};
-  std::array<const char*, kSinkColumns> values{};
-  std::array<int, kSinkColumns> sizes{};
-  std::array<int, kSinkColumns> formats{};
-  for (std::size_t i = 0; i < kSinkColumns; ++i) {
-    values[i] = columns[i].data();
-    sizes[i] = static_cast<int>(columns[i].size());
-    formats[i] = 1;  // Binary.
+  std::vector<const char*> values;
+  std::vector<int> sizes;
+  for (const std::string& column : columns) {
+    values.push_back(column.data());
+    sizes.push_back(static_cast<int>(column.size()));
   }
-  const Answer answer(PQexecParams(connection_.get(), statement.c_str(), kSinkColumns, nullptr,
-                                   values.data(), sizes.data(), formats.data(), 0));
+  const std::vector<int> formats(columns.size(), 1);  // Binary.
+  const Answer answer(PQexecParams(connection_.get(), statement.c_str(),
+                                   static_cast<int>(columns.size()), nullptr, values.data(),
+                                   sizes.data(), formats.data(), 0));
   if (PQresultStatus(answer.get()) == PGRES_COMMAND_OK)
     return {Insertion::Kind::done, {}, std::strtoull(PQcmdTuples(answer.get()), nullptr, 10)};
   Insertion result = judge(answer, connection_.get());

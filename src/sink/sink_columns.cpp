@@ -91,15 +91,12 @@ ColumnArrays make_columns(std::span<const SinkRow> rows) {
                  writer.u64(static_cast<std::uint64_t>(row.id));
                  return true;
                }),
-      array_of(
-          kTimestamptz, rows,
-          [](const SinkRow& row, Writer& writer) { return write_time(row.arrived_ms, writer); }),
   };
 }
 
 ColumnArrays make_columns(const RefusedRows& refused) {
   ColumnArrays columns = make_columns(std::span(refused.rows));
-  columns.back() = array_of(kText, refused.reasons, write_text);
+  columns.push_back(array_of(kText, refused.reasons, write_text));
   return columns;
 }
 
@@ -109,20 +106,11 @@ std::string quoted_table(std::string_view table) {
   return in_quotes(table.substr(0, dot)) + "." + in_quotes(table.substr(dot + 1));
 }
 
-// Older versions wrote a bridged message with its time of arrival. After an upgrade it may come
-// again, and the unique key alone would not recognise it.
 std::string insert_statement(std::string_view table) {
-  const std::string name = quoted_table(table);
   const std::string columns(kColumnNames);
-  return "INSERT INTO " + name + " (" + columns +
-         ")"
-         " SELECT m.time, topic, value, m.json::jsonb, payload, cluster, id FROM unnest(" +
-         std::string(kColumnArrays) + ", $8::timestamptz[]) AS m (" + columns +
-         ", arrived)"
-         " WHERE m.time = arrived OR NOT EXISTS (SELECT FROM " +
-         name +
-         " AS t WHERE t.time = m.arrived AND t.cluster = m.cluster AND t.id = m.id OFFSET 0)" +
-         std::string(kOnlyOnce);
+  return "INSERT INTO " + quoted_table(table) + " (" + columns +
+         ") SELECT m.time, topic, value, m.json::jsonb, payload, cluster, id FROM unnest(" +
+         std::string(kColumnArrays) + ") AS m (" + columns + ")" + std::string(kOnlyOnce);
 }
 
 std::string probe_statement(std::string_view table, std::int64_t time_ms) {

@@ -8,18 +8,16 @@
 #include "base/result.hpp"
 #include "sink/sink_store.hpp"
 
-#include <array>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace tandemq {
 
-inline constexpr std::size_t kSinkColumns = 8;
-using ColumnArrays = std::array<std::string, kSinkColumns>;
+using ColumnArrays = std::vector<std::string>;
 
-// Return the parameters of insert_statement() and of keep_statement(). The last one is the time of
-// arrival in the first case, and the reason in the second.
+// Return the parameters of insert_statement() and of keep_statement(), which adds the reason.
 ColumnArrays make_columns(std::span<const SinkRow> rows);
 ColumnArrays make_columns(const RefusedRows& refused);
 

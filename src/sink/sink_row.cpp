@@ -40,9 +40,8 @@ std::optional<SinkRow> make_row(mqtt::Publish&& message) {
   if (found == list.rend()) return std::nullopt;
   SinkRow row;
   std::string_view identity = found->value;
-  if (!take_number(identity, row.arrived_ms) || !take_number(identity, row.id)) return std::nullopt;
+  if (!take_number(identity, row.time_ms) || !take_number(identity, row.id)) return std::nullopt;
   row.cluster = identity;
-  row.time_ms = row.arrived_ms;
   // Only the broker can put a property after the identity.
   for (auto later = found.base(); later != list.end(); ++later) {
     const std::string& time = later->value;

@@ -13,7 +13,6 @@ namespace tandemq {
 struct SinkRow {
   std::uint16_t packet_id = 0;  // To acknowledge it with; 0: QoS 0.
   std::int64_t time_ms = 0;     // Of publication, since 1970.
-  std::int64_t arrived_ms = 0;  // At the broker; later than time_ms for a bridged message.
   std::int64_t id = 0;          // 0: the broker has none, for a message of QoS 0.
   std::string cluster;
   std::string topic;

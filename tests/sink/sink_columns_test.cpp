@@ -25,8 +25,8 @@ std::string header(const char* type, const char* count) {
 TEST_CASE(
     "the columns are arrays in PostgreSQL's binary format, with null where there is nothing") {
   std::vector<SinkRow> rows(2);
-  rows[0] = {1, 946'684'800'001, 946'684'800'002, -2, "c", "t", "1", 1.0, "1"};
-  rows[1] = {0, 946'684'799'999, 946'684'800'000, 3, "c", "t", std::string("\0\xFF", 2), {}, ""};
+  rows[0] = {1, 946'684'800'001, -2, "c", "t", "1", 1.0, "1"};
+  rows[1] = {0, 946'684'799'999, 3, "c", "t", std::string("\0\xFF", 2), {}, ""};
   const ColumnArrays columns = make_columns(rows);
   CHECK(hex(columns[0]) ==
         header("000004a0", "00000002") + "0000000800000000000003e8" + "00000008fffffffffffffc18");
@@ -37,8 +37,7 @@ TEST_CASE(
   CHECK(hex(columns[5]) == header("00000019", "00000002") + "00000001630000000163");
   CHECK(hex(columns[6]) ==
         header("00000014", "00000002") + "00000008fffffffffffffffe000000080000000000000003");
-  CHECK(hex(columns[7]) ==
-        header("000004a0", "00000002") + "0000000800000000000007d0" + "000000080000000000000000");
+  CHECK(columns.size() == 7);
   CHECK(hex(make_columns(RefusedRows{rows, {"x", "y"}})[7]) ==
         header("00000019", "00000002") + "00000001780000000179");
   CHECK(hex(make_columns(std::span<const SinkRow>())[1]) == header("00000019", "00000000"));

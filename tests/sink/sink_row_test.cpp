@@ -66,5 +66,4 @@ TEST_CASE("only a time of publication that follows the identity is believed") {
   const auto row = make_row(std::move(message));
   REQUIRE(row);
   CHECK(row->time_ms == 900);
-  CHECK(row->arrived_ms == 1'000);
 }

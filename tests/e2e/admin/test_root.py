@@ -14,7 +14,7 @@ import pytest
 
 from support.capabilities import ROOT_BESIDE_BROKER, require
 from support.ctl import TIMEOUT_S
-from support.daemon import Daemon, run_daemon
+from support.daemon import Daemon
 from support.logins import lets_in
 from support.paths import CTL, ROOT
 from support.profile import OPEN

@@ -328,12 +328,11 @@ def test_a_bridged_message_has_its_time_of_publication_and_one_row(pair, postgre
                 ("tandemq-via", f"5000 {number} far"), ("tandemq-published", "6000")]})
         identities = [dict(reader.expect(wire.PUBLISH).props["user_property"])["tandemq-message"]
                       for _ in range(2)]
-    # Rows that were written but not acknowledged: by an older version, and by this one.
+    # Rows that were written but not acknowledged.
     for number, identity in enumerate(identities):
-        arrived_ms, message_id, cluster = identity.split(" ", 2)
+        _, message_id, cluster = identity.split(" ", 2)
         postgres.sql(f"""INSERT INTO mqtt VALUES (
-            timestamptz 'epoch' + {(arrived_ms, 5000)[number]} * interval '1 ms', 'a',
-            {number}, NULL, '', '{cluster}', {message_id})""")
+            to_timestamp(5), 'a', {number}, NULL, '', '{cluster}', {message_id})""")
     one.kill()
     one.launch()
     second = Sink(tmp_path / "second", one.port, postgres)
@@ -341,7 +340,7 @@ def test_a_bridged_message_has_its_time_of_publication_and_one_row(pair, postgre
     second.stop()
     assert postgres.sql("SELECT value, time = to_timestamp(5), time > to_timestamp(6) FROM mqtt "
                         "ORDER BY id") == [
-        ["0", "f", "t"], ["1", "t", "f"], ["2", "t", "f"], ["3", "f", "t"]]
+        ["0", "t", "f"], ["1", "t", "f"], ["2", "t", "f"], ["3", "f", "t"]]
 
 
 @pytest.mark.parametrize("encoding, stored", [("SQL_ASCII", "2"), ("LATIN1", "1")])

@@ -150,22 +150,6 @@ def fetched(machine, directory, *packages):
     return directory
 
 
-OLD_SINK = """
-systemctl stop tandemq-sink-postgresql
-userdel tandemq-sink
-su postgres -c "psql -c 'ALTER ROLE \\"tandemq-sink\\" RENAME TO tandemq'"
-cd /etc/tandemq
-echo unused > database.password && chown tandemq database.password && chmod 600 database.password
-echo "database.password_file = $PWD/database.password" >> sink-postgresql.conf
-chgrp tandemq sink-postgresql.conf && chmod 640 sink-postgresql.conf
-cd /etc/systemd/system
-mkdir tandemq-sink-postgresql.service.d && cd tandemq-sink-postgresql.service.d
-printf '[Service]\\nUser=tandemq\\nGroup=tandemq\\n' > old.conf
-systemctl daemon-reload
-systemctl start tandemq-sink-postgresql
-"""
-
-
 def sink_user(machine):
     [process] = machine.unit("MainPID", of="tandemq-sink-postgresql")
     return machine.call("ps", "-o", "user:32=", "-p", process).stdout.strip()
@@ -202,15 +186,8 @@ def test_three_commands_lead_from_a_broker_to_rows_in_postgresql(machines, tmp_p
     machine.run("systemd-analyze", "security", "--threshold=19", "tandemq-sink-postgresql")
     expect_own_user(machine)
 
-    # An upgrade from the time when the sink ran as the broker's user.
-    machine.run("sh", "-euc", OLD_SINK)
-    wait_until(lambda: sink_user(machine) == "tandemq", "the old sink", machine.text)
-    machine.run("rm", "-r", "/etc/systemd/system/tandemq-sink-postgresql.service.d")
-    said = machine.install(with_epoch(built_package("tandemq-sink-postgresql"), 1, tmp_path))
-    assert "Created the PostgreSQL role" in said
-    assert machine.run("stat", "--format=%U:%G %a", "/etc/tandemq/sink-postgresql.conf",
-                       "/etc/tandemq/database.password").splitlines() == [
-                           "root:tandemq-sink 640", "tandemq-sink:tandemq-sink 600"]
+    # It still writes after an upgrade of its package.
+    machine.install(with_epoch(built_package("tandemq-sink-postgresql"), 1, tmp_path))
     keep_message(machine)
     wait_until(lambda: machine.call("su", "postgres", "-c", query).stdout.count(row) >= 2,
                "a second row", machine.text)
