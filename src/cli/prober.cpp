@@ -7,7 +7,6 @@
 #include <utility>
 
 #include <asio/buffer.hpp>
-#include <asio/post.hpp>
 #include <asio/read.hpp>
 #include <asio/write.hpp>
 #include <unistd.h>
@@ -42,7 +41,10 @@ std::string goodbye() {
 
 struct Prober::Probe : std::enable_shared_from_this<Prober::Probe> {
   Probe(Prober& owner, std::uint64_t number)
-      : prober(owner), socket(owner.io_), timer(owner.io_), packet(connect_packet(number)) {}
+      : prober(owner),
+        socket(owner.worker_.io()),
+        timer(owner.worker_.io()),
+        packet(connect_packet(number)) {}
 
   void begin(const Target& target) {
     const auto self = shared_from_this();
@@ -93,14 +95,8 @@ struct Prober::Probe : std::enable_shared_from_this<Prober::Probe> {
   const Clock::time_point asked = Clock::now();
 };
 
-Prober::~Prober() {
-  if (!thread_.joinable()) return;
-  asio::post(io_, [this] { io_.stop(); });
-  thread_.join();
-}
-
 Result<void> Prober::start(const std::vector<DrillTarget>& targets) {
-  tcp::resolver resolver(io_);
+  tcp::resolver resolver(worker_.io());
   for (const DrillTarget& target : targets) {
     asio::error_code error;
     const auto found = resolver.resolve(target.host, std::to_string(target.port),
@@ -108,8 +104,8 @@ Result<void> Prober::start(const std::vector<DrillTarget>& targets) {
     if (error || found.empty()) return failure("'" + target.host + "' has no address.");
     targets_.push_back({found.begin()->endpoint(), target.speaks_mqtt});
   }
-  asio::post(io_, [this] { ask_all(); });
-  thread_ = std::thread([this] { io_.run(); });
+  worker_.post([this] { ask_all(); });
+  worker_.start("prober");
   return {};
 }
 

@@ -8,15 +8,13 @@
 #include "base/mailbox.hpp"
 #include "base/result.hpp"
 #include "cli/drill.hpp"
+#include "os/worker_thread.hpp"
 
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <memory>
-#include <thread>
 #include <vector>
 
-#include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
 
@@ -30,10 +28,7 @@ class Prober {
     Clock::time_point answered;
   };
 
-  Prober() = default;
-  ~Prober();  // Ends its thread.
-  Prober(const Prober&) = delete;
-  Prober& operator=(const Prober&) = delete;
+  ~Prober() { worker_.stop(); }
 
   // Once. The error says which name has no address.
   Result<void> start(const std::vector<DrillTarget>& targets);
@@ -50,12 +45,11 @@ class Prober {
 
   void ask_all();
 
-  asio::io_context io_;
-  asio::steady_timer timer_{io_};
+  WorkerThread worker_;
+  asio::steady_timer timer_{worker_.io()};
   std::vector<Target> targets_;
   std::atomic<std::uint64_t> asked_{0};
   Mailbox<Answer> answers_{kNoBound, [] {}};
-  std::thread thread_;
 };
 
 }  // namespace tandemq

@@ -1,11 +1,7 @@
 #include "core/archiver.hpp"
 
-#include "os/thread_name.hpp"
-
 #include <chrono>
 #include <utility>
-
-#include <asio/post.hpp>
 
 namespace tandemq {
 namespace {
@@ -18,11 +14,8 @@ constexpr int kLastSteps = 32;  // At the end; the rest is copied after the next
 Archiver::Archiver(std::string directory, const Store& store, const Position& end,
                    Archive::Callbacks callbacks)
     : archive_(std::move(directory), store, end, std::move(callbacks)) {
-  asio::post(io_, [this] { advance(); });
-  thread_ = std::thread([this] {
-    name_thread("archive");
-    io_.run();
-  });
+  worker_.post([this] { advance(); });
+  worker_.start("archive");
 }
 
 Archiver::~Archiver() {
@@ -30,16 +23,15 @@ Archiver::~Archiver() {
 }
 
 void Archiver::stop() {
-  if (!thread_.joinable()) return;
-  io_.stop();
-  thread_.join();
+  if (!worker_.is_started()) return;
+  worker_.stop();
   int steps = 0;
   while (archive_.advance() && ++steps < kLastSteps) continue;
 }
 
 void Archiver::advance() {
   if (archive_.advance()) {
-    asio::post(io_, [this] { advance(); });
+    worker_.post([this] { advance(); });
     return;
   }
   timer_.expires_after(kInterval);

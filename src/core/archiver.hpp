@@ -3,11 +3,9 @@
 // Owned by node; stop() is for its thread, archived() and error() for any.
 #pragma once
 
+#include "os/worker_thread.hpp"
 #include "recovery/archive.hpp"
 
-#include <thread>
-
-#include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
 namespace tandemq {
@@ -18,8 +16,6 @@ class Archiver {
   Archiver(std::string directory, const Store& store, const Position& end,
            Archive::Callbacks callbacks);
   ~Archiver();  // As stop().
-  Archiver(const Archiver&) = delete;
-  Archiver& operator=(const Archiver&) = delete;
 
   // Archives the remaining records, unless that takes long, and ends the thread.
   void stop();
@@ -31,9 +27,8 @@ class Archiver {
   void advance();
 
   Archive archive_;
-  asio::io_context io_{1};
-  asio::steady_timer timer_{io_};
-  std::thread thread_;
+  WorkerThread worker_;
+  asio::steady_timer timer_{worker_.io()};
 };
 
 }  // namespace tandemq

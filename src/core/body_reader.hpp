@@ -4,31 +4,23 @@
 #pragma once
 
 #include "core/primary.hpp"
+#include "os/worker_thread.hpp"
 #include "store/bodies.hpp"
 
 #include <functional>
-#include <thread>
-
-#include <asio/executor_work_guard.hpp>
-#include <asio/io_context.hpp>
 
 namespace tandemq {
 
 class BodyReader {
  public:
   BodyReader(const Store& store, std::function<void(BodiesRead)> answer);
-  ~BodyReader();
-  BodyReader(const BodyReader&) = delete;
-  BodyReader& operator=(const BodyReader&) = delete;
 
   void read(BodyRequest request);
 
  private:
   const Store& store_;
   std::function<void(BodiesRead)> answer_;
-  asio::io_context io_{1};
-  asio::executor_work_guard<asio::io_context::executor_type> work_;
-  std::thread thread_;
+  WorkerThread worker_;
 };
 
 }  // namespace tandemq

@@ -1,13 +1,11 @@
 #include "core/disk_guard.hpp"
 
 #include "config/config.hpp"
-#include "os/thread_name.hpp"
 
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <utility>
-#include <vector>
 
 #include <asio/post.hpp>
 #include <fcntl.h>
@@ -57,27 +55,25 @@ DiskGuard::DiskGuard(asio::io_context& io, const Config& config, const CommitTim
       stall_ms_(std::max<std::int64_t>(config.replication.timeout_ms, kStallMin_ms)),
       writes_(writes),
       callbacks_(std::move(callbacks)),
-      timer_(io),
-      jobs_(kNoBound, [this] { wake_.release(); }) {}
+      timer_(io) {}
 
 DiskGuard::~DiskGuard() {
-  jobs_.put(nullptr);
-  if (thread_.joinable()) thread_.join();
+  worker_.finish();
   if (probe_ >= 0) ::close(probe_);
 }
 
 void DiskGuard::start() {
   set_free_bytes(check_space());
   fails_ = !write_probe(false);
-  thread_ = std::thread([this] {
-    name_thread("disk");
-    work();
-  });
+  worker_.start("disk");
   poll();
 }
 
 void DiskGuard::run(Job job) {
-  jobs_.put(std::move(job));
+  worker_.post([this, queued = std::move(job)] {
+    const DiskOperation::Scope watched(running_job_);
+    queued();
+  });
 }
 
 void DiskGuard::prove(Instant now) {
@@ -142,18 +138,6 @@ std::int64_t DiskGuard::stalled_ms() const {
 }
 
 // ---------------------------------------------------------------- the guard's thread
-
-void DiskGuard::work() {
-  for (std::vector<Job> drained;;) {
-    wake_.acquire();
-    jobs_.drain(drained);
-    for (const Job& job : drained) {
-      if (!job) return;
-      const DiskOperation::Scope watched(running_job_);
-      job();
-    }
-  }
-}
 
 // Returns the free bytes, and creates or releases the reserve.
 std::uint64_t DiskGuard::check_space() const {

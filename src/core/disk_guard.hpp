@@ -11,17 +11,15 @@
 // Owned by node; core thread.
 #pragma once
 
-#include "base/mailbox.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "config/store_config.hpp"
 #include "core/commit_timings.hpp"
-#include "os/semaphore.hpp"
+#include "os/worker_thread.hpp"
 
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <thread>
 
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
@@ -49,8 +47,6 @@ class DiskGuard {
   DiskGuard(asio::io_context& io, const Config& config, const CommitTimings& writes,
             Callbacks callbacks);
   ~DiskGuard();  // Waits for the queued jobs.
-  DiskGuard(const DiskGuard&) = delete;
-  DiskGuard& operator=(const DiskGuard&) = delete;
 
   // Checks the free space before it returns.
   void start();
@@ -83,7 +79,6 @@ class DiskGuard {
   void set_free_bytes(std::uint64_t bytes);
   [[nodiscard]] std::int64_t waited_ms() const;
   // The guard's thread.
-  void work();
   [[nodiscard]] std::uint64_t check_space() const;
   [[nodiscard]] bool write_probe(bool syncs);
 
@@ -107,9 +102,7 @@ class DiskGuard {
 
   int probe_ = -1;  // The descriptor of the probe; the guard's thread.
   DiskOperation running_job_;
-  Semaphore wake_;
-  Mailbox<Job> jobs_;  // A null job ends the thread.
-  std::thread thread_;
+  WorkerThread worker_;
 };
 
 }  // namespace tandemq

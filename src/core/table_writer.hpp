@@ -2,15 +2,12 @@
 // Owned by the Committer; stop() is for its owner's thread, the rest for any.
 #pragma once
 
-#include "base/mailbox.hpp"
 #include "core/disk_operation.hpp"
-#include "os/semaphore.hpp"
+#include "os/worker_thread.hpp"
 #include "session/tables.hpp"
 #include "store/store.hpp"
 
 #include <functional>
-#include <thread>
-#include <variant>
 
 namespace tandemq {
 
@@ -18,27 +15,17 @@ class TableWriter {
  public:
   // `written` is called in the thread of the tables after each round.
   TableWriter(Store& store, DiskOperation& operation, std::function<void()> written);
-  ~TableWriter();  // As stop().
-  TableWriter(const TableWriter&) = delete;
-  TableWriter& operator=(const TableWriter&) = delete;
+  ~TableWriter() { stop(); }
 
   void write(TableChanges&& changes);
-  void reclaim();  // The disk is nearly full: see Store.
-  void stop();     // Writes what has come, and ends the thread.
+  void reclaim();                    // The disk is nearly full: see Store.
+  void stop() { worker_.finish(); }  // Writes the queued changes, and ends the thread.
 
  private:
-  struct Reclaim {};
-  struct Stop {};
-  using Work = std::variant<TableChanges, Reclaim, Stop>;
-
-  void run();
-
   Store& store_;
   DiskOperation& operation_;
   const std::function<void()> written_;
-  Semaphore wake_;
-  Mailbox<Work> work_;
-  std::thread thread_;
+  WorkerThread worker_;
 };
 
 }  // namespace tandemq

@@ -6,7 +6,6 @@
 #include "broker/operate.hpp"
 #include "net/bridge_session.hpp"
 #include "os/entropy.hpp"
-#include "os/thread_name.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -14,8 +13,6 @@
 #include <future>
 #include <set>
 #include <utility>
-
-#include <asio/post.hpp>
 
 namespace tandemq {
 namespace {
@@ -65,7 +62,7 @@ std::vector<std::string> pause_bridges(Step& step, const std::string& cluster) {
 
 Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::logger> log,
                  std::uint32_t packet_size_max, std::function<Result<int>()> open_here)
-    : runner_(runner), work_(io_.get_executor()), watch_timer_(io_) {
+    : runner_(runner) {
   callbacks_.packet_size_max = packet_size_max;
   callbacks_.now = [&clock] { return clock.now(); };
   callbacks_.open_here = std::move(open_here);
@@ -97,24 +94,21 @@ Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::log
 }
 
 Bridges::~Bridges() {
-  if (!thread_.joinable()) return;
+  if (!worker_.is_started()) return;
   leave();
-  thread_.join();
+  worker_.finish();
 }
 
 void Bridges::apply(const State& state, const std::string& cluster) {
   report_orphans(state);
   std::vector<BridgeSettings> settings = bridges_in_force(state, cluster);
-  if (!thread_.joinable()) {
+  if (!worker_.is_started()) {
     if (settings.empty()) return;
-    asio::post(io_, [this] { watch(); });
+    worker_.post([this] { watch(); });
     runs_ = true;
-    thread_ = std::thread([this] {
-      name_thread("bridges");
-      io_.run();
-    });
+    worker_.start("bridges");
   }
-  asio::post(io_, [this, wanted = std::move(settings)]() mutable { take_over(std::move(wanted)); });
+  worker_.post([this, wanted = std::move(settings)]() mutable { take_over(std::move(wanted)); });
 }
 
 void Bridges::take_over(std::vector<BridgeSettings> settings) {
@@ -142,7 +136,7 @@ void Bridges::watch_demand() {
     demanded = nullptr;
     if (!any) return;
     demanded = [this](const std::string& filter) {
-      asio::post(io_, [this, filter] { want({filter}, false); });
+      worker_.post([this, filter] { want({filter}, false); });
     };
   });
   ++scans_;
@@ -153,7 +147,7 @@ void Bridges::watch_demand() {
 void Bridges::scan(std::uint64_t number, DemandCursor cursor) {
   runner_.post([this, number, cursor](Primary& primary, Instant) mutable {
     std::vector<std::string> page = scan_demand(primary.broker().state(), cursor);
-    asio::post(io_, [this, number, cursor, filters = std::move(page)] {
+    worker_.post([this, number, cursor, filters = std::move(page)] {
       if (number != scans_) return;
       want(filters, cursor.done);
       if (!cursor.done) return scan(number, cursor);
@@ -173,30 +167,30 @@ void Bridges::want(const std::vector<std::string>& filters, bool ends_scan) {
 void Bridges::let_go(std::unique_ptr<BridgeLink> link) {
   BridgeLink* const leaving = leaving_.emplace_back(std::move(link)).get();
   leaving->stop([this, leaving] {
-    asio::post(io_, [this, leaving] {
+    worker_.post([this, leaving] {
       std::erase_if(leaving_, [leaving](const auto& one) { return one.get() == leaving; });
     });
   });
 }
 
 void Bridges::add(BridgeSettings settings) {
-  links_.push_back(std::make_unique<BridgeLink>(io_, std::move(settings), callbacks_));
+  links_.push_back(std::make_unique<BridgeLink>(worker_.io(), std::move(settings), callbacks_));
   links_.back()->start();
 }
 
 void Bridges::set_packet_size_max(std::uint32_t bytes) {
-  if (!thread_.joinable()) {
+  if (!worker_.is_started()) {
     callbacks_.packet_size_max = bytes;
     return;
   }
-  asio::post(io_, [this, bytes] {
+  worker_.post([this, bytes] {
     if (std::exchange(callbacks_.packet_size_max, bytes) == bytes) return;
     for (const auto& link : links_) link->look_again();
   });
 }
 
 void Bridges::look_again(const std::string& name) {
-  asio::post(io_, [this, name] {
+  worker_.post([this, name] {
     for (const auto& link : links_)
       if (link->settings().name == name) link->look_again();
   });
@@ -204,13 +198,13 @@ void Bridges::look_again(const std::string& name) {
 
 void Bridges::leave() {
   runs_ = false;
-  asio::post(io_, [this] {
+  worker_.post([this] {
     for (auto& link : std::exchange(links_, {})) let_go(std::move(link));
     watch_timer_.cancel();
     scan_timer_.cancel();
     ++scans_;
-    work_.reset();  // The thread ends when the last link has.
   });
+  worker_.exit_when_idle();  // The thread ends when the last link has.
 }
 
 void Bridges::watch() {
@@ -248,7 +242,7 @@ Result<std::vector<BridgeStatus>> Bridges::status() {
   if (!runs_) return std::vector<BridgeStatus>();
   const auto promise = std::make_shared<std::promise<std::vector<BridgeStatus>>>();
   std::future<std::vector<BridgeStatus>> answer = promise->get_future();
-  asio::post(io_, [this, promise] {
+  worker_.post([this, promise] {
     std::vector<BridgeStatus> all;
     for (const auto& link : links_) all.push_back(link->status());
     promise->set_value(std::move(all));

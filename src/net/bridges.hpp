@@ -9,17 +9,15 @@
 #include "core/clock.hpp"
 #include "core/log.hpp"
 #include "core/runner.hpp"
+#include "os/worker_thread.hpp"
 
 #include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
-#include <asio/executor_work_guard.hpp>
-#include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
 namespace tandemq {
@@ -34,8 +32,6 @@ class Bridges {
   Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::logger> log,
           std::uint32_t packet_size_max, std::function<Result<int>()> open_here);
   ~Bridges();
-  Bridges(const Bridges&) = delete;
-  Bridges& operator=(const Bridges&) = delete;
 
   // Starts new bridges, and restarts changed ones; stops the others.
   void apply(const State& state, const std::string& cluster);
@@ -63,15 +59,13 @@ class Bridges {
 
   Runner& runner_;
   BridgeCallbacks callbacks_;
-  asio::io_context io_{1};
-  asio::executor_work_guard<asio::io_context::executor_type> work_;
-  asio::steady_timer watch_timer_;
-  asio::steady_timer scan_timer_{io_};
+  WorkerThread worker_;
+  asio::steady_timer watch_timer_{worker_.io()};
+  asio::steady_timer scan_timer_{worker_.io()};
   std::uint64_t scans_ = 0;        // The number of the series of scans that goes on. Others end.
   Links links_;                    // The thread's own.
   Links leaving_;                  // The same; they say goodbye.
   std::atomic<bool> runs_{false};  // The thread does.
-  std::thread thread_;
 };
 
 }  // namespace tandemq

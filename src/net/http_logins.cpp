@@ -1,14 +1,11 @@
 #include "net/http_logins.hpp"
 
 #include "base/ensure.hpp"
-#include "os/thread_name.hpp"
 #include "outbound/client_tls.hpp"
 
 #include <algorithm>
 #include <string_view>
 #include <utility>
-
-#include <asio/post.hpp>
 
 namespace tandemq {
 
@@ -34,22 +31,13 @@ HttpLogins::HttpLogins(const AuthConfig& config, HttpLoginUrl url,
     : config_(config),
       url_(std::move(url)),
       callbacks_(std::move(callbacks)),
-      work_(io_.get_executor()),
       cache_(std::move(cache_key)) {
   endpoints_.reserve(kAtOnce);
   for (std::size_t i = 0; i < kAtOnce; ++i) {
-    endpoints_.emplace_back(io_, url_.server, tls);
+    endpoints_.emplace_back(worker_.io(), url_.server, tls);
     free_.push_back(i);
   }
-  thread_ = std::thread([this] {
-    name_thread("logins");
-    io_.run();
-  });
-}
-
-HttpLogins::~HttpLogins() {
-  io_.stop();
-  thread_.join();
+  worker_.start("logins");
 }
 
 void HttpLogins::check(LoginToCheck&& login) {
@@ -58,7 +46,7 @@ void HttpLogins::check(LoginToCheck&& login) {
   job->login = std::move(login);
   job->deadline =
       std::chrono::steady_clock::now() + std::chrono::milliseconds(config_.http_timeout_ms);
-  asio::post(io_, [this, job] { take(job); });
+  worker_.post([this, job] { take(job); });
 }
 
 void HttpLogins::take(const std::shared_ptr<Job>& job) {

@@ -10,6 +10,7 @@
 #include "broker/event.hpp"
 #include "config/auth_config.hpp"
 #include "config/service_url.hpp"
+#include "os/worker_thread.hpp"
 #include "outbound/http_client.hpp"
 
 #include <chrono>
@@ -18,11 +19,7 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
-
-#include <asio/executor_work_guard.hpp>
-#include <asio/io_context.hpp>
 
 namespace tandemq {
 
@@ -39,9 +36,7 @@ class HttpLogins {
   // The error names the key.
   static Result<std::unique_ptr<HttpLogins>> make(const AuthConfig& config, std::string cache_key,
                                                   Callbacks callbacks);
-  ~HttpLogins();  // Drops what waits.
-  HttpLogins(const HttpLogins&) = delete;
-  HttpLogins& operator=(const HttpLogins&) = delete;
+  ~HttpLogins() { worker_.stop(); }  // Drops the pending logins.
 
   // About a RemoteLogin; kAtOnce at the most may lack their answer.
   void check(LoginToCheck&& login);
@@ -65,14 +60,12 @@ class HttpLogins {
   const AuthConfig config_;
   const HttpLoginUrl url_;
   const Callbacks callbacks_;
-  asio::io_context io_{1};
-  asio::executor_work_guard<asio::io_context::executor_type> work_;
+  WorkerThread worker_;
   // The thread's own.
   HttpLoginCache cache_;
   std::vector<HttpClient> endpoints_;
   std::vector<std::size_t> free_;  // Of them.
   bool failing_ = false;
-  std::thread thread_;
 };
 
 }  // namespace tandemq

@@ -1,7 +1,6 @@
 #include "net/net_thread.hpp"
 
 #include "core/step_timer.hpp"
-#include "os/thread_name.hpp"
 
 #include <cstdint>
 #include <ctime>
@@ -19,25 +18,8 @@ constexpr std::size_t kReportEvents = Hub::kEventsMax / 4;
 }  // namespace
 
 NetThread::NetThread(std::uint8_t sink, const ListenerLimits& limits, HubCallbacks callbacks)
-    : hub_(io_, sink, limits, std::move(callbacks)),
-      work_(kNoBound, [this] { hub_.loop().post([this] { drain(); }); }),
-      guard_(io_.get_executor()) {}
-
-NetThread::~NetThread() {
-  stop();
-}
-
-void NetThread::stop() {
-  io_.stop();
-  if (thread_.joinable()) thread_.join();
-}
-
-void NetThread::start() {
-  thread_ = std::thread([this] {
-    name_thread("net");
-    io_.run();
-  });
-}
+    : hub_(worker_.io(), sink, limits, std::move(callbacks)),
+      work_(kNoBound, [this] { hub_.loop().post([this] { drain(); }); }) {}
 
 void NetThread::execute(Outputs&& outputs) {
   if (!hub_.loop().is_on_core()) return put(std::move(outputs));
@@ -70,7 +52,7 @@ void NetThread::set_limits(const ListenerLimits& limits) {
 
 std::chrono::nanoseconds NetThread::cpu_time() {
   clockid_t clock{};
-  if (::pthread_getcpuclockid(thread_.native_handle(), &clock) != 0) return {};
+  if (::pthread_getcpuclockid(worker_.native_handle(), &clock) != 0) return {};
   return StepTimer::cpu_time(clock);
 }
 

@@ -5,16 +5,15 @@
 
 #include "base/mailbox.hpp"
 #include "net/hub.hpp"
+#include "os/worker_thread.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <thread>
 #include <vector>
 
-#include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 
 namespace tandemq {
@@ -26,12 +25,11 @@ inline constexpr int kOneThread = static_cast<int>(ASIO_CONCURRENCY_HINT_UNSAFE_
 class NetThread {
  public:
   NetThread(std::uint8_t sink, const ListenerLimits& limits, HubCallbacks callbacks);
-  ~NetThread();
-  NetThread(const NetThread&) = delete;
-  NetThread& operator=(const NetThread&) = delete;
+  ~NetThread() { stop(); }
 
-  void start();
-  void stop();  // Waits for the thread's end; then its loop may be taken down by the caller.
+  void start() { worker_.start("net"); }
+  // Waits for the thread to exit. The caller may then take down its loop.
+  void stop() { worker_.stop(); }
   void execute(Outputs&& outputs);
   void events_taken(std::size_t count);
   void set_limits(const ListenerLimits& limits);
@@ -41,7 +39,7 @@ class NetThread {
   void pass_on(ForwardBatch&& batch);  // From the thread of another hub.
 
   [[nodiscard]] Hub& hub() { return hub_; }  // For what any thread may call.
-  [[nodiscard]] asio::io_context& io() { return io_; }
+  [[nodiscard]] asio::io_context& io() { return worker_.io(); }
 
  private:
   struct Work {
@@ -53,14 +51,12 @@ class NetThread {
   void put(Outputs&& outputs);
   void drain();  // The hub's thread.
 
-  asio::io_context io_{kOneThread};
+  WorkerThread worker_{kOneThread};
   Hub hub_;
   Mailbox<Work> work_;
   std::vector<Work> drained_;       // The hub's thread; kept for its capacity.
   std::uint64_t events_taken_ = 0;  // Since the start,
   std::uint64_t reported_ = 0;      // and of these, those that the hub was sent.
-  asio::executor_work_guard<asio::io_context::executor_type> guard_;
-  std::thread thread_;
 };
 
 }  // namespace tandemq

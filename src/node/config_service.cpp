@@ -43,11 +43,13 @@ ConfigService::ConfigService(Parts parts, Callbacks callbacks)
     : parts_(std::move(parts)),
       callbacks_(std::move(callbacks)),
       configuration_(parts_.configuration),
-      timer_(parts_.io) {}
+      timer_(parts_.io) {
+  worker_.start("configuration");
+}
 
 // The queued jobs fail at once, because the core has stopped; each still saves the bases.
 ConfigService::~ConfigService() {
-  worker_.join();
+  worker_.finish();
 }
 
 const std::string& ConfigService::problem() const {
@@ -60,8 +62,8 @@ void ConfigService::post(std::function<Result<Value>(const View&)> job, Done<Val
     return std::tuple(configuration_.in_force, parts_.entries.snapshot(), parts_.runner.leads(),
                       parts_.runner.clock().now());
   };
-  asio::post(worker_, [this, look, job = std::move(job), done = std::move(done),
-                       busy = asio::make_work_guard(parts_.io)] {
+  worker_.post([this, look, job = std::move(job), done = std::move(done),
+                busy = asio::make_work_guard(parts_.io)] {
     auto result = ask_core(parts_.io, look).and_then([&](auto seen) {
       auto& [in_force, snapshot, leads, now] = seen;
       return job(View{std::move(in_force), ConfigHistory(snapshot), leads, now});
@@ -132,7 +134,7 @@ Result<std::vector<ConfigPut>> ConfigService::prepare_lead() {
   const auto take = [&](BuiltConfig& built) {
     std::swap(in_force, built);
     callbacks_.changed(nullptr);
-    asio::post(worker_, [old = std::move(built)] {});
+    worker_.post([old = std::move(built)] {});
   };
   if (proposes) {
     const auto edits = edits_of(configuration_.review(*in_force.local, history), history, false);

@@ -12,6 +12,7 @@
 #include "base/json.hpp"
 #include "core/runner.hpp"
 #include "node/configuration.hpp"
+#include "os/worker_thread.hpp"
 #include "pair/command_forwarder.hpp"
 
 #include <functional>
@@ -22,7 +23,6 @@
 
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
-#include <asio/thread_pool.hpp>
 
 namespace tandemq {
 
@@ -114,7 +114,7 @@ class ConfigService {
   Instant retry_at_;                  // After an obstacle.
   std::vector<ItemEdit> lead_edits_;  // Between prepare_lead() and note_lead().
   asio::steady_timer timer_;
-  asio::thread_pool worker_{1};  // The last one: it uses the members above.
+  WorkerThread worker_;  // The last one: it uses the members above.
 };
 
 }  // namespace tandemq

@@ -1,14 +1,11 @@
 #include "pair/site_log_sender.hpp"
 
 #include "base/version.hpp"
-#include "os/thread_name.hpp"
 #include "pair/peer_connector.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
-
-#include <asio/post.hpp>
 
 namespace tandemq {
 namespace {
@@ -35,34 +32,31 @@ SiteLogSender::SiteLogSender(const Store& store, const Clock& clock, const Confi
       lead_(std::move(lead)),
       log_(std::move(log)),
       callbacks_(std::move(callbacks)),
-      listener_(io_, [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); }),
-      timer_(io_),
+      listener_(worker_.io(), [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); }),
+      timer_(worker_.io()),
       callers_(kSiteCallersPerSecond) {
-  thread_ = std::thread([this] {
-    name_thread("followers");
-    tick();
-    io_.run();
-  });
+  worker_.post([this] { tick(); });
+  worker_.start("followers");
 }
 
 SiteLogSender::~SiteLogSender() {
-  asio::post(io_, [this] {
+  worker_.post([this] {
     listener_.close();
     timer_.cancel();
     for (const Link& link : std::exchange(waiting_, {})) link->close();
     for (const auto& remote : remotes_)
       if (const Link link = std::exchange(remote->link, nullptr)) link->close();
-    io_.stop();
+    worker_.io().stop();
   });
-  thread_.join();
+  worker_.finish();
 }
 
 void SiteLogSender::reload(std::vector<std::string> secrets) {
-  asio::post(io_, [this, next = std::move(secrets)]() mutable { secrets_ = std::move(next); });
+  worker_.post([this, next = std::move(secrets)]() mutable { secrets_ = std::move(next); });
 }
 
 void SiteLogSender::send(SiteHandover::Output::Message message) {
-  asio::post(io_, [this, message = std::move(message)] {
+  worker_.post([this, message = std::move(message)] {
     for (const auto& remote : remotes_) {
       if (remote->node != message.node) continue;
       remote->feed.send(message.frame);

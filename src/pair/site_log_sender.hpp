@@ -9,6 +9,7 @@
 #include "core/clock.hpp"
 #include "core/log.hpp"
 #include "os/entropy.hpp"
+#include "os/worker_thread.hpp"
 #include "pair/node_status.hpp"
 #include "replication/peer_link.hpp"
 #include "replication/site_feed.hpp"
@@ -17,10 +18,8 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
-#include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
 namespace tandemq {
@@ -39,8 +38,6 @@ class SiteLogSender {
                 std::vector<std::string> secrets, SiteFeed::Lead lead,
                 std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
   ~SiteLogSender();
-  SiteLogSender(const SiteLogSender&) = delete;
-  SiteLogSender& operator=(const SiteLogSender&) = delete;
 
   void committed(Lsn lsn) { committed_.store(lsn, std::memory_order_relaxed); }
   void reload(std::vector<std::string> secrets);
@@ -86,7 +83,7 @@ class SiteLogSender {
   std::atomic<Lsn> committed_{0};
 
   // Of its own thread.
-  asio::io_context io_{1};
+  WorkerThread worker_;
   Entropy entropy_;
   std::shared_ptr<asio::ssl::context> tls_;
   PeerListener listener_;
@@ -99,7 +96,6 @@ class SiteLogSender {
   Instant open_again_at_;
   Instant refused_at_;  // The last refusal that was logged.
   Instant reported_at_;
-  std::thread thread_;
 };
 
 }  // namespace tandemq

@@ -1,34 +1,21 @@
 #include "pair/snapshot_receiver.hpp"
 
-#include "os/thread_name.hpp"
 #include "recovery/recover.hpp"
 
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
-#include <asio/post.hpp>
-
 namespace tandemq {
 
 SnapshotReceiver::SnapshotReceiver(std::string directory, const BufferSizes& buffers,
                                    Callbacks callbacks)
-    : directory_(std::move(directory)),
-      buffers_(buffers),
-      callbacks_(std::move(callbacks)),
-      work_(io_.get_executor()),
-      thread_([this] {
-        name_thread("full-sync");
-        io_.run();
-      }) {}
-
-SnapshotReceiver::~SnapshotReceiver() {
-  io_.stop();
-  thread_.join();
+    : directory_(std::move(directory)), buffers_(buffers), callbacks_(std::move(callbacks)) {
+  worker_.start("full-sync");
 }
 
 void SnapshotReceiver::begin(const SnapshotBegin& begin) {
-  asio::post(io_, [this, begin] { open(begin); });
+  worker_.post([this, begin] { open(begin); });
 }
 
 // A primary that does not know that its snapshot is complete continues it over the next link.
@@ -52,7 +39,7 @@ void SnapshotReceiver::open(const SnapshotBegin& begin) {
 }
 
 void SnapshotReceiver::take(SnapshotRows rows) {
-  asio::post(io_, [this, piece = std::move(rows)] {
+  worker_.post([this, piece = std::move(rows)] {
     if (!target_) return;
     if (const auto taken = target_->take(piece); !taken) return fail(taken.error().text);
     callbacks_.taken(target_->progress());
@@ -60,7 +47,7 @@ void SnapshotReceiver::take(SnapshotRows rows) {
 }
 
 void SnapshotReceiver::finish(const SnapshotEnd& end, std::function<Result<void>()> keep) {
-  asio::post(io_, [this, end, keep = std::move(keep)] {
+  worker_.post([this, end, keep = std::move(keep)] {
     if (!target_) return;
     if (const auto whole = target_->finish(end); !whole) return fail(whole.error().text);
     if (const auto sound = verify(at_); !sound) return fail(sound.error().text);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "config/buffer_sizes.hpp"
+#include "os/worker_thread.hpp"
 #include "replication/snapshot.hpp"
 #include "store/rocks_store.hpp"
 
@@ -12,10 +13,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
-
-#include <asio/executor_work_guard.hpp>
-#include <asio/io_context.hpp>
 
 namespace tandemq {
 
@@ -28,9 +25,6 @@ class SnapshotReceiver {
   };
 
   SnapshotReceiver(std::string directory, const BufferSizes& buffers, Callbacks callbacks);
-  ~SnapshotReceiver();
-  SnapshotReceiver(const SnapshotReceiver&) = delete;
-  SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
 
   // One that goes on with what is there says so; any other begins with an empty directory.
   void begin(const SnapshotBegin& begin);
@@ -53,9 +47,7 @@ class SnapshotReceiver {
   Position at_;
   bool whole_ = false;  // What is in the directory stays as it is.
 
-  asio::io_context io_{1};
-  asio::executor_work_guard<asio::io_context::executor_type> work_;
-  std::thread thread_;
+  WorkerThread worker_;
 };
 
 }  // namespace tandemq

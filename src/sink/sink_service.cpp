@@ -36,7 +36,9 @@ SinkService::SinkService(asio::io_context& io, const SinkSettings& settings, Cal
              [this] { tell_broker_state(); }, callbacks_.warn}),
       timer_(io),
       slow_timer_(io),
-      pace_timer_(io) {}
+      pace_timer_(io) {
+  worker_.start("database");
+}
 
 void SinkService::start() {
   link_.start();
@@ -65,7 +67,7 @@ void SinkService::write(std::vector<SinkRow>&& batch) {
     set_database_state("a write has not finished within " + std::to_string(kSlowWrite_s) +
                        " s; look for a lock on the table in pg_stat_activity");
   });
-  asio::post(pool_, [this, rows = std::move(batch)]() mutable {
+  worker_.post([this, rows = std::move(batch)]() mutable {
     StoredRows result = database_.write(rows);
     asio::post(io_, [this, rows = std::move(rows), result = std::move(result),
                      refused = database_.refused_count()]() mutable {

@@ -3,6 +3,7 @@
 // Owned by main(); the thread of its io_context.
 #pragma once
 
+#include "os/worker_thread.hpp"
 #include "sink/database.hpp"
 #include "sink/sink_link.hpp"
 #include "sink/sink_queue.hpp"
@@ -16,7 +17,6 @@
 
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
-#include <asio/thread_pool.hpp>
 
 namespace tandemq {
 
@@ -47,7 +47,7 @@ class SinkService {
   asio::io_context& io_;
   const SinkSettings settings_;
   const Callbacks callbacks_;
-  Database database_;  // Of the thread in pool_.
+  Database database_;  // Only the worker thread uses it.
   SinkQueue queue_;
   SinkLink link_;
   asio::steady_timer timer_;                 // Of the next look at the database.
@@ -59,7 +59,7 @@ class SinkService {
   std::uint64_t rows_ = 0;                   // Written since the start.
   std::string refused_;  // How many refused rows are kept, and where; empty: none.
   std::string status_;
-  asio::thread_pool pool_{1};  // Last: it ends first.
+  WorkerThread worker_;  // Last: it ends first.
 };
 
 }  // namespace tandemq

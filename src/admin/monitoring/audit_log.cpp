@@ -1,12 +1,9 @@
 #include "admin/monitoring/audit_log.hpp"
 
-#include "os/thread_name.hpp"
-
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
-#include <asio/post.hpp>
 #include <fcntl.h>
 #include <sys/uio.h>
 #include <systemd/sd-journal.h>
@@ -27,16 +24,14 @@ AuditLog::AuditLog(const AuditConfig& config, std::string node_id, Callbacks cal
     : config_(config),
       node_id_(std::move(node_id)),
       callbacks_(std::move(callbacks)),
-      work_(io_.get_executor()),
-      mailbox_(kWaitingMax, [this] { asio::post(io_, [this] { drain(); }); }) {}
+      mailbox_(kWaitingMax, [this] { worker_.post([this] { drain(); }); }) {}
 
 AuditLog::~AuditLog() {
-  if (thread_.joinable()) {
+  if (worker_.is_started()) {
     // Beyond the bound: it is the last one, and says what was lost.
     mailbox_.put({Mark{"audit_stopped", callbacks_.now()}, turned_away_.exchange(0)});
     ++waiting_;
-    work_.reset();
-    thread_.join();
+    worker_.finish();
   }
   if (file_ > STDERR_FILENO) ::close(file_);
 }
@@ -47,10 +42,7 @@ Result<void> AuditLog::open() {
   if (config_.to.starts_with('/') && !open_file())
     return failure("audit.to = " + config_.to + " cannot be opened: " + errno_words() +
                    "; it has to be a file that this user may write, in a directory that is there");
-  thread_ = std::thread([this] {
-    name_thread("audit");
-    io_.run();
-  });
+  worker_.start("audit");
   put_entry(Mark{"audit_started", callbacks_.now()});
   return {};
 }
@@ -74,7 +66,7 @@ void AuditLog::put_entry(Entry&& entry) {
 
 void AuditLog::reopen() {
   if (!active() || !config_.to.starts_with('/')) return;
-  asio::post(io_, [this] {
+  worker_.post([this] {
     drain();
     if (file_ >= 0) ::close(std::exchange(file_, -1));
     torn_ = false;

@@ -9,18 +9,15 @@
 #include "base/mailbox.hpp"
 #include "base/result.hpp"
 #include "config/audit_config.hpp"
+#include "os/worker_thread.hpp"
 
 #include <atomic>
 #include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <variant>
 #include <vector>
-
-#include <asio/executor_work_guard.hpp>
-#include <asio/io_context.hpp>
 
 namespace tandemq {
 
@@ -39,8 +36,6 @@ class AuditLog {
 
   AuditLog(const AuditConfig& config, std::string node_id, Callbacks callbacks);
   ~AuditLog();  // Writes what waits.
-  AuditLog(const AuditLog&) = delete;
-  AuditLog& operator=(const AuditLog&) = delete;
 
   // The error names the key and the file.
   Result<void> open();
@@ -81,8 +76,6 @@ class AuditLog {
   std::atomic<std::uint64_t> turned_away_{0};  // Since the last one that was let in.
   std::atomic<std::uint64_t> lines_{0};
   std::atomic<std::uint64_t> lost_{0};
-  asio::io_context io_{1};
-  asio::executor_work_guard<asio::io_context::executor_type> work_;
   Mailbox<Waiting> mailbox_;
   // The thread's own.
   std::vector<Waiting> drained_;
@@ -92,7 +85,7 @@ class AuditLog {
   bool torn_ = false;            // The last line in the file has no end.
   bool failing_ = false;         // That was said.
   int file_ = -1;
-  std::thread thread_;
+  WorkerThread worker_;
 };
 
 }  // namespace tandemq

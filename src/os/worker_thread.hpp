@@ -1,0 +1,60 @@
+// WorkerThread: a named thread with an event loop of its own, which runs jobs in the order in which
+// they were posted. Declare it after the members that the jobs use, so that it stops before they
+// are destroyed. An owner with timers or sockets on io() has to declare it before those, and
+// therefore calls stop() or finish() in its destructor.
+// post() and io() are for any thread, the other methods for the owner's.
+#pragma once
+
+#include "os/thread_name.hpp"
+
+#include <thread>
+#include <utility>
+
+#include <asio/executor_work_guard.hpp>
+#include <asio/io_context.hpp>
+#include <asio/post.hpp>
+
+namespace tandemq {
+
+class WorkerThread {
+ public:
+  explicit WorkerThread(int concurrency_hint = 1) : io_(concurrency_hint) {}
+  ~WorkerThread() { stop(); }
+
+  // Starts the thread, once. Jobs that were posted earlier run now. See name_thread() for `name`.
+  void start(const char* name) {
+    thread_ = std::thread([this, name] {
+      name_thread(name);
+      io_.run();
+    });
+  }
+  template <class Job>
+  void post(Job&& job) {
+    asio::post(io_, std::forward<Job>(job));
+  }
+
+  // Lets the thread exit when no job, timer or I/O operation is pending. Does not wait.
+  void exit_when_idle() { keep_running_.reset(); }
+  // Waits until nothing is pending and the thread has exited.
+  void finish() {
+    exit_when_idle();
+    if (thread_.joinable()) thread_.join();
+  }
+  // Waits for the running job only. The queued jobs never run.
+  void stop() {
+    io_.stop();
+    finish();
+  }
+
+  // Returns true from start() until stop() or finish().
+  [[nodiscard]] bool is_started() const { return thread_.joinable(); }
+  [[nodiscard]] asio::io_context& io() { return io_; }
+  [[nodiscard]] std::thread::native_handle_type native_handle() { return thread_.native_handle(); }
+
+ private:
+  asio::io_context io_;
+  asio::executor_work_guard<asio::io_context::executor_type> keep_running_{io_.get_executor()};
+  std::thread thread_;
+};
+
+}  // namespace tandemq
