@@ -182,7 +182,7 @@ std::string man_page() {
   std::string page(kManHead);
   for (const Command& command : commands()) {
     page += ".TP\n.B " + roff(usage_of(command)) + "\n" + roff(command.about) + "\n";
-    if (command.arguments.empty()) continue;
+    if (std::empty(command.arguments)) continue;
     page += ".RS\n";
     for (const CommandArgument& argument : command.arguments)
       page += ".TP\n.B " + roff(name_of(argument)) + "\n" + roff(argument.about) + "\n";

@@ -64,7 +64,7 @@ class ConfigService {
 
   // Applies this node's edits. If anything is wrong, nothing changes. `force`: despite a conflict.
   void reload(bool force, Done<Lines> done);
-  // Runs a command of admin/commands/config_commands.hpp.
+  // Runs one of the commands in config_service_commands.cpp.
   void run(std::string command, Json arguments, Done<Rows> done);
 
   // Why the newest version cannot be built here, so that this node cannot lead; empty if it can.

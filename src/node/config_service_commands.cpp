@@ -1,4 +1,4 @@
-// ConfigService: the commands of admin/commands/config_commands.hpp. The worker runs them.
+// ConfigService: the commands about versions of the configuration. The worker runs them.
 #include "access/password_edit.hpp"
 #include "admin/handlers/ask.hpp"
 #include "node/config_service.hpp"

@@ -77,12 +77,12 @@ struct Exception {
 constexpr Exception kExceptions[] = {
     {"src/base/mailbox.hpp", "std::mutex"},  // It carries values between threads.
                                              // The JSON key "who" of a problem.
-    {"src/admin/commands/client_commands.hpp", "who"},
+    {"src/admin/commands/node_commands.cpp", "who"},
     {"src/admin/handlers/problems.cpp", "who"},
     {"src/cli/doctor/doctor.cpp", "who"},
     {"src/cli/status_screen.cpp", "who"},
     // The JSON key failover.second_path.heard of the status.
-    {"src/admin/commands/operator_commands.hpp", "heard"},
+    {"src/admin/commands/node_commands.cpp", "heard"},
     {"src/pair/node_status.cpp", "heard"},
     // The JSON value "nobody leads" of replication.phase in the status.
     {"src/admin/monitoring/health.cpp", "nobody"},

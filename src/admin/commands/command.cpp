@@ -99,7 +99,11 @@ const Command* find_command(std::string_view name) {
 }
 
 bool is_for_broker(const Command& command) {
-  return command.place == Command::Place::broker || command.place == Command::Place::either;
+  return command.place != Command::Place::offline && command.place != Command::Place::assisted;
+}
+
+bool is_for_primary(const Command& command) {
+  return command.place == Command::Place::primary;
 }
 
 Result<void> check_arguments(const Command& command, const Json& arguments) {

@@ -1,12 +1,13 @@
 // Command: what can be asked of a running broker or done with its data, in one table that the
 // server, tandemqctl, its help and its manual page share: names, arguments, and how a person wants
-// to see the answer. Pure values, any thread. What a command does stands in admin/handlers.
+// to see the answer. Pure values, any thread. The entries are in *_commands.cpp.
 #pragma once
 
 #include "base/json.hpp"
 #include "base/result.hpp"
 
 #include <cstdint>
+#include <initializer_list>
 #include <span>
 #include <string>
 #include <string_view>
@@ -69,19 +70,21 @@ struct Command {
     admits,   // Gives access to others: only over admin.socket.
   };
   enum class Place : std::uint8_t {
-    broker,    // A running broker answers.
+    primary,   // The primary responds. A standby forwards the command to it.
+    node,      // Each node responds itself: the command is about its role, files or process.
     offline,   // tandemqctl does it itself, on a data.dir that no broker uses.
-    either,    // Offline if data_dir is given.
+    either,    // Offline if data_dir is given, otherwise like `node`.
     assisted,  // tandemqctl does it, and sends other commands to a running broker.
   };
 
-  std::string_view name;  // "clients list"
-  Answer answer = Answer::record;
+  std::string_view name;   // "clients list"
+  std::string_view about;  // The help text. Its first sentence is the summary.
   Effect effect = Effect::changes;
-  std::span<const CommandArgument> arguments;
-  std::span<const CommandColumn> columns;
-  std::string_view about;  // Sentences.
-  Place place = Place::broker;
+  Place place = Place::primary;
+  Answer answer = Answer::record;
+  // Only the entries of the table keep these lists alive: do not build a Command elsewhere.
+  std::initializer_list<CommandArgument> arguments{};
+  std::initializer_list<CommandColumn> columns{};
 };
 
 std::span<const Command> commands();                 // In the order in which help shows them.

@@ -1,4 +1,3 @@
-#include "admin/commands/config_commands.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/client_filter.hpp"
 #include "admin/handlers/handlers.hpp"
@@ -459,7 +458,9 @@ void add_list_handlers(const CommandCallbacks& callbacks, CommandHandlers& handl
   handlers.rows["config reload"] = handlers.rows["tls reload"] = [callbacks](const Json& a) {
     return reload_config(callbacks, a);
   };
-  for (const std::string_view command : config_commands::kOfConfigService)
+  for (const std::string_view command :
+       {"config diff", "config history", "config rollback", "config items", "config commit",
+        "config outdated", "passwd change"})
     handlers.rows[std::string(command)] = [callbacks, command](const Json& a) {
       return callbacks.configure(std::string(command), a).map(at_once);
     };

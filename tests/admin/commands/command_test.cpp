@@ -1,5 +1,6 @@
 #include "admin/commands/command.hpp"
 
+#include <iterator>
 #include <set>
 #include <string>
 
@@ -22,7 +23,7 @@ TEST_CASE("every command has a name of its own, a sentence and columns") {
     INFO(command.name);
     CHECK(names.insert(command.name).second);
     CHECK(command.about.ends_with('.'));
-    CHECK_FALSE(command.columns.empty());
+    CHECK_FALSE(std::empty(command.columns));
     CHECK(find_command(command.name) == &command);
   }
   CHECK(find_command("clients") == nullptr);

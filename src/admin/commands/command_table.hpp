@@ -1,0 +1,84 @@
+// command_table: the parts of the command table, one *_commands.cpp for each subject, and the short
+// forms in which their entries are written. An entry holds everything about a command except what
+// it does: that is its handler in admin/handlers, or in src/cli if tandemqctl does the work.
+#pragma once
+
+#include "admin/commands/command.hpp"
+
+#include <cstdint>
+#include <initializer_list>
+#include <span>
+#include <string_view>
+
+namespace tandemq::command_table {
+
+std::span<const Command> node_commands();
+std::span<const Command> pair_commands();
+std::span<const Command> bridge_commands();
+std::span<const Command> client_commands();
+std::span<const Command> store_commands();
+std::span<const Command> config_commands();
+
+using Answer = Command::Answer;
+using Effect = Command::Effect;
+using Place = Command::Place;
+using Kind = CommandArgument::Kind;
+using Type = CommandArgument::Type;
+using Show = CommandColumn::Show;
+using Columns = std::initializer_list<CommandColumn>;
+
+// ---- Positional arguments, which are required.
+constexpr CommandArgument word(std::string_view name, std::string_view about) {
+  return {name, Kind::word, Type::text, true, 0, {}, about};
+}
+constexpr CommandArgument words(std::string_view name, std::string_view about) {
+  return {name, Kind::words, Type::text, true, 0, {}, about};
+}
+constexpr CommandArgument path_word(std::string_view name, std::string_view about) {
+  return {name, Kind::word, Type::path, true, 0, {}, about};
+}
+
+// ---- Options, which may be left out.
+constexpr CommandArgument text(std::string_view name, std::string_view about) {
+  return {name, Kind::option, Type::text, false, 0, {}, about};
+}
+constexpr CommandArgument path(std::string_view name, std::string_view about) {
+  return {name, Kind::option, Type::path, false, 0, {}, about};
+}
+constexpr CommandArgument number(std::string_view name, std::uint32_t max, std::string_view about) {
+  return {name, Kind::option, Type::number, false, max, {}, about};
+}
+constexpr CommandArgument flag(std::string_view name, std::string_view about) {
+  return {name, Kind::flag, Type::yes, false, 0, {}, about};
+}
+
+// ---- Variations of both.
+constexpr CommandArgument maybe(CommandArgument argument) {
+  argument.required = false;
+  return argument;
+}
+constexpr CommandArgument required(CommandArgument argument) {
+  argument.required = true;
+  return argument;
+}
+constexpr CommandArgument positional(CommandArgument argument) {
+  argument.kind = Kind::word;
+  return required(argument);
+}
+constexpr CommandArgument one_of(std::span<const std::string_view> allowed,
+                                 CommandArgument argument) {
+  argument.allowed = allowed;
+  return argument;
+}
+constexpr CommandArgument local(CommandArgument argument) {
+  argument.local = true;
+  return argument;
+}
+
+// ---- Arguments that several subjects share.
+inline constexpr CommandArgument kLimit =
+    number("limit", UINT32_MAX, "The largest number of rows.");
+inline constexpr CommandArgument kConfigFile =
+    path("config", "Take the settings from this file and not from a running broker.");
+
+}  // namespace tandemq::command_table
