@@ -14,8 +14,6 @@ namespace tandemq {
 namespace {
 
 constexpr std::string_view kLogFileMagic = "TQWAL";
-constexpr std::uint64_t kFormat1HeaderBytes = 14;
-constexpr std::uint64_t kFormat2HeaderBytes = 38;
 constexpr std::string_view kGroupMark = "\xff\xff\xff\xff";
 constexpr std::uint64_t kGroupHeaderBytes = 24;
 constexpr std::uint64_t kRecordHeaderBytes = 8;
@@ -26,23 +24,17 @@ constexpr char kUnreadableByte = '\x55';      // Not zero: an unreadable block m
 
 std::uint32_t salted_checksum(ByteView bytes, std::uint64_t salt, std::uint64_t offset, Lsn lsn) {
   constexpr std::uint64_t kSpread = 0x9E3779B97F4A7C15;  // So that offset and lsn cannot cancel.
-  const std::uint64_t seed = salt == kNoSalt ? lsn : salt + offset * kSpread + lsn;
-  return static_cast<std::uint32_t>(checksum(bytes, seed));
+  return static_cast<std::uint32_t>(checksum(bytes, salt + offset * kSpread + lsn));
 }
 
 }  // namespace
-
-std::uint64_t log_header_bytes(std::uint64_t salt) {
-  return salt == kNoSalt ? kFormat1HeaderBytes : kFormat2HeaderBytes;
-}
 
 std::string log_file_header(Lsn first, const LogFileHeader& header) {
   std::string bytes;
   Writer writer(bytes);
   writer.bytes(kLogFileMagic);
-  writer.u8(header.salt == kNoSalt ? 1 : kLogFileFormat);
+  writer.u8(kLogFileFormat);
   writer.u64(first);
-  if (header.salt == kNoSalt) return bytes;
   writer.u64(header.salt);
   writer.u64(header.previous_salt);
   writer.u64(checksum(bytes));
@@ -88,8 +80,7 @@ LogFileReader::~LogFileReader() {
 }
 
 Result<std::optional<LogFileHeader>> LogFileReader::header(Lsn first) {
-  const ByteView bytes = peek(0, kFormat2HeaderBytes);
-  if (bytes.starts_with(log_file_header(first, {}))) return std::optional(LogFileHeader{});
+  const ByteView bytes = peek(0, kLogHeaderBytes);
   Reader reader(bytes);
   const bool is_log = reader.bytes(kLogFileMagic.size()) == kLogFileMagic;
   const std::uint8_t format = reader.u8();
@@ -99,10 +90,10 @@ Result<std::optional<LogFileHeader>> LogFileReader::header(Lsn first) {
   if (bytes == expected) return std::optional(found);
   // If the checksum fits our format, the format byte itself is damaged.
   const bool is_ours = reader.ok() && bytes.ends_with(expected.substr(kLogFileMagic.size() + 1));
-  if (!is_log || format <= kLogFileFormat || is_ours) return std::nullopt;
-  return failure(path_ + " was written by a newer version of tandemq: its format is " +
-                 std::to_string(format) + ", and this version reads formats up to " +
-                 std::to_string(kLogFileFormat) + ". Install the newer version again");
+  if (!is_log || format == 0 || format == kLogFileFormat || is_ours) return std::nullopt;
+  return failure(path_ + " was written by another version of tandemq: its format is " +
+                 std::to_string(format) + ", and this version reads format " +
+                 std::to_string(kLogFileFormat) + ". Install that version again");
 }
 
 std::optional<ByteView> LogFileReader::next() {
@@ -150,7 +141,7 @@ bool LogFileReader::skip_invalid_data() {
   if (file_ < 0) return false;
   const Lsn following = is_group_header(invalid) ? lsn_ : lsn_ + 1;
   const std::uint64_t behind = end_of_item(invalid);
-  if (salt_ != kNoSalt && record_at(behind, following)) return resume(behind, following);
+  if (record_at(behind, following)) return resume(behind, following);
   for (std::uint64_t at = invalid + 1; at + kGroupHeaderBytes <= end_;) {
     const std::size_t mark = peek(at, kBlockBytes + kGroupMark.size() - 1).find(kGroupMark);
     if (mark == ByteView::npos) {
@@ -163,7 +154,7 @@ bool LogFileReader::skip_invalid_data() {
     if (read_group(at, first, synced) && first >= lsn_ && synced < first &&
         first - lsn_ <= (at - invalid) / kRecordHeaderBytes) {
       synced_ = std::max(synced_, synced);
-      if (salt_ != kNoSalt) return resume(at, first);
+      return resume(at, first);
     }
     ++at;
   }

@@ -10,8 +10,7 @@
 // cannot have been torn by a power loss. The newest file may end with zeros.
 //
 // The checksums of groups and records are seeded with the file's random salt and their own offset.
-// A payload therefore never passes for a record, even if it is a copy of the same file. Format 1 is
-// only read: its header ends after the first lsn, and it has no salt.
+// A payload therefore never passes for a record, even if it is a copy of the same file.
 // Plain functions and a reader; one thread at a time.
 #pragma once
 
@@ -29,7 +28,8 @@
 namespace tandemq {
 
 inline constexpr std::uint8_t kLogFileFormat = 2;
-inline constexpr std::uint64_t kNoSalt = 0;  // The salt of format 1, and of a file that is absent.
+inline constexpr std::uint64_t kLogHeaderBytes = 38;  // Also the offset of the first group.
+inline constexpr std::uint64_t kNoSalt = 0;           // The salt of a file that is absent.
 
 using ReadAt = std::function<ssize_t(int, void*, std::size_t, off_t)>;  // Behaves like pread().
 
@@ -38,8 +38,6 @@ struct LogFileHeader {
   std::uint64_t previous_salt = kNoSalt;
 };
 
-// Returns the size of the header, which is the offset of the first group.
-std::uint64_t log_header_bytes(std::uint64_t salt);
 std::string log_file_header(Lsn first, const LogFileHeader& header);
 // `offset` is the place in the file at which the header will be written.
 void put_group_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn first,
@@ -65,7 +63,7 @@ class LogFileReader {
   LogFileReader& operator=(const LogFileReader&) = delete;
 
   // Returns the header of a file that begins with record `first`, or nothing if the header is
-  // damaged or unreadable. Fails if a newer version wrote the file.
+  // damaged or unreadable. Fails if the file has another format.
   Result<std::optional<LogFileHeader>> header(Lsn first);
   // Returns the next record, valid until the next call, or nothing at the end and at invalid data.
   std::optional<ByteView> next();
@@ -73,8 +71,7 @@ class LogFileReader {
   // Returns whether an interrupted write can explain the invalid data. A sector that was not
   // written reads as zeros or lies beyond the end of the file.
   bool looks_torn();
-  // Skips invalid data and resumes at the next record or group. Returns false if none follows, and
-  // always in format 1, where a payload can imitate records; synced() is updated even there.
+  // Skips invalid data and resumes at the next record or group. Returns false if none follows.
   bool skip_invalid_data();
   // Returns the number of bytes from `offset` to the last byte that is not zero.
   std::uint64_t data_bytes_from(std::uint64_t offset);

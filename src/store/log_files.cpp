@@ -102,8 +102,7 @@ void LogFiles::append(std::span<const Record> records) {
     first_lsn_ = first;
   }
   ENSURE(last_lsn() == 0 || first == last_lsn() + 1, "the log has no gap");
-  if (!newest_ || files_.back().salt == kNoSalt || files_.back().size >= options_.file_bytes)
-    begin_file(first);
+  if (!newest_ || files_.back().size >= options_.file_bytes) begin_file(first);
   const std::uint64_t salt = files_.back().salt;
   const std::uint64_t offset = files_.back().size;
 
@@ -266,7 +265,7 @@ void LogFiles::begin_file(Lsn first) {
   {
     const std::scoped_lock lock(mutex_);
     files_.resize(older);
-    files_.push_back({first, log_header_bytes(header.salt), header.salt, {}});
+    files_.push_back({first, kLogHeaderBytes, header.salt, {}});
   }
   open_newest();
 }
@@ -381,7 +380,7 @@ LogFiles::Place LogFiles::place_of(Lsn lsn) const {
                              [lsn](const File& file) { return file.first > lsn; });
   if (behind == files_.begin()) return {};  // It was deleted just now.
   const File& file = *(behind - 1);
-  Mark begin{file.first, log_header_bytes(file.salt)};
+  Mark begin{file.first, kLogHeaderBytes};
   for (const Mark& mark : file.marks)
     if (mark.lsn <= lsn) begin = mark;
   Place place{{path_of(file.first), file.salt, begin.offset, begin.lsn, file.size}, UINT64_MAX};
@@ -395,8 +394,7 @@ Result<bool> LogFiles::read_file_from(Lsn& next, Lsn end, const Visit& visit) co
   const std::string& path = place.begin.path;
   LogFileReader reader(place.begin, options_.read_at);
   // A scrub must find a damaged header too. With `skipped`, open() has reported it.
-  const bool at_start =
-      next == place.begin.lsn && place.begin.offset == log_header_bytes(place.begin.salt);
+  const bool at_start = next == place.begin.lsn && place.begin.offset == kLogHeaderBytes;
   if (at_start && !options_.skipped && !reader.header(next).value_or(std::nullopt) &&
       reader.error() == 0)
     return damage_found("the header of " + path + " is damaged").map([] { return true; });

@@ -42,7 +42,7 @@ class LogFiles {
     ReadAt read_at = ::pread;
   };
   // Removes an interrupted write from the end of the log. Changes no file if it finds damage, which
-  // includes read errors and missing files. A file of a newer format and an error such as EACCES
+  // includes read errors and missing files. A file of another format and an error such as EACCES
   // are no damage, and make it fail even with `skipped`.
   static Result<std::unique_ptr<LogFiles>> open(Options options);
   static bool is_file_of_log(const std::string& path);

@@ -102,7 +102,7 @@ void LogFiles::find_files(Findings& findings) {
             [](const File& a, const File& b) { return a.first < b.first; });
 }
 
-// Returns nothing if the file is damaged or absent. A new log and one of format 1 have none.
+// Returns nothing if the file is damaged or absent. A new log has none.
 std::optional<LogEnd> LogFiles::read_end(Findings& findings) const {
   const std::string path = end_path();
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
@@ -124,7 +124,7 @@ void LogFiles::read_headers(const std::optional<LogEnd>& end, Findings& findings
   std::uint64_t copy = end ? end->salt : kLostSalt;
   for (auto file = files_.rbegin(); file != files_.rend(); ++file) {
     const std::string path = path_of(file->first);
-    const std::uint64_t size = std::min(file->size, log_header_bytes(kLostSalt));
+    const std::uint64_t size = std::min(file->size, kLogHeaderBytes);
     LogFileReader reader({path, kNoSalt, 0, file->first, size}, options_.read_at);
     const auto header = reader.header(file->first);
     findings.add_error(path, reader.error());
@@ -134,16 +134,14 @@ void LogFiles::read_headers(const std::optional<LogEnd>& end, Findings& findings
     }
     if (!*header) {
       findings.damage.push_back("the header of " + path + " is damaged");
-      // After a power loss, log-end may still describe an older file of format 1.
-      file->salt = copy == kNoSalt ? kLostSalt : copy;
+      file->salt = copy;
       copy = kLostSalt;
       continue;
     }
     file->salt = (*header)->salt;
     if (file != files_.rbegin() && copy != kLostSalt && copy != file->salt)
       findings.damage.push_back("a file of the log is missing after " + path);
-    if (file->salt != kNoSalt && !end && findings.damage.empty())
-      findings.damage.push_back(end_path() + " is missing");
+    if (!end && findings.damage.empty()) findings.damage.push_back(end_path() + " is missing");
     copy = (*header)->previous_salt;
   }
 }

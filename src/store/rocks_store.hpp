@@ -107,18 +107,12 @@ class RocksStore final : public Store {
  private:
   using Family = rocksdb::ColumnFamilyHandle*;
   using Visit = std::function<bool(ByteView key, ByteView value)>;
-  // An unreadable range between two keys (exclusive). `after` is empty at the end of the table.
-  using Damaged = std::function<void(ByteView before, ByteView after, const std::string& why)>;
 
   explicit RocksStore(RocksOptions options);
 
   Result<void> open_log();
-  Result<void> take_old_log();
   [[nodiscard]] Family table(Table table) const;
   [[nodiscard]] TableInfo table_info(Table of) const;
-
-  Result<void> walk(Family family, std::string from, const Visit& visit,
-                    const Damaged& damaged) const;
 
   // rocks_store_damage.cpp
   std::shared_ptr<rocksdb::EventListener> compaction_listener();

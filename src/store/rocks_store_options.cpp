@@ -64,9 +64,7 @@ rocksdb::DBOptions database_options(const RocksOptions& options) {
   db.create_missing_column_families = true;
   db.paranoid_checks = true;
 
-  db.atomic_flush = true;  // Without a write-ahead log, files of all tables have to fit.
-  // Only an older store still has one.
-  db.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
+  db.atomic_flush = true;           // Without a write-ahead log, files of all tables have to fit.
   db.max_bgerror_resume_count = 0;  // A write error ends this process; nothing is retried.
 
   // One thread writes.

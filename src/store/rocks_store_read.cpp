@@ -163,8 +163,10 @@ Result<void> RocksStore::read(Lsn from, const std::function<bool(Lsn, ByteView)>
   return done;
 }
 
-Result<void> RocksStore::walk(Family family, std::string from, const Visit& visit,
-                              const Damaged& damaged) const {
+Result<void> RocksStore::read_table(
+    Table of, const std::function<bool(ByteView key, ByteView value)>& visit) const {
+  const Family family = table(of);
+  std::string from;
   rocksdb::ReadOptions reading;
   reading.fill_cache = false;
   const NewRows new_rows = [&] { return Rows(db_->NewIterator(reading, family)); };
@@ -181,20 +183,12 @@ Result<void> RocksStore::walk(Family family, std::string from, const Visit& visi
       return table_failure(damage_, unreadable(family->GetName(), from, status));
     if (!last.empty()) from = last + '\0';
     const std::optional<std::string> next = next_readable(new_rows, from);
-    damaged(from, next ? ByteView(*next) : ByteView(), status.ToString());
+    options_.skipped("rows of table " + std::string(name(of)) + " cannot be read, from key " +
+                     shown(from) + (next ? " to " + shown(*next) : " to the end") + " (" +
+                     status.ToString() + ")");
     if (!next) return {};
     from = *next;
   }
-}
-
-Result<void> RocksStore::read_table(
-    Table of, const std::function<bool(ByteView key, ByteView value)>& visit) const {
-  const auto damaged = [&](ByteView before, ByteView after, const std::string& why) {
-    options_.skipped("rows of table " + std::string(name(of)) + " cannot be read, from key " +
-                     shown(before) + (after.empty() ? " to the end" : " to " + shown(after)) +
-                     " (" + why + ")");
-  };
-  return walk(table(of), std::string(), visit, damaged);
 }
 
 std::uint64_t RocksStore::rows_about(Table table) const {

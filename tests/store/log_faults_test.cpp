@@ -140,8 +140,7 @@ class LogTrial {
     files[kLogEndFile] = ends_[below(ends_.size())];
     provable_ = decode_log_end(files[kLogEndFile])->synced;
     auto& [name, bytes] = *files.rbegin();
-    std::string old =
-        durable_.contains(name) ? durable_[name] : bytes.substr(0, log_header_bytes(1));
+    std::string old = durable_.contains(name) ? durable_[name] : bytes.substr(0, kLogHeaderBytes);
     if (below(2) == 0) bytes.resize(old.size() + below(bytes.size() - old.size() + 1));
     old.resize(bytes.size());
     for (std::size_t at = 0; at < bytes.size(); at += kSector)

@@ -1,6 +1,5 @@
 #include "store/log_files.hpp"
 
-#include "base/base64.hpp"
 #include "store/log_file.hpp"
 #include "tests/store/samples.hpp"
 
@@ -117,7 +116,7 @@ std::string refusal(const LogFiles::Options& options) {
   return log.error().text;
 }
 
-// Returns a group as format 1 has it, or as a payload would imitate it.
+// Returns a group as a payload would imitate it.
 std::string unsalted_group(Lsn lsn, const std::string& bytes) {
   std::string group;
   put_group_header(group, kNoSalt, 0, lsn, lsn - 1);
@@ -211,7 +210,7 @@ TEST_CASE("a log that is torn anywhere keeps a prefix, and goes on behind it") {
   const Lsn first = std::stoull(file.filename().string().substr(8));
   const std::uintmax_t size = fs::file_size(file);
   Lsn last = 0;
-  for (std::uintmax_t at = log_header_bytes(1); at < size; at += 97) {
+  for (std::uintmax_t at = kLogHeaderBytes; at < size; at += 97) {
     CAPTURE(at);
     const std::string torn = directory.path() + "/torn";
     fs::copy(whole, torn);
@@ -363,46 +362,28 @@ TEST_CASE("a read error is not the end of the log") {
   CHECK(holds(*opened(directory.path()), 1, 20));
 }
 
-TEST_CASE("a file of a newer format stops a start and a repair, and stays as it is") {
+TEST_CASE("a file of a newer or older format stops a start and a repair, and stays as it is") {
   const TempDirectory directory;
   write(*opened(directory.path()), 1, 60);
   const std::vector<fs::path> files = files_of(directory.path());
-  for (const fs::path& file : {files.front(), files.back()}) {
-    overwrite(file, 5, "\3" + noise(1, 40));
+  for (const auto& [file, format] : {std::pair{files.front(), "\3"}, {files.back(), "\1"}}) {
+    const std::string name = file.string();
+    overwrite(file, 5, format + noise(1, 40));
     std::vector<std::string> skipped;
     for (const auto& options :
          {options_of(directory.path()), options_of(directory.path(), &skipped)}) {
       const std::string error = refusal(options);
-      CHECK(says(error, file.string() + " was written by a newer version"));
+      CHECK(says(error, name + " was written by another version"));
       CHECK_FALSE(says(error, "--repair"));
     }
     CHECK(skipped.empty());
   }
 }
 
-TEST_CASE("a file of format 1 is read, and new records go to a new file") {
-  const TempDirectory directory;
-  const std::string path = directory.path() + "/records-00000000000000000007";
-  // The header, and a group with the record 7, "old".
-  const auto old =
-      decode_base64("VFFXQUwBAAAAAAAAAAf/////AAAAAAAAAAcAAAAAAAAAAEW2LzYAAAADtFVID29sZA==");
-  std::ofstream(path, std::ios::binary) << *old << std::string(1'000, '\0');
-  opened(directory.path())->append(std::vector{record_of(8, "new")});
-  CHECK(content_of(*opened(directory.path())) == LogContent{{7, "old"}, {8, "new"}});
-  CHECK(files_of(directory.path()).size() == 2);
-  CHECK(fs::file_size(path) == old->size());
-}
-
 TEST_CASE("the groups in a payload are never taken for records") {
   const TempDirectory directory;
   const std::string forged = std::string(2'000, 'x') + unsalted_group(5, "forged") +
                              unsalted_group(6, "forged") + std::string(500, 'x');
-  SUBCASE("in format 1") {
-    std::ofstream file(directory.path() + "/records-00000000000000000001", std::ios::binary);
-    file << log_file_header(1, {});
-    for (Lsn lsn = 1; lsn <= 4; ++lsn) file << unsalted_group(lsn, bytes_of(lsn));
-    file << unsalted_group(5, forged);
-  }
   SUBCASE("from another log") {
     const auto log = opened(directory.path());
     write(*log, 1, 4);

@@ -15,7 +15,6 @@
 #include <vector>
 
 #include <doctest/doctest.h>
-#include <rocksdb/db.h>
 
 namespace tandemq {
 namespace {
@@ -410,34 +409,6 @@ TEST_CASE("a crash takes the tables back to where tables_kept() stood, and the l
   CHECK(store->tables_kept() == 18);
   CHECK(crashed()->tables_kept() == 18);
   CHECK(crashed()->last_lsn() == 18);
-}
-
-TEST_CASE("the log of an older store, a column family, is taken over") {
-  const TempDirectory directory;
-  {
-    rocksdb::Options options;
-    options.create_if_missing = true;
-    rocksdb::DB* opened = nullptr;
-    REQUIRE(rocksdb::DB::Open(options, directory.path(), &opened).ok());
-    const std::unique_ptr<rocksdb::DB> db(opened);
-    rocksdb::ColumnFamilyHandle* log = nullptr;
-    REQUIRE(db->CreateColumnFamily(options, "log", &log).ok());
-    const auto key_of = [](Lsn lsn) {
-      std::string key;
-      Writer(key).u64(lsn);
-      return key;
-    };
-    for (Lsn lsn = 5; lsn <= 30; ++lsn)
-      REQUIRE(db->Put(rocksdb::WriteOptions(), log, key_of(lsn), std::to_string(lsn)).ok());
-    REQUIRE(db->Put(rocksdb::WriteOptions(), "log_first", key_of(11)).ok());
-    REQUIRE(db->DestroyColumnFamilyHandle(log).ok());
-  }
-  for (int i = 0; i < 2; ++i) {
-    const auto store = opened(directory.path());
-    CHECK(store->first_lsn() == 11);
-    CHECK(store->last_lsn() == 30);
-    for (const auto& [lsn, bytes] : tests::log_of(*store)) CHECK(bytes == std::to_string(lsn));
-  }
 }
 
 TEST_CASE("the figures of a store are about right") {

@@ -65,7 +65,7 @@ def test_a_repair_leaves_a_log_of_a_newer_format_alone(one):
     one.options = ("--repair",)
     one.launch()
     assert one.process.wait(TIMEOUT_S) == 1
-    assert "was written by a newer version" in one.text()
+    assert "was written by another version" in one.text()
     assert path.read_bytes() == content
     path.write_bytes(original)
     one.start()
