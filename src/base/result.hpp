@@ -16,7 +16,7 @@ struct Error {
   enum class Cause : std::uint8_t {
     other,
     damage,        // The stored data are lost.
-    newer_format,  // The data are intact, and a newer version has written them.
+    other_format,  // The data are intact, but this version does not support their format.
     system,        // The process lacks a permission or a resource, so the data may be intact.
   };
   Cause cause = Cause::other;

@@ -105,9 +105,6 @@ struct LogTrail::OnMutation {
       trail.add(record, HistoryKind::discarded, 0, trail.take_sequence(m.sequence));
   }
   void operator()(const IncomingAccepted& m) const {
-    (*this)(IncomingTaken{m.session, m.packet_id});
-  }
-  void operator()(const IncomingTaken& m) const {
     if (!is_ours(m.session)) return;
     HistoryRow& row = trail.add(record, HistoryKind::publish_in);
     row.number = m.packet_id;

@@ -7,7 +7,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint8_t kRetain = 0x04;  // Bits 0 and 1 hold the QoS.
-constexpr std::uint8_t kVia = 0x08;     // Message::via follows. Since format 2.
+constexpr std::uint8_t kVia = 0x08;     // Message::via follows.
 
 }  // namespace
 

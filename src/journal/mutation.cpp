@@ -124,17 +124,17 @@ template <class F, class M> void visit(F f, M& m) {
     for (auto& death : m.deaths) f(death);
   } else if constexpr (std::is_same_v<T, ConfigPut>) {
     f(m.key), f(m.value);
-  } else {  // Sent, Released, Acknowledged, IncomingTaken, IncomingReleased.
+  } else {  // Sent, Released, Acknowledged, IncomingReleased.
     f(m.session), f(m.packet_id);
   }
 }
 // clang-format on
 
-template <std::size_t kind = 0>
-Mutation read_kind(std::size_t wanted, Reader& reader) {
-  if constexpr (kind < std::variant_size_v<Mutation>) {
-    if (wanted != kind) return read_kind<kind + 1>(wanted, reader);
-    std::variant_alternative_t<kind, Mutation> fields;
+template <std::size_t position = 0>
+Mutation read_kind(std::size_t kind, Reader& reader) {
+  if constexpr (position < std::variant_size_v<Mutation>) {
+    if (kind != mutation_kind(position)) return read_kind<position + 1>(kind, reader);
+    std::variant_alternative_t<position, Mutation> fields;
     visit(In(reader), fields);
     return fields;
   } else {
@@ -147,14 +147,12 @@ Mutation read_kind(std::size_t wanted, Reader& reader) {
 
 void write_mutation(Writer& writer, const Mutation& mutation) {
   StagedWriter staged(writer);
-  staged.u8(static_cast<std::uint8_t>(mutation.index() + 1));
+  staged.u8(static_cast<std::uint8_t>(mutation_kind(mutation.index())));
   std::visit([&](const auto& fields) { visit(Out(staged), fields); }, mutation);
 }
 
 Mutation read_mutation(Reader& reader) {
-  const std::size_t kind = reader.u8();
-  if (kind == 0) reader.fail();
-  return read_kind(kind - 1, reader);
+  return read_kind(reader.u8(), reader);
 }
 
 }  // namespace tandemq

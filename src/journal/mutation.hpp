@@ -112,12 +112,6 @@ struct Discarded {
   std::uint64_t sequence = 0;
 };
 
-// IncomingAccepted without a digest. Only the logs of earlier versions contain it.
-struct IncomingTaken {
-  SessionId session{};
-  std::uint16_t packet_id = 0;
-};
-
 struct IncomingReleased {
   SessionId session{};
   std::uint16_t packet_id = 0;
@@ -231,9 +225,15 @@ struct ConfigPut {
 using Mutation =
     std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded, Subscribed,
                  Unsubscribed, MessageStored, Queued, Sent, Released, Acknowledged, Discarded,
-                 IncomingTaken, IncomingReleased, RetainedSet, RetainedCleared, WillSet,
-                 WillScheduled, WillCleared, TermStart, SiteMessageTaken, BridgeSet, SiteNamed,
-                 IncomingAccepted, RetainedProgress, SparkplugNoted, ConfigPut>;
+                 IncomingReleased, RetainedSet, RetainedCleared, WillSet, WillScheduled,
+                 WillCleared, TermStart, SiteMessageTaken, BridgeSet, SiteNamed, IncomingAccepted,
+                 RetainedProgress, SparkplugNoted, ConfigPut>;
+
+// Returns the kind byte for an index of Mutation. Kinds start at 1, and 13 is unassigned.
+constexpr std::size_t mutation_kind(std::size_t index) {
+  return index < 12 ? index + 1 : index + 2;
+}
+inline constexpr std::size_t kLastMutationKind = mutation_kind(std::variant_size_v<Mutation> - 1);
 
 void write_mutation(Writer& writer, const Mutation& mutation);
 // A kind that is not known or fields that do not fit fail the reader.

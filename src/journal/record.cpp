@@ -65,10 +65,10 @@ Result<OpenedRecord> open_record(ByteView bytes) {
   record.previous_chain = reader.u64();
   record.at.ms = static_cast<std::int64_t>(reader.u64());
   if (!reader.ok()) return failure("shorter than its header");
-  if (format == 0 || format > kRecordFormat)
-    return failure("format " + std::to_string(format) + " is not known, only those up to " +
+  if (format != kRecordFormat)
+    return failure("format " + std::to_string(format) + " is not supported, only format " +
                        std::to_string(kRecordFormat),
-                   Error::Cause::newer_format);
+                   Error::Cause::other_format);
   if (reader.size() < kChecksumSize) return failure("cut short");
   const std::size_t body_size = bytes.size() - kChecksumSize;
   record.position.chain = checksum(bytes.substr(0, body_size), record.previous_chain);
@@ -80,9 +80,9 @@ Result<OpenedRecord> open_record(ByteView bytes) {
   if (count > body.size()) body.fail();
   record.mutations.reserve(std::min(count, kMutationsExpectedMax));
   for (std::uint64_t i = 0; body.ok() && i < count; ++i) {
-    if (const std::size_t kind = Reader(body).u8(); kind > std::variant_size_v<Mutation>)
+    if (const std::size_t kind = Reader(body).u8(); kind > kLastMutationKind)
       return failure("mutation " + std::to_string(kind) + " is not known",
-                     Error::Cause::newer_format);
+                     Error::Cause::other_format);
     record.mutations.push_back(read_mutation(body));
   }
   if (!body.done()) return failure("mutations do not fit their frame");

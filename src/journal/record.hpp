@@ -20,7 +20,6 @@
 
 namespace tandemq {
 
-// Format 2 has added Message::via, SiteMessageTaken and BridgeSet. Format 1 is read, too.
 inline constexpr std::uint8_t kRecordFormat = 2;
 
 // Where a log stands after a record.

@@ -175,9 +175,9 @@ Result<void> check_repairable(const Recovery& recovery) {
     const std::string text = one.where + ": " + one.what;
     if (one.cause == Error::Cause::system)
       return failure(text.substr(0, text.find("; start tandemqd")), one.cause);
-    if (one.cause == Error::Cause::newer_format)
-      return failure("the data were written by a newer version of tandemq (" + text +
-                         "). Install the newer version again",
+    if (one.cause == Error::Cause::other_format)
+      return failure("the data were written by another version of tandemq (" + text +
+                         "). Install that version again",
                      one.cause);
   }
   return {};

@@ -40,7 +40,7 @@ struct RecoverOptions {
 
 Recovery recover(const Store& store, State& state, const RecoverOptions& options);
 
-// Fails if a row or record has the format of a newer version, or was unreadable for lack of a
+// Fails if a row or record has an unsupported format, or was unreadable for lack of a
 // permission or a resource. Such data are intact, so the caller must neither repair nor replace
 // them.
 Result<void> check_repairable(const Recovery& recovery);

@@ -72,7 +72,7 @@ bool is_usable_will(const WillSet& will) {
          is_usable_message(*will.message);
 }
 
-// Earlier versions stored overlong filters; broker/clients/resume_state.cpp removes them.
+// An overlong filter passes here; broker/clients/resume_state.cpp removes it.
 bool is_usable_subscription(std::string_view filter, std::uint32_t identifier) {
   return !filter.empty() && (!is_shared(filter) || split_shared(filter)) &&
          identifier <= kVariableU32Max;
@@ -111,8 +111,7 @@ std::unique_ptr<Session> read_session_fields(ByteView key, Reader& fields) {
   if (count > fields.size()) fields.fail();
   for (std::uint64_t i = 0; fields.ok() && i < count; ++i)
     session->incoming.push_back({fields.u16(), kNoDigest});
-  if (!fields.done())  // Before format 5 the row ended here.
-    for (IncomingPublish& one : session->incoming) one.digest = fields.u32();
+  for (IncomingPublish& one : session->incoming) one.digest = fields.u32();
   const bool sorted = std::ranges::is_sorted(session->incoming, {}, &IncomingPublish::packet_id);
   if (!id.done() || !fields.done() || session->id == SessionId::none || !sorted) return nullptr;
   return session;
@@ -141,18 +140,12 @@ Result<QueueRow> read_queue_row(ByteView key, ByteView value) {
   row.session = static_cast<SessionId>(of_key.u32());
   const std::uint64_t place = of_key.u64();
   bool fits = of_key.done();
-  if (!has_latest_format(Table::queue, value)) {
-    Reader fields(*opened);
-    row.deliveries.push_back(read_delivery(place, fields));
-    fits = fits && fields.done();
-  } else {
-    Reader block(*opened);
-    while (fits && !block.done()) {
-      const std::uint64_t sequence = block.varint();
-      Reader fields(block.varint_bytes());
-      row.deliveries.push_back(read_delivery(sequence, fields));
-      fits = block.ok() && fields.done() && block_of(sequence) == place;
-    }
+  Reader block(*opened);
+  while (fits && !block.done()) {
+    const std::uint64_t sequence = block.varint();
+    Reader fields(block.varint_bytes());
+    row.deliveries.push_back(read_delivery(sequence, fields));
+    fits = block.ok() && fields.done() && block_of(sequence) == place;
   }
   if (!fits) return failure("the fields do not fit each other");
   return row;

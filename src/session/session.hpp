@@ -27,7 +27,7 @@ inline constexpr std::size_t kUnpackedIdle = 2;
 // A QoS 2 PUBLISH of the client whose PUBREL has not arrived yet.
 struct IncomingPublish {
   std::uint16_t packet_id = 0;
-  std::uint32_t digest = kNoDigest;  // See publish_digest(). Earlier versions stored none.
+  std::uint32_t digest = kNoDigest;  // See publish_digest(). An imported id may have none.
   bool operator==(const IncomingPublish&) const = default;
 };
 

@@ -325,10 +325,6 @@ void State::apply_to(const Discarded& m) {
   }
 }
 
-void State::apply_to(const IncomingTaken& m) {
-  apply_to(IncomingAccepted{m.session, m.packet_id, kNoDigest});
-}
-
 void State::apply_to(const IncomingAccepted& m) {
   Session& session = existing(m.session);
   const auto found = incoming_position(session.incoming, m.packet_id);

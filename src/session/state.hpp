@@ -163,7 +163,6 @@ class State {
   void apply_to(const Released& m);
   void apply_to(const Acknowledged& m);
   void apply_to(const Discarded& m);
-  void apply_to(const IncomingTaken& m);
   void apply_to(const IncomingAccepted& m);
   void apply_to(const IncomingReleased& m);
   void apply_to(const RetainedSet& m);

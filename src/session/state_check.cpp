@@ -90,7 +90,7 @@ void digest_session(DigestSum& sum, const Session& session, const State& state) 
     sum.add(kIncoming, [&](Writer& w) {
       w.u32(index(session.id));
       w.u16(one.packet_id);
-      if (one.digest != kNoDigest) w.u32(one.digest);  // Else the sum is that of earlier versions.
+      if (one.digest != kNoDigest) w.u32(one.digest);
     });
   }
 }
@@ -164,7 +164,6 @@ std::uint64_t State::digest(std::size_t first, std::size_t last) const {
     w.u64(retained_bytes_);
     w.u64(wills_.size());
     w.u64(terms_.empty() ? 0 : terms_.back().first);
-    // A primary of an earlier version has none of these, and its digest must be the same.
     if (site_messages_.size() > 0) w.u64(site_messages_.size());
     if (!bridges_.empty()) w.u64(bridges_.size());
     if (site_) w.u64(site_->name);

@@ -63,9 +63,6 @@ std::string_view to_session(const State&, const Session& session, const Acknowle
 std::string_view to_session(const State&, const Session& session, const Discarded& m) {
   return session.outgoing.find(m.sequence) ? "" : kNoDelivery;
 }
-std::string_view to_session(const State&, const Session& session, const IncomingTaken& m) {
-  return session.has_incoming(m.packet_id) ? "its packet id is taken already" : "";
-}
 std::string_view to_session(const State&, const Session&, const IncomingAccepted&) {
   return {};
 }
@@ -127,7 +124,6 @@ std::string_view objection(const State& state, const M& m) {
 
 std::string_view State::objection_to(const Mutation& mutation) const {
   const auto judge = [this](const auto& m) -> std::string_view {
-    // Not next_message_id(): logs of earlier versions go on with the ids of the term before.
     if constexpr (std::is_same_v<std::decay_t<decltype(m)>, MessageStored>) {
       if (!is_usable_message(*m.message)) return kBadTopic;
       return m.message->id < next_message_id_ ? "a later message is there already" : "";

@@ -84,13 +84,10 @@ Result<void> State::restore_retained(ByteView key, ByteView value) {
     why = restored.error().text;
     ++lost;
   }
-  if (!has_latest_format(Table::retained, value)) {
-    // The next collection replaces the row of the topic by a bit.
-    marks_.gone.push_back({Table::retained, std::string(key)});
-  } else if (lost == 0) {
+  if (lost == 0) {
     marks_.retained.erase(number(ids->front()) / kRetainedBlockIds);
+    return {};
   }
-  if (lost == 0) return {};
   return failure(std::to_string(lost) + " of its " + std::to_string(ids->size()) +
                  " retained messages are lost: " + why);
 }

@@ -358,19 +358,13 @@ Result<void> State::restore_queue(ByteView key, ByteView value) {
   if (!row) return tl::unexpected(row.error());
   if (session(row->session) == nullptr) return failure("its session is missing");
   Session& owner = existing(row->session);
-  const bool up_to_date = has_latest_format(Table::queue, value);
   std::size_t lost = 0;
   std::string why;
   for (RowDelivery& delivery : row->deliveries) {
-    delivery.delivery.tabled = up_to_date;
     const Result<void> restored = restore_delivery(owner, std::move(delivery));
     if (restored) continue;
     why = restored.error().text;
     ++lost;
-  }
-  if (!up_to_date) {
-    marks_.gone.push_back({Table::queue, std::string(key)});
-    mark(owner);
   }
   if (lost == 0) return {};
   return failure(std::to_string(lost) + " of its " + std::to_string(row->deliveries.size()) +
@@ -385,15 +379,13 @@ Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
   if (!queued && outgoing.find_inflight(row.delivery.packet_id)) return misfit();
   if (row.message != MessageId::none && !holds(row.message))
     return failure("message " + std::to_string(number(row.message)) + " is missing");
-  const bool tabled = row.delivery.tabled;
-  std::size_t bytes = 0;
+  row.delivery.tabled = true;
   if (queued && session.packs_next(false)) {
-    bytes = outgoing.add_packed(std::move(row.delivery), row.message, *messages_);
+    outgoing.add_packed(std::move(row.delivery), row.message, *messages_);
   } else {
     if (row.message != MessageId::none) row.delivery.stored = &refer(row.message);
-    bytes = outgoing.restore(std::move(row.delivery));
+    outgoing.restore(std::move(row.delivery));
   }
-  if (queued && !tabled) begin_waiting(bytes);
   if (queued) {
     queues_.grow(outgoing.queued_count());
   } else {

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kChecksumSize = 4;
 constexpr std::string_view kStateKey = "state";
 
-constexpr std::uint8_t latest_format(Table table) {
+constexpr std::uint8_t row_format(Table table) {
   return table == Table::queue || table == Table::messages || table == Table::retained ? 2 : 1;
 }
 
@@ -35,7 +35,7 @@ std::string seal_row(Table table, ByteView key, ByteView fields) {
   std::string value;
   value.reserve(fields.size() + 1 + kChecksumSize);
   Writer writer(value);
-  writer.u8(latest_format(table));
+  writer.u8(row_format(table));
   writer.bytes(fields);
   writer.u32(row_checksum(table, key, value));
   return value;
@@ -47,15 +47,11 @@ Result<ByteView> open_row(Table table, ByteView key, ByteView value) {
   Reader tail(value.substr(sealed.size()));
   if (tail.u32() != row_checksum(table, key, sealed)) return failure("checksum does not match");
   const auto format = static_cast<std::uint8_t>(sealed.front());
-  if (format == 0 || format > latest_format(table))
+  if (format != row_format(table))
     return failure("format " + std::to_string(format) + " is not known; " +
-                       std::to_string(latest_format(table)) + " is",
-                   Error::Cause::newer_format);
+                       std::to_string(row_format(table)) + " is",
+                   Error::Cause::other_format);
   return sealed.substr(1);
-}
-
-bool has_latest_format(Table table, ByteView value) {
-  return !value.empty() && static_cast<std::uint8_t>(value.front()) == latest_format(table);
 }
 
 std::string message_key(MessageId id) {
@@ -128,17 +124,13 @@ Result<std::vector<MessageId>> read_retained_row(ByteView key, ByteView value) {
   if (!fields) return tl::unexpected(fields.error());
   Reader reader(*fields);
   std::vector<MessageId> ids;
-  if (has_latest_format(Table::retained, value)) {
-    Reader of_key(key);
-    const std::uint64_t block = of_key.u64();
-    if (!of_key.done() || block > UINT64_MAX / kRetainedBlockIds) reader.fail();
-    for (std::uint64_t byte = 0; byte < sizeof(RetainedBits); ++byte)
-      for (unsigned bits = reader.u8(); bits != 0; bits &= bits - 1)
-        ids.push_back(static_cast<MessageId>(block * kRetainedBlockIds + byte * 8 +
-                                             static_cast<unsigned>(std::countr_zero(bits))));
-  } else {
-    ids.push_back(static_cast<MessageId>(reader.varint()));
-  }
+  Reader of_key(key);
+  const std::uint64_t block = of_key.u64();
+  if (!of_key.done() || block > UINT64_MAX / kRetainedBlockIds) reader.fail();
+  for (std::uint64_t byte = 0; byte < sizeof(RetainedBits); ++byte)
+    for (unsigned bits = reader.u8(); bits != 0; bits &= bits - 1)
+      ids.push_back(static_cast<MessageId>(block * kRetainedBlockIds + byte * 8 +
+                                           static_cast<unsigned>(std::countr_zero(bits))));
   if (!reader.done() || ids.empty())
     return failure("the fields are not those of retained messages");
   return ids;

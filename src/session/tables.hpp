@@ -37,10 +37,7 @@
 
 namespace tandemq {
 
-// Since 2 a row of the queue is a whole block. 3 has added Message::via, site_messages, bridges.
-// 4 has added the row kSiteKey. 5 has added the digests behind the incoming ids of a session.
-// 6 has added the rows of kSparkplugKey, 7 those of kConfigKey. Since 8 a row of retained is a
-// block of message ids; before, each topic had a row with the id of its message.
+// The version of the layout as a whole. Each row stores only the format of its own table.
 inline constexpr std::uint8_t kTableFormat = 8;
 
 inline constexpr char kSparkplugKey = '\0';  // In Table::wills; no client id contains it.
@@ -93,8 +90,6 @@ struct TableChanges {
 std::string seal_row(Table table, ByteView key, ByteView fields);
 // The fields. The error says what is wrong: the format, or the checksum.
 Result<ByteView> open_row(Table table, ByteView key, ByteView value);
-// False: it was written by a version whose rows of this table had other fields.
-bool has_latest_format(Table table, ByteView value);
 
 // A message stands in the last row whose key is not behind its own.
 std::string message_key(MessageId id);
@@ -107,12 +102,12 @@ Result<void> visit_message_row(ByteView key, ByteView value,
 std::string keep_messages(const KeptMessages& kept, ByteView value);
 
 // A row of Table::retained says which messages of a block of ids are retained; the messages have
-// the topics. Its key begins with a zero byte, so it differs from the keys of earlier formats.
+// the topics.
 inline constexpr std::uint64_t kRetainedBlockIds = 256;
 using RetainedBits = std::array<std::uint8_t, kRetainedBlockIds / 8>;  // The lowest bit first.
 std::string retained_key(std::uint64_t block);
 TableRow retained_row(std::uint64_t block, const RetainedBits& bits);
-// Returns the ids of the retained messages, in order. Also reads the earlier formats.
+// Returns the ids of the retained messages, in order.
 Result<std::vector<MessageId>> read_retained_row(ByteView key, ByteView value);
 
 // The row of meta, key "state".

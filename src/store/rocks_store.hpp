@@ -106,7 +106,6 @@ class RocksStore final : public Store {
 
  private:
   using Family = rocksdb::ColumnFamilyHandle*;
-  using Visit = std::function<bool(ByteView key, ByteView value)>;
 
   explicit RocksStore(RocksOptions options);
 

@@ -50,7 +50,7 @@ tl::unexpected<Error> open_failure(const rocksdb::Status& status, const std::str
     return with(store + " is in use by another process; stop that one first", Error::Cause::system);
   if (says("Column families not opened"))
     return with(store + " was written by another version of tandemq; install that version again",
-                Error::Cause::newer_format);
+                Error::Cause::other_format);
   if (says("does not exist"))
     return with("there is no store in " + directory, Error::Cause::damage);
   return with(store + " cannot be opened", cause_of(text));

@@ -45,7 +45,6 @@ std::vector<Mutation> samples() {
           Released{kSession, 2},
           Acknowledged{kSession, 3},
           Discarded{kSession, UINT64_MAX},
-          IncomingTaken{kSession, 4},
           IncomingReleased{kSession, 5},
           RetainedSet{kMessage},
           RetainedCleared{"a"},
@@ -105,7 +104,7 @@ TEST_CASE("a mutation that is cut short anywhere fails its reader") {
 TEST_CASE("kinds that are not known and fields out of range fail the reader") {
   for (const std::string& bytes :
        {std::string("\0", 1), std::string("\x14\x01", 2), std::string("\x04\0", 2),
-        std::string("\x09\x01\xFF\xFF\xFF\x07", 6)}) {
+        std::string("\x0D\x01\x01", 3), std::string("\x09\x01\xFF\xFF\xFF\x07", 6)}) {
     Reader reader(bytes);
     read_mutation(reader);
     CHECK_FALSE(reader.ok());

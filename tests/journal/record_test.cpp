@@ -71,6 +71,6 @@ TEST_CASE("the error says which record and what is wrong with it") {
   std::string unknown = record_of({}, "t").bytes.text();
   unknown[0] = 9;
   CHECK(open_record(unknown, {}).error().text ==
-        "record 1: format 9 is not known, only those up to 2");
+        "record 1: format 9 is not supported, only format 2");
   CHECK(open_record("", {}).error().text == "record 1: shorter than its header");
 }

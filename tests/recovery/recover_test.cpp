@@ -218,7 +218,7 @@ TEST_CASE("a log that does not continue from the tables is damage") {
   }
 }
 
-TEST_CASE("a record of a newer format is distinguished from damage") {
+TEST_CASE("a record of another format is distinguished from damage") {
   Sample sample;
   damage_row(sample.store, Table::wills, "ann");
   CHECK(check_repairable(Recovered(sample.store).result).has_value());
@@ -226,19 +226,22 @@ TEST_CASE("a record of a newer format is distinguished from damage") {
   draft.add(WillCleared{"x"});
   Record record = draft.seal(sample.history.position, Term{1, 0}, Instant{1'000});
   std::string bytes = record.bytes.text();
-  SUBCASE("another format") {
+  SUBCASE("an older format") {
+    bytes[0] = kRecordFormat - 1;
+  }
+  SUBCASE("a newer format") {
     bytes[0] = kRecordFormat + 1;
   }
   SUBCASE("a mutation that was added later") {
     bytes.resize(bytes.size() - sizeof(std::uint64_t));
-    bytes.end()[-3] = std::variant_size_v<Mutation> + 1;
+    bytes.end()[-3] = kLastMutationKind + 1;
     Writer(bytes).u64(checksum(bytes, sample.history.position.chain));
   }
   record.bytes = bytes;
   sample.store.append({&record, 1});
   const Result<void> known = check_repairable(Recovered(sample.store).result);
   REQUIRE_FALSE(known.has_value());
-  CHECK(known.error().text.find("written by a newer version") != std::string::npos);
+  CHECK(known.error().text.find("written by another version") != std::string::npos);
 }
 
 TEST_CASE("a mutation with a correct checksum that cannot be applied is damage") {

@@ -66,12 +66,12 @@ TEST_CASE("damage is found in records that the tables hold already, and told onc
   RecordedHistory history(store);
   history.record({SessionOpened{kAnn, "ann", "", 60, Instant{1}, true}});
   history.replace_next_by = "no record";
-  history.record({IncomingTaken{kAnn, 1}});
-  history.record({IncomingTaken{kAnn, 2}});
+  history.record({IncomingAccepted{kAnn, 1}});
+  history.record({IncomingAccepted{kAnn, 2}});
   history.write_tables();
-  history.record({IncomingTaken{kAnn, 3}});
+  history.record({IncomingAccepted{kAnn, 3}});
   history.replace_next_by = "no record either";
-  history.record({IncomingTaken{kAnn, 4}});
+  history.record({IncomingAccepted{kAnn, 4}});
   const Verification result = verify(store);
   REQUIRE(result.damage.size() == 2);
   CHECK(result.damage[0].where == "record 2");
@@ -85,7 +85,7 @@ TEST_CASE("a record of another history is found by its chain") {
   RecordedHistory history(store);
   history.record({SessionOpened{kAnn, "ann", "", 60, Instant{1}, true}});
   history.position.chain ^= 1U;
-  history.record({IncomingTaken{kAnn, 1}});
+  history.record({IncomingAccepted{kAnn, 1}});
   history.write_tables();
   const Verification result = verify(store);
   REQUIRE(result.damage.size() == 1);

@@ -185,7 +185,7 @@ TEST_CASE("a State that was changed behind the log's back has another digest") {
   Pair pair;
   REQUIRE(pair.take(1, 4));
   const StateDigest right{4, 0, 10, pair.log.state.digest(0, 10)};
-  pair.state.apply(IncomingTaken{kAnn, 9});
+  pair.state.apply(IncomingAccepted{kAnn, 9});
   CHECK(pair.follower.digest_like(right).value().digest != right.digest);
 }
 

@@ -98,7 +98,7 @@ std::vector<Mutation> RandomSteps::of_incoming(const Session& session) {
   if (now_ms_ % 4 != 0 && (!is_open || now_ms_ % 4 == 1))
     return {IncomingAccepted{session.id, packet_id, static_cast<std::uint32_t>(now_ms_)}};
   if (is_open) return {IncomingReleased{session.id, packet_id}};
-  return {IncomingTaken{session.id, packet_id}};
+  return {IncomingAccepted{session.id, packet_id}};
 }
 
 std::vector<Mutation> RandomSteps::of_will(const State& state) {

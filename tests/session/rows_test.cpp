@@ -13,8 +13,6 @@ using mqtt::QoS;
 
 namespace {
 
-constexpr std::size_t kDigestBytes = 12;  // At the end of the row of ann().
-
 Session ann() {
   Session session;
   session.id = static_cast<SessionId>(7);
@@ -77,14 +75,6 @@ TEST_CASE("a session comes back from its fields as it was") {
   CHECK(read->incoming == session.incoming);
 }
 
-TEST_CASE("the row of an earlier version has packet ids without digests") {
-  std::string fields = session_fields(ann());
-  fields.resize(fields.size() - kDigestBytes);
-  const auto read = read_session(session_key(SessionId{7}), fields);
-  REQUIRE(read);
-  CHECK(read->incoming == IncomingPublishes{{3, kNoDigest}, {9, kNoDigest}, {65'535, kNoDigest}});
-}
-
 TEST_CASE("a session that is connected is so in its row") {
   Session session = ann();
   session.suspended_at = Instant::never();
@@ -97,8 +87,7 @@ TEST_CASE("fields that are no session's are refused") {
   const std::string key = session_key(SessionId{7});
   const std::string fields = session_fields(ann());
   for (std::size_t size = 0; size < fields.size(); ++size)
-    if (size != fields.size() - kDigestBytes)
-      CHECK_FALSE(read_session(key, ByteView(fields).substr(0, size)));
+    CHECK_FALSE(read_session(key, ByteView(fields).substr(0, size)));
   CHECK_FALSE(read_session(key, fields + "x"));
   CHECK_FALSE(read_session(key + "x", fields));
   CHECK_FALSE(read_session("", fields));

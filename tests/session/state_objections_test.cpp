@@ -27,7 +27,7 @@ State sample() {
   State state;
   for (const Mutation& mutation : std::initializer_list<Mutation>{
            opened(kAnn, "ann"), opened(kBob, "bob"), stored(1, "t"), queued(kAnn, 1, 0, 1),
-           queued(kAnn, 1, 1, 2), queued(kAnn, 1, 2), Released{kAnn, 2}, IncomingTaken{kAnn, 5},
+           queued(kAnn, 1, 1, 2), queued(kAnn, 1, 2), Released{kAnn, 2}, IncomingAccepted{kAnn, 5},
            will_of("ann"), TermStart{{3, 7}, 1}, SiteMessageTaken{7, 7, {}, 0}})
     state.apply(mutation);
   return state;
@@ -83,8 +83,7 @@ TEST_CASE("what does not fit is told, of each kind of mutation") {
            {Acknowledged{kAnn, 3}, "its delivery is missing"},
            {Discarded{kNobody, 0}, "its session is missing"},
            {Discarded{kAnn, 3}, "its delivery is missing"},
-           {IncomingTaken{kNobody, 1}, "its session is missing"},
-           {IncomingTaken{kAnn, 5}, "its packet id is taken already"},
+           {IncomingAccepted{kNobody, 1}, "its session is missing"},
            {IncomingReleased{kNobody, 5}, "its session is missing"},
            {IncomingReleased{kAnn, 6}, "its packet id was not taken"},
            {RetainedSet{MessageId{2}}, "its message is missing"},
@@ -119,7 +118,7 @@ TEST_CASE("what fits has no objection and can be applied, of each kind of mutati
                                        Discarded{kAnn, 0},
                                        Discarded{kAnn, 1},
                                        Discarded{kAnn, 2},
-                                       IncomingTaken{kAnn, 6},
+                                       IncomingAccepted{kAnn, 6},
                                        IncomingReleased{kAnn, 5},
                                        RetainedSet{MessageId{1}},
                                        RetainedCleared{"nothing"},

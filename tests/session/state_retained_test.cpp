@@ -1,4 +1,3 @@
-#include "base/checksum.hpp"
 #include "recovery/recover.hpp"
 #include "tests/recovery/history.hpp"
 #include "tests/session/mutations.hpp"
@@ -47,17 +46,6 @@ struct Retained {
   State state;
   MemoryStore store;
 };
-
-// Returns a row as table format 7 had it.
-TableRow row_of_topic(const std::string& topic, std::uint64_t message) {
-  std::string value;
-  Writer writer(value);
-  writer.u8(1);
-  writer.varint(message);
-  const std::uint64_t of_key = checksum(topic, static_cast<std::uint64_t>(Table::retained));
-  writer.u32(static_cast<std::uint32_t>(checksum(value, of_key)));
-  return {Table::retained, topic, value};
-}
 
 }  // namespace
 
@@ -125,17 +113,4 @@ TEST_CASE_FIXTURE(Retained, "two retained messages with the same topic are damag
   store.write_tables(changes);
   CHECK(restart().ends_with("message 2 has the topic of another one\n"));
   CHECK(state.find_retained("t")->id == MessageId{1});
-}
-
-TEST_CASE_FIXTURE(Retained, "the rows of topics from an earlier version go with the first round") {
-  TableChanges changes;
-  changes.messages = {{tests::stored(1, "t/1").message, tests::stored(2, "t/2").message,
-                       tests::stored(300, "t/3").message}};
-  changes.puts = {row_of_topic("t/1", 1), row_of_topic("t/2", 2), row_of_topic("t/3", 300)};
-  store.write_tables(changes);
-  CHECK(restart() == "");
-  CHECK(state.retained_topics().size() == 3);
-  state.apply(RetainedCleared{"t/3"});
-  round();
-  CHECK(rows() == 1);
 }

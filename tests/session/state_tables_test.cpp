@@ -148,7 +148,7 @@ TEST_CASE("of each kind of thing a row leads back to it") {
   Books books;
   books.apply({opened(kAnn, "ann"), opened(kBob, "bob"), Subscribed{kAnn, "t/#", 1, 7},
                Subscribed{kBob, "$share/g/t", 2, 0}, stored(1, "t"), queued(kAnn, 1, 0, 9),
-               queued(kBob, 1, 0), RetainedSet{MessageId{1}}, IncomingTaken{kAnn, 4},
+               queued(kBob, 1, 0), RetainedSet{MessageId{1}}, IncomingAccepted{kAnn, 4},
                SessionSuspended{kBob, 60, Instant{9}}, will_of("ann")});
   const TableChanges changes = books.round();
   CHECK(changes.deletes.empty());
@@ -177,7 +177,7 @@ TEST_CASE("a message that is stored and acknowledged between two rounds costs no
   books.apply({opened(kAnn, "ann")});
   books.round();
   books.apply({stored(1, "t"), queued(kAnn, 1, 0, 1), Released{kAnn, 1}, Acknowledged{kAnn, 1},
-               IncomingTaken{kAnn, 3}, IncomingReleased{kAnn, 3}});
+               IncomingAccepted{kAnn, 3}, IncomingReleased{kAnn, 3}});
   const TableChanges changes = books.round();
   CHECK(changes.puts.size() == 1);
   CHECK(changes.deletes.empty());

@@ -128,7 +128,7 @@ TEST_CASE("a retained message replaces the one before") {
 TEST_CASE("QoS 2 ids that were taken are known until they are released, in any order") {
   State state = sample();
   for (const std::uint16_t id : std::initializer_list<std::uint16_t>{9, 3, 7})
-    state.apply(IncomingTaken{kAnn, id});
+    state.apply(IncomingAccepted{kAnn, id});
   CHECK(state.session(kAnn)->has_incoming(3));
   state.apply(IncomingReleased{kAnn, 3});
   CHECK_FALSE(state.session(kAnn)->has_incoming(3));
@@ -163,7 +163,7 @@ TEST_CASE("the digest is of all that is durable, and of nothing else") {
                                          Sent{kBob, 1},
                                          Released{kAnn, 1},
                                          Discarded{kBob, 0},
-                                         IncomingTaken{kBob, 1},
+                                         IncomingAccepted{kBob, 1},
                                          RetainedSet{MessageId{1}},
                                          SessionSuspended{kBob, 60, Instant{9}},
                                          SessionResumed{kBob, "u", 60, Instant{9}},
@@ -183,7 +183,7 @@ TEST_CASE("the digest of a few sessions is of what waits for them, and not of th
   const std::size_t bob = index(kBob);
   const State before = sample();
   for (const Mutation& change : std::initializer_list<Mutation>{
-           Subscribed{kAnn, "t/#", 2, 7}, Released{kAnn, 1}, IncomingTaken{kAnn, 1},
+           Subscribed{kAnn, "t/#", 2, 7}, Released{kAnn, 1}, IncomingAccepted{kAnn, 1},
            SessionSuspended{kAnn, 60, Instant{9}}}) {
     State changed = sample();
     changed.apply(change);

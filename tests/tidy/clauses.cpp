@@ -228,7 +228,7 @@ std::string to_markdown(const Conformance& conformance) {
       "- A client loses its state, resumes its session, and uses an open identifier for a new "
       "message with the same topic and\n  payload, or sends the new message with DUP. The message "
       "is acknowledged and not delivered. Such a client should connect\n  with Clean Start.\n"
-      "- An identifier that an earlier version stored or exported has no digest. A repeat without "
+      "- An identifier that was imported from Mosquitto has no digest. A repeat without "
       "DUP is then delivered again.\n\n"
       "## MQTT 5.0\n";
   add_table(text, conformance, false);

@@ -91,11 +91,8 @@ Json describe(const Acknowledged& m) {
 Json describe(const Discarded& m) {
   return what("discarded", "delivery " + std::to_string(m.sequence));
 }
-Json describe(const IncomingTaken& m) {
-  return what("QoS 2 taken", under(m.packet_id));
-}
 Json describe(const IncomingAccepted& m) {
-  return describe(IncomingTaken{m.session, m.packet_id});
+  return what("QoS 2 taken", under(m.packet_id));
 }
 Json describe(const IncomingReleased& m) {
   return what("QoS 2 released", under(m.packet_id));

@@ -79,7 +79,6 @@ TEST_CASE("every kind of mutation is shown in words") {
                                      Released{kAnn, 1},
                                      Acknowledged{kAnn, 1},
                                      Discarded{kAnn, 2},
-                                     IncomingTaken{kAnn, 9},
                                      IncomingReleased{kAnn, 9},
                                      RetainedSet{static_cast<MessageId>(5)},
                                      RetainedCleared{"a"},
@@ -102,8 +101,8 @@ TEST_CASE("every kind of mutation is shown in words") {
   CHECK(rows[0]["detail"] == "never expires");
   CHECK(rows[3]["topic"] == "a/#");
   CHECK(rows[3]["qos"] == 2);
-  CHECK(rows[14]["topic"] == "a");
-  CHECK(rows[15]["payload"] == "gone");
-  CHECK(rows[16]["due_at"] == 9);
-  CHECK(rows[19]["detail"] == "term 4");
+  CHECK(rows[13]["topic"] == "a");
+  CHECK(rows[14]["payload"] == "gone");
+  CHECK(rows[15]["due_at"] == 9);
+  CHECK(rows[18]["detail"] == "term 4");
 }
