@@ -179,8 +179,6 @@ std::string_view meaning(DropReason reason) {
       return "they waited for a session that ended";
     case DropReason::purged:
       return "an operator emptied the queue";
-    case DropReason::damaged:
-      return "they could not be read back from the disk";
     case DropReason::disk_full:
       return "the disk of the broker was nearly full";
     case DropReason::reserved_topic:

@@ -40,7 +40,7 @@ void PairNode::replace_store(LogRescue::Log readable) {
   damaged_at_ = file_.needed_end.lsn == LogRescue::kUnknownEnd ? end : file_.needed_end;
 }
 
-// The fault of an earlier version: messages whose body cannot be read are discarded.
+// A deliberate fault: messages whose body cannot be read are discarded.
 void PairNode::drop_unreadable() {
   Primary& primary = *life_->primary;
   Step step(primary.broker().context(), world_.now, primary.effects());

@@ -10,7 +10,6 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace tandemq {
@@ -104,16 +103,7 @@ std::uint64_t random_site_name(const std::array<std::uint8_t, 16>& entropy) {
   return name;
 }
 
-// Returns nothing unless the broker itself has retained a name there: only that has no publisher.
-std::optional<std::uint64_t> retained_site_name(const MessageRef& message) {
-  if (!message || !message->publisher.empty()) return std::nullopt;
-  const std::string& text = message->payload;
-  std::uint64_t name = 0;
-  std::from_chars(text.data(), text.data() + text.size(), name, 16);
-  return site_name_text(name) == text ? std::optional(name) : std::nullopt;
-}
-
-// Earlier versions stored any text that a client had made the name of the site in Message::via.
+// Checks a stored Message::via, which may come from a backup of any origin.
 // packet_size() allows kIdentitySizeMax bytes for the property, with the name of this site added.
 bool is_sendable_via(std::string_view via) {
   constexpr std::size_t kAround = 5 + mqtt::kViaProperty.size() + 1 + kSiteNameDigits;
@@ -156,22 +146,6 @@ void rename_site(Step& step, const std::array<std::uint8_t, 16>& entropy, bool k
   step.apply(SiteNamed{random_site_name(entropy), step.state.site()->name,
                        keeps_older ? step.state.next_message_id() : MessageId::none});
   name_site(step, entropy);
-}
-
-void adopt_retained_site_name(Step& step) {
-  constexpr std::string_view kName = "$bridge/site";
-  constexpr std::string_view kFormerName = "$bridge/former-site";
-  const auto name = retained_site_name(step.state.find_retained(kName));
-  if (!name || step.state.site()) return;
-  SiteNamed site{*name};
-  const MessageRef renamed = step.state.find_retained(kFormerName);
-  if (const auto former = retained_site_name(renamed)) {
-    site.former = *former;
-    site.renamed_at = renamed->id;
-    step.apply(RetainedCleared{std::string(kFormerName)});
-  }
-  step.apply(site);
-  step.apply(RetainedCleared{std::string(kName)});
 }
 
 std::vector<const Session*> withhold_from_rings(Step& step, const Message& message,

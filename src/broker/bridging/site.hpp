@@ -73,9 +73,6 @@ void name_site(Step& step, const std::array<std::uint8_t, 16>& entropy);
 // original may still run, and each would take the messages of the other one for its own. With
 // `keeps_older` stored messages keep their identity, which is right if the original has them, too.
 void rename_site(Step& step, const std::array<std::uint8_t, 16>& entropy, bool keeps_older = true);
-// Takes over the name that earlier versions kept in a retained message, unless a client has
-// overwritten that message. To be called before retained messages with reserved topics are removed.
-void adopt_retained_site_name(Step& step);
 
 // What the broker learns from a PUBLISH of a bridge.
 struct Arrival {

@@ -107,7 +107,6 @@ void resume_retained(Step& step, StateResumption& resumption, std::size_t budget
 }  // namespace
 
 void resume_state(Step& step) {
-  adopt_retained_site_name(step);
   if (step.state.site()) name_site(step, {});  // Retained messages need the name before a bridge.
   resume_sparkplug(step);
   begin_waiting_wills(step);

@@ -1,8 +1,8 @@
 // A State that was recovered or taken over is resumed. All its clients have lost their connections
 // just now: their sessions are suspended, their wills wait for mqtt.will_grace_s, and what expires
 // gets its timer. This goes in pages, so that a broker of a million sessions serves at once. A
-// client that connects meanwhile comes first. Data that earlier versions accepted and this one
-// refuses are removed on the way, and reported as ProblemKind::invalid_data. Core thread.
+// client that connects meanwhile comes first. Data that no client could have stored, such as from
+// an edited backup, are removed on the way, and reported as ProblemKind::invalid_data. Core thread.
 #pragma once
 
 #include "topic/topic_tree.hpp"

@@ -129,7 +129,7 @@ void publish_will(Step& step, std::string_view client_id) {
     step.context.telemetry.wills.back().fate = Fate::refused;
     step.drop(reason, will.client_id, will.message);
   };
-  // An earlier version may have stored such a will.
+  // CONNECT refuses such a will, but a backup may come from anywhere.
   if (is_reserved(will.message->topic)) return refuse_will(DropReason::reserved_topic);
   // If logins have roles, the right was checked with the CONNECT (broker/clients/connect.cpp).
   if (!step.context.policy.access->may_while_away({will.client_id, will.user_name}, Action::publish,

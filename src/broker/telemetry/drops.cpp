@@ -23,8 +23,6 @@ std::string_view name(DropReason reason) {
       return "session_ended";
     case DropReason::purged:
       return "purged";
-    case DropReason::damaged:
-      return "damaged";
     case DropReason::disk_full:
       return "disk_full";
     case DropReason::reserved_topic:

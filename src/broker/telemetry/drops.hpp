@@ -23,7 +23,6 @@ enum class DropReason : std::uint8_t {
   refused,           // The PUBLISH was invalid: topic, QoS, payload format, quota.
   session_ended,     // It waited for a session that expired or was discarded.
   purged,            // An operator emptied the queue.
-  damaged,           // Unreadable on the disk. Only an older primary drops for this reason.
   disk_full,         // There was no room left to store it, see store.low_bytes.
   reserved_topic,    // A client published it to $SYS, $share or $bridge.
   too_large,         // A client of MQTT 3 published more than limits.max_packet_size.

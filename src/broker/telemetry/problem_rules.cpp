@@ -108,7 +108,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Correct its file and run 'tandemqctl bridge apply' with it. Until then messages wait here."},
     {Kind::invalid_data, "invalid_data", 1, kMinute, kHour,
      "The stored data held {detail}, which is not allowed. It was removed.",
-     "No repair is needed. An earlier version has accepted it: find out which client sent it."},
+     "No repair is needed. No client can store this: check where the restored data came from."},
     {Kind::shared_client_id, "shared_client_id", 3, kMinute, 5 * kMinute,
      "Two devices use this client id: {address} and {other}. Each disconnects the other one.",
      "Give one of them another client id.", true},

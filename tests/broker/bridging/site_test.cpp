@@ -35,7 +35,7 @@ std::string last_via(const mqtt::Publish& packet) {
   return last.text == mqtt::kViaProperty ? last.value : std::string();
 }
 
-// Stores a retained message as an earlier version did, without any check.
+// Stores a retained message without any check.
 void plant_retained(Lab& lab, const std::string& topic, const std::string& payload,
                     const std::string& publisher = "", const std::string& via = "") {
   auto planted = std::make_shared<Message>();
@@ -300,20 +300,6 @@ TEST_CASE("no client, bridge, will or operator can publish to $bridge/") {
   join_bridge(lab, "two");
   CHECK(lab.context().sites.own == name);
   CHECK(lab.state().retained_topics().size() == 0);
-}
-
-TEST_CASE("the names that an earlier version has retained are taken over") {
-  Lab lab;
-  plant_retained(lab, "t", "before the restore");
-  plant_retained(lab, "$bridge/former-site", "00000000000000aa");
-  plant_retained(lab, "$bridge/site", "0123456789abcdef");
-  lab.restart();
-  CHECK(lab.state().retained_topics().size() == 1);
-  CHECK(lab.context().telemetry.notes.problems.list().empty());
-  lab.restart();
-  Client& bridge = join_bridge(lab, "one");
-  bridge.subscribe("t", 1);
-  CHECK(last_via(bridge.take<mqtt::Publish>()).ends_with(" 00000000000000aa 0123456789abcdef"));
 }
 
 TEST_CASE("a site name that a client has planted is removed and reported") {

@@ -338,7 +338,6 @@ TEST_CASE("an operator can purge and delete what is on disk, also while it is be
   CHECK(lab.state().message_count() == 0);
   lab.primary().bodies_read(request->number, {}, request->ids, lab.now);
   lab.settle();
-  CHECK(lab.drops(DropReason::damaged) == 0);
   CHECK(lab.state().body_bytes() == 0);
   for (const std::string& got : client.all()) CHECK(got == "DISCONNECT 0x98");
 }
