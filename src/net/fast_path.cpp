@@ -17,6 +17,9 @@ constexpr unsigned kPlainPublish = 0x30;  // The first byte of QoS 0, without DU
 constexpr std::size_t kWorkBytes = 128;
 constexpr std::size_t kConfirmWork = 8'192;  // Less is not worth waking a thread.
 constexpr std::size_t kUnconfirmedMax = 65'536;
+// The work for one read on the core thread, about 20 ms. The remaining messages of the read go
+// through the core, which works in time slices.
+constexpr std::uint64_t kReadWorkMax = 500'000;
 
 struct PlainPublish {
   FastPath::Publisher::Entry* entry = nullptr;  // Null: it is another packet, or has no route.
@@ -41,12 +44,28 @@ PlainPublish read_plain(FastPath::Publisher& publisher, ByteView frame, std::siz
   return {&found->second, packet_id, reader.remaining()};
 }
 
+// Builds a message of QoS 1 or 2 as an event. Returns false if the packet has to be decoded.
+bool build_on_route(FastPath::Publisher& publisher, ByteView frame, std::size_t header_size,
+                    mqtt::Version version, std::vector<Event>& events) {
+  const PlainPublish packet = read_plain(publisher, frame, header_size, version);
+  if (packet.entry == nullptr) return false;
+  auto message = std::make_shared_for_overwrite<Message>();  // Each member has an initialiser.
+  message->qos = publisher.lease->qos;
+  message->topic = std::string(packet.entry->route->topic);
+  message->payload = std::string(packet.payload);
+  events.emplace_back(
+      ReceivedOnRoute{publisher.id, packet.entry->route, std::move(message), packet.packet_id});
+  return true;
+}
+
 }  // namespace
 
-FastPath::FastPath(HubLoop& loop, std::uint8_t sink, Callbacks callbacks)
-    : sink_(sink), callbacks_(std::move(callbacks)), loop_(loop) {}
+FastPath::FastPath(HubLoop& loop, EventQueue& events, std::uint8_t sink, Callbacks callbacks)
+    : sink_(sink), callbacks_(std::move(callbacks)), loop_(loop), events_(events) {}
 
-FastPath::Publisher& FastPath::add(ConnectionId id, RouteRef route, std::string_view mount_point) {
+FastPath::Publisher& FastPath::add(ClientSocket& socket, RouteRef route,
+                                   std::string_view mount_point) {
+  const ConnectionId id = socket.id;
   const auto known = publishers_.find(id);
   if (known != publishers_.end() && known->second.lease != route->lease) remove(id);
   Publisher& publisher = publishers_[id];
@@ -62,19 +81,60 @@ FastPath::Publisher& FastPath::add(ConnectionId id, RouteRef route, std::string_
   const std::string_view topic = without_mount_point(entry.route->topic, mount_point);
   publisher.routes.try_emplace(topic, std::move(entry));
   sweep_later();
+  socket.routed = true;
+  if (!publisher.forwards() || publisher.last_event != 0) return publisher;
+  // Earlier messages may be on their way through the core. This event comes behind them.
+  events_.pending().emplace_back(Receiving{id});
+  callbacks_.schedule_turn();
+  publisher.last_event = events_.await_all();
   return publisher;
 }
 
-FastPath::Publisher* FastPath::find(ConnectionId id) {
-  const auto found = publishers_.find(id);
-  if (found == publishers_.end()) return nullptr;
-  if (!found->second.lease->revoked) return &found->second;
-  remove(id);
+FastPath::Publisher* FastPath::find(ClientSocket& socket) {
+  if (!socket.routed) return nullptr;
+  const auto found = publishers_.find(socket.id);
+  if (found != publishers_.end() && !found->second.lease->revoked) return &found->second;
+  remove(socket.id);
+  socket.routed = false;
   return nullptr;
 }
 
 void FastPath::remove(ConnectionId id) {
   if (auto removed = publishers_.extract(id)) report(removed.mapped());
+}
+
+bool FastPath::must_wait(ClientSocket& socket) {
+  const Publisher* const publisher = find(socket);
+  return publisher != nullptr && publisher->forwards() &&
+         (!events_.is_processed(publisher->last_event) || congested());
+}
+
+bool FastPath::cut_packets(ClientSocket& socket, ByteView bytes, std::uint32_t packet_size_max) {
+  std::vector<Event>& events = events_.pending();
+  const auto cut = [&](const Inbox::Bypass& bypass) {
+    socket.inbox.take(bytes, socket.id, packet_size_max, events, socket.gate.get(), bypass);
+  };
+  Publisher* const publisher = find(socket);
+  if (publisher == nullptr || !publisher->forwards()) {
+    const auto build = [&](ByteView frame, std::size_t header_size) {
+      return build_on_route(*publisher, frame, header_size, socket.inbox.version(), events);
+    };
+    cut(publisher == nullptr ? Inbox::Bypass() : std::ref(build));
+    return false;
+  }
+  const std::size_t count = events.size();
+  const bool is_next = events_.is_processed(publisher->last_event);
+  const std::uint64_t work_max = loop_.is_on_core() ? work_ + kReadWorkMax : UINT64_MAX;
+  const auto try_route = [&](ByteView frame, std::size_t header_size) {
+    if (is_next && events.size() == count && work_ < work_max &&
+        forward(*publisher, frame, header_size, socket.inbox.version()))
+      return true;
+    report(*publisher);  // The packet may end the connection.
+    return false;
+  };
+  cut(std::ref(try_route));
+  if (events.size() > count) publisher->last_event = events_.await_all();
+  return true;
 }
 
 bool FastPath::forward(Publisher& publisher, ByteView frame, std::size_t header_size,
@@ -96,17 +156,6 @@ bool FastPath::forward(Publisher& publisher, ByteView frame, std::size_t header_
   return true;
 }
 
-std::optional<ReceivedOnRoute> FastPath::build(Publisher& publisher, ByteView frame,
-                                               std::size_t header_size, mqtt::Version version) {
-  const PlainPublish packet = read_plain(publisher, frame, header_size, version);
-  if (packet.entry == nullptr) return std::nullopt;
-  auto message = std::make_shared_for_overwrite<Message>();  // Each member has an initialiser.
-  message->qos = publisher.lease->qos;
-  message->topic = std::string(packet.entry->route->topic);
-  message->payload = std::string(packet.payload);
-  return ReceivedOnRoute{publisher.id, packet.entry->route, std::move(message), packet.packet_id};
-}
-
 void FastPath::deliver(const FastRoute& route, ByteView payload) {
   const ConnectionId first = make_connection_id(sink_, 1, 0);
   auto receiver = std::partition_point(
@@ -123,9 +172,12 @@ void FastPath::deliver(const FastRoute& route, ByteView payload) {
 }
 
 void FastPath::report(Publisher& publisher) {
+  if (publisher.unreported.empty()) return;
   for (Publisher::Entry* const entry : publisher.unreported)
-    callbacks_.report({publisher.id, entry->route, std::exchange(entry->count, 0),
-                       std::exchange(entry->bytes, 0)});
+    events_.pending().emplace_back(Forwarded{publisher.id, entry->route,
+                                             std::exchange(entry->count, 0),
+                                             std::exchange(entry->bytes, 0)});
+  callbacks_.schedule_turn();
   publisher.unreported.clear();
 }
 

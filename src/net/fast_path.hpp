@@ -10,6 +10,8 @@
 #include "broker/event.hpp"
 #include "broker/messages/fast_route.hpp"
 #include "mqtt/encode.hpp"
+#include "net/client_socket.hpp"
+#include "net/event_queue.hpp"
 #include "net/hub_loop.hpp"
 
 #include <cstddef>
@@ -17,7 +19,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -42,7 +43,7 @@ class FastPath {
   struct Callbacks {
     std::function<void(ConnectionId, mqtt::PublishParts&)> deliver;  // To a client of this hub.
     std::function<void(std::uint8_t sink, ForwardBatch&&)> pass_on;
-    std::function<void(Forwarded&&)> report;
+    std::function<void()> schedule_turn;  // There is a new event for the core.
   };
 
   // A client with routes.
@@ -64,23 +65,21 @@ class FastPath {
     [[nodiscard]] bool forwards() const { return lease->qos == mqtt::QoS::at_most_once; }
   };
 
-  FastPath(HubLoop& loop, std::uint8_t sink, Callbacks callbacks);
+  FastPath(HubLoop& loop, EventQueue& events, std::uint8_t sink, Callbacks callbacks);
 
-  // `mount_point` is that of the client's listener.
-  Publisher& add(ConnectionId id, RouteRef route, std::string_view mount_point);
-  // Null: it has no routes, or they were revoked.
-  [[nodiscard]] Publisher* find(ConnectionId id);
+  // Gives the client a route. `mount_point` is that of its listener.
+  Publisher& add(ClientSocket& socket, RouteRef route, std::string_view mount_point);
   void remove(ConnectionId id);  // Reports first.
 
-  // `frame` is a whole packet. False: it has to go to the core.
+  // Returns true if the client must not be read now, because its messages would go to the core. A
+  // publisher that never pauses would then never use its routes.
+  [[nodiscard]] bool must_wait(ClientSocket& socket);
+  // Passes the bytes to the client's Inbox, and sends each message that has a route along it. All
+  // other packets become events. Returns true if the client's routes bypass the core.
+  bool cut_packets(ClientSocket& socket, ByteView bytes, std::uint32_t packet_size_max);
+  // Forwards `frame`, which is a whole packet. Returns false if it has to go to the core.
   bool forward(Publisher& publisher, ByteView frame, std::size_t header_size,
                mqtt::Version version);
-  void report(Publisher& publisher);
-  // The deliveries that forward() has caused so far; one of a large payload counts as several.
-  [[nodiscard]] std::uint64_t work() const { return work_; }
-  // For a publisher that does not forward. Nothing: the packet has to be decoded.
-  static std::optional<ReceivedOnRoute> build(Publisher& publisher, ByteView frame,
-                                              std::size_t header_size, mqtt::Version version);
 
   void pass_on();  // What is gathered for other hubs; before events go to the core.
   void take(const ForwardBatch& batch);
@@ -93,6 +92,9 @@ class FastPath {
     std::size_t work = 0;  // Passed on or gathered, and not asked to be confirmed yet.
   };
 
+  // Returns null if the client has no routes, or they were revoked.
+  [[nodiscard]] Publisher* find(ClientSocket& socket);
+  void report(Publisher& publisher);
   void deliver(const FastRoute& route, ByteView payload);
   void sweep_later();
 
@@ -101,8 +103,9 @@ class FastPath {
   std::unordered_map<ConnectionId, Publisher> publishers_;
   std::map<std::uint8_t, OtherHub> others_;  // By sink.
   std::size_t unconfirmed_ = 0;              // Work.
-  std::uint64_t work_ = 0;
+  std::uint64_t work_ = 0;  // The deliveries so far; one of a large payload counts as several.
   HubLoop& loop_;
+  EventQueue& events_;
   bool sweeps_ = false;  // The timer is set.
 };
 

@@ -49,7 +49,7 @@ Hub::Hub(asio::io_context& io, std::uint8_t sink, const ListenerLimits& limits,
       slots_(sink),
       setup_(limits_, setup_callbacks()),
       throttle_(loop_, [this](ConnectionId id) { return resume(id); }),
-      fast_path_(loop_, sink, fast_path_callbacks()),
+      fast_path_(loop_, events_, sink, fast_path_callbacks()),
       buffer_(std::make_unique<char[]>(kBufferBytes)) {}
 
 Hub::~Hub() = default;
@@ -84,7 +84,7 @@ FastPath::Callbacks Hub::fast_path_callbacks() {
       send_publish(*socket, parts, nullptr);
   };
   callbacks.pass_on = callbacks_.pass_on;
-  callbacks.report = [this](Forwarded&& forwarded) { add_event(std::move(forwarded)); };
+  callbacks.schedule_turn = [this] { schedule_turn(); };
   return callbacks;
 }
 
@@ -188,12 +188,7 @@ void Hub::end_turn() {
   in_turn_ = true;
   setup_.begin_turn();
   fast_path_.pass_on();
-  if (!events_.empty()) {
-    batch_.swap(events_);  // Carrying out the answer may bring new events at once.
-    events_put_ += batch_.size();
-    callbacks_.put_events(batch_);
-    batch_.clear();
-  }
+  events_.hand_over(callbacks_.put_events);
   flush_dirty();
   report_drops();
   in_turn_ = false;
@@ -216,10 +211,8 @@ void Hub::flush_dirty() {
 }
 
 void Hub::report_drops() {
-  for (auto& [id, dropped] : std::exchange(dropped_, {})) {
-    if (find(id) == nullptr) continue;
-    add_event(OutboxDropped{id, std::move(dropped.topic), dropped.count});
-  }
+  for (auto& [id, dropped] : std::exchange(dropped_, {}))
+    if (find(id) != nullptr) add_event(std::move(dropped));
 }
 
 void Hub::watch(ClientSocket& socket) {

@@ -12,6 +12,7 @@
 #include "net/client_socket.hpp"
 #include "net/connection_setup.hpp"
 #include "net/connection_slots.hpp"
+#include "net/event_queue.hpp"
 #include "net/fast_path.hpp"
 #include "net/hub_loop.hpp"
 #include "net/net_event.hpp"
@@ -65,8 +66,6 @@ struct HubCounters {
   std::atomic<std::uint64_t> bytes_received{0};
   std::atomic<std::uint64_t> bytes_sent{0};
   std::atomic<std::uint64_t> packets_sent{0};
-  // The hub waits for events_taken() until the core has processed this many events in all.
-  std::atomic<std::uint64_t> events_awaited{0};
   std::array<std::atomic<std::uint64_t>, kNetEvents> events{};
   [[nodiscard]] std::uint64_t count(NetEvent event) const {
     return events[index(event)].load(std::memory_order_relaxed);
@@ -75,11 +74,6 @@ struct HubCounters {
 
 class Hub {
  public:
-  // Events that may be under way to the core; while there are more, nothing is read.
-  static constexpr std::size_t kEventsMax = 16'384;
-  // The same in bytes. Input is counted in windows of this size, and at most two are under way.
-  static constexpr std::size_t kWindowBytes = 2U << 20U;
-
   Hub(asio::io_context& io, std::uint8_t sink, const ListenerLimits& limits,
       HubCallbacks callbacks);
   ~Hub();
@@ -92,8 +86,9 @@ class Hub {
   // Any thread: moves the hub to the core thread, or back to the loop that it was made with. A hub
   // goes back by itself for a TLS handshake, and stays there while it sets up connections.
   void share_core_thread(bool shares);
-  [[nodiscard]] HubLoop& loop() { return loop_; }                          // Any thread.
-  [[nodiscard]] const HubCounters& counters() const { return counters_; }  // Any thread.
+  [[nodiscard]] HubLoop& loop() { return loop_; }                                   // Any thread.
+  [[nodiscard]] const HubCounters& counters() const { return counters_; }           // Any thread.
+  [[nodiscard]] std::uint64_t events_awaited() const { return events_.awaited(); }  // Any thread.
 
   void execute(Outputs&& outputs);
   // The core has processed `count` events, and each hub has got the outputs that need not wait.
@@ -104,10 +99,6 @@ class Hub {
  private:
   using Clock = std::chrono::steady_clock;
   static constexpr std::size_t kBufferBytes = 65'536;  // One read.
-  struct Dropped {
-    std::string topic;
-    std::uint32_t count = 0;
-  };
 
   void add_socket(int socket, std::unique_ptr<Origin> origin, Transport transport);
   [[nodiscard]] ConnectionSetup::Callbacks setup_callbacks();
@@ -123,11 +114,6 @@ class Hub {
   void remove(ClientSocket& socket, std::string why);  // Ends it with a Closed event.
 
   // Input, in hub_input.cpp.
-  [[nodiscard]] std::uint64_t event_count() const { return events_put_ + events_.size(); }
-  [[nodiscard]] bool congested() const {
-    return event_count() - events_taken_ >= kEventsMax || events_taken_ < window_ends_[0];
-  }
-  void end_window();
   void resume_deferred();
   [[nodiscard]] bool wants_input(const ClientSocket& socket) const;
   void update_interest(ClientSocket& socket);  // Whatever it depends on has changed.
@@ -144,7 +130,7 @@ class Hub {
   [[nodiscard]] bool holds_too_much(const ClientSocket& socket) const;
   template <class OneEvent>
   void add_event(OneEvent event) {
-    events_.emplace_back(std::in_place_type<OneEvent>, std::move(event));
+    events_.pending().emplace_back(std::in_place_type<OneEvent>, std::move(event));
     schedule_turn();
   }
   void take_frames(ClientSocket& socket, std::span<char> bytes);  // Of WebSocket.
@@ -152,13 +138,6 @@ class Hub {
   void set_gate(ClientSocket& socket);
   void throttle(ClientSocket& socket);
   bool resume(ConnectionId id);  // See PublishThrottle.
-
-  // Publishers with routes, in hub_input.cpp.
-  void add_route(ClientSocket& socket, RouteRef route);
-  [[nodiscard]] FastPath::Publisher* routes_of(ClientSocket& socket);  // Null: it has none.
-  void await_core(FastPath::Publisher& publisher);  // Until all events so far are processed.
-  [[nodiscard]] bool waits_for_routes(ClientSocket& socket);
-  void cut_packets(ClientSocket& socket, ByteView bytes);
 
   // Output, in hub_output.cpp.
   void execute(ClientSocket& socket, Output& output, const Outputs& outputs);
@@ -200,16 +179,11 @@ class Hub {
   std::vector<std::unique_ptr<ClientSocket>> sockets_;  // By slot.
   ConnectionSetup setup_;
   PublishThrottle throttle_;
+  EventQueue events_;
   FastPath fast_path_;
   std::unique_ptr<char[]> buffer_;  // What every socket reads into.
   PendingPool pool_;
-  std::vector<Event> events_;                   // Of this turn.
-  std::vector<Event> batch_;                    // Being handed on; kept for its capacity.
-  std::uint64_t events_put_ = 0;                // Handed to the core since the start,
-  std::uint64_t events_taken_ = 0;              // and processed by it.
-  std::array<std::size_t, 2> held_bytes_{};     // Before the login and after it.
-  std::size_t window_bytes_ = 0;                // Read for the core since the last window ended.
-  std::array<std::uint64_t, 2> window_ends_{};  // event_count() at the last two, the older first.
+  std::array<std::size_t, 2> held_bytes_{};  // Before the login and after it.
   bool turn_scheduled_ = false;
   bool in_turn_ = false;
   std::vector<ConnectionId> dirty_;     // Have something to send.
@@ -217,8 +191,8 @@ class Hub {
   std::vector<ConnectionId> watched_;   // Have a deadline or send too slowly.
   // Accepted then; those that have sent their CONNECT or are gone are forgotten later.
   std::deque<std::pair<ConnectionId, Clock::time_point>> newcomers_;
-  std::atomic<bool> makes_room_{false};                // It was asked to, and has not begun.
-  std::unordered_map<ConnectionId, Dropped> dropped_;  // QoS 0 of this turn.
+  std::atomic<bool> makes_room_{false};                      // It was asked to, and has not begun.
+  std::unordered_map<ConnectionId, OutboxDropped> dropped_;  // QoS 0 of this turn.
 };
 
 }  // namespace tandemq

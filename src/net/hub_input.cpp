@@ -1,5 +1,4 @@
 // The hub's way in: from a socket that is ready to the events of the core.
-#include "base/ensure.hpp"
 #include "mqtt/frame.hpp"
 #include "net/hub.hpp"
 #include "net/mount_point.hpp"
@@ -18,9 +17,6 @@ namespace {
 constexpr int kLastReadsMax = 16;  // Of a client that has hung up, before it is served.
 // Before the login and after it.
 constexpr std::array<std::uint32_t, 2> kHeldBytesFree{4'096, 65'536};  // Of one client.
-// FastPath::work() for one read on the core thread, about 20 ms. The remaining messages of the read
-// go through the core, which works in time slices.
-constexpr std::uint64_t kReadWorkMax = 500'000;
 
 // Whether the client must take some of its output before it is read again. One window of large
 // payloads does not count: on a slow link it takes minutes, and the client's acknowledgements and
@@ -72,7 +68,8 @@ void Hub::ready(ConnectionId id, Interest ready) {
   if (socket == nullptr || !(ready.input || ready.end)) return;
   const bool is_last = ready.end && socket->awaits_answer() && !socket->end_known;
   if (!wants_input(*socket) && !is_last) return update_interest(*socket);
-  if (socket->phase != ClientSocket::Phase::serving || !(congested() || waits_for_routes(*socket)))
+  if (socket->phase != ClientSocket::Phase::serving ||
+      !(events_.congested() || fast_path_.must_wait(*socket)))
     return read(*socket, ready.end);
   socket->deferred = true;
   deferred_.push_back(id);
@@ -91,7 +88,8 @@ ClientSocket::ReadResult Hub::read_once(ClientSocket& socket) {
 
 void Hub::note_hang_up(ClientSocket& socket, std::size_t at) {
   socket.end_known = true;
-  events_.insert(events_.begin() + static_cast<std::ptrdiff_t>(at), HungUp{socket.id});
+  std::vector<Event>& events = events_.pending();
+  events.insert(events.begin() + static_cast<std::ptrdiff_t>(at), HungUp{socket.id});
   schedule_turn();
   update_interest(socket);
 }
@@ -99,14 +97,14 @@ void Hub::note_hang_up(ClientSocket& socket, std::size_t at) {
 void Hub::read(ClientSocket& socket, bool has_ended) {
   // The end of an upgrade to WebSocket puts an Opened before all else.
   const bool upgrades = socket.phase == ClientSocket::Phase::upgrading;
-  const std::size_t count = events_.size() + (upgrades ? 1 : 0);
+  const std::size_t count = events_.pending().size() + (upgrades ? 1 : 0);
   const bool had_connect = socket.inbox.has_connect();
   ClientSocket::ReadResult result = read_once(socket);
   if (has_ended && socket.awaits_answer()) {
     for (int i = 0; i < kLastReadsMax && !result.ended && result.size > 0; ++i)
       result = read_once(socket);
     // Its end is found again when the CONNECT has been answered.
-    if (result.ended) return note_hang_up(socket, had_connect ? events_.size() : count);
+    if (result.ended) return note_hang_up(socket, had_connect ? events_.pending().size() : count);
     socket.end_known = true;  // It has much to say, so it has not given up.
   }
   const bool serving = socket.phase == ClientSocket::Phase::serving;
@@ -153,25 +151,31 @@ void Hub::end_behind_packets(ClientSocket& socket) {
 void Hub::take_packets(ClientSocket& socket, ByteView bytes) {
   if (socket.phase != ClientSocket::Phase::serving) return;
   add_to(counters_.bytes_received, bytes.size());
-  const std::size_t count = events_.size();
+  const LimitsConfig& limits = limits_by_listener_.of(socket.listener);
+  std::vector<Event>& events = events_.pending();
+  const std::size_t count = events.size();
   if (socket.gate) socket.gate->open(PublishThrottle::now());
   const bool had_connect = socket.inbox.has_connect();
-  cut_packets(socket, bytes);
-  if (!had_connect && events_.size() > count) identify_sink(socket, events_[count]);
+  // What a bridge brings was within the limit, and has got another name since.
+  const std::uint32_t size_max = socket.inside ? mqtt::kPacketSizeMax : limits.max_packet_size;
+  if (fast_path_.cut_packets(socket, bytes, size_max)) {
+    schedule_turn();
+  } else {
+    events_.count_input(bytes.size());
+  }
+  if (!had_connect && events.size() > count) identify_sink(socket, events[count]);
   if (socket.gate && socket.gate->is_shut()) throttle(socket);
-  if (const std::string& mount_point = limits_by_listener_.of(socket.listener).mount_point;
-      !mount_point.empty())
-    for (std::size_t i = count; i < events_.size(); ++i)
-      if (auto* received = std::get_if<Received>(&events_[i]))
-        add_mount_point(received->packet, mount_point);
-  const bool is_busy = events_.size() == count && socket.logged_in && socket.inbox.is_in_packet();
-  if (is_busy) events_.emplace_back(Receiving{socket.id});
-  if (events_.size() > count) {
-    const std::uint64_t share = limits_by_listener_.buffers().backlog_bytes / 4;
-    if (window_bytes_ >= std::min<std::uint64_t>(kWindowBytes, share)) end_window();
+  if (!limits.mount_point.empty())
+    for (std::size_t i = count; i < events.size(); ++i)
+      if (auto* received = std::get_if<Received>(&events[i]))
+        add_mount_point(received->packet, limits.mount_point);
+  const bool is_busy = events.size() == count && socket.logged_in && socket.inbox.is_in_packet();
+  if (is_busy) events.emplace_back(Receiving{socket.id});
+  if (events.size() > count) {
+    events_.end_window_if_full(limits_by_listener_.buffers().backlog_bytes / 4);
     schedule_turn();
   }
-  const std::size_t decoded = (events_.size() - count) * sizeof(mqtt::Packet);
+  const std::size_t decoded = (events.size() - count) * sizeof(mqtt::Packet);
   hold(socket,
        socket.logged_in ? socket.inbox.kept_bytes() : socket.held_bytes + bytes.size() + decoded);
   if (!holds_too_much(socket)) return;
@@ -197,90 +201,19 @@ bool Hub::holds_too_much(const ClientSocket& socket) const {
          held_bytes_[of] > limits_by_listener_.of(socket.listener).max_packet_size + kBufferBytes;
 }
 
-void Hub::end_window() {
-  window_bytes_ = 0;
-  window_ends_ = {window_ends_[1], event_count()};
-  counters_.events_awaited = event_count();
-}
-
 void Hub::events_taken(std::size_t count) {
-  events_taken_ += count;
-  ENSURE(events_taken_ <= events_put_, "the core cannot take more events than it was given");
+  events_.on_processed(count);
   resume_deferred();
 }
 
 void Hub::resume_deferred() {
-  if (congested()) return;
+  if (events_.congested()) return;
   for (const ConnectionId id : std::exchange(deferred_, {})) {
     ClientSocket* socket = find(id);
     if (socket == nullptr) continue;
     socket->deferred = false;
     update_interest(*socket);
   }
-}
-
-// ---------------------------------------------------------------- publishers with routes
-
-void Hub::add_route(ClientSocket& socket, RouteRef route) {
-  const std::string& mount_point = limits_by_listener_.of(socket.listener).mount_point;
-  FastPath::Publisher& publisher = fast_path_.add(socket.id, std::move(route), mount_point);
-  socket.routed = true;
-  if (!publisher.forwards() || publisher.last_event != 0) return;
-  // Earlier messages may be on their way through the core. This event comes behind them.
-  add_event(Receiving{socket.id});
-  await_core(publisher);
-}
-
-FastPath::Publisher* Hub::routes_of(ClientSocket& socket) {
-  FastPath::Publisher* const publisher = socket.routed ? fast_path_.find(socket.id) : nullptr;
-  socket.routed = publisher != nullptr;
-  return publisher;
-}
-
-void Hub::await_core(FastPath::Publisher& publisher) {
-  publisher.last_event = event_count();
-  counters_.events_awaited = publisher.last_event;
-}
-
-// If it were read now, its messages would go to the core. A publisher that never pauses would then
-// never use its routes.
-bool Hub::waits_for_routes(ClientSocket& socket) {
-  const FastPath::Publisher* const publisher = routes_of(socket);
-  return publisher != nullptr && publisher->forwards() &&
-         (publisher->last_event > events_taken_ || fast_path_.congested());
-}
-
-void Hub::cut_packets(ClientSocket& socket, ByteView bytes) {
-  // What a bridge brings was within the limit, and has got another name since.
-  const std::uint32_t size_max = socket.inside
-                                     ? mqtt::kPacketSizeMax
-                                     : limits_by_listener_.of(socket.listener).max_packet_size;
-  FastPath::Publisher* const publisher = routes_of(socket);
-  if (publisher == nullptr || !publisher->forwards()) window_bytes_ += bytes.size();
-  if (publisher == nullptr)
-    return socket.inbox.take(bytes, socket.id, size_max, events_, socket.gate.get());
-  if (!publisher->forwards()) {
-    const auto build = [&](ByteView frame, std::size_t header_size) {
-      auto event = FastPath::build(*publisher, frame, header_size, socket.inbox.version());
-      if (event) events_.emplace_back(std::move(*event));
-      return event.has_value();
-    };
-    return socket.inbox.take(bytes, socket.id, size_max, events_, socket.gate.get(),
-                             std::ref(build));
-  }
-  const std::size_t count = events_.size();
-  const std::uint64_t work_max = loop_.is_on_core() ? fast_path_.work() + kReadWorkMax : UINT64_MAX;
-  const auto forward = [&](ByteView frame, std::size_t header_size) {
-    const bool is_next = events_.size() == count && publisher->last_event <= events_taken_;
-    if (is_next && fast_path_.work() < work_max &&
-        fast_path_.forward(*publisher, frame, header_size, socket.inbox.version()))
-      return true;
-    fast_path_.report(*publisher);  // The packet may end the connection.
-    return false;
-  };
-  socket.inbox.take(bytes, socket.id, size_max, events_, socket.gate.get(), std::ref(forward));
-  if (events_.size() > count) await_core(*publisher);
-  schedule_turn();
 }
 
 void Hub::take(const ForwardBatch& batch) {
@@ -308,7 +241,7 @@ bool Hub::resume(ConnectionId id) {
   ClientSocket* const socket = find(id);
   if (socket == nullptr || !socket->throttled) return true;
   if (socket->phase != ClientSocket::Phase::serving) return true;
-  if (congested() || !socket->may_read) return false;
+  if (events_.congested() || !socket->may_read) return false;
   socket->throttled = false;
   take_packets(*socket, {});
   if (!socket->throttled) end_behind_packets(*socket);

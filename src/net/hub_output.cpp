@@ -56,7 +56,7 @@ void Hub::execute(ClientSocket& socket, Output& output, const Outputs& outputs) 
   } else if (auto* close = std::get_if<Close>(&output.action)) {
     begin_close(socket, std::move(close->why));
   } else if (auto* route = std::get_if<RouteRef>(&output.action)) {
-    add_route(socket, std::move(*route));
+    fast_path_.add(socket, std::move(*route), limits_by_listener_.of(socket.listener).mount_point);
   }
 }
 
@@ -78,7 +78,8 @@ void Hub::send_publish(ClientSocket& socket, mqtt::PublishParts& parts, const Me
   if (socket.output_lost) return;
   const std::size_t size_before = socket.outbox.size();
   if (parts.qos == mqtt::QoS::at_most_once && size_before > limits_.outbox_bytes) {
-    Dropped& dropped = dropped_[socket.id];
+    OutboxDropped& dropped = dropped_[socket.id];
+    dropped.connection = socket.id;
     dropped.topic = parts.topic;
     ++dropped.count;
     return;

@@ -13,7 +13,7 @@ namespace {
 
 // Unless it awaits an event, a hub waits only when kEventsMax are under way. So it need not be
 // woken for fewer than these.
-constexpr std::size_t kReportEvents = Hub::kEventsMax / 4;
+constexpr std::size_t kReportEvents = EventQueue::kEventsMax / 4;
 
 }  // namespace
 
@@ -32,8 +32,7 @@ void NetThread::events_taken(std::size_t count) {
   if (hub_.loop().is_on_core()) {
     drain();
     hub_.events_taken(events_taken_ - std::exchange(reported_, events_taken_));
-  } else if (events_taken_ - reported_ >= kReportEvents ||
-             reported_ < hub_.counters().events_awaited) {
+  } else if (events_taken_ - reported_ >= kReportEvents || reported_ < hub_.events_awaited()) {
     put({});
   }
 }

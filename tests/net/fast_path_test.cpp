@@ -2,6 +2,7 @@
 
 #include "config/config.hpp"
 #include "mqtt/encode.hpp"
+#include "net/tls/tls_stream.hpp"
 #include "tests/broker/packets.hpp"
 #include "tests/net/loopback.hpp"
 
@@ -66,15 +67,17 @@ struct Pair {
 // The FastPath of a hub, with what it delivers and passes on.
 struct Path {
   explicit Path(std::uint8_t sink)
-      : path(loop, sink,
+      : path(loop, events, sink,
              {[this](ConnectionId id, mqtt::PublishParts& parts) {
                 delivered.emplace_back(id, parts.payload);
               },
               [this](std::uint8_t, ForwardBatch&& batch) { passed.push_back(std::move(batch)); },
-              [](Forwarded&&) {}}) {}
+              [] {}}) {}
 
   asio::io_context io;
   HubLoop loop{io};
+  EventQueue events;
+  ClientSocket client{make_connection_id(0, 1, 0), -1};
   std::vector<std::pair<ConnectionId, std::string>> delivered;
   std::vector<ForwardBatch> passed;
   FastPath path;
@@ -85,9 +88,8 @@ struct Path {
 TEST_CASE(
     "a padded Remaining Length takes a route with MQTT 3.1.1, and is left to the decoder with 5") {
   Path hub(0);
-  FastPath::Publisher& publisher =
-      hub.path.add(make_connection_id(0, 1, 0),
-                   route_to(std::make_shared<RouteLease>(), {make_connection_id(0, 1, 1)}), "");
+  FastPath::Publisher& publisher = hub.path.add(
+      hub.client, route_to(std::make_shared<RouteLease>(), {make_connection_id(0, 1, 1)}), "");
   const ByteView frame("\x30\x84\x00\x00\x01t\x00", 7);
   CHECK_FALSE(hub.path.forward(publisher, frame, 3, mqtt::Version::v5));
   CHECK(hub.path.forward(publisher, frame, 3, mqtt::Version::v311));
@@ -128,7 +130,7 @@ TEST_CASE("a message does not overtake a packet that is on its way to the core")
   one.publisher->send(first + bytes_of(message("other", "2")) + bytes_of(message("t", "3")));
   REQUIRE(one.loop.run_until([&] { return one.to_core() == 2; }));
   CHECK(std::holds_alternative<Forwarded>(one.loop.events[one.taken]));
-  CHECK(one.loop.hub.counters().events_awaited == one.loop.events.size());
+  CHECK(one.loop.hub.events_awaited() == one.loop.events.size());
 
   const std::string fourth = bytes_of(message("t", "4"));
   one.publisher->send(fourth);
@@ -162,8 +164,7 @@ TEST_CASE("the last messages of a publisher are reported before its end") {
 TEST_CASE("only a plain message to a topic with a route is forwarded") {
   Path hub(0);
   const ConnectionId to = make_connection_id(0, 1, 1);
-  auto& publisher =
-      hub.path.add(make_connection_id(0, 1, 0), route_to(std::make_shared<RouteLease>(), {to}), "");
+  auto& publisher = hub.path.add(hub.client, route_to(std::make_shared<RouteLease>(), {to}), "");
   const auto forwards = [&](const std::string& frame) {
     return hub.path.forward(publisher, frame, frame.size() < 130 ? 2 : 3, mqtt::Version::v5);
   };
@@ -205,8 +206,8 @@ TEST_CASE("each hub delivers to its own receivers, and a slow hub holds back the
   Path second(1);
   const ConnectionId near = make_connection_id(0, 1, 1);
   const ConnectionId far = make_connection_id(1, 1, 0);
-  auto& publisher = first.path.add(make_connection_id(0, 1, 0),
-                                   route_to(std::make_shared<RouteLease>(), {near, far}), "");
+  auto& publisher =
+      first.path.add(first.client, route_to(std::make_shared<RouteLease>(), {near, far}), "");
   const std::string payload(kFastPayloadMax, 'x');
   const std::string frame = bytes_of(message("t", payload));
   std::size_t count = 0;

@@ -254,15 +254,15 @@ TEST_CASE("nothing is read while the core has too many events to work through") 
   Loopback loop({}, false);
   auto peer = loop.connect();
   std::string pings;
-  for (std::size_t i = 0; i < Hub::kEventsMax; ++i) pings += encoded(mqtt::Ping{});
+  for (std::size_t i = 0; i < EventQueue::kEventsMax; ++i) pings += encoded(mqtt::Ping{});
   peer->send(pings);
-  REQUIRE(loop.run_until([&] { return loop.events.size() >= Hub::kEventsMax; }));
+  REQUIRE(loop.run_until([&] { return loop.events.size() >= EventQueue::kEventsMax; }));
   const std::size_t before = loop.events.size();
   peer->send(encoded(mqtt::Ping{}));
   auto other = loop.connect();  // Its Opened shows that the loop has turned meanwhile.
   CHECK(loop.events.size() <= before + 2);
   loop.hub.events_taken(loop.events.size());
-  REQUIRE(loop.run_until([&] { return loop.count<Received>() == Hub::kEventsMax + 1; }));
+  REQUIRE(loop.run_until([&] { return loop.count<Received>() == EventQueue::kEventsMax + 1; }));
 }
 
 TEST_CASE("nothing is read while the core has too many bytes to work through") {
@@ -272,8 +272,8 @@ TEST_CASE("nothing is read while the core has too many bytes to work through") {
   publish.topic = "t";
   publish.payload = std::string(32'761, 'x');
   const std::string packet = encoded(std::move(publish));
-  REQUIRE(Hub::kWindowBytes % packet.size() == 0);
-  const std::size_t count = 2 * Hub::kWindowBytes / packet.size();
+  REQUIRE(EventQueue::kWindowBytes % packet.size() == 0);
+  const std::size_t count = 2 * EventQueue::kWindowBytes / packet.size();
   for (std::size_t sent = 1; sent <= count; ++sent) {
     peer->send(packet);
     REQUIRE(loop.run_until([&] { return loop.count<Received>() == sent; }));
