@@ -12,12 +12,14 @@ namespace tandemq {
 
 struct Error {
   std::string text;  // A whole sentence for an operator: what, which value, what is allowed.
-  // For callers that must decide whether stored data may be repaired or replaced.
+  // For callers that act on the kind of error, such as whether stored data may be repaired.
   enum class Cause : std::uint8_t {
     other,
     damage,        // The stored data are lost.
     other_format,  // The data are intact, but this version does not support their format.
     system,        // The process lacks a permission or a resource, so the data may be intact.
+    no_broker,     // No broker responds on the admin socket.
+    usage,         // The broker does not know the command or its arguments.
   };
   Cause cause = Cause::other;
 };

@@ -24,7 +24,7 @@ std::string path_of(std::string_view command) {
   return path;
 }
 
-CommandFailure no_broker(const std::string& socket_path) {
+Error no_broker(const std::string& socket_path) {
   std::string text = "cannot connect to a broker on '" + socket_path + "'";
   if (access(socket_path.c_str(), W_OK) != 0) {
     text += std::string(": ") + std::strerror(errno);
@@ -35,10 +35,10 @@ CommandFailure no_broker(const std::string& socket_path) {
   text +=
       ". Is tandemqd running? --socket=PATH or TANDEMQ_SOCKET names another socket, as "
       "admin.socket does for the broker.";
-  return {CommandFailure::Kind::no_broker, std::move(text)};
+  return {std::move(text), Error::Cause::no_broker};
 }
 
-CommandFailure failure_of(int status, const std::string& body) {
+Error failure_of(int status, const std::string& body) {
   constexpr int kBadRequest = 400;
   constexpr int kNotFound = 404;
   const Result<Json> answer = parse_json(body);
@@ -47,7 +47,7 @@ CommandFailure failure_of(int status, const std::string& body) {
                          ? (*answer)["error"].get<std::string>()
                          : "The broker answered with HTTP status " + std::to_string(status) + ".";
   const bool usage = status == kBadRequest || status == kNotFound;
-  return {usage ? CommandFailure::Kind::usage : CommandFailure::Kind::refused, std::move(text)};
+  return {std::move(text), usage ? Error::Cause::usage : Error::Cause::other};
 }
 
 // Passes on the whole lines of `text` and leaves the rest in it.
@@ -65,8 +65,8 @@ bool pass_lines(std::string& text, const AdminClient::LineReader& read_line) {
 
 }  // namespace
 
-tl::expected<void, CommandFailure> AdminClient::run(std::string_view command, const Json& arguments,
-                                                    bool live, const LineReader& read_line) const {
+Result<void> AdminClient::run(std::string_view command, const Json& arguments, bool live,
+                              const LineReader& read_line) const {
   constexpr int kHttpOk = 200;
   httplib::Client client(socket_path_, kAnyPort);
   client.set_address_family(AF_UNIX);
@@ -104,17 +104,15 @@ tl::expected<void, CommandFailure> AdminClient::run(std::string_view command, co
   if (result) return {};
   if (result.error() == httplib::Error::Connection) return tl::unexpected(no_broker(socket_path_));
   if (status == 0)
-    return tl::unexpected(CommandFailure{
-        CommandFailure::Kind::no_broker,
+    return failure(
         "the broker on '" + socket_path_ +
             "' does not answer. It may be stopping, or reading its data for a new role. Try "
-            "again; 'systemctl status tandemq' shows what it is doing."});
-  return tl::unexpected(CommandFailure{CommandFailure::Kind::refused,
-                                       "The broker ended the answer before it was complete."});
+            "again; 'systemctl status tandemq' shows what it is doing.",
+        Error::Cause::no_broker);
+  return failure("The broker ended the answer before it was complete.");
 }
 
-tl::expected<Json, CommandFailure> AdminClient::ask(std::string_view command,
-                                                    const Json& arguments) const {
+Result<Json> AdminClient::ask(std::string_view command, const Json& arguments) const {
   Json answer;
   const auto done = run(command, arguments, false, [&](std::string_view line) {
     if (Result<Json> value = parse_json(line)) answer = std::move(*value);
@@ -122,6 +120,20 @@ tl::expected<Json, CommandFailure> AdminClient::ask(std::string_view command,
   });
   if (!done) return tl::unexpected(done.error());
   return answer;
+}
+
+Result<std::vector<Json>> AdminClient::ask_rows(std::string_view command,
+                                                const Json& arguments) const {
+  std::vector<Json> rows;
+  std::string error;
+  const auto done = run(command, arguments, false, [&](std::string_view line) {
+    Result<Json> row = parse_json(line);
+    error = row && row->is_object() ? text_of(*row, "error") : "The broker sent no JSON object.";
+    if (error.empty()) rows.push_back(std::move(*row));
+    return error.empty();
+  });
+  if (!error.empty()) return failure(error);
+  return done.map([&] { return std::move(rows); });
 }
 
 // The owner of the directory can replace the socket at any time. In a directory such as /tmp, a

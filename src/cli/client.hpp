@@ -1,5 +1,6 @@
-// AdminClient: a command sent to a broker's admin socket, and its answer. Waits; never retries.
-// Owned by main, its thread.
+// AdminClient sends a command to the admin socket of a broker and waits for the response. It never
+// retries; poll_until() does. An error has the cause no_broker, usage, or other if the broker
+// refused the command. Used by the main thread.
 #pragma once
 
 #include "base/json.hpp"
@@ -7,39 +8,34 @@
 #include "os/path_owner.hpp"
 
 #include <chrono>
-#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
+#include <thread>
+#include <utility>
+#include <vector>
 
 namespace tandemq {
 
-struct CommandFailure {
-  enum class Kind : std::uint8_t {
-    no_broker,  // No process answers on the socket.
-    refused,    // The broker says no.
-    usage,      // It does not know the command, or not these arguments: another version.
-  };
-  Kind kind = Kind::refused;
-  std::string text;  // A sentence.
-};
-
 class AdminClient {
  public:
-  // Gets whole lines without their ends, as they come. False ends the command.
+  // Receives each line as it arrives, without its line feed. Returns false to end the command.
   using LineReader = std::function<bool(std::string_view line)>;
 
-  // `patience`: with a broker that says nothing; it gives up by itself after 5 s.
+  // `timeout` limits the silence of the broker, which itself gives up on a command after 5 s.
   explicit AdminClient(std::string socket_path,
                        std::chrono::milliseconds timeout = std::chrono::seconds(30))
       : socket_path_(std::move(socket_path)), timeout_(timeout) {}
 
-  // `live`: the broker may be silent for as long as it likes.
-  tl::expected<void, CommandFailure> run(std::string_view command, const Json& arguments, bool live,
-                                         const LineReader& read_line) const;
-  // Of a command that is answered by one object.
-  [[nodiscard]] tl::expected<Json, CommandFailure> ask(std::string_view command,
-                                                       const Json& arguments) const;
+  // Runs a command and streams its response. With `live` there is no timeout.
+  Result<void> run(std::string_view command, const Json& arguments, bool live,
+                   const LineReader& read_line) const;
+  // Runs a command whose response is one object, and returns that object.
+  [[nodiscard]] Result<Json> ask(std::string_view command,
+                                 const Json& arguments = Json::object()) const;
+  // Runs a command and returns all its rows. Fails if the response ends with an error.
+  [[nodiscard]] Result<std::vector<Json>> ask_rows(std::string_view command,
+                                                   const Json& arguments = Json::object()) const;
   // Returns the user that controls the socket. Root opens the paths in a response as this user.
   [[nodiscard]] UnixUser broker_user() const;
   [[nodiscard]] const std::string& socket_path() const { return socket_path_; }
@@ -48,5 +44,19 @@ class AdminClient {
   std::string socket_path_;
   std::chrono::milliseconds timeout_;
 };
+
+inline constexpr std::chrono::milliseconds kAdminPollInterval{50};
+
+// Calls `attempt` until its result converts to true or `timeout` has passed, and at least once.
+// Returns the last result.
+template <class Attempt>
+auto poll_until(std::chrono::milliseconds timeout, const Attempt& attempt) {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  while (true) {
+    auto result = attempt();
+    if (result || std::chrono::steady_clock::now() >= deadline) return result;
+    std::this_thread::sleep_for(kAdminPollInterval);
+  }
+}
 
 }  // namespace tandemq

@@ -4,6 +4,7 @@
 #include "admin/commands/command.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 
 #include <cstdint>
 #include <string>
@@ -27,6 +28,7 @@ struct Request {
   Json arguments = Json::object();  // As check_arguments() wants them.
   std::string file;                 // --file; empty: not given.
   bool payload_stdin = false;       // --stdin
+  Instant now;                      // The time at which the command started; set by run_command().
 };
 
 // `words` are those behind the name of the program. Options may stand anywhere, "--" ends them. The

@@ -1,10 +1,8 @@
 #include "cli/config_command.hpp"
 
 #include "cli/config_pull.hpp"
-#include "cli/printer.hpp"
+#include "cli/output.hpp"
 #include "cli/settings_source.hpp"
-#include "cli/status.hpp"
-#include "cli/terminal.hpp"
 #include "config/settings.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_files.hpp"
@@ -29,36 +27,23 @@ namespace {
 
 constexpr const char* kSettingsFile = "settings.conf";
 
-void print_changes(const Request& request, const std::vector<Json>& rows, Instant now) {
-  Printer printer(*request.command, request.json, false, screen_of_output());
-  for (const Json& row : rows) std::cout << printer.take(json_text(row), now);
-  std::cout << printer.finish(true, now) << std::flush;
-}
-
 int send_change(const AdminClient& client, const Request& request, std::string_view command,
-                const Json& arguments, Instant now) {
-  const auto rows = ask_rows(client, command, arguments);
+                const Json& arguments) {
+  const auto rows = client.ask_rows(command, arguments);
   if (!rows) return complain(rows.error());
-  print_changes(request, *rows, now);
+  print_rows(request, rows);
   if (!arguments.value("dry_run", false)) pull_after_change(client);
   return kDone;
 }
 
 int send_edits(const AdminClient& client, const Request& request,
-               const Result<std::vector<ItemEdit>>& edits, Instant now) {
+               const Result<std::vector<ItemEdit>>& edits) {
   if (!edits) return complain(kRefused, "Nothing was changed. " + edits.error().text);
   Json arguments = Json::object();
   for (const char* const name : {"author", "dry_run", "if_version"})
     if (request.arguments.contains(name)) arguments[name] = request.arguments[name];
   put_payload(arguments, "payload", encode_edits(*edits));
-  return send_change(client, request, "config commit", arguments, now);
-}
-
-Result<std::string> read_operators_file(const std::string& path) {
-  const OwnedPath file(path);
-  return file.for_root().and_then(read_text_file).map_error([&](const Error& error) {
-    return Error{file.shown(error.text)};
-  });
+  return send_change(client, request, "config commit", arguments);
 }
 
 // ---------------------------------------------------------------- export and apply
@@ -104,22 +89,6 @@ Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std:
   rows.push_back({{"change", std::string(kSettingsFile) + ": written"}});
   rows.push_back({{"change", "exported version " + std::to_string(version)}, {"version", version}});
   return replace_file(directory + "/" + kSettingsFile, settings).map([&] { return rows; });
-}
-
-int export_config(const AdminClient& client, const Request& request, Instant now) {
-  Json arguments = Json::object();
-  if (request.arguments.contains("at_version"))
-    arguments["at_version"] = request.arguments["at_version"];
-  const auto items = ask_rows(client, "config items", arguments);
-  if (!items) return complain(items.error());
-  const OwnedPath directory(text_of(request.arguments, "directory"));
-  const ActingAs acting(directory.owner());
-  const auto rows = make_private_directory(directory.for_owner()).and_then([&] {
-    return write_items(*items, directory.for_owner(), request.arguments.value("secrets", false));
-  });
-  if (!rows) return complain(kRefused, directory.shown(rows.error().text));
-  print_changes(request, *rows, now);
-  return kDone;
 }
 
 Result<void> add_settings(const std::string& text, const std::string& path,
@@ -171,28 +140,7 @@ Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
   return edits;
 }
 
-// ---------------------------------------------------------------- rollback and tls set
-
-// At a terminal it shows the changes first, and asks.
-int roll_back(const AdminClient& client, const Request& request, Instant now) {
-  Json arguments = request.arguments;
-  if (::isatty(STDIN_FILENO) == 1 && !request.json && !arguments.value("dry_run", false)) {
-    Json trial = arguments;
-    trial["dry_run"] = true;
-    auto rows = ask_rows(client, "config rollback", trial);
-    if (!rows) return complain(rows.error());
-    if (!rows->empty() && rows->back().value("changed", false)) {
-      arguments["if_version"] = rows->back().value("version", 0U);
-      rows->pop_back();
-      print_changes(request, *rows, now);
-      std::cerr << "Apply these changes? [y/N] " << std::flush;
-      std::string answer;
-      std::getline(std::cin, answer);
-      if (answer != "y" && answer != "yes") return complain(kRefused, "Nothing was changed.");
-    }
-  }
-  return send_change(client, request, "config rollback", arguments, now);
-}
+// ---------------------------------------------------------------- tls set
 
 // Checks the key, the dates and the chain, as a listener would.
 Result<FileContents> read_certificate(const std::string& cert, const std::string& key) {
@@ -248,25 +196,17 @@ Result<std::vector<ItemEdit>> certificate_edits(const Config& config, const Json
 
 }  // namespace
 
-tl::expected<std::vector<Json>, CommandFailure> ask_rows(const AdminClient& client,
-                                                         std::string_view command,
-                                                         const Json& arguments) {
-  std::vector<Json> rows;
-  std::string error;
-  const auto done = client.run(command, arguments, false, [&](std::string_view line) {
-    Result<Json> row = parse_json(line);
-    error = row && row->is_object() ? text_of(*row, "error") : "The broker sent no JSON object.";
-    if (error.empty()) rows.push_back(std::move(*row));
-    return error.empty();
+Result<std::string> read_operators_file(const std::string& path) {
+  const OwnedPath file(path);
+  return file.for_root().and_then(read_text_file).map_error([&](const Error& error) {
+    return Error{file.shown(error.text)};
   });
-  if (!error.empty()) return tl::unexpected(CommandFailure{CommandFailure::Kind::refused, error});
-  return done.map([&] { return std::move(rows); });
 }
 
 void add_unapplied_edits(const AdminClient& client, std::vector<Finding>& findings) {
-  const auto rows = ask_rows(client, "config diff", Json::object());
+  const auto rows = client.ask_rows("config diff");
   if (!rows) {
-    if (rows.error().kind == CommandFailure::Kind::refused)
+    if (rows.error().cause == Error::Cause::other)
       findings.push_back({Finding::Weight::error, rows.error().text});
     return;
   }
@@ -284,30 +224,60 @@ void add_unapplied_edits(const AdminClient& client, std::vector<Finding>& findin
   }
 }
 
-bool is_config_command(std::string_view name) {
-  return name == "config export" || name == "config apply" || name == "config rollback" ||
-         name == "config pull" || name == "tls set";
+int run_config_export(const AdminClient& client, const Request& request) {
+  Json arguments = Json::object();
+  if (request.arguments.contains("at_version"))
+    arguments["at_version"] = request.arguments["at_version"];
+  const auto items = client.ask_rows("config items", arguments);
+  if (!items) return complain(items.error());
+  const OwnedPath directory(text_of(request.arguments, "directory"));
+  const ActingAs acting(directory.owner());
+  const auto rows = make_private_directory(directory.for_owner()).and_then([&] {
+    return write_items(*items, directory.for_owner(), request.arguments.value("secrets", false));
+  });
+  if (!rows) return complain(kRefused, directory.shown(rows.error().text));
+  return print_rows(request, rows);
 }
 
-int run_config(const AdminClient& client, const Request& request, Instant now) {
-  const std::string_view name = request.command->name;
-  if (name == "config export") return export_config(client, request, now);
-  if (name == "config rollback") return roll_back(client, request, now);
-  if (name == "config apply")
-    return send_edits(client, request, read_directory(text_of(request.arguments, "directory")),
-                      now);
-  if (name == "tls set") {
-    const auto settings = ask_settings(client);
-    if (!settings) return complain(settings.error());
-    return send_edits(client, request, certificate_edits(settings->config, request.arguments), now);
+// At a terminal it shows the changes first, and asks.
+int run_config_rollback(const AdminClient& client, const Request& request) {
+  Json arguments = request.arguments;
+  if (::isatty(STDIN_FILENO) == 1 && !request.json && !arguments.value("dry_run", false)) {
+    Json trial = arguments;
+    trial["dry_run"] = true;
+    auto rows = client.ask_rows("config rollback", trial);
+    if (!rows) return complain(rows.error());
+    if (!rows->empty() && rows->back().value("changed", false)) {
+      arguments["if_version"] = rows->back().value("version", 0U);
+      rows->pop_back();
+      print_rows(request, rows);
+      std::cerr << "Apply these changes? [y/N] " << std::flush;
+      std::string answer;
+      std::getline(std::cin, answer);
+      if (answer != "y" && answer != "yes") return complain(kRefused, "Nothing was changed.");
+    }
   }
+  return send_change(client, request, "config rollback", arguments);
+}
+
+int run_config_apply(const AdminClient& client, const Request& request) {
+  return send_edits(client, request, read_directory(text_of(request.arguments, "directory")));
+}
+
+int run_tls_set(const AdminClient& client, const Request& request) {
+  const auto settings = ask_settings(client);
+  if (!settings) return complain(settings.error());
+  return send_edits(client, request, certificate_edits(settings->config, request.arguments));
+}
+
+int run_config_pull(const AdminClient& client, const Request& request) {
   const auto pulled = pull_files(client, !request.arguments.value("keep_edits", false));
   if (!pulled) return complain(pulled.error());
   std::vector<Json> rows;
   for (const std::string& line : pulled->lines) rows.push_back({{"change", line}});
   if (rows.empty() && pulled->errors.empty())
     rows.push_back({{"sentence", "No file is outdated."}});
-  if (!rows.empty()) print_changes(request, rows, now);
+  if (!rows.empty()) print_rows(request, rows);
   for (const std::string& error : pulled->errors) complain(kRefused, error);
   return pulled->errors.empty() ? kDone : kRefused;
 }

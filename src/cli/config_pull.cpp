@@ -1,10 +1,9 @@
 #include "cli/config_pull.hpp"
 
 #include "access/digest.hpp"
-#include "cli/config_command.hpp"
+#include "cli/output.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
-#include "cli/status.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "settings/config_items.hpp"
@@ -117,17 +116,15 @@ Result<std::string> pull_file(const Json& row, const AdminClient& client, bool d
 
 }  // namespace
 
-tl::expected<PulledFiles, CommandFailure> pull_files(const AdminClient& client, bool discard) {
+Result<PulledFiles> pull_files(const AdminClient& client, bool discard) {
   const PullLock lock(parent_directory(client.socket_path()));
-  if (!lock.take())
-    return tl::unexpected(CommandFailure{CommandFailure::Kind::refused,
-                                         "Another 'tandemqctl config pull' does not end."});
+  if (!lock.take()) return failure("Another 'tandemqctl config pull' does not end.");
   PulledFiles pulled;
   std::set<std::string> tried;  // Path and version.
   // The last round writes nothing: it lets the broker see the new files.
   for (int round = 0; round < kPullRoundsMax; ++round) {
     const bool discards = discard && round == 0;
-    const auto rows = ask_rows(client, "config outdated", Json{{"discard", discards}});
+    const auto rows = client.ask_rows("config outdated", Json{{"discard", discards}});
     if (!rows) return tl::unexpected(rows.error());
     const std::size_t before = tried.size();
     for (const Json& row : *rows) {

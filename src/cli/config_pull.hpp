@@ -23,7 +23,7 @@ struct PulledFiles {
 };
 
 // `discard`: edited files are replaced too. Content that no version has is saved as NAME.old.
-tl::expected<PulledFiles, CommandFailure> pull_files(const AdminClient& client, bool discard);
+Result<PulledFiles> pull_files(const AdminClient& client, bool discard);
 // So that the files are current when a command ends. Writes failures to the standard error.
 void pull_after_change(const AdminClient& client);
 

@@ -1,17 +1,15 @@
 #include "cli/drill_command.hpp"
 
 #include "admin/commands/table.hpp"
-#include "cli/client.hpp"
 #include "cli/drill.hpp"
+#include "cli/output.hpp"
 #include "cli/prober.hpp"
 #include "cli/settings_source.hpp"
-#include "cli/status.hpp"
 #include "cli/terminal.hpp"
 #include "cli/wanted_state.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <iostream>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -22,7 +20,6 @@ namespace {
 using std::chrono::milliseconds;
 using Steady = std::chrono::steady_clock;
 
-constexpr milliseconds kGlanceEvery{50};
 constexpr milliseconds kAnswerEvery{5};
 constexpr milliseconds kServedTimeout{10'000};  // Of clients after a move; before one, a fifth.
 constexpr milliseconds kSettling{1'000};        // What is served for a moment only is not served.
@@ -37,7 +34,6 @@ class DrillRun {
  public:
   DrillRun(const std::string& socket, const Request& request, milliseconds timeout)
       : client_(socket, std::min(timeout, kDrillResponseTimeout)),
-        socket_(socket),
         request_(request),
         timeout_(timeout),
         table_(request.command->columns, screen_of_output()) {}
@@ -59,7 +55,6 @@ class DrillRun {
   void show(const std::vector<Json>& rows);
 
   const AdminClient client_;
-  const std::string& socket_;
   const Request& request_;
   const milliseconds timeout_;
   RowTable table_;
@@ -78,12 +73,8 @@ void progress(const std::string& text) {
 }
 
 void DrillRun::show(const std::vector<Json>& rows) {
-  if (request_.json) {
-    for (const Json& row : rows) std::cout << json_text(row) << "\n";
-  } else {
-    std::cout << table_.add(rows, {});
-  }
-  std::cout << std::flush;
+  if (!request_.json) return print_text(table_.add(rows, {}));
+  for (const Json& row : rows) say(json_text(row));
 }
 
 int DrillRun::run() {
@@ -91,7 +82,7 @@ int DrillRun::run() {
     return complain(kRefused, "No drill: " + ready.error().text);
   const auto done = there_and_back();
   if (!done) {
-    const auto status = client_.ask("status", Json::object());
+    const auto status = client_.ask("status");
     complain(kRefused, "The drill has failed: " + done.error().text);
     return complain(kRefused, after_failure(drill_.before.node,
                                             status ? std::optional(*status) : std::nullopt));
@@ -103,7 +94,7 @@ int DrillRun::run() {
 
 // Everything that can speak against it, before anything moves.
 Result<void> DrillRun::prepare() {
-  const auto status = client_.ask("status", Json::object());
+  const auto status = client_.ask("status");
   if (!status) return failure(status.error().text);
   if (auto may = may_drill(*status); !may) return may;
   const auto settings = ask_settings(client_);
@@ -162,7 +153,7 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
   answered_ms_.clear();
   asked_before_ = prober_->asked();
   began_ = Steady::now();
-  const auto moved = client_.ask("switchover", Json::object());
+  const auto moved = client_.ask("switchover");
   if (!moved) return failure(moved.error().text);
   const Steady::time_point moved_at = Steady::now();
   made.to = text_of(*moved, "to");
@@ -183,7 +174,7 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
     if (!look && Steady::now() >= deadline)
       return failure("the pair was not in sync again within " + std::to_string(timeout_.count()) +
                      " ms.");
-    std::this_thread::sleep_for(kGlanceEvery);
+    std::this_thread::sleep_for(kAdminPollInterval);
   }
   return *look;
 }
@@ -197,13 +188,13 @@ void DrillRun::end_probing(bool served, DrillMove& made) {
 }
 
 AdminClient DrillRun::client_until(Steady::time_point deadline) const {
-  return AdminClient(socket_,
-                     std::max(milliseconds(ms_of(deadline - Steady::now())), kGlanceEvery));
+  return AdminClient(client_.socket_path(),
+                     std::max(milliseconds(ms_of(deadline - Steady::now())), kAdminPollInterval));
 }
 
 std::optional<DrillLook> DrillRun::observe(const WantedState& wanted,
                                            Steady::time_point deadline) const {
-  const auto status = client_until(deadline).ask("status", Json::object());
+  const auto status = client_until(deadline).ask("status");
   if (!status || !meets(*status, wanted)) return std::nullopt;
   return drill_look_of(*status);
 }
@@ -235,35 +226,28 @@ Steady::time_point DrillRun::take_answers(Steady::time_point from) {
 // A standby that has just been admitted may be asked for something else still.
 Result<void> DrillRun::compare(DrillLook& look) {
   const Steady::time_point deadline = Steady::now() + timeout_;
-  while (true) {
-    const auto verified = client_until(deadline).ask("verify", Json::object());
-    if (verified) {
-      look.digest = text_of(*verified, "ours");
-      look.peer_digest = text_of(*verified, "theirs");
-      return {};
-    }
-    if (Steady::now() >= deadline) return failure(verified.error().text);
-    std::this_thread::sleep_for(kGlanceEvery);
-  }
+  const auto verified = poll_until(timeout_, [&] { return client_until(deadline).ask("verify"); });
+  if (!verified) return failure(verified.error().text);
+  look.digest = text_of(*verified, "ours");
+  look.peer_digest = text_of(*verified, "theirs");
+  return {};
 }
 
 Result<std::uint64_t> DrillRun::tail_records() const {
+  const auto rows = client_.ask_rows("diverged list");
+  if (!rows) return failure(rows.error().text);
   std::uint64_t records = 0;
-  const auto listed = client_.run("diverged list", Json::object(), false, [&](std::string_view l) {
-    if (const auto row = parse_json(l)) records += row->value("records", std::uint64_t{0});
-    return true;
-  });
-  if (!listed) return failure(listed.error().text);
+  for (const Json& row : *rows) records += row.value("records", std::uint64_t{0});
   return records;
 }
 
 }  // namespace
 
-int run_drill(const std::string& socket, const Request& request) {
+int run_drill(const AdminClient& client, const Request& request) {
   const auto timeout =
       parse_duration(request.arguments.value("timeout", std::string(kUsualTimeout)));
   if (!timeout) return complain(kWrongUse, timeout.error().text);
-  return DrillRun(socket, request, *timeout).run();
+  return DrillRun(client.socket_path(), request, *timeout).run();
 }
 
 }  // namespace tandemq

@@ -1,14 +1,13 @@
 // drill_command: rehearses a failover on a pair that works: the leadership moves to the standby and
-// back, while a Prober asks like a client. What it sees is judged by ctl/drill. Called by main, its
+// back, while a Prober asks like a client. What it sees is judged by cli/drill. Called by main, its
 // thread, which waits; the result is the exit status.
 #pragma once
 
+#include "cli/client.hpp"
 #include "cli/command_line.hpp"
-
-#include <string>
 
 namespace tandemq {
 
-int run_drill(const std::string& socket, const Request& request);
+int run_drill(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

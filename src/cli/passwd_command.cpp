@@ -3,12 +3,9 @@
 #include "access/lines.hpp"
 #include "access/password_edit.hpp"
 #include "access/password_file.hpp"
-#include "cli/client.hpp"
-#include "cli/config_command.hpp"
 #include "cli/config_pull.hpp"
-#include "cli/printer.hpp"
+#include "cli/output.hpp"
 #include "cli/settings_source.hpp"
-#include "cli/status.hpp"
 #include "cli/terminal.hpp"
 #include "config/listeners/listener_auth.hpp"
 #include "os/path_owner.hpp"
@@ -197,8 +194,7 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
   const bool runs = settings.has_value();
   const UnixUser broker = settings ? client.broker_user() : owner_of(own.data_dir);
   if (!settings) {
-    if (settings.error().kind != CommandFailure::Kind::no_broker)
-      return failure(settings.error().text);
+    if (settings.error().cause != Error::Cause::no_broker) return failure(settings.error().text);
     if (any_error(loaded.findings)) return failure("\n" + report_of(loaded.findings));
     settings = loaded;
   }
@@ -221,9 +217,9 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
 
 // For a file that is not in the log. Returns where the change is in force, as a sentence.
 Result<std::string> put_in_force(const AdminClient& client) {
-  const auto reloaded = ask_rows(client, "config reload", Json::object());
+  const auto reloaded = client.ask_rows("config reload");
   if (reloaded) return std::string("In force on this node.");
-  if (reloaded.error().kind == CommandFailure::Kind::no_broker)
+  if (reloaded.error().cause == Error::Cause::no_broker)
     return std::string(
         "No broker runs here, so only the file has changed. It applies when this broker starts. In "
         "a pair, run the command on the other node too.");
@@ -231,7 +227,7 @@ Result<std::string> put_in_force(const AdminClient& client) {
 }
 
 Result<Json> ask_password_item(const AdminClient& client, const std::string& item) {
-  auto rows = ask_rows(client, "config items", Json{{"name", item}});
+  auto rows = client.ask_rows("config items", Json{{"name", item}});
   if (!rows || rows->empty())
     return failure(rows ? "No password file is in force." : rows.error().text);
   return rows->front();
@@ -250,7 +246,7 @@ Result<std::vector<Json>> generate_in_item(const AdminClient& client, const Requ
   if (!file) return tl::unexpected(file.error());
   Json arguments{{"author", author}, {"if_version", in_force->value("version", std::uint64_t{0})}};
   put_payload(arguments, "payload", encode_edits({{item, make_content(std::move(*file))}}));
-  const auto rows = ask_rows(client, "config commit", arguments);
+  const auto rows = client.ask_rows("config commit", arguments);
   if (!rows) return failure(rows.error().text);
   pull_after_change(client);
   if (!request.json && !rows->empty()) inform(text_of(rows->back(), "change"));
@@ -267,8 +263,8 @@ Result<std::vector<Json>> edit_item(const AdminClient& client, const Request& re
         .and_then(user_rows);
   const auto change = change_of(request);
   if (!change) return tl::unexpected(change.error());
-  const auto rows = ask_rows(
-      client, "passwd change",
+  const auto rows = client.ask_rows(
+      "passwd change",
       Json{{"name", item}, {"user", change->user}, {"payload", change->line}, {"author", author}});
   if (!rows || rows->empty())
     return failure(rows ? "The broker's answer is empty." : rows.error().text);
@@ -295,29 +291,24 @@ Result<std::vector<Json>> edit_file(const Request& request, const EditedFile& fi
 
 }  // namespace
 
-int run_passwd(const AdminClient& client, const Request& request, const std::string& author,
-               Instant now) {
+int run_passwd(const AdminClient& client, const Request& request) {
   const std::string named = text_of(request.arguments, "password_file");
   const auto file = named.empty() ? file_in_force(client) : EditedFile{named, {}};
-  if (!file) return complain(kRefused, file.error().text);
+  if (!file) return complain(file.error());
   const auto rows = file->item.empty() ? edit_file(request, *file)
-                                       : edit_item(client, request, file->item, author);
-  if (!rows) return complain(kRefused, rows.error().text);
-  Printer printer(*request.command, request.json, false, screen_of_output());
-  for (const Json& row : *rows) std::cout << printer.take(json_text(row), now);
-  std::cout << printer.finish(true, now) << std::flush;
+                                       : edit_item(client, request, file->item, login_name());
+  if (const int status = print_rows(request, rows); status != kDone) return status;
   if (!std::cout && request.command->name == "passwd generate")
     return complain(kRefused,
                     "The passwords are stored, but could not be written to the output. Make room "
                     "there, and repeat the command with --replace.");
   if (request.command->name == "passwd list" || !file->item.empty()) return kDone;
   if (!named.empty()) {
-    if (!request.json)
-      std::cerr << "To apply this to a running broker, run 'tandemqctl config reload'.\n";
+    if (!request.json) inform("To apply this to a running broker, run 'tandemqctl config reload'.");
     return kDone;
   }
   const auto where = put_in_force(client);
-  if (!where) return complain(kRefused, where.error().text);
+  if (!where) return complain(where.error());
   inform(*where);
   return kDone;
 }

@@ -3,17 +3,13 @@
 // the broker and the other node of a pair get the change. Called by main, its thread.
 #pragma once
 
-#include "base/time.hpp"
 #include "cli/client.hpp"
 #include "cli/command_line.hpp"
-
-#include <string>
 
 namespace tandemq {
 
 // Returns the exit status. A password is read from the terminal, twice and unseen, or else it is
 // the first line of the standard input; it never is an argument, which others could read.
-int run_passwd(const AdminClient& client, const Request& request, const std::string& author,
-               Instant now);
+int run_passwd(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

@@ -1,16 +1,12 @@
 #include "cli/restart_command.hpp"
 
-#include "cli/client.hpp"
-#include "cli/printer.hpp"
+#include "cli/output.hpp"
 #include "cli/restart.hpp"
 #include "cli/service.hpp"
-#include "cli/status.hpp"
-#include "cli/terminal.hpp"
 #include "cli/wanted_state.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <iostream>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -28,8 +24,8 @@ constexpr int kMovesMax = 2;
 
 class RestartRun {
  public:
-  RestartRun(const std::string& socket, milliseconds timeout, const BeforeRestart& before)
-      : client_(socket), timeout_(timeout), before_(before) {}
+  RestartRun(const AdminClient& client, milliseconds timeout, const BeforeRestart& before)
+      : client_(client), timeout_(timeout), before_(before) {}
 
   // What was done. The error: the node was not restarted, or is not back as it should be.
   Result<std::string> run() {
@@ -47,7 +43,7 @@ class RestartRun {
       } else if (waited() >= (step == RestartStep::keep ? away_timeout() : timeout_)) {
         return failure(restart_refusal(*status));
       } else if (!std::exchange(waits_, true)) {
-        std::cerr << "Waiting for the other node, which cannot take over yet." << std::endl;
+        inform("Waiting for the other node, which cannot take over yet.");
       }
       std::this_thread::sleep_for(kLookEvery);
     }
@@ -68,7 +64,7 @@ class RestartRun {
       return failure(
           "Not restarted: the other node gives the lead back after each switchover. The old "
           "program goes on. Run 'tandemqctl doctor' there.");
-    const auto moved = client_.ask("switchover", Json::object());
+    const auto moved = client_.ask("switchover");
     if (moved) ++moves_;
     if (!moved && (++refusals_ == kRefusalsMax || waited() >= timeout_))
       return failure("Not restarted, because the switchover was refused: " + moved.error().text +
@@ -97,7 +93,7 @@ class RestartRun {
     });
   }
 
-  const AdminClient client_;
+  const AdminClient& client_;
   const milliseconds timeout_;
   const BeforeRestart& before_;
   const Clock::time_point began_ = Clock::now();
@@ -111,19 +107,14 @@ class RestartRun {
 }  // namespace
 
 Result<Json> await_status(const AdminClient& client, milliseconds timeout) {
-  const auto end = Clock::now() + timeout;
-  while (true) {
-    auto status = client.ask("status", Json::object());
-    if (status) return std::move(*status);
-    if (Clock::now() >= end) return failure(status.error().text);
-    std::this_thread::sleep_for(kLookEvery);
-  }
+  auto status = poll_until(timeout, [&] { return client.ask("status"); });
+  return status ? status : failure(status.error().text);
 }
 
 Result<void> await_pair(const AdminClient& client, milliseconds timeout) {
   const auto began = Clock::now();
   while (true) {
-    const auto status = client.ask("status", Json::object());
+    const auto status = client.ask("status");
     const RestartLack lack = restart_lack(status ? &*status : nullptr);
     if (lack == RestartLack::nothing) return {};
     const bool is_away = lack == RestartLack::other_node;
@@ -133,19 +124,16 @@ Result<void> await_pair(const AdminClient& client, milliseconds timeout) {
   }
 }
 
-Result<std::string> restart_node(const std::string& socket, milliseconds timeout,
+Result<std::string> restart_node(const AdminClient& client, milliseconds timeout,
                                  const BeforeRestart& before) {
-  return RestartRun(socket, timeout, before).run();
+  return RestartRun(client, timeout, before).run();
 }
 
-int run_restart(const std::string& socket, const Request& request, Instant now) {
+int run_restart(const AdminClient& client, const Request& request) {
   const auto timeout = parse_duration(request.arguments.value("timeout", std::string("5m")));
   if (!timeout) return complain(kWrongUse, timeout.error().text);
-  const auto done = restart_node(socket, *timeout, nullptr);
-  if (!done) return complain(kRefused, done.error().text);
-  Printer printer(*request.command, request.json, false, screen_of_output());
-  std::cout << printer.take(json_text(Json{{"done", *done}}), now) << std::flush;
-  return kDone;
+  const auto done = restart_node(client, *timeout, nullptr);
+  return done ? print_record(request, Json{{"done", *done}}) : complain(done.error());
 }
 
 }  // namespace tandemq

@@ -1,14 +1,10 @@
 #include "cli/role_commands.hpp"
 
-#include "cli/client.hpp"
-#include "cli/printer.hpp"
-#include "cli/status.hpp"
-#include "cli/terminal.hpp"
+#include "cli/output.hpp"
 #include "cli/wanted_state.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <iostream>
 #include <thread>
 
 namespace tandemq {
@@ -17,17 +13,11 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-constexpr milliseconds kAskEvery{50};
 constexpr milliseconds kFenceTimeout{40'000};  // The command has 30 s.
 constexpr milliseconds kHealthTimeout{3'000};  // A broker that is busy answers within 1 s.
 
-void print(const Request& request, const Json& record, Instant now) {
-  Printer printer(*request.command, request.json, false, screen_of_output());
-  std::cout << printer.take(json_text(record), now) << std::flush;
-}
-
 // The last answer, shown after a timeout.
-std::string last_words(const tl::expected<Json, CommandFailure>& status) {
+std::string last_words(const Result<Json>& status) {
   if (!status) return status.error().text;
   const Json state = state_of(*status);
   const std::string role = state["role"];
@@ -38,7 +28,7 @@ std::string last_words(const tl::expected<Json, CommandFailure>& status) {
 
 }  // namespace
 
-int run_wait(const std::string& socket, const Request& request, Instant now) {
+int run_wait(const AdminClient& client, const Request& request) {
   const Json& arguments = request.arguments;
   const std::string text = arguments.value("timeout", std::string("30s"));
   const auto timeout = parse_duration(text);
@@ -48,30 +38,26 @@ int run_wait(const std::string& socket, const Request& request, Instant now) {
   const Clock::time_point began = Clock::now();
   while (true) {
     const auto waited = std::chrono::duration_cast<milliseconds>(Clock::now() - began);
-    const milliseconds left = std::max(*timeout - waited, kAskEvery);
-    const auto status = AdminClient(socket, left).ask("status", Json::object());
+    const milliseconds left = std::max(*timeout - waited, kAdminPollInterval);
+    const auto status = AdminClient(client.socket_path(), left).ask("status");
     if (status && meets(*status, wanted)) {
       Json record = state_of(*status);
       record["waited_ms"] = waited.count();
-      print(request, record, now);
-      return kDone;
+      return print_record(request, record);
     }
-    const bool is_other_version = !status && status.error().kind == CommandFailure::Kind::usage;
+    const bool is_other_version = !status && status.error().cause == Error::Cause::usage;
     if (is_other_version) return complain(status.error());
     if (waited >= *timeout)
       return complain(kRefused, "waited " + text + " for " + name_of(wanted) + " in vain. " +
                                     last_words(status));
-    std::this_thread::sleep_for(std::min(kAskEvery, *timeout - waited));
+    std::this_thread::sleep_for(std::min(kAdminPollInterval, *timeout - waited));
   }
 }
 
-int run_health(const std::string& socket, const Request& request, Instant now) {
-  const auto health = AdminClient(socket, kHealthTimeout).ask("health", Json::object());
-  if (!health) {
-    const bool silent = health.error().kind == CommandFailure::Kind::refused;
-    return complain(silent ? kRefused : kWrongUse, health.error().text);
-  }
-  print(request, *health, now);
+int run_health(const AdminClient& client, const Request& request) {
+  const auto health = AdminClient(client.socket_path(), kHealthTimeout).ask("health");
+  if (!health) return complain(health.error());
+  print_record(request, health);
   const Json& arguments = request.arguments;
   const bool asks_live = arguments.value("live", false);
   const bool asks_serving = arguments.value("serving", false);
@@ -82,17 +68,18 @@ int run_health(const std::string& socket, const Request& request, Instant now) {
   return good ? kDone : kRefused;
 }
 
-int run_verify(const std::string& socket, const Request& request, Instant now) {
-  const auto verified = AdminClient(socket).ask("verify", Json::object());
+int run_verify(const AdminClient& client, const Request& request) {
+  const auto verified = client.ask("verify");
   if (!verified) return complain(kWrongUse, verified.error().text);
-  print(request, *verified, now);
+  print_record(request, verified);
   return verified->value("verdict", std::string()) == "equal" ? kDone : kRefused;
 }
 
-int run_fence(const std::string& socket, const Request& request, Instant now) {
-  const auto fenced = AdminClient(socket, kFenceTimeout).ask("fence", request.arguments);
+int run_fence(const AdminClient& client, const Request& request) {
+  const auto fenced =
+      AdminClient(client.socket_path(), kFenceTimeout).ask("fence", request.arguments);
   if (!fenced) return complain(fenced.error());
-  print(request, *fenced, now);
+  print_record(request, fenced);
   return fenced->value("succeeded", false) ? kDone : kRefused;
 }
 

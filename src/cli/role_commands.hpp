@@ -2,16 +2,14 @@
 // Called by main, its thread, which waits; each returns the exit status.
 #pragma once
 
-#include "base/time.hpp"
+#include "cli/client.hpp"
 #include "cli/command_line.hpp"
-
-#include <string>
 
 namespace tandemq {
 
-int run_wait(const std::string& socket, const Request& request, Instant now);
-int run_health(const std::string& socket, const Request& request, Instant now);
-int run_verify(const std::string& socket, const Request& request, Instant now);
-int run_fence(const std::string& socket, const Request& request, Instant now);
+int run_wait(const AdminClient& client, const Request& request);
+int run_health(const AdminClient& client, const Request& request);
+int run_verify(const AdminClient& client, const Request& request);
+int run_fence(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

@@ -53,4 +53,9 @@ Result<void> check_config() {
                       std::string("--config=") + kConfigFile});
 }
 
+Result<void> check_root() {
+  if (::geteuid() == 0) return {};
+  return failure("Run this as root: it writes to /etc/tandemq.");
+}
+
 }  // namespace tandemq

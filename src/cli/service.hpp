@@ -16,5 +16,7 @@ inline constexpr const char* kBrokerUser = "tandemq";
 Result<void> systemctl(std::vector<std::string> words);  // Those behind systemctl.
 // Whether the broker would start: as its own user, which may read less than root.
 Result<void> check_config();
+// Fails unless the process runs as root, which a command needs to write to /etc/tandemq.
+Result<void> check_root();
 
 }  // namespace tandemq

@@ -4,28 +4,20 @@
 
 #include <iterator>
 #include <string>
-#include <string_view>
 #include <utility>
 
 namespace tandemq {
-tl::expected<LoadedConfig, CommandFailure> ask_settings(const AdminClient& client) {
+
+Result<LoadedConfig> ask_settings(const AdminClient& client) {
+  const auto rows = client.ask_rows("config show");
+  if (!rows) return tl::unexpected(rows.error());
   SettingList list;
-  const auto done = client.run("config show", Json::object(), false, [&](std::string_view line) {
-    const Result<Json> row = parse_json(line);
-    if (!row || !row->is_object()) return true;
-    const std::string key = text_of(*row, "key");
-    if (find_option(key) == nullptr) return true;
-    const auto add = [&](const std::string& value) {
-      list.settings.push_back({key, value, "the broker"});
-    };
-    if (row->contains("values")) {
-      for (const Json& value : row->at("values")) add(value.get<std::string>());
-    } else {
-      add(text_of(*row, "value"));
-    }
-    return true;
-  });
-  if (!done) return tl::unexpected(done.error());
+  for (const Json& row : *rows) {
+    const std::string key = text_of(row, "key");
+    if (find_option(key) == nullptr) continue;
+    for (const Json& value : row.value("values", Json::array({text_of(row, "value")})))
+      list.settings.push_back({key, value.get<std::string>(), "the broker"});
+  }
   return make_config(list, {});
 }
 
@@ -36,6 +28,11 @@ LoadedConfig read_settings(const std::string& path) {
   std::vector<Finding> files = check_files(loaded.config);
   std::move(files.begin(), files.end(), std::back_inserter(loaded.findings));
   return loaded;
+}
+
+Result<Config> valid_config(LoadedConfig loaded) {
+  if (any_error(loaded.findings)) return failure("\n" + report_of(loaded.findings));
+  return std::move(loaded.config);
 }
 
 }  // namespace tandemq

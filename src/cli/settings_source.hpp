@@ -13,8 +13,10 @@ namespace tandemq {
 inline constexpr const char* kConfigFile = "/etc/tandemq/tandemq.conf";
 
 // The settings as the broker has them; of those that may stand there several times only listener.
-tl::expected<LoadedConfig, CommandFailure> ask_settings(const AdminClient& client);
+Result<LoadedConfig> ask_settings(const AdminClient& client);
 // With all that is wrong with the file, and with the files that it names.
 LoadedConfig read_settings(const std::string& path);
+// Returns the settings, or fails with all findings if one of them is an error.
+Result<Config> valid_config(LoadedConfig loaded);
 
 }  // namespace tandemq

@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <string_view>
 
+#include <pwd.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -17,6 +18,13 @@ Screen screen_of_output() {
   const char* plain = std::getenv("NO_COLOR");
   const bool dumb = term == nullptr || std::string_view(term) == "dumb";
   return {known ? size.ws_col : kUsualColumns, !dumb && (plain == nullptr || *plain == '\0')};
+}
+
+std::string login_name() {
+  const char* const person = std::getenv("SUDO_USER");
+  if (person != nullptr && *person != '\0') return person;
+  const passwd* const entry = ::getpwuid(::getuid());
+  return entry == nullptr ? std::to_string(::getuid()) : entry->pw_name;
 }
 
 }  // namespace tandemq

@@ -1,11 +1,15 @@
-// terminal: how wide the terminal is that the standard output goes to, and whether it has colours.
+// The terminal that the standard output goes to, and the person who uses it.
 #pragma once
 
 #include "base/wrap.hpp"
 
+#include <string>
+
 namespace tandemq {
 
-// Nothing for a file or a pipe. NO_COLOR and TERM=dumb switch colours off.
+// Returns the width and the colours; none for a file or a pipe. Honours NO_COLOR and TERM=dumb.
 Screen screen_of_output();
+// Returns the name of the user, or under sudo that of the user who ran sudo.
+std::string login_name();
 
 }  // namespace tandemq

@@ -1,7 +1,7 @@
 #include "cli/data/backup_config.hpp"
 
+#include "cli/output.hpp"
 #include "cli/service.hpp"
-#include "cli/status.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 

@@ -138,14 +138,13 @@ Result<void> check_backup_place(const std::string& path) {
   return {};
 }
 
-tl::expected<Json, CommandFailure> create_backup_file(
-    const AdminClient& client, const std::string& path, bool with_config, Instant now,
-    const std::function<void(const std::string&)>& progress) {
+Result<Json> create_backup_file(const AdminClient& client, const std::string& path,
+                                bool with_config, Instant now,
+                                const std::function<void(const std::string&)>& progress) {
   const OwnedPath directory(parent_directory(path));
   const auto refused = [&](const Error& error) {
     std::string text = "No backup was written to " + path + ": " + directory.shown(error.text);
-    return tl::unexpected(
-        CommandFailure{CommandFailure::Kind::refused, text.ends_with('.') ? text : text + "."});
+    return failure(text.ends_with('.') ? text : text + ".");
   };
   const auto pinned = check_backup_place(path).and_then([&] { return directory.for_root(); });
   if (!pinned) return refused(pinned.error());

@@ -16,8 +16,8 @@ Result<void> check_backup_place(const std::string& path);
 
 // Returns the record of `backup create`. The file has mode 0600, and gets its name only when it is
 // synced and has been read back. `path` is absolute and must not exist.
-tl::expected<Json, CommandFailure> create_backup_file(
-    const AdminClient& client, const std::string& path, bool with_config, Instant now,
-    const std::function<void(const std::string&)>& progress);
+Result<Json> create_backup_file(const AdminClient& client, const std::string& path,
+                                bool with_config, Instant now,
+                                const std::function<void(const std::string&)>& progress);
 
 }  // namespace tandemq

@@ -3,11 +3,11 @@
 #include "base/format.hpp"
 #include "cli/data/backup_config.hpp"
 #include "cli/data/backup_schedule.hpp"
+#include "cli/output.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/network.hpp"
 #include "cli/setup/pair_wire.hpp"
-#include "cli/status.hpp"
 #include "config/host_port.hpp"
 #include "recovery/backup_file.hpp"
 #include "recovery/reports.hpp"
@@ -148,7 +148,7 @@ class MachineRestore {
           "/etc/tandemq and restarts the service.");
     broker_ = {user->pw_uid, user->pw_gid};
     if (auto chosen = choose_config(); !chosen) return tl::unexpected(chosen.error());
-    const auto status = client.ask("status", Json::object());
+    const auto status = client.ask("status");
     const bool was_unused = status && is_unused_broker(*status);
     if (status && !was_unused && !order_.replace)
       return failure(

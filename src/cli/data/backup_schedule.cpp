@@ -83,7 +83,7 @@ Result<void> set_schedule(const Json& arguments, const std::string& data_dir, In
 
 // The data of a standby that is not in sync may be old or empty, and must displace no good backup.
 Result<void> check_current(const AdminClient& client) {
-  const auto status = client.ask("status", Json::object());
+  const auto status = client.ask("status");
   if (!status) return failure(status.error().text);
   const auto is = [&](const char* pointer, const Json& value) {
     const Json::json_pointer at(pointer);
@@ -139,7 +139,7 @@ Result<Json> schedule_backups(const Json& arguments, Instant now) {
   if (sets ? removes : arguments.contains("keep"))
     return failure("--keep needs DIRECTORY, and --off excludes both.");
   if (!sets && !removes) return read_schedule();
-  if (::geteuid() != 0) return failure("Run this as root: it writes to /etc/tandemq.");
+  if (auto root = check_root(); !root) return tl::unexpected(root.error());
   const std::string data_dir = read_settings(kConfigFile).config.data_dir;
   if (sets) return set_schedule(arguments, data_dir, now).and_then(read_schedule);
   ConfigFiles files;

@@ -4,7 +4,7 @@
 
 namespace tandemq {
 
-ImportSender::Sent ImportSender::add(std::string_view line) {
+Result<void> ImportSender::add(std::string_view line) {
   ++lines_;
   if (line.ends_with('\r')) line.remove_suffix(1);
   if (line.empty()) return {};
@@ -19,11 +19,11 @@ ImportSender::Sent ImportSender::add(std::string_view line) {
   return {};
 }
 
-ImportSender::Sent ImportSender::finish() {
+Result<void> ImportSender::finish() {
   return send_page(true);
 }
 
-ImportSender::Sent ImportSender::send_page(bool last) {
+Result<void> ImportSender::send_page(bool last) {
   Json arguments{{"lines", std::move(page_)}};
   if (!import_.is_null()) arguments["import"] = import_;
   if (here_ == SessionHere::replace) arguments["replace"] = true;

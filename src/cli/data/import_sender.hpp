@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/json.hpp"
-#include "cli/client.hpp"
+#include "base/result.hpp"
 #include "migrate/import.hpp"
 
 #include <cstddef>
@@ -18,17 +18,16 @@ namespace tandemq {
 
 class ImportSender {
  public:
-  using Sent = tl::expected<void, CommandFailure>;
   // Whatever answers "import lines" with these arguments.
-  using Send = std::function<tl::expected<Json, CommandFailure>(const Json& arguments)>;
+  using Send = std::function<Result<Json>(const Json& arguments)>;
   using Refused = std::function<void(std::uint64_t line, const std::string& why)>;
 
   ImportSender(Send send, SessionHere here, Refused refused)
       : send_(std::move(send)), here_(here), refused_(std::move(refused)) {}
 
   // The next line of the file; empty ones are skipped.
-  Sent add(std::string_view line);
-  Sent finish();  // Behind the last one.
+  Result<void> add(std::string_view line);
+  Result<void> finish();  // Behind the last one.
 
   [[nodiscard]] std::uint64_t lines() const { return lines_; }  // Given to add().
   // The sums of all answers, as the columns of the command table name them.
@@ -36,7 +35,7 @@ class ImportSender {
   [[nodiscard]] std::uint64_t refused_count() const { return refused_count_; }
 
  private:
-  Sent send_page(bool last);
+  Result<void> send_page(bool last);
 
   Send send_;
   SessionHere here_;

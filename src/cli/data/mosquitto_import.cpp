@@ -3,9 +3,10 @@
 #include "cli/data/import_sender.hpp"
 #include "cli/data/offline_broker.hpp"
 #include "cli/data/transfer.hpp"
+#include "cli/output.hpp"
+#include "cli/printer.hpp"
 #include "cli/settings_source.hpp"
-#include "cli/status.hpp"
-#include "config/finding.hpp"
+#include "cli/terminal.hpp"
 #include "migrate/mosquitto/mosquitto_db.hpp"
 #include "migrate/mosquitto/mosquitto_sqlite.hpp"
 #include "os/path_owner.hpp"
@@ -97,8 +98,8 @@ class ImportTarget {
   // `config`: the configuration of a broker that does not run; empty: take the one that answers.
   static Result<ImportTarget> find(const AdminClient& client, const std::string& config) {
     ImportTarget target;
-    const auto status = client.ask("status", Json::object());
-    if (config.empty() && (status || status.error().kind != CommandFailure::Kind::no_broker)) {
+    const auto status = client.ask("status");
+    if (config.empty() && (status || status.error().cause != Error::Cause::no_broker)) {
       target.send_ = send_to(client);
       const auto settings = ask_settings(client);
       if (!settings) return failure(settings.error().text);
@@ -106,18 +107,15 @@ class ImportTarget {
       target.user_ = client.broker_user();
       return target;
     }
-    const LoadedConfig read = read_settings(config.empty() ? kConfigFile : config);
-    if (any_error(read.findings)) return failure("\n" + report_of(read.findings));
-    auto opened = OfflineBroker::open(read.config);
+    const auto read = valid_config(read_settings(config.empty() ? kConfigFile : config));
+    if (!read) return tl::unexpected(read.error());
+    auto opened = OfflineBroker::open(*read);
     if (!opened) return tl::unexpected(std::move(opened.error()));
-    target.data_dir_ = read.config.data_dir;
-    target.user_ = owner_of(read.config.data_dir);
+    target.data_dir_ = read->data_dir;
+    target.user_ = owner_of(read->data_dir);
     target.offline_ = std::move(*opened);
-    target.send_ = [broker = target.offline_.get()](
-                       const Json& arguments) -> tl::expected<Json, CommandFailure> {
-      auto answer = broker->import_lines(arguments);
-      if (answer) return *std::move(answer);
-      return tl::unexpected(CommandFailure{CommandFailure::Kind::refused, answer.error().text});
+    target.send_ = [broker = target.offline_.get()](const Json& arguments) {
+      return broker->import_lines(arguments);
     };
     return target;
   }
@@ -158,7 +156,7 @@ void print_report(const std::vector<std::string>& report) {
 int check_db(const std::string& path, const MosquittoFile& about) {
   std::uint64_t count = 0;
   const auto report = read_db(path, about, {[&](Line&&) { ++count; }, [](Line&&) {}});
-  if (!report) return complain(kRefused, report.error().text);
+  if (!report) return complain(report.error());
   print_report(*report);
   std::cerr << count << " lines would be imported.\n";
   return kDone;
@@ -171,13 +169,13 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
   about.written_at = written_at(path, about.now);
   if (request.arguments.value("dry_run", false)) return check_db(path, about);
   auto target = ImportTarget::find(client, request.arguments.value("config", std::string()));
-  if (!target) return complain(kRefused, target.error().text);
+  if (!target) return complain(target.error());
   Refusals refusals;
   const bool replace = request.arguments.value("replace", false);
   ImportSender sender(target->send(), replace ? SessionHere::replace : SessionHere::merge,
                       [&](std::uint64_t, const std::string& why) { refusals.add(why); });
   Progress progress("lines sent");
-  ImportSender::Sent sent;
+  Result<void> sent;
   const auto to_broker = [&](Line&& line) {
     if (sent) sent = sender.add(line_text(line));
     progress.show(sender.lines());
@@ -188,16 +186,17 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
     bridges << line_text(line) << "\n";
   };
   const auto report = read_db(path, about, {to_broker, to_file});
-  if (!report) return complain(kRefused, report.error().text);
+  if (!report) return complain(report.error());
   if (sent) sent = sender.finish();
   if (!sent) return complain(sent.error());
   if (bridges.is_open() ? !bridges.flush() : bridges.fail())
     return complain(kRefused, "'" + target->bridges_path() + "' cannot be written.");
-  if (const auto kept = target->keep(); !kept) return complain(kRefused, kept.error().text);
+  if (const auto kept = target->keep(); !kept) return complain(kept.error());
   print_report(*report);
   if (bridges.is_open())
     std::cerr << "The sessions of bridges are in " << target->bridges_path() << ".\n";
-  std::cerr << summary_of(request, sender, about.now);
+  Printer printer(*request.command, request.json, false, screen_of_output());
+  std::cerr << printer.take(json_text(sender.totals()), about.now);
   if (target->is_offline())
     std::cerr << "The import is complete. Start the broker now: systemctl start tandemq\n";
   return sender.refused_count() == 0 ? kDone : kRefused;

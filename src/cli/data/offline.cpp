@@ -1,6 +1,5 @@
 #include "cli/data/offline.hpp"
 
-#include "base/ensure.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "recovery/reports.hpp"
@@ -14,24 +13,24 @@ namespace {
 
 using Say = std::function<void(const std::string&)>;
 
-Result<OfflineAnswer> show_store(const std::string& directory) {
+Result<StoreReport> show_store(const std::string& directory) {
   RocksOptions options;
   options.directory = directory;
   options.create_if_missing = false;
   options.may_rebuild = false;
   const auto store = RocksStore::open(std::move(options));
   if (!store) return tl::unexpected(store.error());
-  OfflineAnswer answer{to_json((*store)->info(), tables_at_of(**store)), {}};
+  StoreReport answer{to_json((*store)->info(), tables_at_of(**store)), {}};
   std::error_code error;
   const auto space = std::filesystem::space(directory, error);
   if (!error) answer.record["disk_free_bytes"] = space.available;
   return answer;
 }
 
-Result<OfflineAnswer> verify(const std::string& directory, const Say& progress) {
+Result<StoreReport> verify(const std::string& directory, const Say& progress) {
   const auto verified = verify_directory(directory, progress);
   if (!verified) return tl::unexpected(verified.error());
-  OfflineAnswer answer{to_json(*verified), {}};
+  StoreReport answer{to_json(*verified), {}};
   for (const Damage& damage : verified->damage)
     answer.findings.push_back("damaged: " + damage.where + ": " + damage.what);
   for (const std::string& sentence : verified->broken)
@@ -41,16 +40,13 @@ Result<OfflineAnswer> verify(const std::string& directory, const Say& progress) 
 
 }  // namespace
 
-Result<OfflineAnswer> answer_offline(const Command& command, const Json& arguments,
-                                     const Say& progress) {
-  const bool shows = command.name == "store info";
-  ENSURE(shows || command.name == "store verify", "every command that is done offline stands here");
+Result<StoreReport> inspect_store(const std::string& data_dir, bool verifies, const Say& progress) {
   // RocksDB writes to a store when it opens it.
-  const OwnedPath store(text_of(arguments, "data_dir") + "/store");
+  const OwnedPath store(data_dir + "/store");
   const std::string directory = store.for_owner();
   become(store.owner());
   auto answer = check_no_links(directory).and_then(
-      [&] { return shows ? show_store(directory) : verify(directory, progress); });
+      [&] { return verifies ? verify(directory, progress) : show_store(directory); });
   if (!answer) return failure(store.shown(answer.error().text));
   for (std::string& finding : answer->findings) finding = store.shown(finding);
   return answer;

@@ -1,8 +1,7 @@
-// offline: the commands that tandemqctl does by itself, on the files of a broker that does not run.
-// Called by main, its thread, which waits.
+// `store info` and `store verify` on the files of a stopped broker. If root runs them, the process
+// becomes the owner of the store. Called by the main thread, which waits.
 #pragma once
 
-#include "admin/commands/command.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
 
@@ -12,14 +11,13 @@
 
 namespace tandemq {
 
-struct OfflineAnswer {
+struct StoreReport {
   Json record;
-  std::vector<std::string> findings;  // Sentences: what is damaged.
+  std::vector<std::string> findings;  // A message for each damaged part.
 };
 
-// The command is one that can be done offline, the arguments are checked. `progress` is called now
-// and then. If root runs `store info` or `store verify`, the process becomes the store's owner.
-Result<OfflineAnswer> answer_offline(const Command& command, const Json& arguments,
-                                     const std::function<void(const std::string&)>& progress);
+// Returns the sizes of the store, or with `verifies` checks all of it and reports its progress.
+Result<StoreReport> inspect_store(const std::string& data_dir, bool verifies,
+                                  const std::function<void(const std::string&)>& progress);
 
 }  // namespace tandemq

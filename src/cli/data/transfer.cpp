@@ -1,8 +1,6 @@
 #include "cli/data/transfer.hpp"
 
-#include "cli/printer.hpp"
-#include "cli/status.hpp"
-#include "cli/terminal.hpp"
+#include "cli/output.hpp"
 #include "migrate/line.hpp"
 #include "migrate/line_check.hpp"
 #include "os/path_owner.hpp"
@@ -55,29 +53,19 @@ bool take_remark(std::string_view line, std::string& error) {
   return true;
 }
 
-// Every line of the input; stops when `take` returns false.
-template <class Take>
-void for_each_line(std::istream& input, Take take) {
-  std::string line;
-  while (std::getline(input, line)) {
-    if (!take(line)) return;
-  }
-}
-
 int check_lines(std::istream& input) {
   LineCheck check;
   std::uint64_t number = 0;
   std::uint64_t wrong = 0;
-  for_each_line(input, [&](const std::string& text) {
+  for (std::string text; std::getline(input, text);) {
     ++number;
-    if (text.empty() || text == "\r") return true;
+    if (text.empty() || text == "\r") continue;
     const auto line = parse_line(text);
     const auto fits = line ? check.take(*line) : tl::unexpected(line.error());
-    if (fits) return true;
+    if (fits) continue;
     ++wrong;
     inform("line " + std::to_string(number) + ": " + fits.error().text);
-    return true;
-  });
+  }
   inform(std::to_string(number) + " lines read, " + std::to_string(wrong) + " are wrong.");
   return wrong == 0 ? kDone : kRefused;
 }
@@ -105,7 +93,7 @@ int run_export(const AdminClient& client, const Request& request) {
   const bool to_file = !request.file.empty() && request.file != "-";
   const OwnedPath directory(parent_directory(request.file));
   const auto safe = to_file ? directory.for_root() : std::string();
-  if (!safe) return complain(kRefused, safe.error().text);
+  if (!safe) return complain(safe.error());
   const std::string target = *safe + "/" + std::filesystem::path(request.file).filename().string();
   const std::string half = target + ".part";
   if (to_file) std::remove(half.c_str());  // It may be a link.
@@ -136,30 +124,16 @@ int run_export(const AdminClient& client, const Request& request) {
 }
 
 ImportSender::Send send_to(const AdminClient& client) {
-  return [client](const Json& arguments) -> tl::expected<Json, CommandFailure> {
-    Json answer;
-    const auto done =
-        client.run("import lines", arguments, false, [&answer](std::string_view line) {
-          if (auto json = parse_json(line)) answer = std::move(*json);
-          return true;
-        });
-    if (!done) return tl::unexpected(done.error());
-    if (answer.is_object()) return answer;
-    return tl::unexpected(
-        CommandFailure{CommandFailure::Kind::refused, "The broker's answer is not JSON."});
+  return [client](const Json& arguments) {
+    auto answer = client.ask("import lines", arguments);
+    return !answer || answer->is_object() ? answer : failure("The broker's answer is not JSON.");
   };
 }
 
-std::string summary_of(const Request& request, const ImportSender& sender, Instant now) {
-  Printer printer(*request.command, request.json, false, screen_of_output());
-  return printer.take(json_text(sender.totals()), now);
-}
-
-int run_import(const AdminClient& client, const Request& request, Instant now) {
+int run_import(const AdminClient& client, const Request& request) {
   const std::string path = request.arguments.value("file", std::string());
   std::ifstream file;
-  if (const auto opened = open_input(path, file); !opened)
-    return complain(kRefused, opened.error().text);
+  if (const auto opened = open_input(path, file); !opened) return complain(opened.error());
   std::istream& input = path == "-" ? std::cin : file;
   if (request.arguments.value("dry_run", false)) return check_lines(input);
   const bool replace = request.arguments.value("replace", false);
@@ -168,15 +142,14 @@ int run_import(const AdminClient& client, const Request& request, Instant now) {
                         inform("line " + std::to_string(line) + " refused: " + why);
                       });
   Progress progress("lines sent");
-  ImportSender::Sent sent;
-  for_each_line(input, [&](const std::string& line) {
+  Result<void> sent;
+  for (std::string line; sent && std::getline(input, line);) {
     sent = sender.add(line);
     progress.show(sender.lines());
-    return sent.has_value();
-  });
+  }
   if (sent && input.bad()) return complain(kRefused, "'" + path + "' cannot be read to its end.");
   if (sent) sent = sender.finish();
-  std::cout << summary_of(request, sender, now) << std::flush;
+  print_record(request, sender.totals());
   if (!sent) return complain(sent.error());
   return sender.refused_count() == 0 ? kDone : kRefused;
 }

@@ -4,7 +4,6 @@
 // Called by main, its thread, which waits; each returns the exit status.
 #pragma once
 
-#include "base/time.hpp"
 #include "cli/client.hpp"
 #include "cli/command_line.hpp"
 #include "cli/data/import_sender.hpp"
@@ -20,8 +19,8 @@ namespace tandemq {
 Result<void> open_input(const std::string& path, std::ifstream& file);
 
 int run_export(const AdminClient& client, const Request& request);
-int run_import(const AdminClient& client, const Request& request, Instant now);
-int run_import_mosquitto(const AdminClient& client, const Request& request, Instant now);
+int run_import(const AdminClient& client, const Request& request);
+int run_import_mosquitto(const AdminClient& client, const Request& request);
 
 // Says on the standard error how far it is, every other second.
 class Progress {
@@ -35,7 +34,5 @@ class Progress {
 };
 
 ImportSender::Send send_to(const AdminClient& client);
-// The totals as a person reads them, or as JSON.
-std::string summary_of(const Request& request, const ImportSender& sender, Instant now);
 
 }  // namespace tandemq

@@ -3,7 +3,7 @@
 #include "cli/data/mosquitto_conf_files.hpp"
 #include "cli/data/mosquitto_import.hpp"
 #include "cli/data/transfer.hpp"
-#include "cli/status.hpp"
+#include "cli/output.hpp"
 #include "cli/terminal.hpp"
 #include "config/files.hpp"
 #include "migrate/mosquitto/mosquitto_conf.hpp"
@@ -99,7 +99,7 @@ std::string running_mosquitto(const std::string& conf_path) {
 
 }  // namespace
 
-int run_import_mosquitto(const AdminClient& client, const Request& request, Instant now) {
+int run_import_mosquitto(const AdminClient& client, const Request& request) {
   const Json& arguments = request.arguments;
   std::string conf_path = arguments.value("conf", std::string());
   std::string db_path = arguments.value("db", std::string());
@@ -109,15 +109,15 @@ int run_import_mosquitto(const AdminClient& client, const Request& request, Inst
   if (is_whole) conf_path = kMosquittoConf;
   if (is_whole && out.empty()) out = kTranslatedConf;
   MosquittoFile about;
-  about.now = now;
+  about.now = request.now;
   if (!conf_path.empty()) {
     const auto conf = read_conf(conf_path, mosquitto_target(client, out));
-    if (!conf) return complain(kRefused, conf.error().text);
+    if (!conf) return complain(conf.error());
     // A translation that is there has been read, and perhaps changed, by a person.
     if (is_whole && !is_dry && std::filesystem::exists(out))
       std::cerr << out << " is there already and stays as it is.\n";
     else if (auto put = put_conf(*conf, conf_path, out, is_dry); !put)
-      return complain(kRefused, put.error().text);
+      return complain(put.error());
     if (db_path.empty()) db_path = conf->database;
     about.queue_max = queue_max_of(*conf);
     about.bridges = conf->bridge_sessions;

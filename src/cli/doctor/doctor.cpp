@@ -7,10 +7,9 @@
 #include "bridge/bridge_files.hpp"
 #include "broker/telemetry/problems.hpp"
 #include "cli/doctor/checks.hpp"
-#include "cli/printer.hpp"
+#include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/network.hpp"
-#include "cli/status.hpp"
 #include "cli/terminal.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
@@ -24,7 +23,6 @@
 #include <ctime>
 #include <filesystem>
 #include <fstream>
-#include <iostream>
 #include <memory>
 #include <optional>
 #include <system_error>
@@ -217,19 +215,16 @@ bool may_all_read(const std::string& path) {
 // Those that the broker shows.
 void take_certificates(const AdminClient& client, const UnixUser& user, Instant now,
                        doctor::Facts& facts) {
-  const auto take = [&](std::string_view line) {
-    const Result<Json> row = parse_json(line);
-    if (!row || !row->is_object()) return true;
-    doctor::CertificateFacts& one = facts.certificates.emplace_back();
-    one.listener = text_of(*row, "listener");
-    one.expires_in_s = (row->value("expires_at", std::int64_t{0}) - now.ms) / kMsPerSecond;
-    one.key = text_of(*row, "key");
-    return true;
-  };
-  static_cast<void>(client.run("tls list", Json::object(), false, take));
+  const auto rows = client.ask_rows("tls list");
+  if (!rows) return;
   const ActingAs acting(user);
-  for (doctor::CertificateFacts& one : facts.certificates)
+  for (const Json& row : *rows) {
+    doctor::CertificateFacts& one = facts.certificates.emplace_back();
+    one.listener = text_of(row, "listener");
+    one.expires_in_s = (row.value("expires_at", std::int64_t{0}) - now.ms) / kMsPerSecond;
+    one.key = text_of(row, "key");
     one.key_readable_by_all = may_all_read(one.key);
+  }
 }
 
 void take_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
@@ -258,15 +253,13 @@ bool is_among_fullest(const Json& problem, const Json& status) {
 }
 
 void take_problems(const AdminClient& client, const Json& status, doctor::Facts& facts) {
+  const auto rows = client.ask_rows("problems");
+  if (!rows) return;
   std::vector<std::string> lines;
-  const auto take = [&](std::string_view line) {
-    const Result<Json> row = parse_json(line);
-    if (row && row->is_object() && row->contains("who") && !row->value("over", true) &&
-        !is_among_fullest(*row, status))
-      lines.push_back(text_of(*row, "who") + ": " + text_of(*row, "text"));
-    return true;
-  };
-  if (client.run("problems", Json::object(), false, take)) facts.problems = std::move(lines);
+  for (const Json& row : *rows)
+    if (row.contains("who") && !row.value("over", true) && !is_among_fullest(row, status))
+      lines.push_back(text_of(row, "who") + ": " + text_of(row, "text"));
+  facts.problems = std::move(lines);
 }
 
 // Those that it would show.
@@ -296,14 +289,11 @@ std::optional<std::uint64_t> kernel_setting(const std::string& name) {
 
 // Returns the bridges in force, or nothing if the broker does not respond.
 std::optional<std::string> ask_bridges(const AdminClient& client) {
+  const auto rows = client.ask_rows("bridge settings");
+  if (!rows) return std::nullopt;
   std::string text;
-  const auto take = [&](std::string_view line) {
-    if (const Result<Json> row = parse_json(line); row && row->is_object())
-      text += text_of(*row, "sentence") + "\n";
-    return true;
-  };
-  if (client.run("bridge settings", Json::object(), false, take)) return text;
-  return std::nullopt;
+  for (const Json& row : *rows) text += text_of(row, "sentence") + "\n";
+  return text;
 }
 
 // Of this node. Each node has its own certificates and passwords.
@@ -374,12 +364,11 @@ Json to_json(const doctor::Verdict& verdict) {
 
 }  // namespace
 
-std::vector<doctor::Verdict> diagnose(const std::string& socket, const Json& arguments,
+std::vector<doctor::Verdict> diagnose(const AdminClient& client, const Json& arguments,
                                       Instant now) {
   doctor::Facts facts;
   facts.own_version = kVersion;
-  const AdminClient client(socket);
-  const auto status = client.ask("status", Json::object());
+  const auto status = client.ask("status");
   if (status) {
     take_status(*status, facts);
   } else {
@@ -407,32 +396,27 @@ std::vector<doctor::Verdict> diagnose(const std::string& socket, const Json& arg
   return doctor::examine(facts);
 }
 
-int run_doctor(const std::string& socket, const Request& request, Instant now) {
-  const Screen screen = screen_of_output();
-  Printer printer(*request.command, request.json, false, screen);
+int run_doctor(const AdminClient& client, const Request& request) {
   const bool shows_all =
-      request.json || screen.columns == 0 || request.arguments.value("all", false);
+      request.json || screen_of_output().columns == 0 || request.arguments.value("all", false);
   bool good = true;
-  std::size_t shown = 0;
-  std::size_t hidden = 0;
+  std::vector<Json> shown;
   Json all = Json::array();
-  for (const doctor::Verdict& verdict : diagnose(socket, request.arguments, now)) {
+  for (const doctor::Verdict& verdict : diagnose(client, request.arguments, request.now)) {
     all.push_back(to_json(verdict));
     good = good && verdict.level != doctor::Verdict::Level::error;
-    const bool is_shown = shows_all || verdict.level != doctor::Verdict::Level::ok;
-    ++(is_shown ? shown : hidden);
-    if (is_shown) std::cout << printer.take(json_text(to_json(verdict)), now);
+    if (shows_all || verdict.level != doctor::Verdict::Level::ok) shown.push_back(all.back());
   }
-  // Other users see less. Without a broker, they are not kept.
+  // Only root's findings are stored, because other users see less.
   if (::geteuid() == 0 && !request.arguments.contains("config"))
-    static_cast<void>(AdminClient(socket).ask("findings take", Json{{"findings", json_text(all)}}));
-  const std::string count = std::to_string(hidden);
-  const std::string rest = shown == 0 ? "All " + count + " checks are in order. To list them, run"
-                                      : count + " more checks are in order. To list them, run";
-  if (hidden > 0)
-    std::cout << printer.take(json_text(Json{{"sentence", rest + ": tandemqctl doctor --all"}}),
-                              now);
-  std::cout << printer.finish(true, now) << std::flush;
+    static_cast<void>(client.ask("findings take", Json{{"findings", json_text(all)}}));
+  const std::string count = std::to_string(all.size() - shown.size());
+  const std::string rest = shown.empty()
+                               ? "All " + count + " checks are in order. To list them, run"
+                               : count + " more checks are in order. To list them, run";
+  if (shown.size() < all.size())
+    shown.push_back({{"sentence", rest + ": tandemqctl doctor --all"}});
+  print_rows(request, shown);
   return good ? kDone : kRefused;
 }
 

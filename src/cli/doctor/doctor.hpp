@@ -4,17 +4,17 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "cli/client.hpp"
 #include "cli/command_line.hpp"
 #include "cli/doctor/checks.hpp"
 
-#include <string>
 #include <vector>
 
 namespace tandemq {
 
 // `arguments` are those of the command.
-std::vector<doctor::Verdict> diagnose(const std::string& socket, const Json& arguments,
+std::vector<doctor::Verdict> diagnose(const AdminClient& client, const Json& arguments,
                                       Instant now);
-int run_doctor(const std::string& socket, const Request& request, Instant now);
+int run_doctor(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

@@ -1,13 +1,12 @@
 #include "cli/setup/add_follower.hpp"
 
-#include "cli/client.hpp"
+#include "cli/output.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/follower_wait.hpp"
 #include "cli/setup/invitation.hpp"
 #include "cli/setup/pair_files.hpp"
 #include "cli/setup/pair_plan.hpp"
-#include "cli/status.hpp"
 #include "config/files.hpp"
 #include "config/host_port.hpp"
 #include "config/vip_addresses.hpp"
@@ -57,10 +56,8 @@ class FollowerPort {
 
  private:
   [[nodiscard]] Result<void> reload() const {
-    const auto done =
-        client_.run("config reload", Json::object(), false, [](std::string_view) { return true; });
-    if (!done) return failure(done.error().text);
-    return {};
+    const auto done = client_.ask_rows("config reload");
+    return done ? Result<void>() : failure(done.error().text);
   }
 
   const AdminClient& client_;
@@ -79,8 +76,8 @@ std::string shown_address(const Config& config) {
 
 class AddFollower {
  public:
-  AddFollower(const std::string& socket, Config config)
-      : socket_(socket), client_(socket), config_(std::move(config)) {}
+  AddFollower(const AdminClient& client, Config config)
+      : client_(client), config_(std::move(config)) {}
 
   int run();
 
@@ -91,8 +88,7 @@ class AddFollower {
                           const std::vector<std::string>& followed);
   Result<void> await_sync(PairWire& wire, const std::string& node, FollowerWait& wait);
 
-  const std::string& socket_;
-  const AdminClient client_;
+  const AdminClient& client_;
   const Config config_;
   std::string other_node_;
 };
@@ -107,7 +103,7 @@ int AddFollower::run() {
                     "The pair has certificates of its own (replication.tls.*), and this command "
                     "cannot make one for the follower. 'A follower at another site' in "
                     "docs/REPLICATION.md says how to set it up by hand.");
-  const auto status = client_.ask("status", Json::object());
+  const auto status = client_.ask("status");
   if (!status) return complain(status.error());
   const Json peer = part_of(*status, "peer");
   other_node_ = text_of(peer, "node");
@@ -115,12 +111,11 @@ int AddFollower::run() {
     return complain(kRefused, other_node_ + " leads: run this command there.");
   if (!peer.value("in_sync", false))
     return complain(kRefused, "The nodes of the pair are not in sync: try again when they are.");
-  if (const auto fit = follower_settings("", {}, config_); !fit)
-    return complain(kRefused, fit.error().text);
+  if (const auto fit = follower_settings("", {}, config_); !fit) return complain(fit.error());
 
   MachineFacts first;
   const auto check = [&](const JoiningMachine& follower) {
-    first = look_at_machine(socket_, config_.node_id, {});
+    first = look_at_machine(client_, config_.node_id, {});
     return follower_objections(first, other_node_, follower.facts, follower.discard);
   };
   return invite(
@@ -135,7 +130,7 @@ Result<std::string> AddFollower::add(PairWire& wire, const JoiningMachine& follo
   const auto listen_at = parse_host_port(config_.follower.listen);
   const std::vector<std::string> followed = followed_addresses(
       follower.host, listen_at ? listen_at->port : kFollowerPort, first, config_);
-  FollowerWait wait(node, client_.ask("status", Json::object()).value_or(Json::object()));
+  FollowerWait wait(node, client_.ask("status").value_or(Json::object()));
   FollowerPort port(client_);
   Result<void> done;
   if (!listen_at) done = port.open();
@@ -177,7 +172,7 @@ Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, Fo
   Clock::time_point said_at = Clock::now();
   bool is_first = true;
   while (!is_interrupted()) {
-    const auto status = client_.ask("status", Json::object());
+    const auto status = client_.ask("status");
     if (auto good = wire.check_waiting(); !good) return good;
     const auto elapsed =
         std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began);
@@ -197,10 +192,9 @@ Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, Fo
 
 }  // namespace
 
-int run_add_follower(const std::string& socket) {
-  LoadedConfig read = read_settings(kConfigFile);
-  if (any_error(read.findings)) return complain(kRefused, "\n" + report_of(read.findings));
-  return AddFollower(socket, std::move(read.config)).run();
+int run_add_follower(const AdminClient& client, const Request&) {
+  auto config = valid_config(read_settings(kConfigFile));
+  return config ? AddFollower(client, std::move(*config)).run() : complain(config.error());
 }
 
 }  // namespace tandemq

@@ -3,10 +3,11 @@
 // which waits; returns the exit status.
 #pragma once
 
-#include <string>
+#include "cli/client.hpp"
+#include "cli/command_line.hpp"
 
 namespace tandemq {
 
-int run_add_follower(const std::string& socket);
+int run_add_follower(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

@@ -77,7 +77,7 @@ int invite(const Invitation& invitation) {
       invitation.print(*done);
       return kDone;
     }
-    complain(kRefused, done.error().text);
+    complain(done.error());
     if (machine)
       complain(kRefused, machine->facts.node +
                              " may have received secrets of this machine. If you did not run 'pair "

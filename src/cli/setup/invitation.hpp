@@ -4,9 +4,9 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "cli/output.hpp"
 #include "cli/setup/machine_facts.hpp"
 #include "cli/setup/pair_wire.hpp"
-#include "cli/status.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,12 +1,11 @@
 #include "cli/setup/keepalived_command.hpp"
 
+#include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/keepalived_choice.hpp"
-#include "cli/status.hpp"
 #include "config/text_files.hpp"
 
 #include <filesystem>
-#include <iostream>
 #include <system_error>
 #include <vector>
 
@@ -23,24 +22,14 @@ bool are_files_confirmed(const AdminClient& client, const FailoverConfig& named)
   return own.vip_role_file == named.vip_role_file && own.vip_claim_file == named.vip_claim_file;
 }
 
-tl::expected<Config, CommandFailure> settings_of(const std::string& socket,
-                                                 const std::string& file) {
-  if (file.empty()) {
-    const AdminClient client(socket);
-    auto asked = ask_settings(client);
-    if (!asked) return tl::unexpected(asked.error());
-    if (!are_files_confirmed(client, asked->config.failover))
-      return tl::unexpected(CommandFailure{
-          CommandFailure::Kind::refused,
-          std::string("The broker's vip.role_file or vip.claim_file is not the one in ") +
-              kConfigFile + ". Restart the broker, or name its configuration with --config=FILE."});
-    return std::move(asked->config);
-  }
-  LoadedConfig read = read_settings(file);
-  if (any_error(read.findings))
-    return tl::unexpected(
-        CommandFailure{CommandFailure::Kind::refused, "\n" + report_of(read.findings)});
-  return std::move(read.config);
+Result<Config> settings_of(const AdminClient& client, const std::string& file) {
+  if (!file.empty()) return valid_config(read_settings(file));
+  auto asked = ask_settings(client);
+  if (!asked) return tl::unexpected(asked.error());
+  if (are_files_confirmed(client, asked->config.failover)) return std::move(asked->config);
+  return failure(std::string("The broker's vip.role_file or vip.claim_file is not the one in ") +
+                 kConfigFile +
+                 ". Restart the broker, or name its configuration with --config=FILE.");
 }
 
 std::string keepalived_beside(const std::string& config_file) {
@@ -71,12 +60,12 @@ Result<std::uint32_t> installed_router_id(const std::string& config_file, const 
   return 0U;
 }
 
-int run_keepalived_config(const std::string& socket, const Request& request) {
+int run_keepalived_config(const AdminClient& client, const Request& request) {
   const Json& arguments = request.arguments;
-  const auto config = settings_of(socket, text_of(arguments, "config"));
+  const auto config = settings_of(client, text_of(arguments, "config"));
   if (!config) return complain(config.error());
   const auto here = network_addresses();
-  if (!here) return complain(kRefused, here.error().text);
+  if (!here) return complain(here.error());
   const std::string file = arguments.value("config", std::string(kConfigFile));
   const auto named_id = arguments.value("router_id", std::uint32_t{0});
   const auto router_id = named_id != 0 ? named_id : installed_router_id(file, *config);
@@ -84,11 +73,11 @@ int run_keepalived_config(const std::string& socket, const Request& request) {
   const KeepalivedWords words{text_of(arguments, "interface"), text_of(arguments, "own_ip"),
                               text_of(arguments, "peer_ip"), *router_id};
   const auto choice = keepalived_choice(*config, words, *here);
-  if (!choice) return complain(kRefused, choice.error().text);
+  if (!choice) return complain(choice.error());
   const auto text = keepalived_config(*choice);
-  if (!text) return complain(kRefused, text.error().text);
+  if (!text) return complain(text.error());
   if (*router_id == 0) warn_if_emptied(file, choice->router_id);
-  std::cout << (request.json ? json_text(Json{{"config", *text}}) + "\n" : *text) << std::flush;
+  print_text(request.json ? json_text(Json{{"config", *text}}) + "\n" : *text);
   return kDone;
 }
 

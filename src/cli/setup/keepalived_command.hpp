@@ -2,6 +2,7 @@
 // returns the exit status.
 #pragma once
 
+#include "cli/client.hpp"
 #include "cli/command_line.hpp"
 
 #include <cstdint>
@@ -15,6 +16,6 @@ struct Config;
 // or from keepalived's own. Returns 0 if neither has one, and fails if one cannot be read.
 Result<std::uint32_t> installed_router_id(const std::string& config_file, const Config& config);
 
-int run_keepalived_config(const std::string& socket, const Request& request);
+int run_keepalived_config(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

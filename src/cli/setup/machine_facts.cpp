@@ -78,13 +78,12 @@ bool listens(const Config& config, std::uint16_t port) {
                      [&](const ListenerConfig& one) { return one.port == port; });
 }
 
-void look_at_broker(const std::string& socket, const std::vector<std::uint16_t>& ports,
+void look_at_broker(const AdminClient& client, const std::vector<std::uint16_t>& ports,
                     MachineFacts& facts) {
-  const AdminClient client(socket);
-  const auto status = client.ask("status", Json::object());
+  const auto status = client.ask("status");
   const auto settings = ask_settings(client);
   if (!status || !settings) {
-    const CommandFailure& why = status ? settings.error() : status.error();
+    const Error& why = status ? settings.error() : status.error();
     facts.blockers.push_back("tandemqd does not answer: " + why.text);
     return;
   }
@@ -132,7 +131,7 @@ Result<MachineFacts> machine_facts_of(const Json& object) {
   }
 }
 
-MachineFacts look_at_machine(const std::string& socket, const std::string& node,
+MachineFacts look_at_machine(const AdminClient& client, const std::string& node,
                              const std::vector<std::uint16_t>& ports) {
   MachineFacts facts;
   facts.node = node.empty() ? node_id_of_host() : node;
@@ -144,7 +143,7 @@ MachineFacts look_at_machine(const std::string& socket, const std::string& node,
   std::erase_if(facts.gateways, [](const std::string& one) { return !answers_ping(one); });
   std::error_code error;
   facts.has_keepalived = fs::exists("/usr/sbin/keepalived", error);
-  look_at_broker(socket, ports, facts);
+  look_at_broker(client, ports, facts);
   return facts;
 }
 

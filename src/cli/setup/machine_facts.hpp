@@ -4,6 +4,7 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "cli/client.hpp"
 #include "cli/setup/network.hpp"
 
 #include <cstdint>
@@ -30,7 +31,7 @@ Json to_json(const MachineFacts& facts);
 Result<MachineFacts> machine_facts_of(const Json& object);
 
 // `node` empty: the name of the host. `ports` are those that the pair will use.
-MachineFacts look_at_machine(const std::string& socket, const std::string& node,
+MachineFacts look_at_machine(const AdminClient& client, const std::string& node,
                              const std::vector<std::uint16_t>& ports);
 // Waits half a second. As failover.gateway, a router that does not answer would block a takeover.
 bool answers_ping(const std::string& address);

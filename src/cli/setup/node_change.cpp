@@ -1,18 +1,16 @@
 #include "cli/setup/node_change.hpp"
 
 #include "cli/config_files.hpp"
+#include "cli/output.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/pair_plan.hpp"
-#include "cli/status.hpp"
 #include "config/settings_file.hpp"
 #include "config/text_files.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
-
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -99,7 +97,7 @@ Result<void> roll_out(const AdminClient& client, const NodeBefore& before, const
     const auto done = systemctl({"restart", kBrokerUnit});
     return !done || is_alone ? done : await_pair(client, kChangeTimeout);
   }
-  const auto restarted = restart_node(client.socket_path(), kChangeTimeout, [&] {
+  const auto restarted = restart_node(client, kChangeTimeout, [&] {
     const auto done = installs_first ? Result<void>() : install_node_files(next, change);
     return done && change.before_restart ? change.before_restart() : done;
   });
@@ -108,7 +106,7 @@ Result<void> roll_out(const AdminClient& client, const NodeBefore& before, const
 
 // Nothing: unknown.
 std::optional<bool> peer_has_settings(const AdminClient& client, const SettingValues& values) {
-  const Json peer = part_of(client.ask("status", Json::object()).value_or(Json()), "peer");
+  const Json peer = part_of(client.ask("status").value_or(Json()), "peer");
   if (!peer.value("connected", false)) return std::nullopt;
   const Json keys = peer.value("different_settings", Json::array());
   return std::ranges::none_of(keys, [&](const Json& key) {
@@ -125,11 +123,12 @@ std::string outcome_of(const AdminClient& client, const NodeChange& change) {
                                        : ". Run the same command on the other node.");
 }
 
-Result<std::string> change_node(const AdminClient& client, const Json& arguments,
-                                const ChangePlanner& plan) {
+Result<std::string> change_node(const AdminClient& client, const Request& request,
+                                ChangePlanner plan) {
+  const Json& arguments = request.arguments;
   const auto before = look_at_node(client);
   if (!before) return tl::unexpected(before.error());
-  const auto change = plan(*before);
+  const auto change = plan(client, request, *before);
   if (!change) return tl::unexpected(change.error());
   const NodeFiles next = files_after(*before, *change);
   if (auto fit = check_settings(next, *change); !fit) return tl::unexpected(fit.error());
@@ -161,12 +160,9 @@ Result<std::string> change_node(const AdminClient& client, const Json& arguments
 
 }  // namespace
 
-int run_node_change(const AdminClient& client, const Request& request, const ChangePlanner& plan) {
-  if (::geteuid() != 0) return complain(kRefused, "Run this as root: it writes to /etc/tandemq.");
-  const auto done = change_node(client, request.arguments, plan);
-  if (!done) return complain(kRefused, done.error().text);
-  say(request.json ? json_text(Json{{"done", *done}}) : *done);
-  return kDone;
+int run_node_change(const AdminClient& client, const Request& request, ChangePlanner plan) {
+  return print_message(request,
+                       check_root().and_then([&] { return change_node(client, request, plan); }));
 }
 
 }  // namespace tandemq

@@ -39,9 +39,9 @@ struct NodeChange {
   std::function<std::optional<bool>()> is_complete = nullptr;
 };
 
-using ChangePlanner = std::function<Result<NodeChange>(const NodeBefore&)>;
+using ChangePlanner = Result<NodeChange> (*)(const AdminClient&, const Request&, const NodeBefore&);
 
 // Reads the arguments dry_run and alone. Returns the exit status.
-int run_node_change(const AdminClient& client, const Request& request, const ChangePlanner& plan);
+int run_node_change(const AdminClient& client, const Request& request, ChangePlanner plan);
 
 }  // namespace tandemq

@@ -1,8 +1,7 @@
 #include "cli/setup/pair_command.hpp"
 
-#include "cli/doctor/doctor.hpp"
+#include "cli/output.hpp"
 #include "cli/settings_source.hpp"
-#include "cli/setup/add_follower.hpp"
 #include "cli/setup/invitation.hpp"
 #include "cli/setup/keepalived_command.hpp"
 #include "cli/setup/pair_code.hpp"
@@ -10,7 +9,6 @@
 #include "cli/setup/pair_node.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/pair_wire.hpp"
-#include "cli/status.hpp"
 #include "config/files.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/shared_settings.hpp"
@@ -20,8 +18,6 @@
 
 #include <algorithm>
 #include <chrono>
-
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -53,8 +49,8 @@ std::vector<ConfigFile> changed_ones(std::vector<ConfigFile> files) {
 
 class Create {
  public:
-  Create(const std::string& socket, std::string vip, std::string node, Config config)
-      : socket_(socket),
+  Create(const AdminClient& client, std::string vip, std::string node, Config config)
+      : client_(client),
         vip_(std::move(vip)),
         node_(std::move(node)),
         config_(std::move(config)),
@@ -63,13 +59,13 @@ class Create {
   int run();
 
  private:
-  [[nodiscard]] MachineFacts look() const { return look_at_machine(socket_, node_, pair_ports()); }
+  [[nodiscard]] MachineFacts look() const { return look_at_machine(client_, node_, pair_ports()); }
   Result<std::string> pair_up(PairWire& wire, const MachineFacts& first,
                               const MachineFacts& second);
   Result<std::string> form(PairWire& wire, PairNode& node, const MachineFacts& first,
                            const MachineFacts& second);
 
-  const std::string& socket_;
+  const AdminClient& client_;
   const std::string vip_;
   const std::string node_;
   const Config config_;
@@ -96,7 +92,7 @@ int Create::run() {
 
 Result<std::string> Create::pair_up(PairWire& wire, const MachineFacts& first,
                                     const MachineFacts& second) {
-  PairNode node(socket_);
+  PairNode node(client_);
   auto formed = form(wire, node, first, second);
   // Tell the other side before this one is undone, which takes seconds.
   if (!formed) static_cast<void>(wire.send({{"failed", formed.error().text}}));
@@ -139,24 +135,7 @@ Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFa
   return text;
 }
 
-int run_create(const std::string& socket, const Request& request) {
-  LoadedConfig read = read_settings(kConfigFile);
-  if (any_error(read.findings)) return complain(kRefused, "\n" + report_of(read.findings));
-  Config& config = read.config;
-  const bool replaces = request.command->name == "pair replace";
-  const bool has_pair = !config.replication.peer.empty();
-  if (has_pair != replaces)
-    return complain(kRefused, has_pair ? "This machine is a node of a pair already, with " +
-                                             config.replication.peer +
-                                             ". 'tandemqctl pair replace' gives it another one."
-                                       : "This machine is not a node of a pair: 'tandemqctl pair "
-                                         "create' makes one.");
-  std::string vip = replaces ? config.failover.vip_address : text_of(request.arguments, "vip");
-  const std::string node = replaces ? config.node_id : text_of(request.arguments, "node");
-  return Create(socket, std::move(vip), node, std::move(config)).run();
-}
-
-// ---------------------------------------------------------------- join
+// ---------------------------------------------------------------- join, leave, plan
 
 // Whether the other side has said that the nodes are in sync; if it is lost, what this node says
 // counts. A follower at another site may wait for hours.
@@ -170,7 +149,57 @@ Result<std::string> await_end(PairWire& wire, PairNode& node) {
   return std::string("The nodes are in sync.");
 }
 
-int run_join(const std::string& socket, const Request& request) {
+std::string farewell(bool follows, bool in_sync, const std::string& other) {
+  const std::string alone = "This machine is a broker of its own now, ";
+  if (follows)
+    return alone + (in_sync ? "without data. It no longer follows the pair of " + other + "."
+                            : "with all data.");
+  return alone + (in_sync ? "without data. " + other +
+                                " serves the clients, and runs alone until 'tandemqctl pair "
+                                "replace'."
+                          : "with all data. No machine has the virtual IP address any more: "
+                            "clients connect to the address of this machine.");
+}
+
+// NAME=ADDRESS/BITS, as if that machine had said so.
+Result<MachineFacts> described(const Json& arguments, const char* name) {
+  const std::string text = text_of(arguments, name);
+  const std::size_t equals = text.find('=');
+  const std::size_t slash = text.find('/');
+  if (equals == 0 || equals == std::string::npos || slash == std::string::npos || slash < equals)
+    return failure("--" + std::string(name) + "=" + text +
+                   ": expected NAME=ADDRESS/BITS, such as a=192.0.2.1/24.");
+  MachineFacts facts;
+  facts.node = text.substr(0, equals);
+  const std::string gateway = text_of(arguments, "gateway");
+  if (!gateway.empty()) facts.gateways.push_back(gateway);
+  const std::string interface = text_of(arguments, "interface");
+  facts.addresses.push_back({interface.empty() ? "eth0" : interface,
+                             text.substr(equals + 1, slash - equals - 1),
+                             static_cast<unsigned>(std::atoi(&text[slash + 1]))});
+  return facts;
+}
+
+}  // namespace
+
+int run_pair_create(const AdminClient& client, const Request& request) {
+  auto read = valid_config(read_settings(kConfigFile));
+  if (!read) return complain(read.error());
+  Config& config = *read;
+  const bool replaces = request.command->name == "pair replace";
+  const bool has_pair = !config.replication.peer.empty();
+  if (has_pair != replaces)
+    return complain(kRefused, has_pair ? "This machine is a node of a pair already, with " +
+                                             config.replication.peer +
+                                             ". 'tandemqctl pair replace' gives it another one."
+                                       : "This machine is not a node of a pair: 'tandemqctl pair "
+                                         "create' makes one.");
+  std::string vip = replaces ? config.failover.vip_address : text_of(request.arguments, "vip");
+  const std::string node = replaces ? config.node_id : text_of(request.arguments, "node");
+  return Create(client, std::move(vip), node, std::move(config)).run();
+}
+
+int run_pair_join(const AdminClient& client, const Request& request) {
   const auto code = read_pair_code(text_of(request.arguments, "code"));
   if (!code) return complain(kWrongUse, code.error().text);
   const std::string host = text_of(request.arguments, "host");
@@ -185,11 +214,11 @@ int run_join(const std::string& socket, const Request& request) {
     if (same_address(own.address, to.host))
       return complain(kRefused, host + " is this machine. Type the command on the other one.");
   auto connected = connect_to_create(to.host, to.port);
-  if (!connected) return complain(kRefused, connected.error().text);
+  if (!connected) return complain(connected.error());
   auto wire = PairWire::open(std::move(*connected), *code);
   if (!wire) return refuse({wire.error().text});
   const MachineFacts facts =
-      look_at_machine(socket, text_of(request.arguments, "node"), pair_ports());
+      look_at_machine(client, text_of(request.arguments, "node"), pair_ports());
   if (auto sent = wire->send({{"facts", to_json(facts)},
                               {"host", to.host},
                               {"discard", request.arguments.value("discard", false)}});
@@ -201,7 +230,7 @@ int run_join(const std::string& socket, const Request& request) {
     return refuse(answer->at("objections").get<std::vector<std::string>>());
   if (answer->contains("failed")) return refuse({text_of(*answer, "failed")});
 
-  PairNode node(socket);
+  PairNode node(client);
   const auto files = parse_offer(*answer, facts);
   Result<void> done = files ? check_replaceable(*files, config) : tl::unexpected(files.error());
   if (done) done = node.put(*files);
@@ -224,23 +253,8 @@ int run_join(const std::string& socket, const Request& request) {
   return kDone;
 }
 
-// ---------------------------------------------------------------- leave
-
-std::string farewell(bool follows, bool in_sync, const std::string& other) {
-  const std::string alone = "This machine is a broker of its own now, ";
-  if (follows)
-    return alone + (in_sync ? "without data. It no longer follows the pair of " + other + "."
-                            : "with all data.");
-  return alone + (in_sync ? "without data. " + other +
-                                " serves the clients, and runs alone until 'tandemqctl pair "
-                                "replace'."
-                          : "with all data. No machine has the virtual IP address any more: "
-                            "clients connect to the address of this machine.");
-}
-
-int run_leave(const std::string& socket) {
-  const AdminClient client(socket);
-  const auto status = client.ask("status", Json::object());
+int run_pair_leave(const AdminClient& client, const Request&) {
+  const auto status = client.ask("status");
   if (!status) return complain(status.error());
   const Json peer = part_of(*status, "peer");
   if (peer.empty()) return complain(kRefused, "This machine is not a node of a pair.");
@@ -248,15 +262,14 @@ int run_leave(const std::string& socket) {
   if (peer.value("connected", false) && !in_sync)
     return complain(kRefused, "The nodes are not in sync yet: try again when they are.");
   if (in_sync && text_of(*status, "role") == "primary") {
-    if (const auto moved = client.ask("switchover", Json::object()); !moved)
-      return complain(moved.error());
+    if (const auto moved = client.ask("switchover"); !moved) return complain(moved.error());
   }
-  PairNode node(socket);
+  PairNode node(client);
   Result<void> done;
   for (const char* const path : {kKeepalivedConf, kPairSecret, kFollowerKey})
     if (done) done = node.remove(path);
   const auto before = read_text_file(kPairConf);
-  if (!before) return complain(kRefused, before.error().text);
+  if (!before) return complain(before.error());
   if (done) done = node.put({{kPairConf, without_pair(*before)}});
   if (done) done = node.restart(in_sync);
   if (!done) return refuse({done.error().text});
@@ -266,28 +279,7 @@ int run_leave(const std::string& socket) {
   return kDone;
 }
 
-// ---------------------------------------------------------------- plan
-
-// NAME=ADDRESS/BITS, as if that machine had said so.
-Result<MachineFacts> described(const Json& arguments, const char* name) {
-  const std::string text = text_of(arguments, name);
-  const std::size_t equals = text.find('=');
-  const std::size_t slash = text.find('/');
-  if (equals == 0 || equals == std::string::npos || slash == std::string::npos || slash < equals)
-    return failure("--" + std::string(name) + "=" + text +
-                   ": expected NAME=ADDRESS/BITS, such as a=192.0.2.1/24.");
-  MachineFacts facts;
-  facts.node = text.substr(0, equals);
-  const std::string gateway = text_of(arguments, "gateway");
-  if (!gateway.empty()) facts.gateways.push_back(gateway);
-  const std::string interface = text_of(arguments, "interface");
-  facts.addresses.push_back({interface.empty() ? "eth0" : interface,
-                             text.substr(equals + 1, slash - equals - 1),
-                             static_cast<unsigned>(std::atoi(&text[slash + 1]))});
-  return facts;
-}
-
-int run_plan(const Request& request) {
+int run_pair_plan(const AdminClient&, const Request& request) {
   const std::string vip = text_of(request.arguments, "vip");
   const auto first = described(request.arguments, "self");
   const auto second = described(request.arguments, "peer");
@@ -297,7 +289,7 @@ int run_plan(const Request& request) {
   for (const std::string& one : objections) complain(kRefused, one);
   if (!objections.empty()) return kRefused;
   const auto plan = pair_plan(vip, *first, *second, Config{});
-  if (!plan) return complain(kRefused, plan.error().text);
+  if (!plan) return complain(plan.error());
   Json all = Json::object();
   const auto add = [&](const std::string& node, const PairPlan::Node& files) {
     all[node] = {{kPairConf, files.settings}, {kKeepalivedConf, files.keepalived}};
@@ -314,36 +306,16 @@ int run_plan(const Request& request) {
   return kDone;
 }
 
-// ---------------------------------------------------------------- follower-key
-
-int run_follower_key(const Request& request) {
+int run_follower_key(const AdminClient&, const Request& request) {
   Config config;
   config.replication.secret_file = text_of(request.arguments, "secret_file");
   // Otherwise the error would advise the owner of a running pair to make a new secret.
   if (const auto file = read_text_file(config.replication.secret_file); !file)
     return complain(kRefused, file.error().text + "; name the pair's replication.secret_file");
   auto text = follower_key_text(config);
-  if (!text) return complain(kRefused, text.error().text);
+  if (!text) return complain(text.error());
   text->pop_back();  // say() ends the line.
   say(request.json ? json_text(Json{{"key", *text}}) : *text);
-  return kDone;
-}
-
-}  // namespace
-
-int run_pair(const std::string& socket, const Request& request, Instant now) {
-  const std::string_view name = request.command->name;
-  if (name == "pair plan") return run_plan(request);
-  if (name == "pair follower-key") return run_follower_key(request);
-  if (::geteuid() != 0) return complain(kRefused, "Run this as root: it writes to /etc/tandemq.");
-  catch_interruptions();
-  const int status = name == "pair join"           ? run_join(socket, request)
-                     : name == "pair leave"        ? run_leave(socket)
-                     : name == "pair add-follower" ? run_add_follower(socket)
-                                                   : run_create(socket, request);
-  if (status != kDone) return status;
-  for (const doctor::Verdict& verdict : diagnose(socket, Json::object(), now))
-    if (verdict.level != doctor::Verdict::Level::ok) complain(kDone, verdict.text);
   return kDone;
 }
 

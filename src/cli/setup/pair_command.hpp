@@ -2,13 +2,16 @@
 // that it joins, so the broker needs no protocol for it. Called by main, its thread, which waits.
 #pragma once
 
-#include "base/time.hpp"
+#include "cli/client.hpp"
 #include "cli/command_line.hpp"
-
-#include <string>
 
 namespace tandemq {
 
-int run_pair(const std::string& socket, const Request& request, Instant now);
+// Each returns the exit status. run_pair_create() also runs `pair replace`.
+int run_pair_create(const AdminClient& client, const Request& request);
+int run_pair_join(const AdminClient& client, const Request& request);
+int run_pair_leave(const AdminClient& client, const Request& request);
+int run_pair_plan(const AdminClient& client, const Request& request);
+int run_follower_key(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

@@ -1,6 +1,5 @@
 #include "cli/setup/pair_node.hpp"
 
-#include "cli/client.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/pair_plan.hpp"
@@ -85,10 +84,9 @@ void PairNode::put_data_back() {
 
 Result<void> PairNode::await_pair(std::chrono::milliseconds timeout,
                                   const std::function<Result<void>()>& check) {
-  const AdminClient client(socket_);
   const Clock::time_point end = Clock::now() + timeout;
   while (!is_interrupted()) {
-    const auto status = client.ask("status", Json::object());
+    const auto status = client_.ask("status");
     if (status && is_ready(*status)) return {};
     if (auto good = check(); !good) return good;
     if (Clock::now() >= end) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "cli/client.hpp"
 #include "cli/config_files.hpp"
 
 #include <chrono>
@@ -15,7 +16,7 @@ namespace tandemq {
 
 class PairNode {
  public:
-  explicit PairNode(std::string socket) : socket_(std::move(socket)) {}
+  explicit PairNode(const AdminClient& client) : client_(client) {}
   ~PairNode();
   PairNode(const PairNode&) = delete;
   PairNode& operator=(const PairNode&) = delete;
@@ -34,7 +35,7 @@ class PairNode {
   Result<void> set_data_aside();
   void put_data_back();
 
-  const std::string socket_;
+  const AdminClient& client_;
   ConfigFiles files_;
   bool restarted_ = false;
   std::string data_dir_;  // Whose data are aside; empty: none are.

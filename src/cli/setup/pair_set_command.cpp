@@ -2,7 +2,6 @@
 
 #include "base/version.hpp"
 #include "cli/setup/machine_facts.hpp"
-#include "cli/setup/node_change.hpp"
 #include "cli/setup/remote_probes.hpp"
 #include "config/host_port.hpp"
 #include "config/ip_network.hpp"
@@ -14,7 +13,6 @@
 #include <array>
 #include <chrono>
 #include <functional>
-#include <thread>
 #include <utility>
 
 #include <asio/io_context.hpp>
@@ -23,8 +21,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint32_t kPeerConnect_ms = 3'000;
-constexpr std::chrono::milliseconds kLeavePoll{50};
-constexpr int kLeavePollsMax = 200;
+constexpr std::chrono::seconds kLeaveTimeout{10};
 // The options of `witness add`, and their settings.
 constexpr std::array<std::pair<const char*, const char*>, 5> kWitnessOptions = {
     {{"user", "witness.etcd_user"},
@@ -72,62 +69,6 @@ Result<void> check_pings(const std::string& address) {
   return failure(address + " does not answer a ping from this machine.");
 }
 
-Result<NodeChange> set_address(const Json& arguments, const NodeBefore& before) {
-  const std::string node = text_of(arguments, "node");
-  const std::string address = text_of(arguments, "address");
-  const bool is_own = node == before.config.node_id;
-  const std::string peer = text_of(peer_status(before), "node");
-  if (!is_own && !peer.empty() && node != peer)
-    return failure("The nodes of this pair are " + before.config.node_id + " and " + peer +
-                   ", not " + node + ".");
-  auto plan =
-      plan_address(before.config, before.files.keepalived_conf, is_own, address, before.addresses);
-  if (!plan) return tl::unexpected(plan.error());
-  NodeChange change{node + " has the address " + address + " in the settings of this node",
-                    std::move(plan->settings), std::move(plan->keepalived_conf), !is_own};
-  change.is_complete = [is_own] { return is_own ? std::nullopt : std::optional(true); };
-  if (is_own || is_without_peer(arguments, before)) return change;
-  change.check = [node, address, link = change.settings.at("replication.peer").front()] {
-    const bool has_link = same_address(parse_host_port(link).value_or(HostPort{}).host, address);
-    return has_link ? check_connects(link, node) : check_pings(address);
-  };
-  return change;
-}
-
-Result<NodeChange> set_network(const Json& arguments, const NodeBefore& before) {
-  auto plan = plan_network(before.config, text_of(arguments, "network"), text_of(arguments, "peer"),
-                           before.addresses);
-  if (!plan) return tl::unexpected(plan.error());
-  const std::string peer = plan->at("replication.peer").front();
-  NodeChange change{
-      "this node replicates between " + plan->at("replication.listen").front() + " and " + peer,
-      std::move(*plan)};
-  change.is_complete = [] { return std::nullopt; };
-  if (!is_without_peer(arguments, before))
-    change.check = [peer] { return check_pings(parse_host_port(peer).value_or(HostPort{}).host); };
-  return change;
-}
-
-Result<NodeChange> set_gateway(const Json& arguments, const NodeBefore& before) {
-  auto gateways = words_at(arguments, "address");
-  if (!gateways) return tl::unexpected(gateways.error());
-  if (*gateways == std::vector<std::string>{"none"}) gateways->clear();
-  std::string names;
-  for (const std::string& one : *gateways) {
-    if (!is_third_machine(one, before.config, before.files.keepalived_conf, before.addresses))
-      return failure(one + " cannot be a gateway: name a third machine, such as the router.");
-    names += (names.empty() ? "" : ", ") + one;
-  }
-  NodeChange change{names.empty() ? "this node has no gateway" : "this node pings " + names,
-                    {{"failover.gateway", *gateways}}};
-  change.check = [all = *gateways]() -> Result<void> {
-    for (const std::string& one : all)
-      if (auto answered = check_pings(one); !answered) return answered;
-    return {};
-  };
-  return change;
-}
-
 // Fails during an upgrade, because the two versions may apply the change differently.
 Result<void> check_same_version(const NodeBefore& before) {
   const std::string version = text_of(peer_status(before), "version");
@@ -156,37 +97,14 @@ Result<void> check_new_witness(const NodeBefore& before, const SettingValues& se
   return {};
 }
 
-Result<NodeChange> add_witness(const AdminClient& client, const Json& arguments,
-                               const NodeBefore& before) {
-  const auto urls = words_at(arguments, "url");
-  if (!urls) return tl::unexpected(urls.error());
-  NodeChange change{"this node has the witness " + urls->front(), {{"witness.etcd", *urls}}};
-  for (const auto& [option, key] : kWitnessOptions) {
-    auto values = words_at(arguments, option);
-    if (!values) return tl::unexpected(values.error());
-    change.settings[key] = std::move(*values);
-  }
-  change.check = [&before, settings = change.settings] {
-    return check_new_witness(before, settings);
-  };
-  if (!before.config.witness.etcd.empty()) return change;
-  if (!before.status) return failure("The broker is not running. Run 'systemctl start tandemq'.");
-  // Otherwise a node that restarts without its peer would wait for a record that no node writes.
-  change.before_install = [&client]() -> Result<void> {
-    const auto left = client.ask("witness leave", Json::object());
-    return left ? Result<void>() : failure(left.error().text);
-  };
-  return change;
-}
-
 // A primary whose witness is down stops when its standby restarts. So the standby first releases
 // the primary from the witness.
 Result<void> release_primary(const AdminClient& client) {
-  for (int poll = 0; poll < kLeavePollsMax; ++poll) {
-    const auto left = client.ask("witness leave", Json::object());
-    if (left && !left->value("primary_uses_witness", true)) return {};
-    std::this_thread::sleep_for(kLeavePoll);
-  }
+  const auto is_released = [&] {
+    const auto left = client.ask("witness leave");
+    return left && !left->value("primary_uses_witness", true);
+  };
+  if (poll_until(kLeaveTimeout, is_released)) return {};
   return failure(
       "The primary still uses the witness, so this node was not restarted. Run 'tandemqctl "
       "doctor' there, then run this command again.");
@@ -204,7 +122,92 @@ Result<void> check_removal(const NodeBefore& before) {
   return check_same_version(before);
 }
 
-Result<NodeChange> remove_witness(const AdminClient& client, const NodeBefore& before) {
+}  // namespace
+
+Result<NodeChange> plan_set_address(const AdminClient&, const Request& request,
+                                    const NodeBefore& before) {
+  const std::string node = text_of(request.arguments, "node");
+  const std::string address = text_of(request.arguments, "address");
+  const bool is_own = node == before.config.node_id;
+  const std::string peer = text_of(peer_status(before), "node");
+  if (!is_own && !peer.empty() && node != peer)
+    return failure("The nodes of this pair are " + before.config.node_id + " and " + peer +
+                   ", not " + node + ".");
+  auto plan =
+      plan_address(before.config, before.files.keepalived_conf, is_own, address, before.addresses);
+  if (!plan) return tl::unexpected(plan.error());
+  NodeChange change{node + " has the address " + address + " in the settings of this node",
+                    std::move(plan->settings), std::move(plan->keepalived_conf), !is_own};
+  change.is_complete = [is_own] { return is_own ? std::nullopt : std::optional(true); };
+  if (is_own || is_without_peer(request.arguments, before)) return change;
+  change.check = [node, address, link = change.settings.at("replication.peer").front()] {
+    const bool has_link = same_address(parse_host_port(link).value_or(HostPort{}).host, address);
+    return has_link ? check_connects(link, node) : check_pings(address);
+  };
+  return change;
+}
+
+Result<NodeChange> plan_set_network(const AdminClient&, const Request& request,
+                                    const NodeBefore& before) {
+  auto plan = plan_network(before.config, text_of(request.arguments, "network"),
+                           text_of(request.arguments, "peer"), before.addresses);
+  if (!plan) return tl::unexpected(plan.error());
+  const std::string peer = plan->at("replication.peer").front();
+  NodeChange change{
+      "this node replicates between " + plan->at("replication.listen").front() + " and " + peer,
+      std::move(*plan)};
+  change.is_complete = [] { return std::nullopt; };
+  if (!is_without_peer(request.arguments, before))
+    change.check = [peer] { return check_pings(parse_host_port(peer).value_or(HostPort{}).host); };
+  return change;
+}
+
+Result<NodeChange> plan_set_gateway(const AdminClient&, const Request& request,
+                                    const NodeBefore& before) {
+  auto gateways = words_at(request.arguments, "address");
+  if (!gateways) return tl::unexpected(gateways.error());
+  if (*gateways == std::vector<std::string>{"none"}) gateways->clear();
+  std::string names;
+  for (const std::string& one : *gateways) {
+    if (!is_third_machine(one, before.config, before.files.keepalived_conf, before.addresses))
+      return failure(one + " cannot be a gateway: name a third machine, such as the router.");
+    names += (names.empty() ? "" : ", ") + one;
+  }
+  NodeChange change{names.empty() ? "this node has no gateway" : "this node pings " + names,
+                    {{"failover.gateway", *gateways}}};
+  change.check = [all = *gateways]() -> Result<void> {
+    for (const std::string& one : all)
+      if (auto answered = check_pings(one); !answered) return answered;
+    return {};
+  };
+  return change;
+}
+
+Result<NodeChange> plan_witness_add(const AdminClient& client, const Request& request,
+                                    const NodeBefore& before) {
+  const auto urls = words_at(request.arguments, "url");
+  if (!urls) return tl::unexpected(urls.error());
+  NodeChange change{"this node has the witness " + urls->front(), {{"witness.etcd", *urls}}};
+  for (const auto& [option, key] : kWitnessOptions) {
+    auto values = words_at(request.arguments, option);
+    if (!values) return tl::unexpected(values.error());
+    change.settings[key] = std::move(*values);
+  }
+  change.check = [&before, settings = change.settings] {
+    return check_new_witness(before, settings);
+  };
+  if (!before.config.witness.etcd.empty()) return change;
+  if (!before.status) return failure("The broker is not running. Run 'systemctl start tandemq'.");
+  // Otherwise a node that restarts without its peer would wait for a record that no node writes.
+  change.before_install = [&client]() -> Result<void> {
+    const auto left = client.ask("witness leave");
+    return left ? Result<void>() : failure(left.error().text);
+  };
+  return change;
+}
+
+Result<NodeChange> plan_witness_remove(const AdminClient& client, const Request&,
+                                       const NodeBefore& before) {
   NodeChange change{"this node has no witness", {{"witness.etcd", {}}}};
   for (const auto& option : kWitnessOptions) change.settings[option.second] = {};
   change.check = [&before] { return check_removal(before); };
@@ -212,24 +215,6 @@ Result<NodeChange> remove_witness(const AdminClient& client, const NodeBefore& b
   if (peer.value("connected", false) && text_of(peer, "role") == "primary")
     change.before_restart = [&client] { return release_primary(client); };
   return change;
-}
-
-}  // namespace
-
-bool is_pair_setting(std::string_view command) {
-  return command.starts_with("pair set ") || command == "witness add" ||
-         command == "witness remove";
-}
-
-int run_pair_setting(const AdminClient& client, const Request& request) {
-  return run_node_change(client, request, [&](const NodeBefore& before) {
-    const std::string_view name = request.command->name;
-    if (name == "pair set address") return set_address(request.arguments, before);
-    if (name == "pair set network") return set_network(request.arguments, before);
-    if (name == "pair set gateway") return set_gateway(request.arguments, before);
-    if (name == "witness add") return add_witness(client, request.arguments, before);
-    return remove_witness(client, before);
-  });
 }
 
 }  // namespace tandemq

@@ -2,14 +2,15 @@
 // and `remove`. Called by main, its thread, which waits.
 #pragma once
 
-#include "cli/client.hpp"
-#include "cli/command_line.hpp"
-
-#include <string_view>
+#include "cli/setup/node_change.hpp"
 
 namespace tandemq {
 
-bool is_pair_setting(std::string_view command);
-int run_pair_setting(const AdminClient& client, const Request& request);
+// Each plans its command for run_node_change().
+Result<NodeChange> plan_set_address(const AdminClient&, const Request&, const NodeBefore&);
+Result<NodeChange> plan_set_network(const AdminClient&, const Request&, const NodeBefore&);
+Result<NodeChange> plan_set_gateway(const AdminClient&, const Request&, const NodeBefore&);
+Result<NodeChange> plan_witness_add(const AdminClient&, const Request&, const NodeBefore&);
+Result<NodeChange> plan_witness_remove(const AdminClient&, const Request&, const NodeBefore&);
 
 }  // namespace tandemq

@@ -1,13 +1,13 @@
 #include "cli/setup/site_command.hpp"
 
 #include "cli/config_files.hpp"
+#include "cli/output.hpp"
 #include "cli/restart_command.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/remote_probes.hpp"
 #include "cli/setup/site_plan.hpp"
-#include "cli/status.hpp"
 #include "config/settings_file.hpp"
 #include "config/text_files.hpp"
 #include "os/path_owner.hpp"
@@ -15,18 +15,15 @@
 
 #include <chrono>
 #include <csignal>
-#include <thread>
 #include <utility>
 
 #include <asio/io_context.hpp>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
 
 constexpr std::chrono::minutes kSiteSyncTimeout{5};
 constexpr std::chrono::seconds kSiteRoleTimeout{30};
-constexpr std::chrono::milliseconds kSitePoll{50};
 constexpr const char* kSiteDryRun = "Dry run: the change is possible, and nothing was changed.";
 
 // Defers Ctrl-C and a lost terminal until the end of the scope.
@@ -96,7 +93,7 @@ Result<std::string> follow_site(const AdminClient& client, const Json& arguments
   const std::string text = follow_conf(*address);
   const auto config = config_with(text);
   if (!config) return tl::unexpected(config.error());
-  const Json status = client.ask("status", Json::object()).value_or(Json::object());
+  const Json status = client.ask("status").value_or(Json::object());
   const bool follows = runs_as_follower(status);
   if (follows && text_of(status, "role") == "primary")
     return failure("This node has taken over. Run 'tandemqctl site switchover' to finish that.");
@@ -145,7 +142,7 @@ Result<void> check_home(const Config& config, const Json& status) {
 }
 
 Result<void> take_lead(const AdminClient& client) {
-  const auto moved = client.ask("site handover", Json::object());
+  const auto moved = client.ask("site handover");
   if (moved) return {};
   return failure(moved.error().text +
                  "\nNo file was changed. Run this command again: it continues from where it is.");
@@ -162,13 +159,12 @@ Result<void> return_to_pair(const AdminClient& client, SiteStep step) {
 }
 
 Result<void> await_serving(const AdminClient& client, const Config& config) {
-  const auto end = std::chrono::steady_clock::now() + kSiteRoleTimeout;
-  while (std::chrono::steady_clock::now() < end) {
-    const Json status = client.ask("status", Json::object()).value_or(Json::object());
+  const auto serves = [&] {
+    const Json status = client.ask("status").value_or(Json::object());
     const bool has_address = !uses_keepalived(config) || part_of(status, "vip").value("here", true);
-    if (text_of(status, "role") == "primary" && has_address) return {};
-    std::this_thread::sleep_for(kSitePoll);
-  }
+    return text_of(status, "role") == "primary" && has_address;
+  };
+  if (poll_until(kSiteRoleTimeout, serves)) return {};
   return failure(
       "The other site has handed over, but this node does not serve clients. Run 'tandemqctl "
       "doctor'.");
@@ -211,7 +207,7 @@ Result<std::string> switch_site(const AdminClient& client, const Json& arguments
 }
 
 Result<std::string> hand_over_only(const AdminClient& client, const Json& arguments) {
-  const auto status = client.ask("status", Json::object());
+  const auto status = client.ask("status");
   if (!status) return failure(status.error().text);
   const auto step = next_site_step(*status, PeerPort::closed, false);
   if (!step) return tl::unexpected(step.error());
@@ -226,18 +222,16 @@ Result<std::string> hand_over_only(const AdminClient& client, const Json& argume
 
 }  // namespace
 
-int run_site(const AdminClient& client, const Request& request) {
-  const Json& arguments = request.arguments;
-  const bool is_handover = arguments.value("handover_only", false);
-  if (!is_handover && ::geteuid() != 0)
-    return complain(kRefused, "Run this as root: it writes to /etc/tandemq.");
-  const auto run = is_handover                              ? hand_over_only
-                   : request.command->name == "site follow" ? follow_site
-                                                            : switch_site;
-  const auto done = run(client, arguments);
-  if (!done) return complain(kRefused, done.error().text);
-  say(request.json ? json_text(Json{{"done", *done}}) : *done);
-  return kDone;
+int run_site_follow(const AdminClient& client, const Request& request) {
+  if (const auto root = check_root(); !root) return complain(root.error());
+  return print_message(request, follow_site(client, request.arguments));
+}
+
+int run_site_switchover(const AdminClient& client, const Request& request) {
+  if (request.arguments.value("handover_only", false))
+    return print_message(request, hand_over_only(client, request.arguments));
+  if (const auto root = check_root(); !root) return complain(root.error());
+  return print_message(request, switch_site(client, request.arguments));
 }
 
 }  // namespace tandemq

@@ -8,7 +8,8 @@
 
 namespace tandemq {
 
-// Returns the exit status.
-int run_site(const AdminClient& client, const Request& request);
+// Each returns the exit status.
+int run_site_follow(const AdminClient& client, const Request& request);
+int run_site_switchover(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

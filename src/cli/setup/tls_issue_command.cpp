@@ -1,17 +1,13 @@
 #include "cli/setup/tls_issue_command.hpp"
 
-#include "cli/config_command.hpp"
 #include "cli/config_pull.hpp"
-#include "cli/printer.hpp"
+#include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/pair_certificate.hpp"
-#include "cli/status.hpp"
-#include "cli/terminal.hpp"
 #include "config/admin_address.hpp"
 #include "config/text_files.hpp"
 #include "os/path_owner.hpp"
 
-#include <iostream>
 #include <set>
 #include <sstream>
 #include <string>
@@ -49,13 +45,13 @@ std::vector<std::string> requested_names(const Json& arguments) {
 // Returns the new content of each certificate file of a listener that the CA has signed.
 Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
   const std::string file = arguments.value("config", std::string(kConfigFile));
-  const LoadedConfig loaded = load_config(file, {});
-  if (any_error(loaded.findings)) return failure("\n" + report_of(loaded.findings));
+  const auto config = valid_config(load_config(file, {}));
+  if (!config) return tl::unexpected(config.error());
   const std::string directory = parent_directory(file) + "/pair";
   const auto ca = read_pair_ca(directory);
   if (!ca) return tl::unexpected(ca.error());
   std::set<std::string> paths;
-  for (const ListenerConfig& listener : tls_listeners(loaded.config))
+  for (const ListenerConfig& listener : tls_listeners(*config))
     if (!listener.tls->cert.empty()) paths.insert(listener.tls->cert);
   std::vector<Reissue> all;
   for (const std::string& path : paths) {
@@ -92,7 +88,7 @@ Result<void> apply_reissues(const AdminClient& client, const std::vector<Reissue
   while (written < all.size() && (done = write_certificate(all[written], all[written].after)))
     ++written;
   if (done) {
-    const auto reloaded = ask_rows(client, "config reload", Json::object());
+    const auto reloaded = client.ask_rows("config reload");
     if (reloaded) {
       // The reload also applies other edits that were waiting.
       for (const Json& row : *reloaded) inform(text_of(row, "change"));
@@ -109,19 +105,16 @@ Result<void> apply_reissues(const AdminClient& client, const std::vector<Reissue
 
 }  // namespace
 
-int run_tls_issue(const AdminClient& client, const Request& request, Instant now) {
+int run_tls_issue(const AdminClient& client, const Request& request) {
   if (request.arguments.contains("only") && !request.arguments.contains("name"))
     return complain(kWrongUse, "--only needs at least one --name.");
   pull_after_change(client);  // The other node may have changed the certificate.
   const auto all = plan_reissues(request.arguments);
-  if (!all) return complain(kRefused, all.error().text);
-  if (const auto applied = apply_reissues(client, *all); !applied)
-    return complain(kRefused, applied.error().text);
-  Printer printer(*request.command, request.json, false, screen_of_output());
-  for (const Reissue& one : *all)
-    std::cout << printer.take(json_text({{"certificate", one.path}, {"names", one.names}}), now);
-  std::cout << printer.finish(true, now) << std::flush;
-  return kDone;
+  if (!all) return complain(all.error());
+  if (const auto applied = apply_reissues(client, *all); !applied) return complain(applied.error());
+  std::vector<Json> rows;
+  for (const Reissue& one : *all) rows.push_back({{"certificate", one.path}, {"names", one.names}});
+  return print_rows(request, rows);
 }
 
 }  // namespace tandemq

@@ -2,12 +2,11 @@
 // pair. Called by main, its thread, which waits; returns the exit status.
 #pragma once
 
-#include "base/time.hpp"
 #include "cli/client.hpp"
 #include "cli/command_line.hpp"
 
 namespace tandemq {
 
-int run_tls_issue(const AdminClient& client, const Request& request, Instant now);
+int run_tls_issue(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

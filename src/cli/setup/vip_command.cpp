@@ -1,8 +1,6 @@
 #include "cli/setup/vip_command.hpp"
 
-#include "cli/config_command.hpp"
 #include "cli/setup/machine_facts.hpp"
-#include "cli/setup/node_change.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/vip_change.hpp"
 #include "config/vip_addresses.hpp"
@@ -35,6 +33,8 @@ Result<void> check_unused(const std::string& address, const std::vector<Json>& o
   return {};
 }
 
+}  // namespace
+
 Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
                             const NodeBefore& before) {
   const bool adds = request.command->name == "vip add";
@@ -49,20 +49,13 @@ Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
   for (const Setting& one : parse_config_text(next->pair_conf, kPairConf).settings)
     if (one.key == "vip.address") change.settings[one.key] = {one.value};
   change.check = [&, adds, address]() -> Result<void> {
-    const auto on_primary = ask_rows(client, "vip list", Json::object());
+    const auto on_primary = client.ask_rows("vip list");
     if (!on_primary) return failure(on_primary.error().text);
     return adds ? check_free(address, *on_primary, before.addresses)
                 : check_unused(address, *on_primary, before.config,
                                request.arguments.value("force", false));
   };
   return change;
-}
-
-}  // namespace
-
-int run_vip_change(const AdminClient& client, const Request& request) {
-  return run_node_change(
-      client, request, [&](const NodeBefore& before) { return plan_vip(client, request, before); });
 }
 
 }  // namespace tandemq

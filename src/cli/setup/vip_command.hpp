@@ -2,12 +2,12 @@
 // so keepalived and the broker change only on a standby. Called by main, its thread, which waits.
 #pragma once
 
-#include "cli/client.hpp"
-#include "cli/command_line.hpp"
+#include "cli/setup/node_change.hpp"
 
 namespace tandemq {
 
-// Returns the exit status.
-int run_vip_change(const AdminClient& client, const Request& request);
+// Plans either command for run_node_change().
+Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
+                            const NodeBefore& before);
 
 }  // namespace tandemq

@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 using namespace tandemq;
-using Kind = CommandFailure::Kind;
+using Cause = Error::Cause;
 
 namespace {
 
@@ -62,7 +62,7 @@ CommandHandlers echoes() {
 
 struct Answer {
   std::vector<std::string> lines;
-  std::optional<CommandFailure> failure;
+  std::optional<Error> failure;
 };
 
 Answer run(const Directory& directory, std::string_view command, const Json& arguments,
@@ -153,15 +153,15 @@ TEST_CASE("what is wrong with a command is told by its kind and a sentence") {
   REQUIRE(server.start().has_value());
   const auto refused = run(directory, "clients kick", {{"client", "a"}});
   REQUIRE(refused.failure);
-  CHECK(refused.failure->kind == Kind::refused);
+  CHECK(refused.failure->cause == Cause::other);
   CHECK(refused.failure->text == "No client 'a' is connected.");
   const auto unknown = run(directory, "clients dance", Json::object());
   REQUIRE(unknown.failure);
-  CHECK(unknown.failure->kind == Kind::usage);
+  CHECK(unknown.failure->cause == Cause::usage);
   CHECK(unknown.failure->text == "Unknown command '/v1/clients/dance'.");
   const auto missing = run(directory, "clients kick", Json::object());
   REQUIRE(missing.failure);
-  CHECK(missing.failure->kind == Kind::usage);
+  CHECK(missing.failure->cause == Cause::usage);
   CHECK(missing.failure->text == "'clients kick' needs CLIENT.");
 }
 
@@ -169,7 +169,7 @@ TEST_CASE("without a broker the client says so") {
   const Directory directory;
   const auto answer = run(directory, "status", Json::object());
   REQUIRE(answer.failure);
-  CHECK(answer.failure->kind == Kind::no_broker);
+  CHECK(answer.failure->cause == Cause::no_broker);
   CHECK(answer.failure->text.find("Is tandemqd running?") != std::string::npos);
 }
 

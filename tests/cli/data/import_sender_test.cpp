@@ -17,7 +17,7 @@ struct Broker {
   std::vector<Json> asked;
   Json refused = Json::array();
 
-  tl::expected<Json, CommandFailure> answer(const Json& arguments) {
+  Result<Json> answer(const Json& arguments) {
     asked.push_back(arguments);
     return Json{{"import", 7U},
                 {"taken", {{"session", 2U}}},
@@ -73,9 +73,7 @@ TEST_CASE("what is refused is told with its line in the file, empty lines counte
 
 TEST_CASE("a broker that does not answer ends the import") {
   ImportSender sender(
-      [](const Json&) -> tl::expected<Json, CommandFailure> {
-        return tl::unexpected(CommandFailure{CommandFailure::Kind::no_broker, "nobody"});
-      },
+      [](const Json&) -> Result<Json> { return failure("nobody", Error::Cause::no_broker); },
       SessionHere::replace, [](std::uint64_t, const std::string&) {});
   CHECK(sender.add("x"));
   CHECK_FALSE(sender.finish());

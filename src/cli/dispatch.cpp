@@ -1,0 +1,243 @@
+#include "cli/dispatch.hpp"
+
+#include "cli/config_command.hpp"
+#include "cli/data/backup_create.hpp"
+#include "cli/data/backup_restore.hpp"
+#include "cli/data/backup_schedule.hpp"
+#include "cli/data/offline.hpp"
+#include "cli/data/transfer.hpp"
+#include "cli/doctor/doctor.hpp"
+#include "cli/drill_command.hpp"
+#include "cli/output.hpp"
+#include "cli/passwd_command.hpp"
+#include "cli/printer.hpp"
+#include "cli/restart_command.hpp"
+#include "cli/role_commands.hpp"
+#include "cli/service.hpp"
+#include "cli/setup/add_follower.hpp"
+#include "cli/setup/keepalived_command.hpp"
+#include "cli/setup/pair_command.hpp"
+#include "cli/setup/pair_set_command.hpp"
+#include "cli/setup/pair_wire.hpp"
+#include "cli/setup/site_command.hpp"
+#include "cli/setup/tls_issue_command.hpp"
+#include "cli/setup/vip_command.hpp"
+#include "cli/status_screen.hpp"
+#include "cli/terminal.hpp"
+
+#include <chrono>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <iostream>
+#include <iterator>
+#include <string>
+
+namespace tandemq {
+namespace {
+
+constexpr const char* kDefaultSocket = "/run/tandemq/admin.sock";
+
+Instant wall_time() {
+  const auto since = std::chrono::system_clock::now().time_since_epoch();
+  return Instant{std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
+}
+
+std::string socket_of(const Request& request) {
+  if (!request.socket.empty()) return request.socket;
+  const char* named = std::getenv("TANDEMQ_SOCKET");
+  return named != nullptr && *named != '\0' ? named : kDefaultSocket;
+}
+
+// Sends the command to the broker, and prints the response as it arrives.
+int run_on_broker(const AdminClient& client, const Request& request, const Json& arguments) {
+  const Command& command = *request.command;
+  const bool live = command.answer == Command::Answer::live || arguments.value("follow", false);
+  // The columns of a table that soon ends are made to fit all its rows.
+  const bool row_by_row = live && command.name != "bridge test";
+  Printer printer(command, request.json, row_by_row, screen_of_output());
+  const auto done = client.run(command.name, arguments, live, [&](std::string_view line) {
+    print_text(printer.take(line, wall_time()));
+    return printer.error().empty() && std::cout.good();
+  });
+  print_text(printer.finish(done.has_value(), wall_time()));
+  if (!printer.error().empty()) return complain(kRefused, printer.error());
+  return done ? kDone : complain(done.error());
+}
+
+// The short form also shows the problems.
+int run_status(const AdminClient& client, const Request& request) {
+  if (request.json || request.arguments.contains("all"))
+    return run_on_broker(client, request, request.arguments);
+  const auto status = client.ask("status");
+  if (!status) return complain(status.error());
+  const auto problems = client.ask_rows("problems");
+  if (!problems) return complain(problems.error());
+  print_text(status_screen(*status, *problems, screen_of_output()));
+  return kDone;
+}
+
+int run_console(const AdminClient& client, const Request& request) {
+  Json arguments = request.arguments;
+  arguments.emplace("user", login_name());
+  return run_on_broker(client, request, arguments);
+}
+
+int run_publish(const AdminClient& client, const Request& request) {
+  Json arguments = request.arguments;
+  if (const std::string path = request.payload_stdin ? "-" : request.file; !path.empty()) {
+    std::ifstream file;
+    if (auto opened = open_input(path, file); !opened)
+      return complain(kWrongUse, opened.error().text);
+    std::istream& input = path == "-" ? std::cin : file;
+    put_payload(arguments, "payload", std::string(std::istreambuf_iterator<char>(input), {}));
+    if (input.bad()) return complain(kWrongUse, "'" + path + "' cannot be read.");
+  }
+  return run_on_broker(client, request, arguments);
+}
+
+// Sends the content of the file, because the broker may be unable to read it.
+int run_bridge_apply(const AdminClient& client, const Request& request) {
+  Json arguments = request.arguments;
+  if (!arguments.contains("text")) {
+    const auto text = read_operators_file(text_of(arguments, "file"));
+    if (!text) return complain(kWrongUse, text.error().text);
+    arguments["text"] = *text;
+  }
+  return run_on_broker(client, request, arguments);
+}
+
+// Returns a function that prints the steps of a command once that command has run for a second.
+std::function<void(const std::string&)> late_progress() {
+  return [begin = std::chrono::steady_clock::now()](const std::string& text) {
+    if (std::chrono::steady_clock::now() - begin >= std::chrono::seconds(1)) inform(text);
+  };
+}
+
+int run_backup_create(const AdminClient& client, const Request& request) {
+  const bool with_config = !request.arguments.value("store_only", false);
+  return print_record(request, create_backup_file(client, text_of(request.arguments, "file"),
+                                                  with_config, request.now, late_progress()));
+}
+
+int run_backup_schedule(const AdminClient&, const Request& request) {
+  return print_record(request, schedule_backups(request.arguments, request.now));
+}
+
+int run_backup_restore(const AdminClient& client, const Request& request) {
+  return print_record(request,
+                      restore_from_backup(client, request.arguments, request.now, late_progress()));
+}
+
+int run_nightly_backup(const AdminClient& client, const Request& request) {
+  return print_record(request, run_scheduled_backup(client, request.now, late_progress()));
+}
+
+template <bool verifies>
+int run_store(const AdminClient& client, const Request& request) {
+  if (!request.arguments.contains("data_dir"))
+    return run_on_broker(client, request, request.arguments);
+  const auto report =
+      inspect_store(text_of(request.arguments, "data_dir"), verifies, late_progress());
+  if (!report) return complain(report.error());
+  print_record(request, report->record);
+  for (const std::string& finding : report->findings) complain(kRefused, finding);
+  return report->findings.empty() ? kDone : kRefused;
+}
+
+// Runs a command that adds a machine to a pair or removes it, and then the checks of `doctor`.
+template <CliHandler run>
+int run_setup(const AdminClient& client, const Request& request) {
+  if (const auto root = check_root(); !root) return complain(root.error());
+  catch_interruptions();
+  if (const int status = run(client, request); status != kDone) return status;
+  for (const doctor::Verdict& verdict : diagnose(client, Json::object(), request.now))
+    if (verdict.level != doctor::Verdict::Level::ok) complain(kDone, verdict.text);
+  return kDone;
+}
+
+template <ChangePlanner plan>
+int run_change(const AdminClient& client, const Request& request) {
+  return run_node_change(client, request, plan);
+}
+
+struct CliCommand {
+  std::string_view name;
+  CliHandler handler;
+};
+
+constexpr CliCommand kCliCommands[] = {
+    {"status", run_status},
+    {"wait", run_wait},
+    {"health", run_health},
+    {"doctor", run_doctor},
+    {"verify", run_verify},
+    {"console", run_console},
+    {"drill", run_drill},
+    {"restart", run_restart},
+    {"fence", run_fence},
+    {"pair create", run_setup<run_pair_create>},
+    {"pair replace", run_setup<run_pair_create>},
+    {"pair join", run_setup<run_pair_join>},
+    {"pair add-follower", run_setup<run_add_follower>},
+    {"pair leave", run_setup<run_pair_leave>},
+    {"pair plan", run_pair_plan},
+    {"pair follower-key", run_follower_key},
+    {"pair set address", run_change<plan_set_address>},
+    {"pair set network", run_change<plan_set_network>},
+    {"pair set gateway", run_change<plan_set_gateway>},
+    {"witness add", run_change<plan_witness_add>},
+    {"witness remove", run_change<plan_witness_remove>},
+    {"vip add", run_change<plan_vip>},
+    {"vip remove", run_change<plan_vip>},
+    {"site follow", run_site_follow},
+    {"site switchover", run_site_switchover},
+    {"keepalived-config", run_keepalived_config},
+    {"bridge apply", run_bridge_apply},
+    {"publish", run_publish},
+    {"store info", run_store<false>},
+    {"store verify", run_store<true>},
+    {"backup create", run_backup_create},
+    {"backup schedule", run_backup_schedule},
+    {"backup restore", run_backup_restore},
+    {"backup run", run_nightly_backup},
+    {"export", run_export},
+    {"import", run_import},
+    {"import mosquitto", run_import_mosquitto},
+    {"passwd set", run_passwd},
+    {"passwd generate", run_passwd},
+    {"passwd delete", run_passwd},
+    {"passwd list", run_passwd},
+    {"config export", run_config_export},
+    {"config apply", run_config_apply},
+    {"config rollback", run_config_rollback},
+    {"config pull", run_config_pull},
+    {"tls set", run_tls_set},
+    {"tls issue", run_tls_issue},
+};
+
+}  // namespace
+
+CliHandler find_cli_handler(std::string_view command) {
+  for (const CliCommand& entry : kCliCommands)
+    if (entry.name == command) return entry.handler;
+  return nullptr;
+}
+
+int run_command(Request request) {
+  request.now = wall_time();
+  for (const CommandArgument& argument : request.command->arguments) {
+    if (argument.name == "author") request.arguments.emplace("author", login_name());
+    // The broker has another working directory.
+    const auto found = request.arguments.find(std::string(argument.name));
+    if (argument.type == CommandArgument::Type::path && found != request.arguments.end())
+      *found = std::filesystem::absolute(found->get<std::string>()).lexically_normal().string();
+  }
+  const AdminClient client(socket_of(request));
+  const CliHandler handler = find_cli_handler(request.command->name);
+  return handler != nullptr ? handler(client, request)
+                            : run_on_broker(client, request, request.arguments);
+}
+
+}  // namespace tandemq

@@ -1,0 +1,38 @@
+// The output and the exit status of tandemqctl. Messages may quote files, clients and other nodes,
+// so their control characters are escaped.
+#pragma once
+
+#include "base/json.hpp"
+#include "base/result.hpp"
+#include "cli/command_line.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace tandemq {
+
+inline constexpr int kDone = 0;
+inline constexpr int kRefused = 1;   // The broker refused the command, or the command failed.
+inline constexpr int kWrongUse = 2;  // The command line is wrong, or no broker responds.
+
+// Writes text to the standard output at once, without escaping it.
+void print_text(std::string_view text);
+// Writes a line to the standard output at once.
+void say(const std::string& text);
+// Writes a line to the standard error.
+void inform(const std::string& text);
+// Writes an error to the standard error, and returns `status`.
+int complain(int status, const std::string& text);
+// Writes an error to the standard error, and returns the exit status for its cause.
+int complain(const Error& error);
+// Writes the reasons why a command has changed nothing, and returns kRefused.
+int refuse(const std::vector<std::string>& reasons);
+
+// Each function prints the response of the request's command, as text or as JSON, or else the
+// error. It returns the exit status.
+int print_rows(const Request& request, const Result<std::vector<Json>>& rows);
+int print_record(const Request& request, const Result<Json>& record);
+int print_message(const Request& request, const Result<std::string>& message);
+
+}  // namespace tandemq
