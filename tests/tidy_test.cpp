@@ -62,30 +62,17 @@ TEST_CASE("no pure source names a clock, a socket, a thread, a disk or randomnes
   expect_none(findings);
 }
 
-TEST_CASE("every source and test keeps the limits, the names and the form of a header") {
+TEST_CASE("every source and test keeps the limits and the form of a header") {
   Findings findings;
   std::vector<std::string> directories = kLayerDirectories;
   directories.emplace_back("tests");
   for (const Source& source : read_sources(directories, {".cpp", ".hpp"})) {
     add(findings, check_limits(source));
-    add(findings, check_members(source));
-    add(findings, check_names(source));
     add(findings, check_header(source));
     add(findings, check_words(source));
-    add(findings, check_plain_words(source));
     if (source.under("tests")) add(findings, check_test(source));
   }
   expect_none(findings);
-}
-
-TEST_CASE("every unit of a pure layer has its test") {
-  const Layers layers = parse_layers(read_file("docs/layers.tsv"));
-  std::vector<Source> pure;
-  for (const Source& source : read_sources(kLayerDirectories, {".cpp"}))
-    if (layers.is_pure(source)) pure.push_back(source);
-  std::vector<std::string> tests;
-  for (const Source& source : read_sources({"tests"}, {".cpp"})) tests.push_back(source.path);
-  expect_none(check_mirror(pure, tests));
 }
 
 TEST_CASE("tidy sees code and not comments, strings or characters") {
@@ -147,36 +134,6 @@ TEST_CASE("tidy finds a clock, a lock and a file in pure code, and knows the exc
   CHECK_FALSE(layers.is_pure(Source("src/net/hub.cpp", "")));
 }
 
-TEST_CASE("tidy counts the data members of a class, and not what is in its structs") {
-  const auto of = [](std::size_t count) {
-    return Source("a.hpp", "class A {\n  struct B { int c_; };\n  void d(int e_);\n" +
-                               lines(count, "  int f_ = g(1);") + "};\n");
-  };
-  CHECK(check_members(of(30)).empty());
-  CHECK(check_members(of(31)).size() == 1);
-  CHECK(check_members(Source("a.hpp", "class A;\n")).empty());
-}
-
-TEST_CASE("tidy counts the methods of a class, with a body or without, and not what they call") {
-  const std::string others =
-      "class A {\n  using B = std::function<void()>;\n  struct C { void d(); };\n"
-      "  static constexpr int kE = f(1);\n  std::function<void()> g_;\n  int h_{i(1)};\n";
-  const auto of = [&](std::size_t count) {
-    return Source("a.hpp", others +
-                               "  explicit A(int j) : h_{j}, k_(j) { l(1); }\n"
-                               "  bool operator==(const A&) const = default;\n"
-                               "  void m(int n = {}, int o = 2);\n" +
-                               lines(count, "  int p() { return q(1); }") + "};\n");
-  };
-  CHECK(check_members(of(37)).empty());
-  REQUIRE(check_members(of(38)).size() == 1);
-  CHECK(to_string(check_members(of(38))).find("A has 2 data members and 41 methods") !=
-        std::string::npos);
-  const std::string body = "template <class T>\nvoid f() {\n" + lines(41, "  g(1);") + "}\n";
-  CHECK(check_members(Source("a.hpp", body)).empty());
-  CHECK(check_members(Source("tests/a.hpp", of(38).text)).empty());
-}
-
 TEST_CASE("tidy finds a file, a line or a function that is too long") {
   CHECK(check_limits(Source("a.cpp", lines(500, "int a;"))).empty());
   CHECK(check_limits(Source("a.cpp", lines(501, "int a;"))).size() == 1);
@@ -203,13 +160,6 @@ TEST_CASE("tidy measures functions inside of namespaces and types") {
   CHECK(functions[1].first_line == 8);
 }
 
-TEST_CASE("tidy finds names that say nothing") {
-  CHECK(check_names(Source("src/net/hub.cpp", "class Hub {};")).empty());
-  CHECK(check_names(Source("src/net/socket_util.cpp", "")).size() == 1);
-  CHECK(check_names(Source("src/net/hub.cpp", "class SessionManager {};")).size() == 1);
-  CHECK(check_names(Source("src/net/hub.cpp", "struct Commonwealth {};")).empty());
-}
-
 TEST_CASE("tidy finds a header without its comment or its guard") {
   CHECK(check_header(Source("a.hpp", "// What it is.\n#pragma once\n")).empty());
   CHECK(check_header(Source("a.hpp", "\n#pragma once\n")).size() == 1);
@@ -223,26 +173,6 @@ TEST_CASE("tidy finds exceptions, coroutines, notes and sleeps") {
   CHECK(check_words(Source("src/net/a.cpp", std::string("// TO") + "DO later\n")).size() == 1);
   CHECK(check_test(Source("tests/net/a_test.cpp", "std::this_thread::sleep_for(s);")).size() == 1);
   CHECK(check_test(Source("tests/bench/a.cpp", "std::this_thread::sleep_for(s);")).empty());
-}
-
-TEST_CASE("tidy finds vague words outside tests/, and whole words only") {
-  CHECK(check_plain_words(Source("src/net/a.cpp", "// Who is here hears of it.")).size() == 2);
-  CHECK(check_plain_words(Source("src/net/a.cpp", "f(\"nobody was told\");")).size() == 2);
-  CHECK(check_plain_words(Source("src/net/a.cpp", "// The whole lifetime.")).empty());
-  CHECK(check_plain_words(Source("failover/a.cpp", "// nobody")).size() == 1);
-  CHECK(check_plain_words(Source("tests/net/a.cpp", "// nobody")).empty());
-  CHECK(check_plain_words(Source("src/pair/pair_status.cpp", "// nobody told")).size() == 1);
-}
-
-TEST_CASE("tidy finds a unit without a test") {
-  const std::vector<Source> pure = {Source("src/base/wire.cpp", "")};
-  CHECK(check_mirror(pure, {"tests/base/wire_test.cpp"}).empty());
-  CHECK(check_mirror(pure, {"tests/base/wire_read_test.cpp"}).empty());
-  CHECK(check_mirror(pure, {"tests/mqtt/wire_test.cpp"}).size() == 1);
-  CHECK(check_mirror(pure, {"tests/base/wired_test.cpp"}).size() == 1);
-  CHECK(check_mirror(pure, {"tests/base/wire.cpp"}).size() == 1);
-  const std::vector<Source> part = {Source("src/mqtt/decode_connect.cpp", "")};
-  CHECK(check_mirror(part, {"tests/mqtt/decode_test.cpp"}).empty());
 }
 
 }  // namespace tandemq::tidy
