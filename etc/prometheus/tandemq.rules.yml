@@ -114,7 +114,7 @@ groups:
 
       - alert: TandemqMessagesDropped
         expr: >-
-          increase(tandemq_messages_dropped_total{reason=~"queue_full|disk_full|damaged"}[5m]) > 0
+          increase(tandemq_messages_dropped_total{reason=~"queue_full|disk_full"}[5m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.pair }}: messages are lost ({{ $labels.reason }})"

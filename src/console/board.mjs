@@ -67,8 +67,8 @@ export const board = new DashboardBuilder('tandemq')
   .withPanel(stat('Problems', 'To see clients, causes and remedies, run: tandemqctl problems',
     `sum by (pair) (${one('tandemq_problems')})`, [[null, 'green'], [1, 'orange']]))
   .withPanel(stat('Lost in 24 hours', 'Deliveries that did not happen because a queue or a disk was '
-    + 'full, or data damaged. To see them, run: tandemqctl drops', 'sum by (pair) (increase('
-    + `${one('tandemq_messages_dropped_total', 'reason=~"queue_full|disk_full|damaged"')}[24h]))`,
+    + 'full. To see them, run: tandemqctl drops', 'sum by (pair) (increase('
+    + `${one('tandemq_messages_dropped_total', 'reason=~"queue_full|disk_full"')}[24h]))`,
   [[null, 'green'], [1, 'red']]).decimals(0))
 
   .withRow(new RowBuilder('Clients'))

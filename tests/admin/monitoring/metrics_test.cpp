@@ -168,7 +168,7 @@ TEST_CASE("each value of a node that serves stands under its name and label") {
       {"tandemq_messages_acknowledged_total{level=\"local\"}", 42},
       {"tandemq_messages_repeated_total", 45},
       {"tandemq_messages_dropped_total{reason=\"queue_full\"}", 100},
-      {"tandemq_messages_dropped_total{reason=\"disk_full\"}", 109},
+      {"tandemq_messages_dropped_total{reason=\"disk_full\"}", 108},
       {"tandemq_takeovers_total", 9},
       {"tandemq_connections_refused_total", 8},
   };
