@@ -51,8 +51,9 @@ struct CommandColumn {
     payload,   // The text of a payload, or that it is binary.
   };
 
-  std::string_view key;  // "drops.expired" is expired in drops.
-  std::string_view title;
+  // Not string_view, because g++ 12 cannot construct one in a constexpr initializer_list.
+  const char* key = "";  // "drops.expired" is expired in drops.
+  const char* title = "";
   Show show = Show::text;
   std::uint8_t minor = 0;  // A terminal that is too narrow leaves it out, the highest number first.
 };

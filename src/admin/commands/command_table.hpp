@@ -27,50 +27,52 @@ using Type = CommandArgument::Type;
 using Show = CommandColumn::Show;
 using Columns = std::initializer_list<CommandColumn>;
 
+// These are consteval because g++ 12 rejects other calls in a constexpr initializer_list.
+
 // ---- Positional arguments, which are required.
-constexpr CommandArgument word(std::string_view name, std::string_view about) {
+consteval CommandArgument word(std::string_view name, std::string_view about) {
   return {name, Kind::word, Type::text, true, 0, {}, about};
 }
-constexpr CommandArgument words(std::string_view name, std::string_view about) {
+consteval CommandArgument words(std::string_view name, std::string_view about) {
   return {name, Kind::words, Type::text, true, 0, {}, about};
 }
-constexpr CommandArgument path_word(std::string_view name, std::string_view about) {
+consteval CommandArgument path_word(std::string_view name, std::string_view about) {
   return {name, Kind::word, Type::path, true, 0, {}, about};
 }
 
 // ---- Options, which may be left out.
-constexpr CommandArgument text(std::string_view name, std::string_view about) {
+consteval CommandArgument text(std::string_view name, std::string_view about) {
   return {name, Kind::option, Type::text, false, 0, {}, about};
 }
-constexpr CommandArgument path(std::string_view name, std::string_view about) {
+consteval CommandArgument path(std::string_view name, std::string_view about) {
   return {name, Kind::option, Type::path, false, 0, {}, about};
 }
-constexpr CommandArgument number(std::string_view name, std::uint32_t max, std::string_view about) {
+consteval CommandArgument number(std::string_view name, std::uint32_t max, std::string_view about) {
   return {name, Kind::option, Type::number, false, max, {}, about};
 }
-constexpr CommandArgument flag(std::string_view name, std::string_view about) {
+consteval CommandArgument flag(std::string_view name, std::string_view about) {
   return {name, Kind::flag, Type::yes, false, 0, {}, about};
 }
 
 // ---- Variations of both.
-constexpr CommandArgument maybe(CommandArgument argument) {
+consteval CommandArgument maybe(CommandArgument argument) {
   argument.required = false;
   return argument;
 }
-constexpr CommandArgument required(CommandArgument argument) {
+consteval CommandArgument required(CommandArgument argument) {
   argument.required = true;
   return argument;
 }
-constexpr CommandArgument positional(CommandArgument argument) {
+consteval CommandArgument positional(CommandArgument argument) {
   argument.kind = Kind::word;
   return required(argument);
 }
-constexpr CommandArgument one_of(std::span<const std::string_view> allowed,
+consteval CommandArgument one_of(std::span<const std::string_view> allowed,
                                  CommandArgument argument) {
   argument.allowed = allowed;
   return argument;
 }
-constexpr CommandArgument local(CommandArgument argument) {
+consteval CommandArgument local(CommandArgument argument) {
   argument.local = true;
   return argument;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <cstring>
 
 namespace tandemq {
 namespace {
@@ -90,7 +91,7 @@ std::string show_value(const Json& record, const CommandColumn& column, Instant 
 std::string show_record(std::span<const CommandColumn> columns, const Json& record, Instant now,
                         const Screen& screen) {
   std::size_t width = 0;
-  for (const CommandColumn& column : columns) width = std::max(width, column.title.size());
+  for (const CommandColumn& column : columns) width = std::max(width, std::strlen(column.title));
   std::string text;
   for (const CommandColumn& column : columns) {
     if (find_value(record, column.key) == nullptr && column.show != Show::payload) continue;
@@ -189,7 +190,7 @@ std::string RowTable::line(const Cells& cells) const {
 }
 
 std::string RowTable::coloured(std::size_t column, const std::string& cell) const {
-  if (!screen_.colours || columns_[column].key != "state") return cell;
+  if (!screen_.colours || std::string_view(columns_[column].key) != "state") return cell;
   const std::string_view colour = cell == "error"     ? kRedText
                                   : cell == "warning" ? kYellowText
                                   : cell == "ok"      ? kGreenText
