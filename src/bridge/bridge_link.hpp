@@ -11,7 +11,7 @@
 #include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "bridge/bridge_suspects.hpp"
-#include "outbound/dialer.hpp"
+#include "outbound/mqtt_connection.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -95,14 +95,18 @@ class BridgeLink {
   [[nodiscard]] BridgeStatus status() const;
 
  private:
-  struct Wire;  // The two connections of one try.
-
   void dial();
   void dial_with(BridgeSession session);
-  void begin(const std::shared_ptr<ClientStream>& there, BridgeSession session,
-             std::optional<std::string> password);
+  void begin(BridgeSession session, std::optional<std::string> password);
+  void start_there();
+  void start_here();
+  void advance();
+  void open_here();
+  void compare(BridgeComparison question);
+  void report_dropped();
+  void close();
   void serves();
-  void ended(const BridgeProtocol::End& end);
+  void finish();
   // `next`: of the addresses, after a pause.
   void fail(const std::string& why, bool refused = false, std::optional<std::size_t> next = {});
   void note_failure(const std::string& why, bool refused);
@@ -119,10 +123,14 @@ class BridgeLink {
   const BridgeSettings settings_;
   const BridgeCallbacks& callbacks_;
   const std::string prefix_;  // "bridge 'west': "
-  asio::steady_timer timer_;  // Of the next try, or of the one under way.
-  std::shared_ptr<Dialer> dialer_;
+  asio::steady_timer retry_timer_;
+  std::shared_ptr<MqttConnection> there_;  // The connection to the other site; null between tries.
   Instant dialled_at_;
-  std::shared_ptr<Wire> wire_;
+  // The next two are null until the dial has succeeded.
+  std::shared_ptr<MqttConnection> here_;  // The connection to this broker.
+  std::unique_ptr<BridgeProtocol> protocol_;
+  bool served_ = false;                   // Whether the present connection has begun to serve.
+  bool demand_posted_ = false;            // Whether a call of set_demand() waits in the io_context.
   std::uint64_t number_ = 0;              // Of the try; what comes of an older one is not for us.
   std::size_t address_ = 0;               // Of the addresses.
   std::vector<BridgeAttempts> attempts_;  // For each of them.

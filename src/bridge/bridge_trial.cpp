@@ -1,25 +1,17 @@
 #include "bridge/bridge_trial.hpp"
 
 #include "bridge/bridge_caveats.hpp"
-#include "bridge/bridge_input.hpp"
 #include "bridge/bridge_topics.hpp"
-#include "mqtt/encode.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <utility>
-
-#include <asio/buffer.hpp>
-#include <asio/write.hpp>
 
 namespace tandemq {
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kDialMax{10};
-constexpr std::size_t kTrialReadBytes = 65'536;
 constexpr std::uint32_t kTrialPacketMax = 1U << 20U;  // It wants no messages.
 constexpr int kPings = 3;
 constexpr int kTalkMax_s = 30;
@@ -58,115 +50,26 @@ std::string round_trip_text(std::int64_t us, std::uint16_t window) {
 
 }  // namespace
 
-// One MQTT connection. Pending operations keep it alive.
-struct BridgeTrial::Talk : std::enable_shared_from_this<Talk> {
-  Talk(BridgeTrial& owner, std::shared_ptr<ClientStream> to, mqtt::Version spoken)
-      : trial(&owner),
-        stream(std::move(to)),
-        version(spoken),
-        timer(owner.io_),
-        input(version, kTrialPacketMax) {}
+// The client's side of one MQTT connection.
+struct BridgeTrial::Talk {
+  Talk(BridgeTrial& owner, mqtt::Version spoken) : trial(owner), version(spoken) {}
   virtual ~Talk() = default;
-  Talk(const Talk&) = delete;
-  Talk& operator=(const Talk&) = delete;
 
   virtual void on_packet(mqtt::Packet&& packet) = 0;
   virtual void on_tick() = 0;
   virtual void on_lost(std::string why, bool closed_there) = 0;
   virtual std::vector<mqtt::Packet> take_packets() = 0;
   [[nodiscard]] virtual bool is_over() const = 0;
-  virtual void report(BridgeTrial& owner) = 0;  // Called once, after the connection is closed.
+  virtual void report() = 0;  // Called once, after the connection is closed.
 
-  void close() {
-    trial = nullptr;
-    timer.cancel();
-    stream->close();
-  }
-
-  void run() {
-    read();
-    tick();
-    go_on();
-  }
-
-  void go_on() {
-    if (trial == nullptr) return;
-    for (const mqtt::Packet& packet : take_packets()) mqtt::encode(packet, version, unsent);
-    send();
-    if (unsent.size() > kTrialPacketMax && !is_over())
-      on_lost("it sends packets and does not read the responses", false);
-    if (is_over() && sending.empty()) finish();  // Otherwise after the write, or at the next tick.
-  }
-
-  void finish() {
-    BridgeTrial& owner = *trial;
-    const std::shared_ptr<Talk> self = std::exchange(owner.talk_, nullptr);
-    close();
-    report(owner);
-  }
-
-  void send() {
-    if (!sending.empty() || unsent.empty()) return;
-    sending.swap(unsent);
-    stream->with([this](auto& to) {
-      asio::async_write(to, asio::buffer(sending),
-                        [self = shared_from_this()](const asio::error_code&, std::size_t) {
-                          self->sending.clear();  // After an error reading ends, too.
-                          self->go_on();
-                        });
-    });
-  }
-
-  void read() {
-    stream->with([this](auto& from) {
-      from.async_read_some(
-          asio::buffer(buffer),
-          [self = shared_from_this()](const asio::error_code& error, std::size_t size) {
-            if (self->trial == nullptr || self->is_over()) return;
-            self->input.append({self->buffer.data(), size});
-            self->parse_input();
-            if (error && !self->is_over())
-              self->on_lost("it closes the connection: " + error.message(), true);
-            if (!error) self->read();
-            self->go_on();
-          });
-    });
-  }
-
-  void parse_input() {
-    while (!is_over()) {
-      auto packet = input.next();
-      if (!packet) return on_lost(packet.error().text, false);
-      if (!*packet) return;
-      on_packet(std::move(**packet));
-    }
-  }
-
-  void tick() {
-    timer.expires_after(std::chrono::seconds(1));
-    timer.async_wait([self = shared_from_this()](const asio::error_code& error) {
-      if (error || self->trial == nullptr) return;
-      if (self->is_over()) return self->finish();
-      self->on_tick();
-      self->tick();
-      self->go_on();
-    });
-  }
-
-  BridgeTrial* trial;  // Null: closed.
-  std::shared_ptr<ClientStream> stream;
-  mqtt::Version version;
-  asio::steady_timer timer;
-  BridgeInput input;
-  std::string sending;
-  std::string unsent;
-  std::array<char, kTrialReadBytes> buffer;
+  BridgeTrial& trial;
+  const mqtt::Version version;
 };
 
 // Connects and subscribes as the bridge does, and measures the round trip.
 struct BridgeTrial::Login final : Talk {
-  Login(BridgeTrial& owner, std::shared_ptr<ClientStream> to, BridgeGreeting greeting)
-      : Talk(owner, std::move(to), greeting.dialect.version),
+  Login(BridgeTrial& owner, BridgeGreeting greeting)
+      : Talk(owner, greeting.dialect.version),
         settings(settings_of_talk(owner.settings_, greeting)),
         protocol(settings, std::move(greeting), {}, owner.now_()) {}
 
@@ -176,11 +79,11 @@ struct BridgeTrial::Login final : Talk {
       round_trip_us = std::min<std::int64_t>(round_trip_us, took / std::chrono::microseconds(1));
       ++pings;
     }
-    protocol.from_there(std::move(packet), trial->now_());
+    protocol.from_there(std::move(packet), trial.now_());
   }
 
   void on_tick() override {
-    protocol.tick(trial->now_());
+    protocol.tick(trial.now_());
     if (++seconds == kTalkMax_s) protocol.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
   }
 
@@ -199,7 +102,7 @@ struct BridgeTrial::Login final : Talk {
   }
 
   [[nodiscard]] bool is_over() const override { return protocol.end() || pings == kPings; }
-  void report(BridgeTrial& owner) override { owner.report_login(protocol, round_trip_us); }
+  void report() override { trial.report_login(protocol, round_trip_us); }
 
   const BridgeSettings settings;
   BridgeProtocol protocol;
@@ -211,17 +114,17 @@ struct BridgeTrial::Login final : Talk {
 
 // One connection of the BridgePublishCheck.
 struct BridgeTrial::Publishing final : Talk {
-  Publishing(BridgeTrial& owner, std::shared_ptr<ClientStream> to)
-      : Talk(owner, std::move(to), owner.check_->version()), check(*owner.check_) {
+  explicit Publishing(BridgeTrial& owner)
+      : Talk(owner, owner.check_->version()), check(*owner.check_) {
     check.on_connected(owner.now_());
   }
 
-  void on_packet(mqtt::Packet&& packet) override { check.on_packet(packet, trial->now_()); }
-  void on_tick() override { check.tick(trial->now_()); }
+  void on_packet(mqtt::Packet&& packet) override { check.on_packet(packet, trial.now_()); }
+  void on_tick() override { check.tick(trial.now_()); }
   void on_lost(std::string why, bool /*closed_there*/) override { check.on_lost(why); }
   std::vector<mqtt::Packet> take_packets() override { return check.take_packets(); }
   [[nodiscard]] bool is_over() const override { return !check.is_connected(); }
-  void report(BridgeTrial& owner) override { owner.continue_check(); }
+  void report() override { trial.continue_check(); }
 
   BridgePublishCheck& check;
 };
@@ -232,8 +135,7 @@ BridgeTrial::BridgeTrial(asio::io_context& io, BridgeSettings settings, Depth de
       settings_(std::move(settings)),
       depth_(depth),
       now_(std::move(now)),
-      test_topic_(std::move(test_topic)),
-      deadline_(io) {
+      test_topic_(std::move(test_topic)) {
   if (depth_ == Depth::ends_session) {
     settings_.topics.clear();
   } else {
@@ -246,8 +148,7 @@ BridgeTrial::BridgeTrial(asio::io_context& io, BridgeSettings settings, Depth de
 }
 
 BridgeTrial::~BridgeTrial() {
-  if (dialer_) dialer_->cancel();
-  if (talk_) talk_->close();
+  if (connection_) connection_->close();
 }
 
 std::vector<BridgeStep> BridgeTrial::take_steps() {
@@ -284,48 +185,79 @@ void BridgeTrial::begin() {
 }
 
 void BridgeTrial::dial() {
-  const auto failed = [this](const std::string& why) {
-    deadline_.cancel();
-    const std::shared_ptr<Dialer> dialer = std::exchange(dialer_, nullptr);
-    if (!check_) add(dialer->current_step(), false, why);
-    dialer->cancel();
-    if (!check_) return next_address();
-    check_->on_connected(now_());  // The check fails, and may still have to clean up.
-    check_->on_lost(why);
-    continue_check();
-  };
   const bool again = attempts_.has_value();  // What was found is known.
-  dialer_ = Dialer::dial(
-      io_, files_.server,
-      [this, failed](auto dialled) {
-        if (!dialled) return failed(dialled.error().text);
-        deadline_.cancel();
-        dialer_ = nullptr;
-        if (depth_ == Depth::as_far_as_tls) return next_address();
-        talk(std::move(*dialled));
+  connection_ = std::make_shared<MqttConnection>(io_);
+  connection_->dial(
+      files_.server,
+      [this](const Result<void>& dialed) {
+        if (!dialed) return on_dial_failed(dialed.error().text);
+        if (depth_ != Depth::as_far_as_tls) return start_talk();
+        connection_ = nullptr;
+        next_address();
       },
       [this, again](std::string_view step, const std::string& found) {
         if (!again) add(step, true, found);
       });
-  deadline_.expires_after(kDialMax);
-  deadline_.async_wait(
-      [this, failed, alive = std::weak_ptr(alive_)](const asio::error_code& error) {
-        if (!error && !alive.expired() && dialer_) failed("it does not answer in 10 s");
-      });
 }
 
-void BridgeTrial::talk(std::shared_ptr<ClientStream> stream) {
-  if (check_) {
-    talk_ = std::make_shared<Publishing>(*this, std::move(stream));
-    return talk_->run();
+void BridgeTrial::on_dial_failed(const std::string& error) {
+  const std::string why = error == kDialTimedOut ? "it does not answer in 10 s" : error;
+  if (!check_) {
+    add(connection_->failed_step(), false, why);
+    return next_address();
   }
+  check_->on_connected(now_());  // The check fails, and may still have to clean up.
+  check_->on_lost(why);
+  continue_check();
+}
+
+std::unique_ptr<BridgeTrial::Talk> BridgeTrial::make_talk() {
+  if (check_) return std::make_unique<Publishing>(*this);
   if (!attempts_) attempts_.emplace(settings_, depth_ == Depth::all);
   BridgeGreeting greeting = attempts_->greeting(now_());
   greeting.password = files_.password;
   greeting.packet_size_max = kTrialPacketMax;
   greeting.wants_retained = false;
-  talk_ = std::make_shared<Login>(*this, std::move(stream), std::move(greeting));
-  talk_->run();
+  return std::make_unique<Login>(*this, std::move(greeting));
+}
+
+void BridgeTrial::start_talk() {
+  using Failure = MqttConnection::Failure;
+  MqttConnection::Handlers handlers;
+  handlers.received = [this] {
+    while (auto packet = connection_->next_packet())
+      if (!talk_->is_over()) talk_->on_packet(std::move(*packet));
+  };
+  // After a failed write the read fails too, but it first gets the last packets of the other site.
+  handlers.failed = [this](Failure kind, const std::string& detail) {
+    if (talk_->is_over()) return;
+    if (kind == Failure::read) talk_->on_lost("it closes the connection: " + detail, true);
+    if (kind == Failure::invalid_packet) talk_->on_lost("it " + detail, false);
+  };
+  handlers.progress = [this] { advance(); };
+  handlers.tick = [this] {
+    if (talk_->is_over()) return finish_talk();
+    talk_->on_tick();
+    advance();
+  };
+  talk_ = make_talk();
+  connection_->start(talk_->version, kTrialPacketMax, std::move(handlers));
+  advance();
+}
+
+void BridgeTrial::advance() {
+  connection_->queue(talk_->take_packets());
+  connection_->flush();
+  if (connection_->queued_response_bytes() > kTrialPacketMax && !talk_->is_over())
+    talk_->on_lost("it sends packets and does not read the responses", false);
+  if (!talk_->is_over()) return connection_->read();
+  if (connection_->backlog() == 0)
+    finish_talk();  // Otherwise after the write, or at the next tick.
+}
+
+void BridgeTrial::finish_talk() {
+  connection_->close();
+  std::exchange(talk_, nullptr)->report();
 }
 
 void BridgeTrial::report_login(const BridgeProtocol& protocol, std::int64_t round_trip_us) {

@@ -10,7 +10,7 @@
 #include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_publish_check.hpp"
 #include "bridge/bridge_settings.hpp"
-#include "outbound/dialer.hpp"
+#include "outbound/mqtt_connection.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -22,7 +22,6 @@
 #include <vector>
 
 #include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 
 namespace tandemq {
 
@@ -63,27 +62,29 @@ class BridgeTrial {
 
   void begin();
   void dial();
-  void talk(std::shared_ptr<ClientStream> stream);
+  void on_dial_failed(const std::string& error);
+  std::unique_ptr<Talk> make_talk();
+  void start_talk();
+  void advance();
+  void finish_talk();
   void report_login(const BridgeProtocol& protocol, std::int64_t round_trip_us);
   void continue_check();
   void report_untested();
   void next_address();
   void add(std::string_view step, bool passed, std::string found);
 
-  const std::shared_ptr<const int> alive_ = std::make_shared<const int>(0);
   asio::io_context& io_;
   BridgeSettings settings_;
   const Depth depth_;
   const std::function<Instant()> now_;
   const std::string test_topic_;  // Empty: nothing is published.
-  asio::steady_timer deadline_;
   std::size_t address_ = 0;
   std::optional<BridgeAttempts> attempts_;  // Of this address; none before its first connection.
   std::uint32_t session_expiry_s_ = UINT32_MAX;  // As the other site has granted it to the probe.
   std::optional<BridgePublishCheck> check_;      // The running check of the current address.
   BridgeFiles files_;
-  std::shared_ptr<Dialer> dialer_;  // Null: it has done its work.
-  std::shared_ptr<Talk> talk_;      // Null: none.
+  std::shared_ptr<MqttConnection> connection_;  // The latest connection, or null.
+  std::unique_ptr<Talk> talk_;                  // Null unless that connection is open.
   std::vector<BridgeStep> steps_;
 };
 

@@ -1,14 +1,13 @@
 #include "cli/prober.hpp"
 
-#include "mqtt/encode.hpp"
+#include "outbound/mqtt_connection.hpp"
 
-#include <array>
+#include <memory>
 #include <string>
 #include <utility>
+#include <variant>
 
-#include <asio/buffer.hpp>
-#include <asio/read.hpp>
-#include <asio/write.hpp>
+#include <asio/ip/tcp.hpp>
 #include <unistd.h>
 
 namespace tandemq {
@@ -18,61 +17,48 @@ using asio::ip::tcp;
 
 constexpr std::chrono::milliseconds kAskEvery_ms{10};
 constexpr std::chrono::seconds kProbeTimeout{1};
-constexpr std::size_t kConnackSize = 4;  // Of 3.1.1.
-constexpr unsigned char kConnackType = 0x20;
-constexpr unsigned char kUnavailable = 0x03;
-
-// Of a client of its own each time: a session that is taken over would be two events.
-std::string connect_packet(std::uint64_t number) {
-  mqtt::Connect connect;
-  connect.client_id = "tandemq-drill-" + std::to_string(::getpid()) + "-" + std::to_string(number);
-  std::string bytes;
-  mqtt::encode(std::move(connect), mqtt::Version::v311, bytes);
-  return bytes;
-}
-
-std::string goodbye() {
-  std::string bytes;
-  mqtt::encode(mqtt::Disconnect{}, mqtt::Version::v311, bytes);
-  return bytes;
-}
+constexpr std::uint32_t kConnackSize = 4;  // In MQTT 3.1.1.
 
 }  // namespace
 
+// The handler of its deadline keeps a probe alive.
 struct Prober::Probe : std::enable_shared_from_this<Prober::Probe> {
-  Probe(Prober& owner, std::uint64_t number)
+  explicit Probe(Prober& owner)
       : prober(owner),
-        socket(owner.worker_.io()),
-        timer(owner.worker_.io()),
-        packet(connect_packet(number)) {}
+        connection(std::make_shared<MqttConnection>(owner.worker_.io())),
+        timer(owner.worker_.io()) {}
 
-  void begin(const Target& target) {
-    const auto self = shared_from_this();
+  void begin(const DrillTarget& target) {
     timer.expires_after(kProbeTimeout);
-    timer.async_wait([self](const asio::error_code&) { self->end(); });
-    socket.async_connect(target.endpoint,
-                         [self, mqtt = target.speaks_mqtt](const asio::error_code& error) {
-                           if (error) return self->end();
-                           mqtt ? self->say() : self->served();
-                         });
+    timer.async_wait([self = shared_from_this()](const asio::error_code&) { self->end(); });
+    connection->dial({target.host, target.port},
+                     [this, speaks_mqtt = target.speaks_mqtt](const Result<void>& dialed) {
+                       if (!dialed) return end();
+                       speaks_mqtt ? send_connect() : served();
+                     });
   }
 
-  void say() {
-    const auto self = shared_from_this();
-    asio::async_write(socket, asio::buffer(packet),
-                      [self](const asio::error_code& error, std::size_t) {
-                        if (error) self->end();
-                      });
-    asio::async_read(socket, asio::buffer(answer),
-                     [self](const asio::error_code& error, std::size_t) { self->hear(error); });
+  // Each probe has its own client id, because taking over a session would be two events.
+  void send_connect() {
+    MqttConnection::Handlers handlers;
+    handlers.received = [this] {
+      if (const auto packet = connection->next_packet()) on_response(*packet);
+    };
+    handlers.failed = [this](MqttConnection::Failure, const std::string&) { end(); };
+    handlers.progress = [this] { connection->read(); };
+    connection->start(mqtt::Version::v311, kConnackSize, std::move(handlers), kConnackSize);
+    mqtt::Connect connect;
+    connect.client_id =
+        "tandemq-drill-" + std::to_string(::getpid()) + "-" + std::to_string(number);
+    connection->queue(std::move(connect));
+    connection->flush();
   }
 
-  void hear(const asio::error_code& error) {
-    if (error || answer[0] != kConnackType || answer[3] == kUnavailable) return end();
-    packet = goodbye();
-    asio::error_code ignored;
-    socket.non_blocking(true, ignored);
-    socket.write_some(asio::buffer(packet), ignored);
+  void on_response(const mqtt::Packet& packet) {
+    const auto* connack = std::get_if<mqtt::Connack>(&packet);
+    if (connack == nullptr || connack->reason == mqtt::ReasonCode::server_unavailable) return end();
+    connection->queue(mqtt::Disconnect{});
+    connection->flush();  // Asio writes at once, so the packet leaves before the socket is closed.
     served();
   }
 
@@ -82,16 +68,14 @@ struct Prober::Probe : std::enable_shared_from_this<Prober::Probe> {
   }
 
   void end() {
-    asio::error_code ignored;
-    socket.close(ignored);
+    connection->close();
     timer.cancel();
   }
 
   Prober& prober;
-  tcp::socket socket;
+  const std::shared_ptr<MqttConnection> connection;
   asio::steady_timer timer;
-  std::string packet;
-  std::array<unsigned char, kConnackSize> answer{};
+  const std::uint64_t number = ++prober.asked_;
   const Clock::time_point asked = Clock::now();
 };
 
@@ -102,7 +86,8 @@ Result<void> Prober::start(const std::vector<DrillTarget>& targets) {
     const auto found = resolver.resolve(target.host, std::to_string(target.port),
                                         tcp::resolver::numeric_service, error);
     if (error || found.empty()) return failure("'" + target.host + "' has no address.");
-    targets_.push_back({found.begin()->endpoint(), target.speaks_mqtt});
+    targets_.push_back(
+        {found.begin()->endpoint().address().to_string(), target.port, target.speaks_mqtt});
   }
   worker_.post([this] { ask_all(); });
   worker_.start("prober");
@@ -116,7 +101,7 @@ std::vector<Prober::Answer> Prober::take() {
 }
 
 void Prober::ask_all() {
-  for (const Target& target : targets_) std::make_shared<Probe>(*this, ++asked_)->begin(target);
+  for (const DrillTarget& target : targets_) std::make_shared<Probe>(*this)->begin(target);
   timer_.expires_after(kAskEvery_ms);
   timer_.async_wait([this](const asio::error_code& error) {
     if (!error) ask_all();

@@ -15,7 +15,6 @@
 #include <cstdint>
 #include <vector>
 
-#include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
 
 namespace tandemq {
@@ -37,17 +36,13 @@ class Prober {
   [[nodiscard]] std::uint64_t asked() const { return asked_.load(); }  // Since the start.
 
  private:
-  struct Target {
-    asio::ip::tcp::endpoint endpoint;
-    bool speaks_mqtt = true;
-  };
   struct Probe;
 
   void ask_all();
 
   WorkerThread worker_;
   asio::steady_timer timer_{worker_.io()};
-  std::vector<Target> targets_;
+  std::vector<DrillTarget> targets_;  // Each host is an IP address.
   std::atomic<std::uint64_t> asked_{0};
   Mailbox<Answer> answers_{kNoBound, [] {}};
 };

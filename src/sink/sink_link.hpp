@@ -6,7 +6,7 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "outbound/dialer.hpp"
+#include "outbound/mqtt_connection.hpp"
 #include "sink/sink_protocol.hpp"
 #include "sink/sink_settings.hpp"
 
@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,24 +43,25 @@ class SinkLink {
   void acknowledge(const std::vector<std::uint16_t>& packet_ids);
   // Reports the problem to the broker, also on later connections. An empty text ends it.
   void report(mqtt::SinkReport kind, const std::string& text);
-  [[nodiscard]] bool connected() const;
-  [[nodiscard]] std::string unsubscribed() const;  // See SinkProtocol::unsubscribed().
+  [[nodiscard]] bool connected() const { return served_; }
+  // Returns SinkProtocol::unsubscribed() as of the last call of Callbacks::changed.
+  [[nodiscard]] const std::string& unsubscribed() const { return unsubscribed_; }
   [[nodiscard]] const std::string& why() const { return why_; }  // It is not connected.
 
  private:
-  struct Wire;  // One connection.
-
   void dial();
-  void begin(const std::shared_ptr<ClientStream>& stream);
-  void ended(const std::string& why, bool refused);
-  void retry_in(std::int64_t ms);
+  void begin();
+  void advance();
+  void ended(std::string why, bool refused);
 
   asio::io_context& io_;
   const SinkSettings& settings_;
   const Callbacks callbacks_;
-  asio::steady_timer timer_;  // Of the next try, or the one under way.
-  std::shared_ptr<Dialer> dialer_;
-  std::shared_ptr<Wire> wire_;
+  asio::steady_timer retry_timer_;
+  std::shared_ptr<MqttConnection> connection_;  // Null between two tries.
+  std::optional<SinkProtocol> protocol_;        // Empty until the dial has succeeded.
+  bool served_ = false;                         // Whether this connection has begun to serve.
+  std::string unsubscribed_;
   std::string why_;
   std::map<mqtt::SinkReport, std::string> reports_;
 };

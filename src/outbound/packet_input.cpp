@@ -1,4 +1,4 @@
-#include "bridge/bridge_input.hpp"
+#include "outbound/packet_input.hpp"
 
 #include "base/utf8.hpp"
 #include "mqtt/decode.hpp"
@@ -30,8 +30,8 @@ std::optional<mqtt::Ack> improper_refusal(ByteView packet, const mqtt::Frame& fr
 
 Result<std::optional<mqtt::Packet>> decode_packet(ByteView bytes, mqtt::Version version) {
   auto packet = mqtt::decode(bytes, version);
-  if (!packet) return failure("it sends a packet that is not valid: " + packet.error().why);
-  return std::optional(std::move(*packet));
+  if (!packet) return failure("sends a packet that is not valid: " + packet.error().why);
+  return Result<std::optional<mqtt::Packet>>(tl::in_place, std::move(*packet));
 }
 
 // Returns a PUBLISH with the QoS and the packet id of an invalid one, if they can be read.
@@ -49,14 +49,14 @@ std::optional<mqtt::Publish> outline_of(ByteView packet, const mqtt::Frame& fram
 
 }  // namespace
 
-void BridgeInput::append(ByteView bytes) {
+void PacketInput::append(ByteView bytes) {
   const std::size_t skipped = std::min(skip_left_, bytes.size());
   skip_left_ -= skipped;
   buffer_.erase(0, std::exchange(used_, 0));
   buffer_.append(bytes.substr(skipped));
 }
 
-Result<std::optional<mqtt::Packet>> BridgeInput::next() {
+Result<std::optional<mqtt::Packet>> PacketInput::next() {
   const ByteView rest = ByteView(buffer_).substr(used_);
   const mqtt::Frame frame = mqtt::cut_frame(rest, packet_size_max_);
   if (frame.status == mqtt::FrameStatus::need_more) return std::nullopt;
@@ -78,14 +78,14 @@ Result<std::optional<mqtt::Packet>> BridgeInput::next() {
   return packet;
 }
 
-Result<std::optional<mqtt::Packet>> BridgeInput::skip_too_large(ByteView rest,
+Result<std::optional<mqtt::Packet>> PacketInput::skip_too_large(ByteView rest,
                                                                 const mqtt::Frame& frame) {
   const bool has_id = (Reader(rest).u8() & 0x06U) != 0;
   const std::size_t topic_size = Reader(rest.substr(frame.header_size)).u16();  // 0 if incomplete.
   const std::size_t head_size = 2 + topic_size + (has_id ? 2 : 0);
   if (packet_type_of(rest) != mqtt::PacketType::publish ||
       frame.header_size + head_size > packet_size_max_)
-    return failure("it sends a packet of " + std::to_string(frame.size) +
+    return failure("sends a packet of " + std::to_string(frame.size) +
                    " bytes, and limits.max_packet_size is " + std::to_string(packet_size_max_));
   if (rest.size() < frame.header_size + head_size) return std::nullopt;
 

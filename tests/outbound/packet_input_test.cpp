@@ -1,4 +1,4 @@
-#include "bridge/bridge_input.hpp"
+#include "outbound/packet_input.hpp"
 
 #include "mqtt/encode.hpp"
 #include "tests/broker/packets.hpp"
@@ -15,7 +15,7 @@ TEST_CASE("a bridge skips the payload of an oversized message, and reads on behi
       std::string bytes;
       mqtt::encode(message("large", std::string(300, 'x'), 2, 9), version, bytes);
       mqtt::encode(message("small", "y"), version, bytes);
-      BridgeInput input(version, 100);
+      PacketInput input(version, 100);
       std::vector<mqtt::Publish> got;
       for (std::size_t at = 0; at < bytes.size(); at += chunk) {
         input.append(ByteView(bytes).substr(at, chunk));
@@ -29,31 +29,30 @@ TEST_CASE("a bridge skips the payload of an oversized message, and reads on behi
 
 TEST_CASE("other oversized packets end the connection of a bridge before they have arrived") {
   for (const ByteView start : {"\x90\xFF\x01", "\x30\xFF\x01\x01\x01"}) {  // SUBACK; a long topic.
-    BridgeInput input(mqtt::Version::v5, 100);
+    PacketInput input(mqtt::Version::v5, 100);
     input.append(start);
     const auto packet = input.next();
     REQUIRE_FALSE(packet);
-    CHECK(packet.error().text ==
-          "it sends a packet of 258 bytes, and limits.max_packet_size is 100");
+    CHECK(packet.error().text == "sends a packet of 258 bytes, and limits.max_packet_size is 100");
   }
 }
 
 TEST_CASE("a CONNACK of MQTT 3.1.1 in response to MQTT 5 refuses the version") {
-  BridgeInput input(mqtt::Version::v5, 100);
+  PacketInput input(mqtt::Version::v5, 100);
   input.append({"\x20\x02\x00\x01", 4});
   CHECK(std::get<mqtt::Connack>(*input.next().value()).reason ==
         mqtt::ReasonCode::unsupported_protocol_version);
 }
 
 TEST_CASE("of an invalid PUBLISH the packet id is kept, so that it can be acknowledged") {
-  BridgeInput input(mqtt::Version::v311, 100);
+  PacketInput input(mqtt::Version::v311, 100);
   input.append({"\x32\x05\x00\x01\xFF\x00\x09", 7});
   CHECK(std::get<mqtt::Publish>(*input.next().value()) == message("", "", 1, 9));
 }
 
 TEST_CASE("a bridge accepts a padded Remaining Length unless it speaks MQTT 5") {
   const auto accepts = [](mqtt::Version version, ByteView bytes) {
-    BridgeInput input(version, 100);
+    PacketInput input(version, 100);
     input.append(bytes);
     return input.next().has_value();
   };

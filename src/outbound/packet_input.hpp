@@ -1,5 +1,5 @@
-// BridgeInput turns the bytes of one connection into packets, with the size limit of a listener. It
-// buffers one incomplete packet at most. Pure. Owned by a BridgeLink or a BridgeTrial.
+// PacketInput turns the bytes of one connection into packets, with the size limit of a listener. It
+// buffers one incomplete packet at most. Pure. Owned by an MqttConnection.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,18 +14,20 @@
 
 namespace tandemq {
 
-class BridgeInput {
+class PacketInput {
  public:
   // `packet_size_max` counts the bytes of a whole packet.
-  BridgeInput(mqtt::Version version, std::uint32_t packet_size_max)
+  PacketInput(mqtt::Version version, std::uint32_t packet_size_max)
       : version_(version), packet_size_max_(packet_size_max) {}
 
   void append(ByteView bytes);  // Afterwards, call next() until it returns no packet.
 
-  // Returns the next packet, or nothing if more bytes are needed. An error is a clause, and ends
-  // the connection. A PUBLISH above the limit is not an error, because the broker would repeat it
-  // on each connection: it is returned with `too_large` set, and its payload is skipped. An
-  // invalid PUBLISH is returned with an invalid or empty topic, for the same reason.
+  // Returns the next packet, or nothing if more bytes are needed. An error ends the connection;
+  // its text is a clause without a subject: "sends a packet that ...".
+  //
+  // A PUBLISH above the limit is not an error, because the broker would repeat it on each
+  // connection: it is returned with `too_large` set, and its payload is skipped. An invalid PUBLISH
+  // is returned with an invalid or empty topic, for the same reason.
   Result<std::optional<mqtt::Packet>> next();
 
  private:
