@@ -9,9 +9,9 @@ constexpr const char* kGateway = "a failover.gateway answers";
 constexpr const char* kFence = "when failover.fence_command has ended the other node";
 
 // How soon, if it is the process that dies, and if it is the machine.
-std::string soon(std::uint32_t silent_ms, FailoverPolicy policy) {
-  const std::string when = "at once if only its process dies, after " + std::to_string(silent_ms) +
-                           " ms if its machine does";
+std::string soon(Milliseconds silent_after, FailoverPolicy policy) {
+  const std::string when = "at once if only its process dies, after " +
+                           std::to_string(silent_after.count()) + " ms if its machine does";
   switch (policy) {
     case FailoverPolicy::fence:
       return when + ", and then only " + kFence;
@@ -35,7 +35,7 @@ Forecast of_listed(const Facts& facts, const Settings& settings) {
   if (settings.policy == FailoverPolicy::manual)
     return {false, "does not take over by itself, because failover.policy is manual"};
   return {true,
-          "takes over by the witness: " + soon(takeover_ms(facts, settings), settings.policy)};
+          "takes over by the witness: " + soon(takeover_time(facts, settings), settings.policy)};
 }
 
 // Of a primary that has one.
@@ -48,7 +48,7 @@ Forecast of_witnessed(const Facts& facts) {
 // standby that has just started has to wait for the first answer.
 bool lacks_gateway(const Facts& facts, const Settings& settings, Instant now) {
   const bool answers =
-      !facts.gateway_since.is_never() && ms_between(facts.gateway_at, now) < settings.silent_ms;
+      !facts.gateway_since.is_never() && now - facts.gateway_at < settings.silent_after;
   return settings.policy == FailoverPolicy::gateway && !answers;
 }
 
@@ -69,7 +69,7 @@ Forecast of_standby(Role role, const Facts& facts, const Settings& settings, Ins
   if (role == Role::insync && facts.rules_differ)
     return {false, "does not take over: the nodes have different failover rules"};
   if (role == Role::insync && !manual)
-    return {true, "takes over: " + soon(takeover_ms(facts, settings), settings.policy)};
+    return {true, "takes over: " + soon(takeover_time(facts, settings), settings.policy)};
   const char* why = manual ? "because failover.policy is manual" : "because it has no primary";
   return {false, std::string("does not take over by itself, ") + why +
                      ": 'tandemqctl promote' makes it lead"};
@@ -133,10 +133,10 @@ std::string waits_for(Role role, const Facts& facts, const Settings& settings, I
   }
 }
 
-std::uint32_t takeover_ms(const Facts& facts, const Settings& settings) {
-  constexpr auto kUnmoved = static_cast<std::uint32_t>(kUnmoved_ms);
-  if (!settings.witness) return settings.silent_ms;
-  return facts.witness.full ? settings.alone_ms + kUnmoved : std::max(settings.silent_ms, kUnmoved);
+Milliseconds takeover_time(const Facts& facts, const Settings& settings) {
+  if (!settings.witness) return settings.silent_after;
+  return facts.witness.full ? settings.alone_after + kUnmoved
+                            : std::max(settings.silent_after, kUnmoved);
 }
 
 Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, Instant now) {
@@ -155,15 +155,15 @@ Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, In
     case Role::paired:
       if (settings.witness) return of_witnessed(facts);
       if (settings.policy == FailoverPolicy::gateway && facts.standby_lacks_gateway)
-        return {true, "goes on alone: " + soon(settings.alone_ms, FailoverPolicy::heartbeat)};
+        return {true, "goes on alone: " + soon(settings.alone_after, FailoverPolicy::heartbeat)};
       if (lacks_gateway(facts, settings, now)) return {false, std::string("stops: ") + kNoGateway};
-      return {true, "goes on alone: " + soon(settings.alone_ms, settings.policy)};
+      return {true, "goes on alone: " + soon(settings.alone_after, settings.policy)};
     case Role::stalled:
       if (settings.witness) return of_witnessed(facts);
       if (may_be_replaced(facts, settings))
         return {false, "stops and waits for the other node, which may have led during a pause"};
       return {true, "holds its acknowledgements already, and goes on alone: " +
-                        soon(settings.alone_ms, settings.policy)};
+                        soon(settings.alone_after, settings.policy)};
     case Role::handing:
       return {false,
               "stops and waits for the other node, which may lead already: it was offered that"};

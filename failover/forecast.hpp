@@ -2,9 +2,9 @@
 // the same criteria as classify() and changes nothing. Pure values; any thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "failover/machine.hpp"
 
-#include <cstdint>
 #include <string>
 
 namespace tandemq::failover {
@@ -18,8 +18,8 @@ struct Forecast {
 // wait.
 std::string waits_for(Role role, const Facts& facts, const Settings& settings, Instant now);
 
-// How long a standby in sync waits before it takes over from a machine that has died, ms.
-std::uint32_t takeover_ms(const Facts& facts, const Settings& settings);
+// How long a standby in sync waits before it takes over from a machine that has died.
+Milliseconds takeover_time(const Facts& facts, const Settings& settings);
 
 Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, Instant now);
 

@@ -23,12 +23,12 @@ constexpr std::uint32_t kMissedShare = 2;
 // Between two looks a process that runs lets no such part of heartbeat.timeout_ms pass.
 constexpr std::uint32_t kStillShare = 2;
 
-bool is_silent(const Facts& facts, std::uint32_t ms, Instant now) {
-  return ms_between(std::max(facts.heard_at, facts.seen_at), now) >= ms;
+bool is_silent(const Facts& facts, Milliseconds limit, Instant now) {
+  return now - std::max(facts.heard_at, facts.seen_at) >= limit;
 }
 
-bool is_out_of_touch(const Facts& facts, std::uint32_t ms, Instant now) {
-  return ms_between(facts.heard_at, now) >= ms;
+bool is_out_of_touch(const Facts& facts, Milliseconds limit, Instant now) {
+  return now - facts.heard_at >= limit;
 }
 
 // The record names the nodes that may lead; whether it is time to ask for it is judged here. The
@@ -42,11 +42,10 @@ bool may_ask_witness(const Facts& facts, const Settings& settings, Instant now) 
   if (witness.own) return true;
   if (settings.policy == FailoverPolicy::manual) return false;
   if (facts.refused || witness.released) return true;
-  const std::uint32_t silent_ms = witness.full
-                                      ? settings.alone_ms + kUnmoved_ms
-                                      : std::max<std::uint32_t>(settings.silent_ms, kUnmoved_ms);
-  return is_silent(facts, silent_ms, now) && !witness.unmoved_since.is_never() &&
-         ms_between(witness.unmoved_since, now) >= kUnmoved_ms;
+  const Milliseconds silence =
+      witness.full ? settings.alone_after + kUnmoved : std::max(settings.silent_after, kUnmoved);
+  return is_silent(facts, silence, now) && !witness.unmoved_since.is_never() &&
+         now - witness.unmoved_since >= kUnmoved;
 }
 
 std::optional<Event> classify_witnessed(Role role, const Facts& facts, const Settings& settings,
@@ -57,7 +56,7 @@ std::optional<Event> classify_witnessed(Role role, const Facts& facts, const Set
 }
 
 bool gateway_answers(const Facts& facts, const Settings& settings, Instant now) {
-  return !facts.gateway_since.is_never() && ms_between(facts.gateway_at, now) < settings.silent_ms;
+  return !facts.gateway_since.is_never() && now - facts.gateway_at < settings.silent_after;
 }
 
 // This node has had a network without a gap since the last contact with the peer.
@@ -66,15 +65,15 @@ bool has_no_gap(const Facts& facts) {
 }
 
 // And had it still when the other one had been silent for so long; so it is that one that has none.
-bool has_been_here(const Facts& facts, Instant silent_since, std::uint32_t ms) {
-  return has_no_gap(facts) && facts.gateway_at >= silent_since.plus_ms(ms);
+bool has_been_here(const Facts& facts, Instant silent_since, Milliseconds limit) {
+  return has_no_gap(facts) && facts.gateway_at >= silent_since + limit;
 }
 
 // Whether a primary may have gone on without this node.
 bool may_be_alone(const Facts& facts, const Settings& settings, Instant now) {
   const bool by_gateway = settings.policy == FailoverPolicy::gateway;
-  const std::uint32_t margin_ms = by_gateway ? settings.silent_ms / kMarginShare : 0;
-  return is_out_of_touch(facts, settings.alone_ms - std::min(settings.alone_ms, margin_ms), now);
+  const Milliseconds margin = by_gateway ? settings.silent_after / kMarginShare : 0ms;
+  return is_out_of_touch(facts, settings.alone_after - std::min(settings.alone_after, margin), now);
 }
 
 // Of a node in sync, or claiming, that no longer receives anything.
@@ -82,7 +81,7 @@ std::optional<Event> classify_orphan(Role role, const Facts& facts, const Settin
                                      Instant now) {
   const bool may_lack = facts.standing.outdated || !facts.standing.in_sync;
   if (may_lack || may_be_alone(facts, settings, now)) return Event::outdated;
-  const bool gone = facts.refused || is_silent(facts, settings.silent_ms, now);
+  const bool gone = facts.refused || is_silent(facts, settings.silent_after, now);
   if (role == Role::claiming)
     return gone && facts.standing.can_serve ? std::nullopt : std::optional(Event::refuted);
   if (!gone || settings.policy == FailoverPolicy::manual || facts.rules_differ) return std::nullopt;
@@ -97,7 +96,7 @@ std::optional<Event> classify_follower(Role role, const Facts& facts, const Sett
   const Standing& standing = facts.standing;
   // Unless the policy is manual, a connection to a silent primary counts as lost.
   const bool has_contact =
-      settings.policy == FailoverPolicy::manual || !is_silent(facts, settings.silent_ms, now);
+      settings.policy == FailoverPolicy::manual || !is_silent(facts, settings.silent_after, now);
   if (standing.follows && has_contact) {
     if (role == Role::reconciling || role == Role::claiming) return Event::follows;
     if (role == Role::insync && !standing.in_sync) return Event::outdated;
@@ -114,24 +113,24 @@ std::optional<Event> classify_follower(Role role, const Facts& facts, const Sett
 // Neither the standby nor the witness has answered in time. Both deadlines count from the sending
 // of the last answered request. They end shortly before a standby without contact may claim.
 bool is_cut_off(const Facts& facts, const Settings& settings, Instant now) {
-  constexpr std::int64_t kBefore_ms = kUnmoved_ms - kRenewalHolds_ms;
-  const auto promised_ms = std::max<std::int64_t>(settings.silent_ms, kUnmoved_ms) - kBefore_ms;
-  return settings.witness && ms_between(facts.promised_at, now) >= promised_ms &&
-         ms_between(facts.witness.renewed_at, now) >= kRenewalHolds_ms;
+  constexpr Milliseconds kBefore = kUnmoved - kRenewalHolds;
+  const auto promised = std::max(settings.silent_after, kUnmoved) - kBefore;
+  return settings.witness && now - facts.promised_at >= promised &&
+         now - facts.witness.renewed_at >= kRenewalHolds;
 }
 
 // A node that is cut off from everything cannot rule out that its standby takes over. The same
 // applies if it was cut off for a while since its last contact with the standby, or paused.
 bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instant now) {
   if (role == Role::stalled && may_be_replaced(facts, settings) &&
-      (facts.refused || ms_between(facts.awake_since, now) >= settings.alone_ms))
+      (facts.refused || now - facts.awake_since >= settings.alone_after))
     return true;
   if (settings.policy != FailoverPolicy::gateway || facts.refused) return false;
   if ((role != Role::paired && role != Role::stalled) || facts.standby_lacks_gateway) return false;
   if (role == Role::stalled && (facts.standby_answers || facts.standby_noted)) return false;
-  if (is_silent(facts, settings.silent_ms, now) && !gateway_answers(facts, settings, now))
+  if (is_silent(facts, settings.silent_after, now) && !gateway_answers(facts, settings, now))
     return true;
-  return role == Role::stalled && is_out_of_touch(facts, settings.alone_ms, now) &&
+  return role == Role::stalled && is_out_of_touch(facts, settings.alone_after, now) &&
          !has_no_gap(facts);
 }
 
@@ -170,7 +169,7 @@ Settings settings_of(const Config& config) {
     policy = config.failover.gateways.empty() ? FailoverPolicy::heartbeat : FailoverPolicy::gateway;
   const bool witness = !config.witness.etcd.empty();
   if (witness && policy == FailoverPolicy::gateway) policy = FailoverPolicy::heartbeat;
-  return {policy, witness, config.failover.silent_ms, config.replication.timeout_ms};
+  return {policy, witness, config.failover.silent_after, config.replication.timeout};
 }
 
 std::optional<Event> classify(Role role, const Facts& facts, const Settings& settings,
@@ -184,16 +183,16 @@ bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant 
   const bool by_gateway = settings.policy == FailoverPolicy::gateway;
   if (role == Role::claiming)
     return !by_gateway ||
-           has_been_here(facts, std::max(facts.heard_at, facts.seen_at), settings.silent_ms) ||
+           has_been_here(facts, std::max(facts.heard_at, facts.seen_at), settings.silent_after) ||
            (facts.refused && gateway_answers(facts, settings, now));
   if (role != Role::stalled || may_be_replaced(facts, settings)) return false;
   if (settings.witness || settings.policy == FailoverPolicy::manual || facts.refused) return true;
   if (facts.standby_answers || facts.standby_noted) return true;
   // After a pause of the process another node may lead, so it asks first.
-  return is_out_of_touch(facts, settings.alone_ms, now) &&
-         ms_between(facts.awake_since, now) >= settings.alone_ms &&
+  return is_out_of_touch(facts, settings.alone_after, now) &&
+         now - facts.awake_since >= settings.alone_after &&
          (!by_gateway || facts.standby_lacks_gateway ||
-          has_been_here(facts, facts.heard_at, settings.alone_ms));
+          has_been_here(facts, facts.heard_at, settings.alone_after));
 }
 
 // A witness knows whether the standby has taken over. With `manual` the standby never does so by
@@ -232,14 +231,14 @@ bool needs_fence(Role role, const Facts& facts, const Settings& settings) {
 }
 
 bool misses_peer(Role role, const Facts& facts, const Settings& settings, Instant now) {
-  const std::int64_t most_ms = settings.silent_ms / kMissedShare;
+  const Milliseconds most = settings.silent_after / kMissedShare;
   if (role == Role::promoting || role == Role::solo) return false;
-  if (traits_of(role).leads) return ms_between(facts.promised_at, now) >= most_ms;
-  return !facts.standing.follows || ms_between(facts.heard_at, now) >= most_ms;
+  if (traits_of(role).leads) return now - facts.promised_at >= most;
+  return !facts.standing.follows || now - facts.heard_at >= most;
 }
 
 bool Machine::wake(Instant now) {
-  const bool was_paused = ms_between(woken_at_, now) >= settings_.silent_ms / kStillShare;
+  const bool was_paused = now - woken_at_ >= settings_.silent_after / kStillShare;
   if (was_paused) awake_since_ = now;
   woken_at_ = now;
   return was_paused;

@@ -26,10 +26,10 @@ struct Settings {
   FailoverPolicy policy = FailoverPolicy::heartbeat;
   bool witness = false;  // There is one, and it decides.
   // heartbeat.timeout_ms: a primary that is silent for this long is gone.
-  std::uint32_t silent_ms = 500;
+  Milliseconds silent_after = 500ms;
   // replication.timeout_ms: without a proof a primary continues alone only this long after the last
   // contact; from then on a standby assumes that it has.
-  std::uint32_t alone_ms = 2'000;
+  Milliseconds alone_after = 2s;
 };
 Settings settings_of(const Config& config);
 

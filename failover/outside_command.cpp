@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <string_view>
@@ -87,7 +86,7 @@ struct OutsideCommand::Process : std::enable_shared_from_this<Process> {
   Process& operator=(const Process&) = delete;
 
   std::string start(const std::vector<std::string>& words);
-  void watch(std::uint32_t timeout_ms);
+  void watch(Milliseconds timeout);
   void read();
   void keep(std::size_t size);
   void read_rest();
@@ -126,17 +125,17 @@ std::string OutsideCommand::Process::start(const std::vector<std::string>& words
   return {};
 }
 
-void OutsideCommand::Process::watch(std::uint32_t timeout_ms) {
+void OutsideCommand::Process::watch(Milliseconds timeout) {
   const auto self = shared_from_this();
   end.async_wait(asio::posix::stream_descriptor::wait_read, [self](const asio::error_code& error) {
     if (!error) self->reap();
   });
-  timer.expires_after(std::chrono::milliseconds(timeout_ms));
-  timer.async_wait([self, timeout_ms](const asio::error_code& error) {
+  timer.expires_after(timeout);
+  timer.async_wait([self, timeout](const asio::error_code& error) {
     if (error || !self->done) return;
     self->kill();
     self->finish(false,
-                 "it did not end within " + std::to_string(timeout_ms) + " ms and was killed");
+                 "it did not end within " + std::to_string(timeout.count()) + " ms and was killed");
   });
   read();
 }
@@ -190,13 +189,12 @@ OutsideCommand::~OutsideCommand() {
   cancel();
 }
 
-void OutsideCommand::run(const std::vector<std::string>& words, std::uint32_t timeout_ms,
-                         Done done) {
+void OutsideCommand::run(const std::vector<std::string>& words, Milliseconds timeout, Done done) {
   ENSURE(!words.empty() && !is_running(), "one command runs at a time, and it has a name");
   process_ = std::make_shared<Process>(io_);
   process_->done = std::move(done);
   const std::string error = process_->start(words);
-  if (error.empty()) return process_->watch(timeout_ms);
+  if (error.empty()) return process_->watch(timeout);
   process_->kill();
   asio::post(io_, [process = process_, error] {
     process->finish(false, "it could not be started: " + error);

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -34,7 +34,7 @@ class OutsideCommand {
   OutsideCommand& operator=(const OutsideCommand&) = delete;
 
   // Only when none runs. `done` is called once, never from here, and not after cancel().
-  void run(const std::vector<std::string>& words, std::uint32_t timeout_ms, Done done);
+  void run(const std::vector<std::string>& words, Milliseconds timeout, Done done);
   // Kills it.
   void cancel();
   [[nodiscard]] bool is_running() const;

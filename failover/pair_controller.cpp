@@ -6,7 +6,7 @@
 namespace tandemq::failover {
 namespace {
 
-constexpr std::int64_t kFenceAgain_ms = 500;
+constexpr Milliseconds kFenceAgain = 500ms;
 
 std::string text(std::string_view view) {
   return std::string(view);
@@ -58,7 +58,7 @@ void PairController::look() {
     follow_peer_rules();
     const Facts seen = facts();
     if (seen.disk == Disk::sound && !lacks_reach(seen, settings(), now())) offer_ = {};
-    if (seen.disk == Disk::stalled) disk_steady_at_ = now().plus_ms(kSteady_ms);
+    if (seen.disk == Disk::stalled) disk_steady_at_ = now() + kSteady;
     if (uses_witness()) on_witness_decision(witness_.take_decision(now()));
     while (const auto event = machine_.classify(facts(), now())) take(*event);
     decide_on_offer();
@@ -73,11 +73,11 @@ void PairController::look() {
 // A node that was not running cannot know.
 void PairController::watch_silence() {
   const Facts seen = facts();
-  const std::int64_t silent_ms = ms_between(heard_at_, seen.heard_at);
+  const Milliseconds silence = seen.heard_at - heard_at_;
   const bool awake = machine_.awake_since() <= heard_at_;
   if (std::exchange(followed_, seen.standing.follows) && followed_ && awake &&
-      silent_ms >= settings().silent_ms / 2)
-    actions_.emplace_back(NearMiss{silent_ms});
+      silence >= settings().silent_after / 2)
+    actions_.emplace_back(NearMiss{silence});
   heard_at_ = seen.heard_at;
 }
 
@@ -139,7 +139,7 @@ void PairController::permit(QuorumChange change) {
 void PairController::prove() {
   const Facts seen = facts();
   const bool fences = needs_fence(machine_.role(), seen, settings());
-  // While a fence command runs, no new proof begins. The next one begins kFenceAgain_ms after the
+  // While a fence command runs, no new proof begins. The next one begins kFenceAgain after the
   // command has ended.
   if (fences && (fence_.runs || now() < fence_.again_at)) return;
   if (uses_witness() && !witness_.may_prove(now())) return;
@@ -173,7 +173,7 @@ void PairController::run_fence(std::optional<std::uint64_t> proof) {
 }
 
 void PairController::fence_ended(bool succeeded, const std::string& how) {
-  const Fence ended = std::exchange(fence_, {false, {}, {}, now().plus_ms(kFenceAgain_ms)});
+  const Fence ended = std::exchange(fence_, {false, {}, {}, now() + kFenceAgain});
   if (ended.proof) proven(*ended.proof, succeeded, how);
   if (ended.next && proof_.under_way && *ended.next == proof_.number) fence_to_prove(*ended.next);
 }

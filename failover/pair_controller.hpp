@@ -9,6 +9,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "failover/log_line.hpp"
 #include "failover/machine.hpp"
 #include "failover/peer_knowledge.hpp"
@@ -89,7 +90,7 @@ struct AskWitness {  // Then witness_answered().
   WitnessProtocol::Request request;
 };
 struct NearMiss {  // See RoleCounts::near_misses.
-  std::int64_t silent_ms = 0;
+  Milliseconds silence{};
 };
 struct ReportRules {};  // rules() has changed: send it to the peer.
 using PairAction = std::variant<RoleChanged, BeginTerm, GrantWish, BeginHandover, OfferLead,
@@ -112,7 +113,7 @@ class PairController {
     ReplicationMode mode{};
     std::uint64_t term_number = 0;  // See term_number_of().
   };
-  static constexpr std::int64_t kLookEvery_ms = 25;
+  static constexpr Milliseconds kLookEvery = 25ms;
 
   PairController(Config config, NodeFile& file, std::function<PairView()> see);
   virtual ~PairController() = default;
@@ -123,7 +124,7 @@ class PairController {
   // not call it from within a callback: the action may destroy the object that made the callback.
   std::optional<PairAction> next();
 
-  // Every kLookEvery_ms, and when something may have changed.
+  // Every kLookEvery, and when something may have changed.
   void look();
 
   // ---- The peer.
@@ -238,7 +239,7 @@ class PairController {
   // Of the lead, because clients do not reach this node or its disk has failed.
   struct Offer {
     Instant again_at;  // The earliest next offer, unless the reach or the disk gets worse.
-    std::int64_t pause_ms = 0;
+    Milliseconds pause{};
     Reach reach{};
     Disk disk{};
   };

@@ -10,10 +10,10 @@ namespace {
 // A standby that declined has just started, or clients do not reach it either, for example because
 // the gateway itself is down. Clients wait for some milliseconds at each offer, so the pauses
 // double.
-constexpr std::int64_t kOfferSoon_ms = 500;
-constexpr std::int64_t kOfferSeldom_ms = 30'000;
+constexpr Milliseconds kOfferSoon = 500ms;
+constexpr Milliseconds kOfferSeldom = 30s;
 // The keepalived of the primary may have started at the same time: it takes the address in 0.2 s.
-constexpr std::int64_t kOtherStarts_ms = 2'000;
+constexpr Milliseconds kOtherStarts = 2s;
 
 }  // namespace
 
@@ -36,10 +36,10 @@ Result<void> PairController::hand_over(std::string reach) {
 
 void PairController::offer_if_better() {
   const Facts seen = facts();
-  if (std::exchange(offer_.disk, seen.disk) < seen.disk) offer_.pause_ms = 0;
+  if (std::exchange(offer_.disk, seen.disk) < seen.disk) offer_.pause = 0ms;
   offer_.reach = reach_of(seen, settings(), now());
-  offer_.pause_ms = std::clamp(2 * offer_.pause_ms, kOfferSoon_ms, kOfferSeldom_ms);
-  offer_.again_at = now().plus_ms(offer_.pause_ms);
+  offer_.pause = std::clamp(2 * offer_.pause, kOfferSoon, kOfferSeldom);
+  offer_.again_at = now() + offer_.pause;
   if (seen.disk != Disk::sound) {
     log(Severity::warning, std::string("failover: the disk of this node is ") +
                                (seen.disk == Disk::stalled ? "stalled" : "damaged") +
@@ -107,7 +107,7 @@ void PairController::ask_for_lead() {
   }
   keepalived_since_ = std::min(keepalived_since_, view.now);
   if (!lacked_keepalived_ || view.peer_has_address != false ||
-      ms_between(keepalived_since_, view.now) < kOtherStarts_ms)
+      view.now - keepalived_since_ < kOtherStarts)
     return;
   lacked_keepalived_ = false;  // Once; the primary goes on offering.
   if (!objection_to_offer(std::string(name_of(Reach::lost))).empty()) return;
@@ -135,7 +135,7 @@ void PairController::decide_on_offer() {
   }
   std::string why = objection_to_offer(offer.reach);
   if (why.empty() && view.disk_proved_at < offer.at) {
-    if (ms_between(offer.at, view.now) < settings().alone_ms / 2) {
+    if (view.now - offer.at < settings().alone_after / 2) {
       received_offer_ = offer;
       return;
     }

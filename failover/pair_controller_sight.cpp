@@ -159,7 +159,7 @@ Standing PairController::standing(const PairView& view) const {
   standing.peer_damaged = peer_.damaged;
   standing.peer_yields = peer_.yields;
   standing.peer_returns =
-      peer_.returns_at.ms > 0 && ms_between(peer_.returns_at, view.now) < settings().alone_ms;
+      peer_.returns_at.ms > 0 && view.now - peer_.returns_at < settings().alone_after;
   return standing;
 }
 

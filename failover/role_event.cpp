@@ -54,8 +54,10 @@ std::optional<RoleEvent> event_of(std::string_view line) {
   event.event = fields[3];
   event.to = fields[4];
   event.why = fields[5];
-  if (fields.size() > kFields && !take_number(fields[kFields], event.unserved_ms.emplace()))
-    return std::nullopt;
+  if (fields.size() == kFields) return event;
+  Milliseconds::rep unserved = 0;
+  if (!take_number(fields[kFields], unserved)) return std::nullopt;
+  event.unserved_for = Milliseconds(unserved);
   return event;
 }
 
@@ -65,7 +67,7 @@ std::string line_of(const RoleEvent& event) {
   std::string fields = std::to_string(event.at.ms) + "\t" + std::to_string(event.term);
   for (const std::string* text : {&event.from, &event.event, &event.to, &event.why})
     fields += "\t" + plain(*text);
-  if (event.unserved_ms) fields += "\t" + std::to_string(*event.unserved_ms);
+  if (event.unserved_for) fields += "\t" + std::to_string(event.unserved_for->count());
   return sum_of(fields) + "\t" + fields + "\n";
 }
 
@@ -81,7 +83,7 @@ RoleEventsRead read_role_events(std::string_view text) {
     const std::size_t end = text.find('\n');
     auto event = end == std::string_view::npos ? std::nullopt : event_of(text.substr(0, end));
     const auto before = std::find_if(read.events.begin(), read.events.end(), [&](const auto& one) {
-      return event && event->unserved_ms && one.at == event->at && one.event == event->event;
+      return event && event->unserved_for && one.at == event->at && one.event == event->event;
     });
     if (before != read.events.end()) {
       *before = std::move(*event);

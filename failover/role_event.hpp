@@ -30,7 +30,7 @@ struct RoleEvent {
   std::string why;  // A sentence.
   // Of a takeover: from the last sign of the other node to the first client that was let in. None:
   // it was none, or no client has come yet.
-  std::optional<std::int64_t> unserved_ms{};
+  std::optional<Milliseconds> unserved_for{};
   bool operator==(const RoleEvent&) const = default;
 };
 

@@ -75,8 +75,8 @@ void RoleHistory::served(Instant at) {
   const auto takeover = std::find_if(events_.rbegin(), events_.rend(), [](const RoleEvent& event) {
     return event.event == name_of(Event::serves);
   });
-  if (takeover == events_.rend() || takeover->unserved_ms) return;
-  takeover->unserved_ms = std::max<std::int64_t>(ms_between(since, at), 0);
+  if (takeover == events_.rend() || takeover->unserved_for) return;
+  takeover->unserved_for = std::max(at - since, 0ms);
   write(line_of(*takeover));
 }
 

@@ -16,8 +16,9 @@ bool is_manual(const NodeRules& rules) {
 }  // namespace
 
 NodeRules rules_of(const Settings& settings, bool suspended) {
-  return {std::string(name_of(settings.policy)) + " " + std::to_string(settings.silent_ms) + " " +
-              std::to_string(settings.alone_ms),
+  return {std::string(name_of(settings.policy)) + " " +
+              std::to_string(settings.silent_after.count()) + " " +
+              std::to_string(settings.alone_after.count()),
           settings.witness, suspended};
 }
 

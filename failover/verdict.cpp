@@ -11,7 +11,7 @@ namespace tandemq::failover {
 namespace {
 
 // A restart of keepalived takes 1.2 s, and a node that starts waits for its first responses.
-constexpr std::int64_t kBlockerLasts_ms = 2'000;
+constexpr Milliseconds kBlockerLasts = 2s;
 
 constexpr std::array<std::string_view, 5> kVerdictStates = {"absent", "behind", "blocked", "manual",
                                                             "ready"};
@@ -116,8 +116,8 @@ bool is_gateway_blocker(std::string_view blocker) {
 // The primary reports a silent gateway first, so that the standby does not seem to be cut off.
 bool LastingBlocker::update(std::string found, bool at_once, bool leads, Instant now) {
   since_ = found.empty() ? Instant::never() : std::min(since_, now);
-  const std::int64_t lasts_ms = kBlockerLasts_ms / (leads && is_gateway_blocker(found) ? 2 : 1);
-  if (!found.empty() && !at_once && ms_between(since_, now) < lasts_ms) found.clear();
+  const Milliseconds grace = kBlockerLasts / (leads && is_gateway_blocker(found) ? 2 : 1);
+  if (!found.empty() && !at_once && now - since_ < grace) found.clear();
   return std::exchange(text_, found) != found;
 }
 

@@ -6,10 +6,10 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kHoldDownMs = 2'000;
-constexpr std::int64_t kHoldDownMaxMs = 300'000;
+constexpr Milliseconds kHoldDownMin = 2s;
+constexpr Milliseconds kHoldDownMax = 5min;
 // After this long in sync, earlier losses no longer count.
-constexpr std::int64_t kSteadyMs = 600'000;
+constexpr Milliseconds kSteadyInSync = 10min;
 
 }  // namespace
 
@@ -61,8 +61,8 @@ void CommitQuorum::admit(const Durable& acknowledged, bool is_near, Instant now)
 bool CommitQuorum::lose_standby(Instant now) {
   near_since_ = Instant::never();
   if (phase() == CommitPoint::Phase::solo || change_ == QuorumChange::alone) return false;
-  const bool steady = in_sync() && ms_between(paired_at_, now) >= kSteadyMs;
-  hold_down_ms_ = steady ? 0 : std::clamp(hold_down_ms_ * 2, kHoldDownMs, kHoldDownMaxMs);
+  const bool steady = in_sync() && now - paired_at_ >= kSteadyInSync;
+  hold_down_ = steady ? 0ms : std::clamp(hold_down_ * 2, kHoldDownMin, kHoldDownMax);
   change_ = QuorumChange::alone;
   point_.leave();
   return true;
@@ -141,8 +141,7 @@ Instant CommitQuorum::waiting_since() const {
 }
 
 Instant CommitQuorum::admission_at() const {
-  return phase() == CommitPoint::Phase::solo ? near_since_.plus_ms(hold_down_ms_)
-                                             : Instant::never();
+  return phase() == CommitPoint::Phase::solo ? near_since_ + hold_down_ : Instant::never();
 }
 
 }  // namespace tandemq

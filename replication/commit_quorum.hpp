@@ -7,6 +7,7 @@
 // (invariants I4 and I5). Pure; owned by Feed, core thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "config/replication_config.hpp"
 #include "replication/commit_point.hpp"
 #include "replication/recent_log.hpp"
@@ -85,7 +86,7 @@ class CommitQuorum {
 
   Instant near_since_ = Instant::never();
   Instant admitted_at_;
-  std::int64_t hold_down_ms_ = 0;
+  Milliseconds hold_down_{};
   Instant paired_at_;
 };
 

@@ -5,7 +5,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kDigestEveryMs = 1'000;
+constexpr Milliseconds kDigestEvery = 1s;
 constexpr std::size_t kDigestSessionsMax = 256;
 // The unit of work is the digest of one small delivery, well under a microsecond.
 constexpr std::size_t kDigestWork = 4'096;  // Approximate work of one part.
@@ -50,7 +50,7 @@ std::optional<StateDigest> DigestParts::next_due(Lsn lsn, Instant now) {
 }
 
 void DigestParts::postpone(Instant now) {
-  due_at_ = now.plus_ms(kDigestEveryMs);
+  due_at_ = now + kDigestEvery;
 }
 
 StateDigest DigestParts::part(Lsn lsn, std::size_t first) const {

@@ -139,13 +139,11 @@ void Feed::tick(Instant now) {
     stream_.expire(now);
     return set_due(now);
   }
-  const std::int64_t timeout_ms = config_.timeout_ms;
-  const std::string timeout = std::to_string(timeout_ms) + " ms";
-  if (ms_between(silent_since(), now) >= timeout_ms)
-    return hang_up("it has not answered for " + timeout, now);
-  if (switchover_.phase() == Switchover::Phase::draining &&
-      ms_between(switchover_.began_at(), now) >= timeout_ms)
-    switchover_.fail("not everything was acknowledged within " + timeout);
+  const Milliseconds timeout = config_.timeout;
+  const std::string limit = std::to_string(timeout.count()) + " ms";
+  if (now - silent_since() >= timeout) return hang_up("it has not answered for " + limit, now);
+  if (switchover_.phase() == Switchover::Phase::draining && now - switchover_.began_at() >= timeout)
+    switchover_.fail("not everything was acknowledged within " + limit);
   // Also while records are sent: each answer is a promise not to take over, and counts from here.
   if (now >= link_.next_ping_at())
     output_.frames.emplace_back(link_.ping(quorum_.committed(), quorum_.in_sync(), now));
@@ -158,9 +156,9 @@ void Feed::tick(Instant now) {
 void Feed::set_due(Instant now) {
   due_ = stream_.next_due(now);
   if (stream_.phase() == Phase::absent) return;
-  due_ = std::min({due_, silent_since().plus_ms(config_.timeout_ms), link_.next_ping_at(),
-                   quorum_.admission_at()});
-  due_ = std::max(due_, now.plus_ms(1));
+  due_ = std::min(
+      {due_, silent_since() + config_.timeout, link_.next_ping_at(), quorum_.admission_at()});
+  due_ = std::max(due_, now + 1ms);
 }
 
 Instant Feed::silent_since() const {
@@ -270,14 +268,14 @@ Feed::Status Feed::status(Instant now) const {
     status.lag_records = records_between(status.standby.received, log_.end().lsn);
     status.lag_bytes = stream_.lag_bytes();
     const Lsn oldest = std::max(acknowledged_as(config_.mode, status.standby) + 1, log_.first());
-    if (oldest <= log_.end().lsn) status.lag_ms = ms_between(log_.appended_at(oldest), now);
+    if (oldest <= log_.end().lsn) status.lag_time = now - log_.appended_at(oldest);
   }
   if (status.phase == Phase::snapshot) {
     const SnapshotSender::Sent& sent = stream_.snapshot().progress();
     status.snapshot = sent.snapshot;
     status.snapshot_rows = sent.rows;
     status.snapshot_bytes = sent.bytes;
-    status.snapshot_ms = ms_between(sent.began_at, now);
+    status.snapshot_time = now - sent.began_at;
   }
   return status;
 }

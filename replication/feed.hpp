@@ -4,6 +4,7 @@
 // Never reads a log or a clock. Pure; core thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "config/replication_config.hpp"
 #include "replication/commit_quorum.hpp"
 #include "replication/comparison.hpp"
@@ -99,11 +100,11 @@ class Feed {
     std::uint64_t lag_bytes = 0;
     // The age of the oldest record that the standby has not acknowledged as the mode asks; of those
     // in memory.
-    std::int64_t lag_ms = 0;
+    Milliseconds lag_time{};
     SnapshotBegin snapshot;  // Of Phase::snapshot.
     std::uint64_t snapshot_rows = 0;
     std::uint64_t snapshot_bytes = 0;
-    std::int64_t snapshot_ms = 0;  // Since it began.
+    Milliseconds snapshot_time{};  // Since it began.
     Instant silent_since;          // Of a standby that is lost: it has not answered since.
     Instant last_frame_at;         // From a standby.
     bool answers = false;          // Of one that is connected: it follows, and has said so.

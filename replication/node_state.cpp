@@ -90,8 +90,8 @@ std::string encode(const NodeState& state) {
                                       (state.witness_suspended ? kSuspendedFlag : 0)));
   writer.u8(static_cast<std::uint8_t>(state.sync));
   const bool is_damaged = state.damage != NodeState::Damage::none;
-  if (state.log_ahead_ms != 0 || state.is_follower || is_damaged)
-    writer.u64(static_cast<std::uint64_t>(state.log_ahead_ms));
+  if (state.log_ahead != 0ms || state.is_follower || is_damaged)
+    writer.u64(static_cast<std::uint64_t>(state.log_ahead.count()));
   if (state.is_follower || is_damaged) writer.u8(state.is_follower ? 1 : 0);
   if (is_damaged) writer.u8(static_cast<std::uint8_t>(state.damage));
   if (state.damage == NodeState::Damage::incomplete) {
@@ -118,7 +118,7 @@ Result<NodeState> decode_node_state(ByteView bytes) {
   const std::uint8_t role = reader.u8();
   const std::uint8_t flags = reader.u8();
   const std::uint8_t sync = reader.u8();
-  if (!reader.done()) state.log_ahead_ms = static_cast<std::int64_t>(reader.u64());
+  if (!reader.done()) state.log_ahead = Milliseconds(reader.u64());
   if (!reader.done()) state.is_follower = reader.u8() == 1;
   if (!reader.done()) state.damage = static_cast<NodeState::Damage>(reader.u8());
   if (state.damage == NodeState::Damage::incomplete)

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "journal/record.hpp"
 
 #include <cstdint>
@@ -37,8 +38,8 @@ struct NodeState {
   Role role = Role::standby;
   bool outdated = false;  // The primary has gone on without this node.
   Sync sync = Sync::none;
-  std::int64_t log_ahead_ms = 0;  // The time of the log before the wall clock of this machine.
-  bool is_follower = false;       // At another site: `role` is what it was since it is one.
+  Milliseconds log_ahead{};  // The time of the log before the wall clock of this machine.
+  bool is_follower = false;  // At another site: `role` is what it was since it is one.
   Damage damage = Damage::none;
   Position needed_end{};  // With `incomplete`: the peer may lead if its log reaches this position.
   // This node neither asks the witness nor trusts its record; see failover/rule_change.hpp.

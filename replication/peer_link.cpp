@@ -32,7 +32,7 @@ constexpr std::size_t kTlsRecordBytes = 16'384;
 constexpr std::chrono::seconds kLastWords{1};  // For what was sent before the end.
 // A peer that writes a snapshot may not read for a while, and whether that is too long is not
 // decided here: this only ends connections to a machine that is gone.
-constexpr std::uint64_t kUserTimeoutFactor = 10;
+constexpr int kUserTimeoutFactor = 10;
 
 // Asio says a thing of its own for each way in which a peer may hang up.
 bool is_hang_up(const asio::error_code& error) {
@@ -40,13 +40,13 @@ bool is_hang_up(const asio::error_code& error) {
          error == asio::error::broken_pipe;
 }
 
-void set_options(tcp::socket& socket, std::uint32_t timeout_ms) {
+void set_options(tcp::socket& socket, Milliseconds timeout) {
   // A socket that is closed already takes none; then reading fails.
   asio::error_code ignored;
   socket.non_blocking(true, ignored);
   socket.set_option(tcp::no_delay(true), ignored);
-  const int user_timeout_ms = static_cast<int>(
-      std::min<std::uint64_t>(timeout_ms * kUserTimeoutFactor, std::numeric_limits<int>::max()));
+  const int user_timeout_ms = static_cast<int>(std::min<std::int64_t>(
+      timeout.count() * kUserTimeoutFactor, std::numeric_limits<int>::max()));
   ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout_ms,
                sizeof(user_timeout_ms));
 }
@@ -71,7 +71,7 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   };
 
   Wire(tcp::socket connected, std::shared_ptr<asio::ssl::context> context, Channel::Side our_side,
-       const Channel::Identity& us, std::uint32_t timeout);
+       const Channel::Identity& us, Milliseconds limit);
 
   void start(Handlers to);
   void close();
@@ -105,7 +105,7 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   std::optional<PeerTls> tls;
   const Channel::Side side;
   Channel channel;
-  const std::uint32_t timeout_ms;
+  const Milliseconds timeout;
   const std::string address;
   asio::steady_timer timer;  // Of the handshake, then of the end.
   Phase phase = Phase::created;
@@ -126,15 +126,15 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
 };
 
 PeerLink::Wire::Wire(tcp::socket connected, std::shared_ptr<asio::ssl::context> context,
-                     Channel::Side our_side, const Channel::Identity& us, std::uint32_t timeout)
+                     Channel::Side our_side, const Channel::Identity& us, Milliseconds limit)
     : socket(std::move(connected)),
       tls_context(std::move(context)),
       side(our_side),
       channel(our_side, us),
-      timeout_ms(timeout),
+      timeout(limit),
       address(address_of(socket)),
       timer(socket.get_executor()) {
-  set_options(socket, timeout_ms);
+  set_options(socket, timeout);
   if (tls_context == nullptr) return;
   tls.emplace(tls_context->native_handle(), side == Channel::Side::dialler,
               std::vector{us.secret, us.other_secret}, encrypted);
@@ -143,7 +143,7 @@ PeerLink::Wire::Wire(tcp::socket connected, std::shared_ptr<asio::ssl::context> 
 void PeerLink::Wire::start(Handlers to) {
   ENSURE(phase == Phase::created, "a link is started once");
   handlers = std::make_shared<Handlers>(std::move(to));
-  wait(std::chrono::milliseconds(timeout_ms), &Wire::time_out);
+  wait(timeout, &Wire::time_out);
   phase = tls ? Phase::securing : Phase::speaking;
   tls ? secure() : flush();
   read();
@@ -193,7 +193,7 @@ void PeerLink::Wire::wait(std::chrono::milliseconds time, void (Wire::*then)()) 
 }
 
 void PeerLink::Wire::time_out() {
-  const std::string time = " within " + std::to_string(timeout_ms) + " ms";
+  const std::string time = " within " + std::to_string(timeout.count()) + " ms";
   if (phase == Phase::securing) {
     end("the peer did not finish the handshake of TLS" + time, Phase::ended);
   } else if (phase == Phase::speaking && !opened) {
@@ -376,9 +376,9 @@ void PeerLink::Wire::finish() {
 // ---------------------------------------------------------------- the link
 
 PeerLink::PeerLink(tcp::socket socket, std::shared_ptr<asio::ssl::context> tls, Channel::Side side,
-                   const Channel::Identity& us, std::uint32_t timeout_ms) {
+                   const Channel::Identity& us, Milliseconds timeout) {
   ENSURE(!us.secret.empty(), "a peer proves itself by a secret");
-  wire_ = std::make_shared<Wire>(std::move(socket), std::move(tls), side, us, timeout_ms);
+  wire_ = std::make_shared<Wire>(std::move(socket), std::move(tls), side, us, timeout);
 }
 
 PeerLink::~PeerLink() {
@@ -427,10 +427,10 @@ std::uint64_t PeerLink::received_bytes() const {
   return wire_->received_bytes;
 }
 
-std::int64_t PeerLink::silent_ms() const {
+Milliseconds PeerLink::silence() const {
   asio::error_code closed;  // Then nothing is unread.
-  if (wire_->socket.available(closed) > 0) return 0;
-  return std::chrono::ceil<std::chrono::milliseconds>(Clock::now() - wire_->read_at).count();
+  if (wire_->socket.available(closed) > 0) return 0ms;
+  return std::chrono::ceil<Milliseconds>(Clock::now() - wire_->read_at);
 }
 
 }  // namespace tandemq

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "config/replication_config.hpp"
 #include "replication/channel.hpp"
 
@@ -34,9 +35,9 @@ class PeerLink {
     std::function<void(const std::string& why, bool refused)> closed;
   };
 
-  // `socket` is connected. The handshake must be over within `timeout_ms`.
+  // `socket` is connected. The handshake must be over within `timeout`.
   PeerLink(asio::ip::tcp::socket socket, std::shared_ptr<asio::ssl::context> tls,
-           Channel::Side side, const Channel::Identity& us, std::uint32_t timeout_ms);
+           Channel::Side side, const Channel::Identity& us, Milliseconds timeout);
   ~PeerLink();  // As close().
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
@@ -56,7 +57,7 @@ class PeerLink {
   [[nodiscard]] std::uint64_t sent_bytes() const;    // Since the start.
   [[nodiscard]] std::uint64_t received_bytes() const;
   // The time since the last bytes were processed, a whole frame or not; 0 while any are unread.
-  [[nodiscard]] std::int64_t silent_ms() const;
+  [[nodiscard]] Milliseconds silence() const;
 
  private:
   struct Wire;  // Lives until its last bytes are sent.
@@ -85,9 +86,9 @@ class PeerDialler {
   ~PeerDialler();
   PeerDialler(const PeerDialler&) = delete;
   PeerDialler& operator=(const PeerDialler&) = delete;
-  // Resolves "host:port" and connects to the first address that answers within `timeout_ms`. `done`
+  // Resolves "host:port" and connects to the first address that answers within `timeout`. `done`
   // is called once, not after cancel().
-  void dial(const std::string& address, std::uint32_t timeout_ms,
+  void dial(const std::string& address, Milliseconds timeout,
             std::function<void(Result<asio::ip::tcp::socket>)> done);
   void cancel();
   // Of the last dial that failed: each address refused it, so no process listens there.

@@ -23,7 +23,7 @@ struct PeerDialler::Call : std::enable_shared_from_this<Call> {
   explicit Call(asio::io_context& context)
       : io(context), resolver(context), socket(context), timer(context) {}
 
-  void dial(const std::string& to, std::uint32_t timeout_ms, Done then);
+  void dial(const std::string& to, Milliseconds timeout, Done then);
   void cancel();
 
   void resolve(const HostPort& parsed);
@@ -46,10 +46,10 @@ struct PeerDialler::Call : std::enable_shared_from_this<Call> {
   Done done;
 };
 
-void PeerDialler::Call::dial(const std::string& to, std::uint32_t timeout_ms, Done then) {
+void PeerDialler::Call::dial(const std::string& to, Milliseconds timeout, Done then) {
   cancel();
   address = to;
-  deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
+  deadline = std::chrono::steady_clock::now() + timeout;
   endpoints.clear();
   failures.clear();
   refused = false;
@@ -155,9 +155,9 @@ PeerDialler::~PeerDialler() {
   call_->cancel();
 }
 
-void PeerDialler::dial(const std::string& address, std::uint32_t timeout_ms,
+void PeerDialler::dial(const std::string& address, Milliseconds timeout,
                        std::function<void(Result<tcp::socket>)> done) {
-  call_->dial(address, timeout_ms, std::move(done));
+  call_->dial(address, timeout, std::move(done));
 }
 
 void PeerDialler::cancel() {

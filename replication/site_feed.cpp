@@ -12,9 +12,9 @@ namespace {
 constexpr std::uint64_t kSitePieceBytes = 64U << 10U;
 constexpr std::uint64_t kSiteWindowBytes = 4U << 20U;  // Sent and not received.
 constexpr std::size_t kSitePieces = 64;                // Of a snapshot, sent and not taken.
-constexpr std::int64_t kSitePingEvery_ms = 200;
-constexpr std::int64_t kSiteSilent_ms = 10'000;
-constexpr std::int64_t kSiteKept_ms = 600'000;  // After the link was lost: log and snapshot.
+constexpr Milliseconds kSitePingEvery = 200ms;
+constexpr Milliseconds kSiteSilent = 10s;
+constexpr Milliseconds kSiteKept = 10min;  // After the link was lost: log and snapshot.
 
 }  // namespace
 
@@ -147,15 +147,15 @@ void SiteFeed::send(const HandOver& message) {
 void SiteFeed::advance(Lsn committed, Instant now) {
   // What the disk has not taken yet cannot be read back.
   committed_ = std::max(committed_, std::min(committed, store_.last_lsn()));
-  if (status_.connected && ms_between(status_.heard_at, now) >= kSiteSilent_ms)
-    return hang_up("it has not answered for " + std::to_string(kSiteSilent_ms / 1'000) + " s");
+  if (status_.connected && now - status_.heard_at >= kSiteSilent)
+    return hang_up("it has not answered for " + std::to_string(kSiteSilent / 1s) + " s");
   if (is_forgotten(now)) {
     holds_log_ = false;
     drop_snapshot();
   }
   if (phase_ == Phase::absent) return;
   phase_ == Phase::snapshot ? send_snapshot(now) : send_records();
-  if (ms_between(pinged_at_, now) < kSitePingEvery_ms) return;
+  if (now - pinged_at_ < kSitePingEvery) return;
   pinged_at_ = now;
   frames_.emplace_back(Ping{committed_, status_.in_sync, ++pings_});
 }
@@ -209,9 +209,8 @@ void SiteFeed::send_snapshot(Instant now) {
       std::uint64_t bytes = 0;
       for (const auto& row : rows->rows) bytes += row.first.size() + row.second.size();
       if (lead_.image_bytes_per_s > 0)
-        snapshot_next_at_ =
-            std::max(snapshot_next_at_, now)
-                .plus_ms(static_cast<std::int64_t>(bytes * 1'000 / lead_.image_bytes_per_s));
+        snapshot_next_at_ = std::max(snapshot_next_at_, now) +
+                            Milliseconds(bytes * 1'000 / lead_.image_bytes_per_s);
       snapshot_rows_ += rows->rows.size();
       pieces_.push_back(snapshot_rows_);
       frames_.emplace_back(std::move(*rows));
@@ -240,14 +239,14 @@ SiteFeed::Lag SiteFeed::lag(Instant now) const {
   const Lsn count = std::max<Lsn>(store_.last_lsn() + 1 - first, 1);
   lag.bytes = store_.log_bytes() / count * lag.records;
   static_cast<void>(store_.read(std::max(first, status_.received + 1), [&](Lsn, ByteView bytes) {
-    if (const auto record = open_record(bytes)) lag.ms = ms_between(record->at, now);
+    if (const auto record = open_record(bytes)) lag.age = now - record->at;
     return false;
   }));
   return lag;
 }
 
 bool SiteFeed::is_forgotten(Instant now) const {
-  return !status_.connected && ms_between(absent_since_, now) >= kSiteKept_ms;
+  return !status_.connected && now - absent_since_ >= kSiteKept;
 }
 
 std::vector<HandoverNews> SiteFeed::take_news() {

@@ -8,6 +8,7 @@
 // Store; one thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "replication/feed_source.hpp"
 #include "replication/protocol.hpp"
 #include "replication/site_handover.hpp"
@@ -43,7 +44,7 @@ class SiteFeed {
   struct Lag {  // What is committed and not there.
     std::uint64_t records = 0;
     std::uint64_t bytes = 0;  // About.
-    std::int64_t ms = 0;      // The age of the oldest of them.
+    Milliseconds age{};       // The age of the oldest of them.
   };
 
   SiteFeed(const Store& store, Lead lead);

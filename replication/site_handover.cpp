@@ -23,7 +23,7 @@ void SiteHandover::on_request(const std::string& node, Instant now) {
     return output_.messages.push_back({node, {HandOver::Say::refused, {}, refusal}});
   successor_ = node;
   news_ = {};
-  deadline_ = now.plus_ms(kDrainTimeout_ms);
+  deadline_ = now + kDrainTimeout;
   switchover_.begin(now);
   output_.warnings.push_back(node + " asks to lead at the other site; clients wait");
 }
@@ -54,14 +54,14 @@ void SiteHandover::poll(const View& view) {
   if (view.settled && news_.received == view.end.lsn) return offer(view);
   if (is_late)
     give_up(successor_ + " has not received the whole log within " +
-            std::to_string(kDrainTimeout_ms) + " ms");
+            std::to_string(kDrainTimeout.count()) + " ms");
 }
 
 void SiteHandover::offer(const View& view) {
   if (const auto recorded = record_role(NodeState::Role::standby); !recorded)
     return give_up(recorded.error().text);
   switchover_.offer();
-  deadline_ = view.now.plus_ms(kOfferTimeout_ms);
+  deadline_ = view.now + kOfferTimeout;
   output_.messages.push_back({successor_, {HandOver::Say::offered, view.end, {}}});
 }
 

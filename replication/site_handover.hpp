@@ -5,6 +5,7 @@
 // Reads no clock. Pure; owned by OtherSites, core thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "replication/node_file.hpp"
 #include "replication/protocol.hpp"
 #include "replication/switchover.hpp"
@@ -25,8 +26,8 @@ struct HandoverNews {
 
 class SiteHandover {
  public:
-  static constexpr std::int64_t kDrainTimeout_ms = 3'000;
-  static constexpr std::int64_t kOfferTimeout_ms = 10'000;
+  static constexpr Milliseconds kDrainTimeout = 3s;
+  static constexpr Milliseconds kOfferTimeout = 10s;
 
   struct View {
     Instant now;

@@ -8,11 +8,11 @@ namespace {
 
 constexpr std::uint64_t kSnapshotPieceBytes = 256U << 10U;
 constexpr std::size_t kSnapshotPiecesMax = 16;  // Sent, and not acknowledged.
-constexpr std::int64_t kSnapshotHeldMs = 60'000;
-constexpr std::int64_t kLogHeldMs = 600'000;
+constexpr Milliseconds kSnapshotHeld = 60s;
+constexpr Milliseconds kLogHeld = 10min;
 
-std::int64_t milliseconds_for(std::uint64_t bytes, std::uint64_t bytes_per_s) {
-  return bytes_per_s == 0 ? 0 : static_cast<std::int64_t>(bytes * 1'000 / bytes_per_s);
+Milliseconds time_for(std::uint64_t bytes, std::uint64_t bytes_per_s) {
+  return bytes_per_s == 0 ? 0ms : Milliseconds(bytes * 1'000 / bytes_per_s);
 }
 
 }  // namespace
@@ -52,7 +52,7 @@ void SnapshotSender::sent(const SnapshotRows& rows, Instant now) {
   sent_.rows += rows.rows.size();
   sent_.bytes += bytes;
   pieces_.push_back(sent_.rows);
-  next_rows_at_ = std::max(next_rows_at_, now).plus_ms(milliseconds_for(bytes, bytes_per_s_));
+  next_rows_at_ = std::max(next_rows_at_, now) + time_for(bytes, bytes_per_s_);
 }
 
 void SnapshotSender::acknowledge(const SnapshotTaken& taken) {
@@ -65,17 +65,17 @@ bool SnapshotSender::release() {
 }
 
 bool SnapshotSender::expire(Instant now) {
-  const std::int64_t away_ms = ms_between(disconnected_at_, now);
-  const bool drops = is_open_ && away_ms >= kSnapshotHeldMs;
+  const Milliseconds away = now - disconnected_at_;
+  const bool drops = is_open_ && away >= kSnapshotHeld;
   if (drops) is_open_ = false;
-  if (away_ms >= kLogHeldMs) sent_all_ = false;
+  if (away >= kLogHeld) sent_all_ = false;
   if (!keeps_log()) log_allowance_ = 0;
   return drops;
 }
 
 Instant SnapshotSender::expires_at() const {
   if (!keeps_log()) return Instant::never();
-  return disconnected_at_.plus_ms(is_open_ ? kSnapshotHeldMs : kLogHeldMs);
+  return disconnected_at_ + (is_open_ ? kSnapshotHeld : kLogHeld);
 }
 
 }  // namespace tandemq

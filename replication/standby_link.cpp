@@ -5,7 +5,7 @@
 namespace tandemq {
 
 StandbyLink::StandbyLink(const ReplicationConfig& config)
-    : ping_every_ms_(std::min(config.heartbeat_ms, config.timeout_ms / 4)) {}
+    : ping_interval_(std::min(config.heartbeat_interval, config.timeout / 4)) {}
 
 void StandbyLink::begin(const Hello& hello, Instant now) {
   hello_ = hello;

@@ -4,6 +4,7 @@
 // Pure; owned by Feed, core thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "config/replication_config.hpp"
 #include "replication/protocol.hpp"
 
@@ -23,7 +24,7 @@ class StandbyLink {
   [[nodiscard]] bool has_sent(std::uint64_t number) const { return number <= pings_; }
   void answered(std::uint64_t number);  // With all Pings before it.
 
-  [[nodiscard]] Instant next_ping_at() const { return pinged_at_.plus_ms(ping_every_ms_); }
+  [[nodiscard]] Instant next_ping_at() const { return pinged_at_ + ping_interval_; }
   // These are of the last connection if there is none.
   [[nodiscard]] const Hello& hello() const { return hello_; }
   [[nodiscard]] Instant last_frame_at() const { return last_frame_at_; }
@@ -35,7 +36,7 @@ class StandbyLink {
     Instant at;
   };
 
-  const std::int64_t ping_every_ms_;
+  const Milliseconds ping_interval_;
   Hello hello_;
   Instant last_frame_at_;
   Instant pinged_at_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <cstring>
 #include <utility>
 
@@ -35,7 +34,7 @@ GatewayProbe::GatewayProbe(asio::io_context& io, Config config, Callbacks callba
     : io_(io),
       config_(std::move(config)),
       callbacks_(std::move(callbacks)),
-      record_(config_.gap_ms),
+      record_(config_.gap),
       timer_(io) {}
 
 Result<void> GatewayProbe::start() {
@@ -83,7 +82,7 @@ void GatewayProbe::stop() {
 // ---------------------------------------------------------------- ask
 
 void GatewayProbe::ask_later() {
-  timer_.expires_after(std::chrono::milliseconds(config_.every_ms));
+  timer_.expires_after(config_.interval);
   timer_.async_wait([this](const asio::error_code& error) {
     if (error || stopped_) return;
     tell();
@@ -107,12 +106,12 @@ void GatewayProbe::ask() {
 
 bool GatewayProbe::answers() const {
   return !record_.since().is_never() &&
-         ms_between(record_.answered_at(), callbacks_.now()) <= config_.gap_ms + config_.every_ms;
+         callbacks_.now() - record_.answered_at() <= config_.gap + config_.interval;
 }
 
 void GatewayProbe::tell() {
   // At the start the first answer is on its way.
-  if (number_ * config_.every_ms <= config_.gap_ms || answers() == told_answers_) return;
+  if (number_ * config_.interval <= config_.gap || answers() == told_answers_) return;
   told_answers_ = !told_answers_;
   callbacks_.warn(told_answers_
                       ? "a gateway answers again (failover.gateway)"

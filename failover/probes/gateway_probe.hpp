@@ -29,9 +29,9 @@ class GatewayProbe {
  public:
   struct Config {
     std::vector<std::string> gateways;
-    std::uint32_t every_ms = 0;
-    std::uint32_t gap_ms = 0;  // See GatewayRecord.
-    std::uint64_t nonce = 0;   // Random.
+    Milliseconds interval{};
+    Milliseconds gap{};       // See GatewayRecord.
+    std::uint64_t nonce = 0;  // Random.
   };
 
   struct Callbacks {

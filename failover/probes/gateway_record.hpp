@@ -7,14 +7,12 @@
 
 #include "base/time.hpp"
 
-#include <cstdint>
-
 namespace tandemq {
 
 class GatewayRecord {
  public:
   // Between two requests that were answered there may be so much.
-  explicit GatewayRecord(std::uint32_t gap_ms) : gap_ms_(gap_ms) {}
+  explicit GatewayRecord(Milliseconds gap) : gap_(gap) {}
 
   void answered(Instant sent_at);
 
@@ -22,7 +20,7 @@ class GatewayRecord {
   [[nodiscard]] Instant since() const { return since_; }              // Without a gap.
 
  private:
-  const std::uint32_t gap_ms_;
+  const Milliseconds gap_;
   Instant answered_at_;
   Instant since_ = Instant::never();
 };

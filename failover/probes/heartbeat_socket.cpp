@@ -2,7 +2,6 @@
 
 #include "config/host_port.hpp"
 
-#include <chrono>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -13,7 +12,7 @@ using asio::ip::udp;
 
 namespace {
 
-constexpr std::int64_t kWarnEvery_ms = 60'000;
+constexpr Milliseconds kWarnEvery = 60s;
 
 }  // namespace
 
@@ -63,7 +62,7 @@ void HeartbeatSocket::tell() {
 }
 
 void HeartbeatSocket::send_later() {
-  timer_.expires_after(std::chrono::milliseconds(config_.interval_ms));
+  timer_.expires_after(config_.interval);
   timer_.async_wait([this](const asio::error_code& error) {
     if (error || stopped_) return;
     send();
@@ -126,7 +125,7 @@ void HeartbeatSocket::take(ByteView bytes) {
 
 void HeartbeatSocket::warn(const std::string& sentence) {
   const Instant now = callbacks_.now();
-  if (sentence == warned_ && ms_between(warned_at_, now) < kWarnEvery_ms) return;
+  if (sentence == warned_ && now - warned_at_ < kWarnEvery) return;
   warned_ = sentence;
   warned_at_ = now;
   callbacks_.warn(sentence);

@@ -26,7 +26,7 @@ class HeartbeatSocket {
   struct Config {
     std::string listen;  // HOST:PORT
     std::string peer;
-    std::uint32_t interval_ms = 0;
+    Milliseconds interval{};
   };
   struct Callbacks {
     std::function<Instant()> now;

@@ -5,6 +5,7 @@
 // not pass the lead back and forth. Pure.
 #pragma once
 
+#include "base/time.hpp"
 #include "failover/machine.hpp"
 
 #include <cstdint>
@@ -22,15 +23,15 @@ enum class Reach : std::uint8_t {
 
 // Keepalived gives the address up at once when the carrier is lost. A plug that is only touched is
 // back sooner than clients after a switchover.
-inline constexpr std::int64_t kCarrierGone_ms = 200;
+inline constexpr Milliseconds kCarrierGone = 200ms;
 // keepalived is without the address for 1.2 s when it is restarted, and for 0.2 s when one of its
 // processes has died; a switchover takes 0.2 s.
-inline constexpr std::int64_t kAddressGone_ms = 400;
+inline constexpr Milliseconds kAddressGone = 400ms;
 // After a restart a switch may forward to one node sooner than to the other. The lead should not
 // move for that, so a standby counts a gateway only after it has answered for this long without a
 // gap. A needless move costs clients 0.2 s, waiting for a gateway that has just come back all of
 // it.
-inline constexpr std::int64_t kSteady_ms = 1'000;
+inline constexpr Milliseconds kSteady = 1s;
 
 Reach reach_of(const Facts& facts, const Settings& settings, Instant now);
 // Of a primary: less than there could be.

@@ -196,8 +196,7 @@ void leave_address(const VipConfig& config) {
   if (!says_yes(config.role_file)) return;
   auto vip = Vip::open(config);
   if (!vip) return;
-  const auto until =
-      std::chrono::steady_clock::now() + std::chrono::milliseconds(failover::VipBid::kYield_ms);
+  const auto until = std::chrono::steady_clock::now() + failover::VipBid::kYieldTime;
   const auto is_gone = [&vip] {
     const auto sight = vip->look();
     return sight && !sight->any;

@@ -63,7 +63,7 @@ class Vip {
 };
 
 // At the end of the process: waits until the other node has taken the address, at most for
-// VipBid::kYield_ms, and then writes 0. Does nothing if the role file says 0 already.
+// VipBid::kYieldTime, and then writes 0. Does nothing if the role file says 0 already.
 void leave_address(const VipConfig& config);
 
 }  // namespace tandemq

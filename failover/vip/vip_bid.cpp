@@ -24,7 +24,7 @@ void VipBid::stop(bool heir) {
 
 // One that is about to lead keeps the address.
 void VipBid::look(std::optional<bool> here, Instant now) {
-  if (!claims_ && (here == false || ms_between(began_at_, now) >= kYield_ms)) yields_ = false;
+  if (!claims_ && (here == false || now - began_at_ >= kYieldTime)) yields_ = false;
 }
 
 }  // namespace tandemq::failover

@@ -9,7 +9,6 @@
 #include "base/time.hpp"
 #include "failover/rules.hpp"
 
-#include <cstdint>
 #include <optional>
 
 namespace tandemq::failover {
@@ -17,7 +16,7 @@ namespace tandemq::failover {
 class VipBid {
  public:
   // keepalived of the other node takes the address within 0.2 s after its promotion.
-  static constexpr std::int64_t kYield_ms = 1'000;
+  static constexpr Milliseconds kYieldTime = 1s;
   // Added to the priority of 200 that both nodes have in keepalived; at 254 its scale ends.
   static constexpr int kClaim = 50;
 

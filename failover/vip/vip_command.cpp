@@ -12,11 +12,11 @@ constexpr std::chrono::milliseconds kTakePauseMax{8'000};
 }  // namespace
 
 VipCommand::VipCommand(asio::io_context& io, std::vector<std::string> words,
-                       std::vector<std::string> addresses, Ended ended, std::uint32_t timeout_ms)
+                       std::vector<std::string> addresses, Ended ended, Milliseconds timeout)
     : words_(std::move(words)),
       addresses_(std::move(addresses)),
       ended_(std::move(ended)),
-      timeout_ms_(timeout_ms),
+      timeout_(timeout),
       io_(io),
       command_(io) {}
 
@@ -40,7 +40,7 @@ void VipCommand::start(Deed deed) {
   std::vector<std::string> words = words_;
   words.emplace_back(name_of(deed));
   words.insert(words.end(), addresses_.begin(), addresses_.end());
-  command_.run(words, timeout_ms_, [this, deed](const CommandEnd& end) {
+  command_.run(words, timeout_, [this, deed](const CommandEnd& end) {
     const Ended ended = ended_;  // It may let go of us.
     if (const auto next = std::exchange(next_, std::nullopt)) {
       start(*next);

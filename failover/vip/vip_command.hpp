@@ -6,6 +6,7 @@
 // Owned by VirtualIp; one io_context, one thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "failover/outside_command.hpp"
 
 #include <chrono>
@@ -26,12 +27,11 @@ class VipCommand {
   enum class Deed : std::uint8_t { take, release };
   using Ended = std::function<void(Deed, const CommandEnd&)>;
   // A cloud's interface answers within seconds, or not at all.
-  static constexpr std::uint32_t kTimeout_ms = 10'000;
+  static constexpr Milliseconds kTimeout = 10s;
 
   // `words` are those of parse_command(vip.command).
   VipCommand(asio::io_context& io, std::vector<std::string> words,
-             std::vector<std::string> addresses, Ended ended,
-             std::uint32_t timeout_ms = kTimeout_ms);
+             std::vector<std::string> addresses, Ended ended, Milliseconds timeout = kTimeout);
 
   void run(Deed deed);
   // Something runs or waits.
@@ -44,7 +44,7 @@ class VipCommand {
   std::vector<std::string> words_;
   std::vector<std::string> addresses_;
   Ended ended_;
-  std::uint32_t timeout_ms_;
+  Milliseconds timeout_;
   std::optional<Deed> next_;
   asio::io_context& io_;
   std::chrono::milliseconds pause_{0};

@@ -8,8 +8,8 @@
 namespace tandemq::failover {
 namespace {
 
-constexpr std::int64_t kAddressEvery_ms = 100;
-constexpr std::int64_t kAddressComes_ms = 5'000;  // To a node that serves; it takes 0.2 s.
+constexpr Milliseconds kAddressPollInterval = 100ms;
+constexpr Milliseconds kAddressComes = 5s;  // To a node that serves; it takes 0.2 s.
 constexpr std::uint32_t kUnexpectedLooks = 20;
 constexpr std::uint32_t kMissingLooks = 50;  // keepalived takes it within 0.2 s.
 
@@ -78,14 +78,14 @@ bool VirtualIp::has_or_gets_address(const std::optional<Vip::Sight>& sight, Inst
   never_came_ = false;
   if (!sight || (!came_ && config_.role_file.empty())) return true;
   if (came_) return sight->all;
-  never_came_ = ms_between(serves_since_, now) >= kAddressComes_ms;
+  never_came_ = now - serves_since_ >= kAddressComes;
   return sight->keepalived && !never_came_;
 }
 
 // A keepalived that was killed leaves it where it was.
 void VirtualIp::watch() {
   const Instant now = callbacks_.now();
-  if (!files_ || (!bid_.yields() && ms_between(looked_at_, now) < kAddressEvery_ms)) return;
+  if (!files_ || (!bid_.yields() && now - looked_at_ < kAddressPollInterval)) return;
   looked_at_ = now;
   const auto sight = files_->look();
   here_.reset();

@@ -72,7 +72,7 @@ class Lane : public std::enable_shared_from_this<Lane> {
 };
 
 void Lane::add(Job job) {
-  job.deadline = Clock::now() + std::chrono::milliseconds(config_.timeout_ms);
+  job.deadline = Clock::now() + config_.timeout;
   if (jobs_.size() >= kWaitingMax) {
     asio::post(io_, [self = weak_from_this(), callback = std::move(job.callback)] {
       if (!self.expired()) callback(WitnessUnknown{"too many requests wait for etcd"});
@@ -97,7 +97,7 @@ void Lane::begin() {
 }
 
 std::string Lane::overdue() const {
-  return "no answer from etcd within " + std::to_string(config_.timeout_ms) + " ms";
+  return "no answer from etcd within " + std::to_string(config_.timeout.count()) + " ms";
 }
 
 void Lane::try_endpoint() {
@@ -114,7 +114,7 @@ void Lane::try_endpoint() {
 void Lane::post(const HttpRequest& request, const std::string& token,
                 void (Lane::*then)(const Answer&)) {
   const Job& job = jobs_.front();
-  const auto own = Clock::now() + std::chrono::milliseconds(config_.endpoint_timeout_ms);
+  const auto own = Clock::now() + config_.endpoint_timeout;
   const bool is_last = job.tried + 1 == endpoints_.size();
   endpoints_[current_].post(request, token, is_last ? job.deadline : std::min(own, job.deadline),
                             [this, then](const Answer& answer) { (this->*then)(answer); });
@@ -245,11 +245,11 @@ Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
 }
 
 Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config& config,
-                                              std::uint32_t timeout_ms) {
+                                              Milliseconds timeout) {
   const WitnessConfig& witness = config.witness;
   if (witness.etcd.empty()) return std::unique_ptr<Witness>();
   EtcdWitnessConfig etcd;
-  etcd.timeout_ms = timeout_ms;
+  etcd.timeout = timeout;
   etcd.urls = witness.etcd;
   etcd.cluster = config.cluster_id;
   etcd.user = witness.user;

@@ -8,9 +8,9 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "failover/witness/witness.hpp"
 
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -29,16 +29,15 @@ struct EtcdWitnessConfig {
   std::string ca;        // PEM; empty: the authorities that this machine trusts.
   std::string cert;      // PEM, both or none.
   std::string key;
-  std::uint32_t timeout_ms = 800;           // Of a request, all in all.
-  std::uint32_t endpoint_timeout_ms = 250;  // Of one endpoint, while there is another to try.
+  Milliseconds timeout = 800ms;           // Of a request, all in all.
+  Milliseconds endpoint_timeout = 250ms;  // Of one endpoint, while there is another to try.
 };
 
 // The error names what is wrong with the configuration; etcd itself is not asked yet.
 Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
                                                    const EtcdWitnessConfig& config);
 // The same from the settings witness.*. Null: they name none.
-Result<std::unique_ptr<Witness>> make_witness(
-    asio::io_context& io, const Config& config,
-    std::uint32_t timeout_ms = EtcdWitnessConfig().timeout_ms);
+Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config& config,
+                                              Milliseconds timeout = EtcdWitnessConfig().timeout);
 
 }  // namespace tandemq

@@ -6,11 +6,11 @@
 namespace tandemq::failover {
 namespace {
 
-constexpr std::int64_t kRenew_ms = 250;
-constexpr std::int64_t kWatch_ms = 1'000;
-constexpr std::int64_t kWatchUrgently_ms = 100;
-constexpr std::int64_t kAgain_ms = 100;
-constexpr std::int64_t kProve_ms = 10'000;
+constexpr Milliseconds kRenewInterval = 250ms;
+constexpr Milliseconds kWatchInterval = 1s;
+constexpr Milliseconds kUrgentWatchInterval = 100ms;
+constexpr Milliseconds kAgain = 100ms;
+constexpr Milliseconds kProveInterval = 10s;
 constexpr std::uint64_t kNoRevision = UINT64_MAX;
 
 const std::string kNoRecord =
@@ -136,15 +136,17 @@ Result<WitnessRecord> WitnessProtocol::wanted() const {
 std::optional<WitnessProtocol::Request> WitnessProtocol::due(Instant now) {
   if (asked_.waits || now < again_at_) return std::nullopt;
   if (!knows_ || looks_) return read(now);
-  if (is_foreign()) return ms_between(asked_.sent_at, now) < kWatch_ms ? std::nullopt : read(now);
+  if (is_foreign()) return now - asked_.sent_at < kWatchInterval ? std::nullopt : read(now);
   if (verdict_ == Verdict::pending) return swap(now);
   if (want_ == Want::claim || want_ == Want::release) return std::nullopt;
   const bool watches = want_ == Want::watch;
-  const std::int64_t every_ms = !watches ? kRenew_ms : urgent_ ? kWatchUrgently_ms : kWatch_ms;
-  if (ms_between(asked_.sent_at, now) < every_ms) return std::nullopt;
+  const Milliseconds interval = !watches  ? kRenewInterval
+                                : urgent_ ? kUrgentWatchInterval
+                                          : kWatchInterval;
+  if (now - asked_.sent_at < interval) return std::nullopt;
   const bool has_news = urgent_ || !held_.settled || entry_.record != held_;
   if (!watches && has_news && (urgent_ || !full_)) return swap(now);
-  if (ms_between(proven_at_, now) < kProve_ms || !entry_.record) return read(now);
+  if (now - proven_at_ < kProveInterval || !entry_.record) return read(now);
   // A swap that no revision allows: it reads, and is refused by a witness that takes no writes.
   read(now);
   asked_.writes = true;
@@ -223,7 +225,7 @@ void WitnessProtocol::take(const WitnessOutcome& outcome, Instant now) {
     trouble_ = unknown->why;
     damaged_revision_ = unknown->damaged_revision;
     if (damaged_revision_ != 0) knows_ = true;  // That there is none.
-    again_at_ = now.plus_ms(kAgain_ms);
+    again_at_ = now + kAgain;
     const bool offered = want_ == Want::claim && claim_.offered && wished_at_.ms == 0;
     if (offered && verdict_ == Verdict::pending) refuse("it does not answer: " + unknown->why);
     return;

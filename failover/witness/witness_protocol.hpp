@@ -18,9 +18,9 @@
 namespace tandemq::failover {
 
 // A primary may serve for this long after it has sent its last renewal.
-inline constexpr std::int64_t kRenewalHolds_ms = 800;
+inline constexpr Milliseconds kRenewalHolds = 800ms;
 // A standby must see the record unchanged for this long before it claims: longer than that.
-inline constexpr std::int64_t kUnmoved_ms = 900;
+inline constexpr Milliseconds kUnmoved = 900ms;
 
 inline constexpr const char* kForeignRecord =
     "The witness has the record of another pair, or of an earlier one, with the same cluster.id. "

@@ -5,7 +5,7 @@
 namespace tandemq::failover {
 namespace {
 
-constexpr std::int64_t kAnswers_ms = 1'500;
+constexpr Milliseconds kAnswers = 1'500ms;
 
 bool lists(const WitnessRecord& record, const std::string& node) {
   return std::any_of(record.insync.begin(), record.insync.end(),
@@ -38,7 +38,7 @@ Witnessed witnessed(const WitnessProtocol& protocol, const Standing& standing,
                     std::uint64_t term_number, Instant now) {
   Witnessed seen;
   seen.answers = protocol.answered_at().ms > 0 && protocol.trouble().empty() &&
-                 ms_between(protocol.answered_at(), now) < kAnswers_ms;
+                 now - protocol.answered_at() < kAnswers;
   seen.renewed_at = protocol.renewed_at();
   seen.superseded = protocol.superseded();
   seen.full = protocol.full();

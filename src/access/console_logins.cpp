@@ -7,8 +7,9 @@ namespace tandemq {
 
 std::string ConsoleLogins::make_code(const Asked& asked, std::uint64_t number, Instant wall) {
   std::erase_if(issued_, [&](const auto& one) { return one.second <= wall.ms; });
-  issued_.emplace(number, wall.ms + kCodeMs);
-  return sign({ConsolePass::Kind::code, asked.role, wall.ms, wall.ms + kCodeMs, asked.session_ms,
+  const Instant ends_at = wall + kCodeLifetime;
+  issued_.emplace(number, ends_at.ms);
+  return sign({ConsolePass::Kind::code, asked.role, wall.ms, ends_at.ms, asked.session_length,
                number, asked.user},
               keys_.front());
 }
@@ -45,7 +46,7 @@ ConsoleLogins::Answer<ConsoleLogins::Session> ConsoleLogins::log_in(std::string_
   use(pass->number, pass->ends_at_ms);
   pass->kind = ConsolePass::Kind::token;
   pass->made_at_ms = wall.ms;
-  pass->ends_at_ms = wall.ms + std::exchange(pass->session_ms, 0);
+  pass->ends_at_ms = (wall + std::exchange(pass->session_length, 0ms)).ms;
   std::string token = sign(*pass, keys_.front());
   return Session{std::move(token), std::move(*pass)};
 }

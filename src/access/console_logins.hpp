@@ -22,8 +22,8 @@ namespace tandemq {
 
 class ConsoleLogins {
  public:
-  static constexpr std::int64_t kCodeMs = 5 * 60'000;
-  static constexpr std::int64_t kSessionMs = 12 * 3'600'000;
+  static constexpr Milliseconds kCodeLifetime = 5min;
+  static constexpr Milliseconds kSessionLength = 12h;
 
   enum class Refusal : std::uint8_t {
     unknown,  // Not issued by a node of this pair.
@@ -41,7 +41,7 @@ class ConsoleLogins {
   struct Asked {
     ConsolePass::Role role{};
     std::string user;
-    std::int64_t session_ms = kSessionMs;
+    Milliseconds session_length = kSessionLength;
   };
   [[nodiscard]] std::string make_code(const Asked& asked, std::uint64_t number, Instant wall);
 

@@ -33,7 +33,7 @@ std::string sign(const ConsolePass& pass, std::string_view key) {
   writer.u8(static_cast<std::uint8_t>(pass.role));
   writer.varint(static_cast<std::uint64_t>(pass.made_at_ms));
   writer.varint(static_cast<std::uint64_t>(pass.ends_at_ms));
-  writer.varint(static_cast<std::uint64_t>(pass.session_ms));
+  writer.varint(static_cast<std::uint64_t>(pass.session_length.count()));
   writer.u64(pass.number);
   writer.varint_bytes(std::string_view(pass.user).substr(0, kConsoleUserSizeMax));
   return encode_base64url(bytes + mac_of(bytes, key));
@@ -54,7 +54,7 @@ std::optional<ConsolePass> read_console_pass(std::string_view text, std::string_
   const std::uint8_t role = reader.u8();
   pass.made_at_ms = static_cast<std::int64_t>(reader.varint());
   pass.ends_at_ms = static_cast<std::int64_t>(reader.varint());
-  pass.session_ms = static_cast<std::int64_t>(reader.varint());
+  pass.session_length = Milliseconds(reader.varint());
   pass.number = reader.u64();
   pass.user = reader.varint_bytes();
   if (!reader.done() || format != kPassFormat || kind > 1 || role > 1) return std::nullopt;

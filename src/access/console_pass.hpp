@@ -4,6 +4,8 @@
 // Pure: the caller supplies time, key and randomness. Plain values.
 #pragma once
 
+#include "base/time.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -19,9 +21,9 @@ struct ConsolePass {
   Role role{};
   std::int64_t made_at_ms = 0;  // Wall time, as the next one.
   std::int64_t ends_at_ms = 0;
-  std::int64_t session_ms = 0;  // Of a code: how long the session is going to last.
-  std::uint64_t number = 0;     // Random; detects the reuse of a code.
-  std::string user;             // The system user that ran `tandemqctl console`.
+  Milliseconds session_length{};  // Of a code: how long the session is going to last.
+  std::uint64_t number = 0;       // Random; detects the reuse of a code.
+  std::string user;               // The system user that ran `tandemqctl console`.
   bool operator==(const ConsolePass&) const = default;
 };
 

@@ -86,7 +86,7 @@ const CheckResult* HttpLoginCache::find(const std::string& key, Instant now) {
 
 void HttpLoginCache::put(const std::string& key, const CheckResult& result, Instant now) {
   if (result.unavailable) return;
-  const std::uint32_t keep_s = result.granted ? kGrantS : kDenialS;
+  const Seconds lifetime = result.granted ? kGrantLifetime : kDenialLifetime;
   if (const auto old = entries_.find(key); old != entries_.end()) {
     by_age_.erase(old->second.place);
     entries_.erase(old);
@@ -95,7 +95,7 @@ void HttpLoginCache::put(const std::string& key, const CheckResult& result, Inst
     by_age_.pop_front();
   }
   by_age_.push_back(key);
-  entries_.emplace(key, Entry{result, now.plus_s(keep_s), std::prev(by_age_.end())});
+  entries_.emplace(key, Entry{result, now + lifetime, std::prev(by_age_.end())});
 }
 
 }  // namespace tandemq

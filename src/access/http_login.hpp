@@ -9,9 +9,9 @@
 #pragma once
 
 #include "access/access.hpp"
+#include "base/time.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <list>
 #include <map>
 #include <string>
@@ -28,8 +28,8 @@ CheckResult no_http_login_answer(const std::string& why);
 class HttpLoginCache {
  public:
   static constexpr std::size_t kEntriesMax = 10'000;
-  static constexpr std::uint32_t kGrantS = 60;
-  static constexpr std::uint32_t kDenialS = 5;
+  static constexpr Seconds kGrantLifetime = 60s;
+  static constexpr Seconds kDenialLifetime = 5s;
 
   explicit HttpLoginCache(std::string key) : secret_(std::move(key)) {}  // The key is random.
 

@@ -68,8 +68,7 @@ std::optional<Instant> numeric_date(const StrictJson& value) {
   if (!value.is_number()) return std::nullopt;
   if (value.is_number_unsigned()) {
     const auto seconds = value.get<std::uint64_t>();
-    return Instant{0}.plus_s(
-        static_cast<std::int64_t>(std::min<std::uint64_t>(seconds, INT64_MAX)));
+    return Instant{0} + Seconds(std::min<std::uint64_t>(seconds, INT64_MAX));
   }
   const auto seconds = value.get<double>();
   if (seconds >= kSecondsMax) return Instant::never();
@@ -81,12 +80,12 @@ Result<Instant> check_times(const StrictJson& claims, const JwtPolicy& policy, I
   if (exp == claims.end()) return failure("the token has no exp, so it would never expire");
   const auto end = numeric_date(*exp);
   if (!end) return failure("the token's exp is not a number");
-  const Instant expires_at = end->plus_s(policy.leeway_s);
+  const Instant expires_at = *end + policy.leeway;
   if (now >= expires_at) return failure("the token has expired");
   if (const auto nbf = claims.find("nbf"); nbf != claims.end()) {
     const auto begin = numeric_date(*nbf);
     if (!begin) return failure("the token's nbf is not a number");
-    if (now.plus_s(policy.leeway_s) < *begin) return failure("the token is not valid yet");
+    if (now + policy.leeway < *begin) return failure("the token is not valid yet");
   }
   return expires_at;
 }

@@ -10,7 +10,6 @@
 #include "base/time.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,7 +20,7 @@ struct JwtPolicy {
   std::string issuer;              // Empty: any.
   std::string audience;            // Empty: only tokens that name no audience.
   std::string user_claim = "sub";  // The claim with the user name.
-  std::uint32_t leeway_s = 60;     // For clocks that differ.
+  Seconds leeway = 60s;            // For clocks that differ.
   std::string roles_claim{};       // The claim with a list of roles; empty: none.
 };
 

@@ -45,7 +45,7 @@ std::string network_of(std::string_view address) {
 
 std::optional<LoginBrake::Pass> LoginBrake::admit(const Guess& guess, const Rules& rules,
                                                   Instant now) {
-  Pass pass{guess.network, client_key(guess), now.plus_s(kCheckMaxS)};
+  Pass pass{guess.network, client_key(guess), now + kCheckMax};
   if (rules.failures_max == 0) return pass;
   forget_before(now);
   Entry* client = find(pass.client);
@@ -67,15 +67,15 @@ void LoginBrake::right(const Pass& pass) {
     --network->failures;
 }
 
-std::int64_t LoginBrake::wrong(const Pass& pass, const Rules& rules, Instant now) {
+Milliseconds LoginBrake::wrong(const Pass& pass, const Rules& rules, Instant now) {
   withdraw(pass);
-  if (rules.failures_max == 0) return 0;
+  if (rules.failures_max == 0) return 0ms;
   Entry& client = touch(pass.client, now);
   Entry& network = touch(pass.network, now);
   if (++client.failures == 1) ++network.failures;
-  const std::int64_t pause = std::max(pause_ms(client, rules), pause_ms(network, rules));
-  take_place(&client, rules, now.plus_ms(pause));
-  take_place(&network, rules, now.plus_ms(pause));
+  const Milliseconds pause = std::max(pause_of(client, rules), pause_of(network, rules));
+  take_place(&client, rules, now + pause);
+  take_place(&network, rules, now + pause);
   return pause;
 }
 
@@ -92,11 +92,11 @@ bool LoginBrake::has_failed(const Guess& guess) const {
   return entries_.contains(client_key(guess));
 }
 
-std::int64_t LoginBrake::pause_ms(const Entry& entry, const Rules& rules) {
+Milliseconds LoginBrake::pause_of(const Entry& entry, const Rules& rules) {
   constexpr std::uint32_t kDoublingsMax = 30;
-  if (entry.failures < rules.failures_max) return 0;
+  if (entry.failures < rules.failures_max) return 0ms;
   const std::uint32_t doublings = std::min(entry.failures - rules.failures_max, kDoublingsMax);
-  return std::min(kPauseMinMs << doublings, std::int64_t{rules.pause_max_s} * 1'000);
+  return std::min<Milliseconds>(kPauseMin * (1 << doublings), rules.pause_max);
 }
 
 bool LoginBrake::has_place(Entry& entry, const Rules& rules, Instant now) {
@@ -134,7 +134,7 @@ void LoginBrake::erase(Entries::iterator entry) {
 void LoginBrake::forget_before(Instant at) {
   while (!by_failure_.empty()) {
     const auto oldest = entries_.find(by_failure_.front());
-    if (at < oldest->second.failed_at.plus_s(kForgetS)) return;
+    if (at < oldest->second.failed_at + kForgetAfter) return;
     erase(oldest);
   }
 }

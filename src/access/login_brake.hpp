@@ -29,13 +29,13 @@ std::string network_of(std::string_view address);
 class LoginBrake {
  public:
   static constexpr std::size_t kEntriesMax = 20'000;  // Networks and clients, about 250 bytes each.
-  static constexpr std::int64_t kPauseMinMs = 1'000;  // The first pause.
-  static constexpr std::int64_t kForgetS = 3'600;     // Since the last failure.
-  static constexpr std::int64_t kCheckMaxS = 30;      // A guess without a result frees its place.
+  static constexpr Milliseconds kPauseMin = 1s;       // The first pause.
+  static constexpr Seconds kForgetAfter = 1h;         // Since the last failure.
+  static constexpr Seconds kCheckMax = 30s;           // A guess without a result frees its place.
 
   struct Rules {
     std::uint32_t failures_max = 5;  // 0: the brake is off.
-    std::uint32_t pause_max_s = 60;
+    Seconds pause_max = 60s;
   };
   struct Guess {
     std::string network;   // See network_of().
@@ -54,8 +54,8 @@ class LoginBrake {
   [[nodiscard]] std::optional<Pass> admit(const Guess& guess, const Rules& rules, Instant now);
   // A password that was not known to be right. It makes up for one wrong guess of the address.
   void right(const Pass& pass);
-  // How long the client has to wait for its answer, milliseconds.
-  std::int64_t wrong(const Pass& pass, const Rules& rules, Instant now);
+  // Records a wrong guess, and returns how long the client has to wait for its response.
+  Milliseconds wrong(const Pass& pass, const Rules& rules, Instant now);
   void withdraw(const Pass& pass);  // The check said nothing.
 
   [[nodiscard]] bool has_failed(const Guess& guess) const;  // Its client, not only its address.
@@ -69,7 +69,7 @@ class LoginBrake {
     std::list<std::string>::iterator order;
   };
   using Entries = std::map<std::string, Entry, std::less<>>;
-  static std::int64_t pause_ms(const Entry& entry, const Rules& rules);
+  static Milliseconds pause_of(const Entry& entry, const Rules& rules);
   static bool has_place(Entry& entry, const Rules& rules, Instant now);
   static void take_place(Entry* entry, const Rules& rules, Instant until);
   [[nodiscard]] Entry* find(std::string_view key);  // Null: it has not failed.

@@ -19,7 +19,8 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kTokenSizeMin = 16;  // Bytes.
-constexpr int kGlances = 10;  // A second: a load balancer has less patience than an operator.
+constexpr Milliseconds kMonitoringTimeout =
+    1s;  // A load balancer gives up sooner than an operator.
 
 }  // namespace
 
@@ -155,7 +156,7 @@ std::string AdminService::metrics(NodeStats stats, const std::string& directory)
   stats.resident_bytes = resident_bytes();
   stats.disk_free_bytes = free_disk_bytes(directory);
   const auto ask = [this] { return callbacks_.stats(); };
-  if (auto core = ask_core(parts_.io, ask, kGlances)) stats.core = std::move(*core);
+  if (auto core = ask_core(parts_.io, ask, kMonitoringTimeout)) stats.core = std::move(*core);
   // The reports need the core thread too, and would wait for it longer than Prometheus does.
   if (stats.core) stats.bridges = bridges().value_or(std::vector<BridgeReport>());
   if (audit_log_.active()) {
@@ -192,7 +193,7 @@ Result<std::vector<BridgeReport>> AdminService::bridges() {
 
 HealthReport AdminService::health() {
   const auto ask = [this] { return health_of(callbacks_.status(), callbacks_.stops()); };
-  const auto health = ask_core(parts_.io, ask, kGlances);
+  const auto health = ask_core(parts_.io, ask, kMonitoringTimeout);
   return health ? *health : health_of(tl::unexpected(health.error()), false);
 }
 

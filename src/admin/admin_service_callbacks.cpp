@@ -10,10 +10,9 @@
 namespace tandemq {
 namespace {
 
-constexpr int kFenceGlances = 350;     // It has 30 s.
-constexpr int kConfigGlances = 250;    // Large password files; tandemqctl has 30 s.
-constexpr int kHandoverGlances = 250;  // Longer than the timeouts of SiteHandover.
-constexpr std::int64_t kMsPerMinute = 60'000;
+constexpr Milliseconds kFenceReplyTimeout = 35s;  // The fence command may run for 30 s.
+constexpr Milliseconds kConfigTimeout = 25s;      // Large password files; tandemqctl has 30 s.
+constexpr Milliseconds kHandoverTimeout = 25s;    // Longer than the timeouts of SiteHandover.
 constexpr const char* kNoPeer = "This node has no peer: replication.peer is not set.";
 
 // The error if the core thread did not answer, otherwise its answer.
@@ -25,13 +24,14 @@ Result<Answer> flat(Result<Result<Answer>> answer) {
 
 // For commands that the core thread answers later, when they are done.
 template <class Answer = Json, class Question>
-Result<Answer> await_core(asio::io_context& io, Question question, int glances = 50) {
+Result<Answer> await_core(asio::io_context& io, Question question,
+                          Milliseconds timeout = kCoreTimeout) {
   const auto promise = std::make_shared<std::promise<Result<Answer>>>();
   std::future<Result<Answer>> answer = promise->get_future();
   asio::post(io, [promise, question = std::move(question)] {
     question([promise](Result<Answer> one) { promise->set_value(std::move(one)); });
   });
-  return await(io, std::move(answer), glances);
+  return await(io, std::move(answer), timeout);
 }
 
 }  // namespace
@@ -67,12 +67,12 @@ void AdminService::add_callbacks(CommandCallbacks& callbacks) {
         [promise, this] { promise->set_value(parts_.data.notes.problems.list()); });
     return await(parts_.runner.io(), std::move(answer));
   };
-  callbacks.samples = [this](std::int64_t minutes, std::size_t rows) {
+  callbacks.samples = [this](Minutes period, std::size_t rows) {
     using Answer = Result<std::vector<Samples::Sample>>;
     const auto promise = std::make_shared<std::promise<Answer>>();
     std::future<Answer> answer = promise->get_future();
-    const auto put = [promise, minutes, rows](const ClientNotes& notes, Instant now) {
-      promise->set_value(notes.samples.since(now.plus_ms(-minutes * kMsPerMinute), rows));
+    const auto put = [promise, period, rows](const ClientNotes& notes, Instant now) {
+      promise->set_value(notes.samples.since(now - period, rows));
     };
     parts_.runner.post([put](Primary& primary,
                              Instant now) { put(primary.broker().context().telemetry.notes, now); },
@@ -145,7 +145,7 @@ void AdminService::add_pair_callbacks(CommandCallbacks& callbacks) {
   callbacks.site_handover = [&io, pair] {
     return await_core(
         io, [pair](Answered answered) { pair->site_handover(std::move(answered)); },
-        kHandoverGlances);
+        kHandoverTimeout);
   };
   callbacks.try_bridges = [&io, pair] {
     const auto promise = std::make_shared<std::promise<Result<Json>>>();
@@ -157,7 +157,7 @@ void AdminService::add_pair_callbacks(CommandCallbacks& callbacks) {
   callbacks.fence = [&io, pair](bool force) {
     return await_core(
         io, [pair, force](Answered answered) { pair->fence(force, std::move(answered)); },
-        kFenceGlances);
+        kFenceReplyTimeout);
   };
 }
 
@@ -165,7 +165,7 @@ void AdminService::add_reload_callbacks(CommandCallbacks& callbacks) {
   asio::io_context& io = parts_.io;
   callbacks.reload = [this, &io](bool force) {
     return await_core<std::vector<std::string>>(
-        io, [this, force](auto done) { callbacks_.reload(force, done); }, kConfigGlances);
+        io, [this, force](auto done) { callbacks_.reload(force, done); }, kConfigTimeout);
   };
   callbacks.configure = [this, &io](const std::string& command, const Json& arguments) {
     // Shared, so that the core thread does not copy a large file.
@@ -175,7 +175,7 @@ void AdminService::add_reload_callbacks(CommandCallbacks& callbacks) {
         [this, command, request](auto done) {
           callbacks_.configure(command, std::move(*request), done);
         },
-        kConfigGlances);
+        kConfigTimeout);
   };
   callbacks.certificates = [this, &io] {
     return ask_core(io, [this] { return callbacks_.certificates(); });

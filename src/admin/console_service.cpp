@@ -18,7 +18,6 @@ namespace tandemq {
 namespace {
 
 constexpr const char* kConsoleFile = "/console";
-constexpr std::int64_t kDayMs = 86'400'000;
 constexpr std::chrono::seconds kNewsLifetime{25};  // The peer sends its news every ten seconds.
 
 ConsoleRefusal refusal_of(ConsoleLogins::Refusal refusal) {
@@ -111,15 +110,14 @@ Result<void> ConsoleService::write_file(std::int64_t ended_ms) const {
 }
 
 LoginBrake::Rules ConsoleService::brake_rules() const {
-  return {config_.auth.failures_max, config_.auth.failure_pause_max_s};
+  return {config_.auth.failures_max, config_.auth.failure_pause_max};
 }
 
 // Counts back from now, because the wall clock may have been set since the start.
 Instant ConsoleService::informed_since() const {
   const auto now = std::chrono::steady_clock::now();
   if (now >= news_fresh_until_ || !is_peer_connected_()) return Instant::never();
-  return clock_.wall().plus_ms(
-      std::chrono::duration_cast<std::chrono::milliseconds>(started_at_ - now).count());
+  return clock_.wall() - std::chrono::duration_cast<Milliseconds>(now - started_at_);
 }
 
 ConsoleCallbacks ConsoleService::callbacks() {
@@ -155,12 +153,12 @@ Result<Json> ConsoleService::execute(const Json& arguments) {
   asked.role = views ? ConsolePass::Role::viewer : ConsolePass::Role::operator_;
   asked.user = text_of(arguments, "user");
   if (const auto days = arguments.value("days", std::uint32_t{0}); days > 0)
-    asked.session_ms = days * kDayMs;
+    asked.session_length = Days(days);
   const std::string code = logins_->make_code(asked, entropy_.take_number(), wall);
   return Json{{"url", origin() + "/#" + code},
-              {"good_until", wall.ms + ConsoleLogins::kCodeMs},
+              {"good_until", (wall + ConsoleLogins::kCodeLifetime).ms},
               {"role", name(asked.role)},
-              {"session_ms", asked.session_ms}};
+              {"session_ms", asked.session_length.count()}};
 }
 
 Result<void> ConsoleService::end_sessions(Instant until) {
@@ -184,13 +182,14 @@ void ConsoleService::take(const DoctorFindings& theirs) {
 
 void ConsoleService::take(const ConsoleNews& news) {
   if (!logins_) return;
-  const std::int64_t now_ms = clock_.wall().ms;
+  const Instant now = clock_.wall();
   // News with samples comes without the list of used codes.
   if (news.samples.empty()) news_fresh_until_ = std::chrono::steady_clock::now() + kNewsLifetime;
-  for (const std::uint64_t code : news.used) logins_->use(code, now_ms + ConsoleLogins::kCodeMs);
+  for (const std::uint64_t code : news.used)
+    logins_->use(code, (now + ConsoleLogins::kCodeLifetime).ms);
   // A clock that is ahead must not end sessions of the future. What is not written is in force.
   const auto ended_ms = static_cast<std::int64_t>(news.ended_ms);
-  static_cast<void>(end_sessions(Instant{std::min(ended_ms, now_ms)}));
+  static_cast<void>(end_sessions(Instant{std::min(ended_ms, now.ms)}));
 }
 
 std::vector<Json> ConsoleService::findings() const {

@@ -75,7 +75,7 @@ std::string format_bytes(std::uint64_t bytes) {
   return fmt::format("{}.{} {}", tenths / 10, tenths % 10, kUnits[unit]);
 }
 
-std::string format_duration(std::chrono::milliseconds duration) {
+std::string format_duration(Milliseconds duration) {
   const std::int64_t seconds = std::max<std::int64_t>(duration.count(), 0) / 1'000;
   const std::int64_t minutes = seconds / 60;
   const std::int64_t hours = minutes / 60;
@@ -111,13 +111,13 @@ Result<Instant> parse_time(std::string_view text) {
       "' is not a time: write it as 2026-11-21T10:00:00Z, in UTC, or in milliseconds since 1970.");
 }
 
-Result<std::int64_t> parse_age(std::string_view text) {
+Result<Milliseconds> parse_age(std::string_view text) {
   constexpr std::string_view kLetters = "smhdw";
-  constexpr std::array<std::int64_t, kLetters.size()> kSeconds = {1, 60, 3'600, 86'400, 604'800};
+  constexpr std::array<Seconds, kLetters.size()> kLengths = {1s, 1min, 1h, Days(1), Days(7)};
   constexpr std::int64_t kMost = 1'000'000'000;
   const std::size_t unit = text.empty() ? kLetters.npos : kLetters.find(text.back());
   const auto count = unit == kLetters.npos ? std::nullopt : number(text.substr(0, text.size() - 1));
-  if (count && *count <= kMost) return *count * kSeconds.at(unit) * 1'000;
+  if (count && *count <= kMost) return *count * kLengths.at(unit);
   return failure("'" + std::string(text) +
                  "' is not an age: write a number and s, m, h, d or w, such as 7d.");
 }

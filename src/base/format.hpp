@@ -5,7 +5,6 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 
-#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -17,7 +16,7 @@ std::string format_count(std::uint64_t count);
 // Uses the largest unit that fits, in powers of 1024, and rounds down: "1.5 MB", "256 MB".
 std::string format_bytes(std::uint64_t bytes);
 // Uses the two largest units, and rounds down to seconds: "3 h 12 min". Negative is "0 s".
-std::string format_duration(std::chrono::milliseconds duration);
+std::string format_duration(Milliseconds duration);
 // Returns "2026-11-21 10:00:00Z".
 std::string format_time(Instant at);
 // Returns "2026-11-21T10:00:00.000Z".
@@ -26,7 +25,7 @@ std::string format_rfc3339(Instant at);
 // Parses the output of format_time() or format_rfc3339(), with any fraction of a second or none, or
 // a number of milliseconds since 1970. The error quotes the text.
 Result<Instant> parse_time(std::string_view text);
-// Parses "90s", "15m", "12h", "7d" or "2w", and returns milliseconds. The error quotes the text.
-Result<std::int64_t> parse_age(std::string_view text);
+// Parses "90s", "15m", "12h", "7d" or "2w". The error quotes the text.
+Result<Milliseconds> parse_age(std::string_view text);
 
 }  // namespace tandemq

@@ -10,16 +10,16 @@ void RateBudget::set_rate(std::uint64_t per_second) {
 }
 
 void RateBudget::fill(Instant now) {
-  const std::int64_t passed_ms = ms_between(filled_at_, now);
+  const std::int64_t ticks = (now - filled_at_).count();
   filled_at_ = now;
-  if (rate_ == 0 || passed_ms <= 0) return;
+  if (rate_ == 0 || ticks <= 0) return;
   // Compare with the milliseconds needed to refill, which keeps the product small.
   const std::int64_t missing = kOne * rate_ - parts_;
-  parts_ = passed_ms > missing / rate_ ? kOne * rate_ : parts_ + passed_ms * rate_;
+  parts_ = ticks > missing / rate_ ? kOne * rate_ : parts_ + ticks * rate_;
 }
 
 Instant RateBudget::next_at() const {
-  return has_any() ? filled_at_ : filled_at_.plus_ms((kOne - parts_ + rate_ - 1) / rate_);
+  return has_any() ? filled_at_ : filled_at_ + Milliseconds((kOne - parts_ + rate_ - 1) / rate_);
 }
 
 void RateBudget::take(std::uint64_t count) {

@@ -40,17 +40,11 @@ struct Instant {
     return *this + -interval;
   }
   constexpr Milliseconds operator-(Instant earlier) const { return Milliseconds(ms - earlier.ms); }
-
-  [[nodiscard]] constexpr Instant plus_ms(std::int64_t interval_ms) const {
-    return *this + Milliseconds(interval_ms);
-  }
-  [[nodiscard]] constexpr Instant plus_s(std::int64_t interval_s) const {
-    return *this + Seconds(interval_s);
-  }
 };
 
-constexpr std::int64_t ms_between(Instant from, Instant to) {
-  return to.ms - from.ms;
+// Returns `duration` in seconds with their fraction, for rates and metrics.
+constexpr double to_seconds(std::chrono::duration<double> duration) {
+  return duration.count();
 }
 
 }  // namespace tandemq

@@ -50,8 +50,7 @@ bool BridgeAttempts::note_end(const BridgeProtocol& protocol, Instant now) {
   tried_ = 0;
   has_doubt_ = site_is_up_ = false;
   return end.kind == Kind::checked ||
-         (!end.denied.empty() &&
-          fatal_filters_.emplace(end.denied, now.plus_ms(kDeniedAgain_ms)).second);
+         (!end.denied.empty() && fatal_filters_.emplace(end.denied, now + kDeniedAgain).second);
 }
 
 }  // namespace tandemq

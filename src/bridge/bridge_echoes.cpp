@@ -1,6 +1,7 @@
 #include "bridge/bridge_echoes.hpp"
 
 #include "base/checksum.hpp"
+#include "base/time.hpp"
 
 #include <utility>
 
@@ -8,8 +9,8 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kAwaitedEchoesMax = 100'000;  // About 6 MB.
-constexpr std::uint64_t kEchoAwaited_s = 3'600;     // It may wait behind a backlog.
-constexpr std::uint64_t kFirstEchoAwaited_s = 30;
+constexpr Seconds kEchoAwaited = 1h;                // It may wait behind a backlog.
+constexpr Seconds kFirstEchoAwaited = 30s;
 
 }  // namespace
 
@@ -56,9 +57,8 @@ bool BridgeEchoes::is_echo(const mqtt::Publish& packet) {
 
 void BridgeEchoes::tick(bool is_quiet) {
   ++second_;
-  const std::uint64_t awaited_s =
-      is_certain_ || matched_ > 0 ? kEchoAwaited_s : kFirstEchoAwaited_s;
-  while (!sent_.empty() && (is_quiet || sent_.front().second + awaited_s <= second_))
+  const Seconds awaited = is_certain_ || matched_ > 0 ? kEchoAwaited : kFirstEchoAwaited;
+  while (!sent_.empty() && (is_quiet || Seconds(second_ - sent_.front().second) >= awaited))
     forget_oldest();
   if (!is_quiet) return;
   dropped_.clear();

@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -16,7 +15,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kProven_ms = 60'000;  // A connection that lasted this long was healthy.
+constexpr Milliseconds kProvenAfter = 60s;  // A connection that lasted this long was healthy.
 
 }  // namespace
 
@@ -100,8 +99,7 @@ void BridgeLink::want(const std::vector<std::string>& filters, bool ends_scan) {
 
 // A dialogue keeps its window, so a wider one needs a new connection.
 void BridgeLink::widen_window() {
-  if (suspects_.window() == settings_.window ||
-      ms_between(status_.since, callbacks_.now()) < kProven_ms)
+  if (suspects_.window() == settings_.window || callbacks_.now() - status_.since < kProvenAfter)
     return;
   if (!protocol_->is_idle()) return;  // What is on its way would come twice.
   suspects_.widen_window();
@@ -121,8 +119,7 @@ void BridgeLink::stop(std::function<void()> done) {
 
 BridgeStatus BridgeLink::status() const {
   BridgeStatus status = status_;
-  if (there_ && !protocol_ && status.why.empty() &&
-      ms_between(dialled_at_, callbacks_.now()) >= kStall_ms)
+  if (there_ && !protocol_ && status.why.empty() && callbacks_.now() - dialled_at_ >= kStall)
     status.why = kDialTimedOut;
   if (!protocol_) return status;
   status.counts += protocol_->counts();
@@ -316,8 +313,8 @@ void BridgeLink::finish() {
     return dial();
   }
   if (goes_on && !served_) return dial();
-  const bool lasted = status_.state == BridgeState::connected &&
-                      ms_between(status_.since, callbacks_.now()) >= kProven_ms;
+  const bool lasted =
+      status_.state == BridgeState::connected && callbacks_.now() - status_.since >= kProvenAfter;
   pauses_.note_end(end, lasted);
   const bool has_sent = served_ || end.unanswered > 0;
   if (has_sent &&
@@ -351,15 +348,15 @@ void BridgeLink::fail(const std::string& why, bool refused, std::optional<std::s
   note_failure(why, refused);
   const bool others = !refused && !next && address_ + 1 < settings_.addresses.size();
   address_ = next.value_or(others ? address_ + 1 : 0);
-  const std::int64_t pause_ms = pauses_.next_ms(refused);
+  const Milliseconds pause = pauses_.next_pause(refused);
   if (others) return dial();
   // Not all bridges of a site that is back should come at the same moment.
-  const auto spread = std::uniform_int_distribution<std::int64_t>(0, pause_ms / 4)(random_);
-  retry_in(pause_ms - spread);
+  const auto spread = std::uniform_int_distribution<std::int64_t>(0, pause.count() / 4)(random_);
+  retry_in(pause - Milliseconds(spread));
 }
 
-void BridgeLink::retry_in(std::int64_t ms) {
-  retry_timer_.expires_after(std::chrono::milliseconds(ms));
+void BridgeLink::retry_in(Milliseconds pause) {
+  retry_timer_.expires_after(pause);
   ++number_;
   retry_timer_.async_wait(guarded([this](const asio::error_code& error) {
     if (!error) dial();

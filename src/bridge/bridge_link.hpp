@@ -110,7 +110,7 @@ class BridgeLink {
   // `next`: of the addresses, after a pause.
   void fail(const std::string& why, bool refused = false, std::optional<std::size_t> next = {});
   void note_failure(const std::string& why, bool refused);
-  void retry_in(std::int64_t ms);
+  void retry_in(Milliseconds pause);
   void widen_window();
   [[nodiscard]] std::optional<std::size_t> find_address(const std::string& server) const;
   // Calls `then` if the link is still there, and at the same try.

@@ -5,8 +5,6 @@
 #include "base/time.hpp"
 #include "bridge/bridge_protocol.hpp"
 
-#include <cstdint>
-
 namespace tandemq {
 
 class BridgePauses {
@@ -14,13 +12,13 @@ class BridgePauses {
   // `lasted`: the connection has served for a minute or so.
   void note_end(const BridgeProtocol::End& end, bool lasted);
   // After a failure. `refused`: only an operator can mend it.
-  std::int64_t next_ms(bool refused);
+  Milliseconds next_pause(bool refused);
   // Returns true if the search for a message that ends connections (BridgeSuspects) may dial
   // without a pause: 60 times in a row, and on average once in two seconds.
   bool skip_pause(Instant now);
 
  private:
-  std::int64_t pause_ms_ = 0;
+  Milliseconds pause_{};
   Instant skips_repaid_at_;  // When all 60 are available again.
 };
 

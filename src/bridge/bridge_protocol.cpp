@@ -155,7 +155,7 @@ void BridgeProtocol::closed_there(std::string why) {
 }
 
 void BridgeProtocol::warn(std::string text) {
-  if (ms_between(warned_at_, now_) < 1'000) return;
+  if (now_ - warned_at_ < 1'000ms) return;
   warned_at_ = now_;
   warnings_.push_back(std::move(text));
 }
@@ -178,7 +178,7 @@ void BridgeProtocol::from_there(mqtt::Packet&& packet, Instant now) {
     return take_goodbye(*disconnect);
   last_denied_.clear();
   if (const auto* message = std::get_if<mqtt::Publish>(&packet); message && was_greeted()) {
-    checks_silence_ = ms_between(message_at_, now) < kSilence_ms;
+    checks_silence_ = now - message_at_ < kSilence;
     message_at_ = now;
     if (message->qos != QoS::at_most_once) backlog_at_ = now;
     if (session_flag_ != SessionFlag::checking && is_own(*message))

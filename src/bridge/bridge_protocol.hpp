@@ -88,9 +88,9 @@ void announce_bridge(mqtt::Connect& connect, const std::string& name);  // See `
 // bridge subscribes, and connects again.
 enum class SessionFlag : std::uint8_t { unknown, checking, reliable, useless };
 
-inline constexpr std::int64_t kDeniedAgain_ms = 300'000;  // An operator may have granted a filter.
-inline constexpr std::int64_t kSilence_ms = 2'000;  // An unexpected silence leads to a PINGREQ.
-inline constexpr std::int64_t kStall_ms = 8'000;    // A shorter silence is not reported.
+inline constexpr Milliseconds kDeniedAgain = 5min;  // An operator may have granted a filter.
+inline constexpr Milliseconds kSilence = 2s;        // An unexpected silence leads to a PINGREQ.
+inline constexpr Milliseconds kStall = 8s;          // A shorter silence is not reported.
 
 // The limits of the other site: announced in its CONNACK, observed, or configured.
 struct SiteLimits {
@@ -190,7 +190,7 @@ class BridgeProtocol {
   [[nodiscard]] const std::optional<End>& end() const { return end_; }
   [[nodiscard]] bool serves() const { return phase_ == Phase::serving && !end_; }
   [[nodiscard]] bool is_idle() const { return answers_.missing == 0 && answers_.behind.empty(); }
-  // Returns, as a clause, the response that has been overdue for kStall_ms; empty if there is none.
+  // Returns, as a clause, the response that has been overdue for kStall; empty if there is none.
   // The connection is kept: on a mobile line it often recovers.
   [[nodiscard]] std::string_view stall(Instant now) const;
   [[nodiscard]] bool was_greeted() const { return phase_ != Phase::greeting; }
@@ -311,7 +311,7 @@ class BridgeProtocol {
   Demanded demand_;
   BridgeCopies copies_;
   bool congested_ = false;
-  // One PINGREQ follows a silence: QoS 0 has gone out, or messages came in kSilence_ms apart.
+  // One PINGREQ follows a silence: QoS 0 has gone out, or messages came in kSilence apart.
   bool checks_silence_ = false;
   bool lacks_qos2_ = false;  // See note_lack_of_qos2().
   bool has_lost_session_ = false;

@@ -216,7 +216,7 @@ void BridgeProtocol::follow_demand() {
   std::vector<mqtt::SubscribeEntry> added;
   for (const auto& [filter, qos] : demand_.wanted)
     if (added.size() < kDemandedAtOnce && demand_.subscribed.insert(filter).second &&
-        !(greeting_.denied.contains(filter) && ms_between(begun_at_, now_) < kDeniedAgain_ms))
+        !(greeting_.denied.contains(filter) && now_ - begun_at_ < kDeniedAgain))
       added.push_back({filter, static_cast<QoS>(qos), true, true, 2});
   if (!added.empty()) return ask_for(std::move(added), true);
   demand_.changed = false;

@@ -10,14 +10,14 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kGreetingMax_ms = 10'000;    // The longest silence while connecting.
-constexpr std::int64_t kComparingMax_ms = 900'000;  // Retained messages may never stop coming.
-constexpr std::int64_t kAnswerMax_ms = 60'000;
-constexpr std::int64_t kPongOverdue_ms = 5'000;
-constexpr std::int64_t kNoRoom_ms = 60'000;  // As long as messages go out meanwhile.
-constexpr std::int64_t kBacklogOver_ms = 1'000;
-constexpr std::int64_t kFetchAnyway_ms = 45'000;
-constexpr std::int64_t kEchoesOver_ms = 10'000;
+constexpr Milliseconds kGreetingMax = 10s;     // The longest silence while connecting.
+constexpr Milliseconds kComparingMax = 15min;  // Retained messages may never stop coming.
+constexpr Milliseconds kAnswerMax = 60s;
+constexpr Milliseconds kPongOverdue = 5s;
+constexpr Milliseconds kNoRoomTimeout = 60s;  // As long as messages go out meanwhile.
+constexpr Milliseconds kBacklogOver = 1s;
+constexpr Milliseconds kFetchAnyway = 45s;
+constexpr Milliseconds kEchoesOver = 10s;
 constexpr std::size_t kPingsNoted = 1'000;
 
 }  // namespace
@@ -40,37 +40,36 @@ void BridgeProtocol::tick(Instant now) {
 }
 
 void BridgeProtocol::check_deadlines() {
-  const std::int64_t silent_ms = ms_between(heard_at_, now_);
+  const Milliseconds silence = now_ - heard_at_;
   if (phase_ != Phase::serving) {
     // A site that responds to a later PINGREQ has left the SUBSCRIBE unanswered.
     const bool is_ignored = phase_ == Phase::joining && answers_.answered_ping > begun_at_ &&
-                            ms_between(std::max(begun_at_, message_at_), now_) > kAnswerMax_ms;
-    const bool is_endless = phase_ != Phase::joining &&
-                            ms_between(begun_at_, now_) >
-                                (phase_ == Phase::greeting ? kAnswerMax_ms : kComparingMax_ms);
-    if (silent_ms > kGreetingMax_ms || is_ignored || is_endless)
+                            now_ - std::max(begun_at_, message_at_) > kAnswerMax;
+    const bool is_endless =
+        phase_ != Phase::joining &&
+        now_ - begun_at_ > (phase_ == Phase::greeting ? kAnswerMax : kComparingMax);
+    if (silence > kGreetingMax || is_ignored || is_endless)
       finish(End::Kind::lost, "it does not answer CONNECT and SUBSCRIBE in time");
     return;
   }
-  const std::int64_t keep_alive_ms = limits_.keep_alive_s * 1'000LL;
-  if (keep_alive_ms > 0 && silent_ms > keep_alive_ms * 3 / 2)
+  const Milliseconds keep_alive = Seconds(limits_.keep_alive_s);
+  if (keep_alive > 0ms && silence > keep_alive * 3 / 2)
     return finish(End::Kind::lost,
-                  "it has said nothing for " + std::to_string(silent_ms / 1'000) + " s");
+                  "it has said nothing for " + std::to_string(silence / 1s) + " s");
   // The acknowledgement may still be on its way, unless the response to a later PINGREQ has come.
-  if (!is_idle() && ms_between(answers_.at, now_) > kAnswerMax_ms &&
-      (answers_.answered_ping > answers_.at || silent_ms > kAnswerMax_ms))
+  if (!is_idle() && now_ - answers_.at > kAnswerMax &&
+      (answers_.answered_ping > answers_.at || silence > kAnswerMax))
     return finish(End::Kind::lost, "it does not acknowledge messages");
   // Outgoing messages may free room here. The site repeats a message only on a new connection.
-  const bool goes_out = answers_.missing > 0 || ms_between(answers_.at, now_) < kSilence_ms;
-  if (!no_room_here_.empty() && (!goes_out || ms_between(no_room_at_, now_) > kNoRoom_ms))
+  const bool goes_out = answers_.missing > 0 || now_ - answers_.at < kSilence;
+  if (!no_room_here_.empty() && (!goes_out || now_ - no_room_at_ > kNoRoomTimeout))
     finish(End::Kind::lost, no_room_here_);
 }
 
 std::string_view BridgeProtocol::stall(Instant now) const {
-  const auto is_old = [now](Instant since) { return ms_between(since, now) >= kStall_ms; };
+  const auto is_old = [now](Instant since) { return now - since >= kStall; };
   const bool lacks_ack = !is_idle() && is_old(answers_.at);
-  const bool lacks_pong =
-      !answers_.pings.empty() && ms_between(answers_.pings.front(), now) >= kPongOverdue_ms;
+  const bool lacks_pong = !answers_.pings.empty() && now - answers_.pings.front() >= kPongOverdue;
   if (is_old(heard_at_) && (phase_ != Phase::serving || lacks_ack || lacks_pong))
     return "the other site has stopped responding";
   // On a slow line the acknowledgement may be on its way, but not behind a later PINGRESP.
@@ -80,7 +79,7 @@ std::string_view BridgeProtocol::stall(Instant now) const {
 }
 
 void BridgeProtocol::ask_again() {
-  if (denied_.empty() || ms_between(denied_at_, now_) < kDeniedAgain_ms) return;
+  if (denied_.empty() || now_ - denied_at_ < kDeniedAgain) return;
   denied_at_ = now_;
   // One by one, because RabbitMQ denies the rest of a SUBSCRIBE together with its first denial.
   for (mqtt::SubscribeEntry& one : subscriptions_there())
@@ -92,8 +91,7 @@ void BridgeProtocol::ask_again() {
 // Retained messages of QoS 1 join the queue at the other site. They wait for the end of a backlog,
 // so that a link that is cut again and again does not lengthen that queue each time.
 void BridgeProtocol::fetch_retained() {
-  const bool is_calm = ms_between(backlog_at_, now_) >= kBacklogOver_ms ||
-                       ms_between(begun_at_, now_) >= kFetchAnyway_ms;
+  const bool is_calm = now_ - backlog_at_ >= kBacklogOver || now_ - begun_at_ >= kFetchAnyway;
   std::vector<mqtt::SubscribeEntry> due;
   for (mqtt::SubscribeEntry& one : std::exchange(stale_, {}))
     if (held_there_.contains(one.filter))
@@ -104,20 +102,17 @@ void BridgeProtocol::fetch_retained() {
 void BridgeProtocol::watch_echoes() {
   if (is_v5() || greeting_.echoes == nullptr) return;
   const Instant last = std::max(message_at_, answers_.at);
-  greeting_.echoes->tick(is_idle() && ms_between(last, now_) >= kEchoesOver_ms &&
-                         answers_.answered_ping > last);
+  greeting_.echoes->tick(is_idle() && now_ - last >= kEchoesOver && answers_.answered_ping > last);
   limits_.lacks_bridge_flag = greeting_.echoes->is_active();
 }
 
 void BridgeProtocol::ping() {
   // If another node of that site has its address now, this ends the connection at once.
   // Neither TCP nor QoS 0 notices a broker that hangs.
-  const bool is_silent =
-      (answers_.missing > 0 || checks_silence_) && ms_between(heard_at_, now_) >= kSilence_ms;
-  const std::int64_t usual_ms =
-      (limits_.keep_alive_s > 0 ? limits_.keep_alive_s : settings_.keep_alive_s) * 500LL;
-  if (ms_between(pinged_at_, now_) < (is_silent ? std::min(usual_ms, kSilence_ms) : usual_ms))
-    return;
+  const bool is_silent = (answers_.missing > 0 || checks_silence_) && now_ - heard_at_ >= kSilence;
+  const Milliseconds usual =
+      (limits_.keep_alive_s > 0 ? limits_.keep_alive_s : settings_.keep_alive_s) * 500ms;
+  if (now_ - pinged_at_ < (is_silent ? std::min(usual, kSilence) : usual)) return;
   pinged_at_ = now_;
   if (is_silent) checks_silence_ = false;
   if (answers_.pings.size() < kPingsNoted) answers_.pings.push_back(now_);

@@ -20,9 +20,9 @@ constexpr std::size_t kCheckWindow = 10;
 constexpr std::string_view kUnusualCharacters = ". ,?";
 constexpr std::string_view kTestPayload = "tandemq bridge test ";
 constexpr std::string_view kNoResponse = "it does not respond in time";
-constexpr std::int64_t kQuiet_ms = 3'000;  // After this silence, a missing message counts as lost.
-constexpr std::int64_t kResponseMax_ms = 15'000;
-constexpr std::int64_t kConnectionMax_ms = 180'000;
+constexpr Milliseconds kQuietTime = 3s;  // After this silence, a missing message counts as lost.
+constexpr Milliseconds kResponseMax = 15s;
+constexpr Milliseconds kConnectionMax = 3min;
 
 }  // namespace
 
@@ -208,10 +208,10 @@ void BridgePublishCheck::advance(bool is_quiet) {
 
 void BridgePublishCheck::tick(Instant now) {
   if (!is_connected()) return;
-  const std::int64_t silent_ms = ms_between(progress_at_, now);
-  if (silent_ms > kResponseMax_ms || ms_between(connected_at_, now) > kConnectionMax_ms)
+  const Milliseconds silence = now - progress_at_;
+  if (silence > kResponseMax || now - connected_at_ > kConnectionMax)
     return close(std::string(kNoResponse));
-  advance(silent_ms >= kQuiet_ms);
+  advance(silence >= kQuietTime);
 }
 
 // A connection that ends before its CONNACK is tried a second time. NATS may take quick reconnects

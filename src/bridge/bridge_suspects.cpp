@@ -9,7 +9,7 @@ namespace tandemq {
 namespace {
 
 constexpr int kStrikesMax = 3;
-constexpr std::int64_t kBan_ms = 60'000;
+constexpr Milliseconds kBanTime = 60s;
 constexpr std::size_t kBannedTopicsMax = 100;
 // A message within these measures is ordinary, and never a reason to hold back others.
 constexpr std::array<std::size_t, 4> kOrdinaryShape = {0, 16, 256, 4'096};
@@ -58,14 +58,14 @@ void BridgeSuspects::convict(const mqtt::Publish& packet, Instant now) {
   strikes_ = 0;
   if (ban(bans_, shape_of(packet), now) || !topic_blamed_) return;
   std::erase_if(banned_topics_, [now](const auto& one) { return one.second <= now; });
-  if (banned_topics_.size() < kBannedTopicsMax) banned_topics_[packet.topic] = now.plus_ms(kBan_ms);
+  if (banned_topics_.size() < kBannedTopicsMax) banned_topics_[packet.topic] = now + kBanTime;
 }
 
 bool BridgeSuspects::ban(Bans& bans, const Shape& shape, Instant now) const {
   for (std::size_t i = 0; i < shape.size(); ++i) {
     if (shape[i] <= accepted_[i]) continue;
     // A second culprit below a ban shows that the limit is unknown: send only proven sizes.
-    bans[i] = {now < bans[i].until ? accepted_[i] + 1 : shape[i], now.plus_ms(kBan_ms)};
+    bans[i] = {now < bans[i].until ? accepted_[i] + 1 : shape[i], now + kBanTime};
     return true;
   }
   return false;

@@ -14,8 +14,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::uint32_t kTrialPacketMax = 1U << 20U;  // It wants no messages.
 constexpr int kPings = 3;
-constexpr int kTalkMax_s = 30;
-constexpr std::int64_t kUsPerSecond = 1'000'000;
+constexpr Seconds kTalkMax = 30s;
 constexpr std::string_view kConnect = "CONNECT";
 
 // Only the probe asks for a persistent session, and it does not subscribe. With MQTT 3 the SUBACK
@@ -37,14 +36,14 @@ std::string sentence_of(const SiteLimits& limits) {
 }
 
 // "0.4 ms"
-std::string milliseconds(std::int64_t us) {
-  const std::int64_t tenths = std::max<std::int64_t>(1, us / 100);
+std::string in_tenths_of_ms(Microseconds time) {
+  const std::int64_t tenths = std::max<std::int64_t>(1, time / 100us);
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " ms";
 }
 
-std::string round_trip_text(std::int64_t us, std::uint16_t window) {
-  const std::int64_t most = window * kUsPerSecond / std::max<std::int64_t>(1, us);
-  return milliseconds(us) + ": a window of " + std::to_string(window) + " gives at most " +
+std::string round_trip_text(Microseconds time, std::uint16_t window) {
+  const std::int64_t most = window * 1s / std::max(1us, time);
+  return in_tenths_of_ms(time) + ": a window of " + std::to_string(window) + " gives at most " +
          std::to_string(most) + " messages a second";
 }
 
@@ -76,7 +75,7 @@ struct BridgeTrial::Login final : Talk {
   void on_packet(mqtt::Packet&& packet) override {
     if (pinged_at && std::holds_alternative<mqtt::Ping>(packet)) {
       const auto took = Clock::now() - *std::exchange(pinged_at, std::nullopt);
-      round_trip_us = std::min<std::int64_t>(round_trip_us, took / std::chrono::microseconds(1));
+      round_trip = std::min(round_trip, std::chrono::floor<Microseconds>(took));
       ++pings;
     }
     protocol.from_there(std::move(packet), trial.now_());
@@ -84,7 +83,7 @@ struct BridgeTrial::Login final : Talk {
 
   void on_tick() override {
     protocol.tick(trial.now_());
-    if (++seconds == kTalkMax_s) protocol.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
+    if (++elapsed == kTalkMax) protocol.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
   }
 
   void on_lost(std::string why, bool closed_there) override {
@@ -102,14 +101,14 @@ struct BridgeTrial::Login final : Talk {
   }
 
   [[nodiscard]] bool is_over() const override { return protocol.end() || pings == kPings; }
-  void report() override { trial.report_login(protocol, round_trip_us); }
+  void report() override { trial.report_login(protocol, round_trip); }
 
   const BridgeSettings settings;
   BridgeProtocol protocol;
   std::optional<Clock::time_point> pinged_at;  // When the unanswered PINGREQ was sent.
-  int seconds = 0;                             // Since the connection began.
+  Seconds elapsed{};                           // Since the connection began.
   int pings = 0;                               // That were answered.
-  std::int64_t round_trip_us = kUsPerSecond;
+  Microseconds round_trip = 1s;
 };
 
 // One connection of the BridgePublishCheck.
@@ -260,7 +259,7 @@ void BridgeTrial::finish_talk() {
   std::exchange(talk_, nullptr)->report();
 }
 
-void BridgeTrial::report_login(const BridgeProtocol& protocol, std::int64_t round_trip_us) {
+void BridgeTrial::report_login(const BridgeProtocol& protocol, Microseconds round_trip) {
   const auto& end = protocol.end();
   if (end && end->kind == BridgeProtocol::End::Kind::probed)
     session_expiry_s_ = protocol.limits().session_expiry_s;
@@ -288,7 +287,7 @@ void BridgeTrial::report_login(const BridgeProtocol& protocol, std::int64_t roun
     add("subscribe", false, end->why);
     return next_address();
   }
-  add("round trip", true, round_trip_text(round_trip_us, protocol.limits().window));
+  add("round trip", true, round_trip_text(round_trip, protocol.limits().window));
   // The loss depends on a race in aedes 1.2.0, so test messages would miss it most of the time.
   const BridgeDialect& dialect = protocol.dialect();
   if (dialect.version != mqtt::Version::v5 && dialect.says_bridge && has_way_back(settings_.topics))

@@ -67,7 +67,7 @@ class BridgeTrial {
   void start_talk();
   void advance();
   void finish_talk();
-  void report_login(const BridgeProtocol& protocol, std::int64_t round_trip_us);
+  void report_login(const BridgeProtocol& protocol, Microseconds round_trip);
   void continue_check();
   void report_untested();
   void next_address();

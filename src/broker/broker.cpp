@@ -46,12 +46,12 @@ struct OnEvent {
 
   void operator()(Received& event) {
     ++step.context.telemetry.counters.packets_received;
-    step.pause_ms = ms_between(std::exchange(connection.received_at, step.now), step.now);
+    step.pause = Milliseconds(step.now - std::exchange(connection.received_at, step.now));
     handle(step, connection, std::move(event.packet));
   }
   void operator()(ReceivedOnRoute& event) {
     ++step.context.telemetry.counters.packets_received;
-    step.pause_ms = ms_between(std::exchange(connection.received_at, step.now), step.now);
+    step.pause = Milliseconds(step.now - std::exchange(connection.received_at, step.now));
     publish(step, connection, std::move(event));
   }
   void operator()(Malformed& event) {
@@ -92,8 +92,8 @@ struct OnEvent {
   void operator()(Throttled& event) {
     Pauses& pauses = connection.change_habits().pauses;
     ++pauses.count;
-    pauses.ms += event.pause_ms;
-    pauses.until = step.now.plus_ms(event.pause_ms);
+    pauses.total += event.pause;
+    pauses.until = step.now + event.pause;
     step.context.telemetry.limit_hits.add(event.by_bytes ? Limit::byte_rate : Limit::message_rate,
                                           connection.client_id);
   }
@@ -166,9 +166,8 @@ void Broker::step(Event&& event, Instant now, Effects& effects) {
     connection.origin = std::move(opened->origin);
     connection.origin->opened_at = connection.received_at = now;
     ++context_.telemetry.counters.connections_opened;
-    const std::int64_t timeout_ms = context_.policy.config.limits.connect_timeout_ms;
-    const std::int64_t waited_ms = connection.origin->waited_ms;
-    context_.deadlines.timers.set(now.plus_ms(std::max<std::int64_t>(0, timeout_ms - waited_ms)),
+    const Milliseconds timeout = context_.policy.config.limits.connect_timeout;
+    context_.deadlines.timers.set(now + std::max(0ms, timeout - connection.origin->waited),
                                   {Due::Kind::connect_timeout, number(connection.id), {}});
     return admit(step, connection);
   }

@@ -66,8 +66,8 @@ inline const LoginDetails kNoLoginDetails;
 // Pauses for limits.message_rate and byte_rate.
 struct Pauses {
   std::uint32_t count = 0;
-  std::int64_t ms = 0;  // Of all together.
-  Instant until;        // The end of the last one.
+  Milliseconds total{};
+  Instant until;  // The end of the last one.
 };
 
 // What only some clients do.

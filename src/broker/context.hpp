@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/shared_text.hpp"
+#include "base/time.hpp"
 #include "base/timers.hpp"
 #include "broker/bridging/site.hpp"
 #include "broker/clients/admission.hpp"
@@ -122,7 +123,7 @@ struct OngoingWork {
   struct FetchRetry {
     std::vector<ConnectionId> connections;  // Clients with a message that could not be read.
     Instant at;                             // The next attempt; the last one if no client waits.
-    std::int64_t delay_ms = 0;              // The backoff that led to `at`.
+    Milliseconds delay{};                   // The backoff that led to `at`.
   };
   FetchRetry fetch_retry;
   // The rest of steps that have run out of time, in order. See Step::run_or_defer().

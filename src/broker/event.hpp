@@ -5,12 +5,14 @@
 #include "access/access.hpp"
 #include "base/ids.hpp"
 #include "base/shared_text.hpp"
+#include "base/time.hpp"
 #include "broker/messages/fast_route.hpp"
 #include "journal/message.hpp"
 #include "mqtt/decode.hpp"
 #include "mqtt/packet.hpp"
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -29,8 +31,8 @@ struct Origin {
   bool bridge : 1 = false;            // The latter.
   bool fast_path : 1 = false;         // Its hub can forward from it and to it, see FastRoute.
   std::uint16_t listener_number = 0;  // See ListenerConfig; 0: of none.
-  std::uint32_t waited_ms = 0;        // From accept to Opened.
-  Instant opened_at;                  // Set by the broker.
+  std::chrono::duration<std::uint32_t, std::milli> waited{};  // From accept to Opened.
+  Instant opened_at;                                          // Set by the broker.
   // The user name in the certificate of the client; empty: it has none. Null: this listener takes
   // no user names from certificates.
   SharedString certificate_user;
@@ -126,7 +128,7 @@ struct PasswordChecked {
 // The connection is not read from for this time, because it publishes more than it may.
 struct Throttled {
   ConnectionId connection{};
-  std::int64_t pause_ms = 0;
+  Milliseconds pause{};
   bool by_bytes = false;  // limits.byte_rate; else limits.message_rate.
 };
 

@@ -4,6 +4,7 @@
 // call, core thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "broker/context.hpp"
 #include "broker/effects.hpp"
 
@@ -23,8 +24,8 @@ class Step {
   Effects& effects;
   const State& state;
   std::size_t members_asked = 0;  // By pass_on(), see broker/messages/share.cpp.
-  bool gathers = false;       // Its next outputs may wait for the commit window, see gathering.hpp.
-  std::int64_t pause_ms = 0;  // Since the previous packet of the client whose packet it handles.
+  bool gathers = false;  // Its next outputs may wait for the commit window, see gathering.hpp.
+  Milliseconds pause{};  // Since the previous packet of the client whose packet it handles.
 
   // Whether a loop over costly work has to stop, so that heartbeats are served.
   [[nodiscard]] bool must_yield() const {

@@ -27,7 +27,7 @@ namespace tandemq {
 namespace {
 
 constexpr int kPullRoundsMax = 10;  // The version may change while files are written.
-constexpr int kLockAttempts = 3'000;
+constexpr Milliseconds kLockTimeout = 30s;
 constexpr std::chrono::milliseconds kLockPause{10};
 constexpr std::size_t kPlainFileMax = 64U << 20U;  // Bytes, as for any configuration file.
 
@@ -44,7 +44,7 @@ class PullLock {
 
   // Without the directory there is no socket either, and the command reports that.
   [[nodiscard]] bool take() const {
-    for (int i = 0; i < kLockAttempts; ++i) {
+    for (Milliseconds waited{}; waited < kLockTimeout; waited += kLockPause) {
       if (descriptor_ < 0 || ::flock(descriptor_, LOCK_EX | LOCK_NB) == 0) return true;
       std::this_thread::sleep_for(kLockPause);
     }

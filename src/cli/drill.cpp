@@ -54,7 +54,7 @@ void judge_move(const DrillLook& before, const DrillMove& move, std::vector<std:
   if (const std::uint64_t lost = lost_records(before, move); lost > 0)
     out.push_back(std::to_string(lost) + " records of " + before.node + " were missing when " +
                   move.to + " began to lead.");
-  if (!move.gap_ms)
+  if (!move.gap)
     out.push_back("No client was served when " + move.to +
                   " led: is its listener, or the virtual address, reachable from here? "
                   "--probe=HOST:PORT,HOST:PORT names what clients connect to.");
@@ -97,13 +97,13 @@ Result<void> may_drill(const Json& status) {
   return {};
 }
 
-std::int64_t longest_gap_ms(std::vector<std::int64_t> answered_ms, std::int64_t from_ms,
-                            std::int64_t to_ms) {
-  answered_ms.push_back(to_ms);
-  std::sort(answered_ms.begin(), answered_ms.end());
-  std::int64_t longest = 0;
-  std::int64_t last = from_ms;
-  for (const std::int64_t at : answered_ms) {
+Milliseconds longest_gap(std::vector<Milliseconds> answer_times, Milliseconds begin,
+                         Milliseconds end) {
+  answer_times.push_back(end);
+  std::sort(answer_times.begin(), answer_times.end());
+  Milliseconds longest{};
+  Milliseconds last = begin;
+  for (const Milliseconds at : answer_times) {
     longest = std::max(longest, at - last);
     last = std::max(last, at);
   }
@@ -121,8 +121,7 @@ DrillVerdict judge(const Drill& drill) {
   judge_move(drill.between, drill.back, troubles);
   verdict.rpo_records = lost_records(drill.before, drill.there) +
                         lost_records(drill.between, drill.back) + drill.cut_off;
-  if (drill.there.gap_ms && drill.back.gap_ms)
-    verdict.rto_ms = std::max(*drill.there.gap_ms, *drill.back.gap_ms);
+  if (drill.there.gap && drill.back.gap) verdict.rto = std::max(*drill.there.gap, *drill.back.gap);
   if (drill.cut_off > 0)
     troubles.push_back(std::to_string(drill.cut_off) +
                        " records were cut off the log of this node: see 'tandemqctl diverged "
@@ -204,18 +203,18 @@ std::vector<Json> rows_of(const char* step, const DrillLook& before, const Drill
           drill_row(step, "term", move.term),
           drill_row(step, "its first record", move.lsn),
           drill_row(step, "records lost", lost_records(before, move)),
-          drill_row(step, "move, ms", move.took_ms),
-          drill_row(step, "time without service, ms", move.gap_ms ? Json(*move.gap_ms) : Json()),
+          drill_row(step, "move, ms", move.took.count()),
+          drill_row(step, "time without service, ms", move.gap ? Json(move.gap->count()) : Json()),
           drill_row(step, "probes", move.probes),
           drill_row(step, "- answered", move.answered),
-          drill_row(step, "in sync again after, ms", move.sync_ms)};
+          drill_row(step, "in sync again after, ms", move.sync_time.count())};
 }
 
 std::vector<Json> rows_of(const DrillVerdict& verdict) {
   constexpr const char* kStep = "result";
   std::vector<Json> rows = {
       drill_row(kStep, "RPO, records", verdict.rpo_records),
-      drill_row(kStep, "RTO, ms", verdict.rto_ms ? Json(*verdict.rto_ms) : Json()),
+      drill_row(kStep, "RTO, ms", verdict.rto ? Json(verdict.rto->count()) : Json()),
       drill_row(kStep, "as before", verdict.troubles.empty())};
   for (const std::string& trouble : verdict.troubles)
     rows.push_back(drill_row(kStep, "trouble", trouble));

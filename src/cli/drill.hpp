@@ -5,6 +5,7 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -37,11 +38,11 @@ struct DrillMove {
   std::string to;
   std::uint64_t term = 0;
   std::uint64_t lsn = 0;  // The first record of the new term.
-  std::int64_t took_ms = 0;
-  std::optional<std::int64_t> gap_ms;  // None: no client was served any more.
+  Milliseconds took{};
+  std::optional<Milliseconds> gap;  // None: no client was served any more.
   std::uint64_t probes = 0;
   std::uint64_t answered = 0;  // Of them.
-  std::int64_t sync_ms = 0;    // Until the pair was in sync again.
+  Milliseconds sync_time{};    // Until the pair was in sync again.
 };
 
 struct Drill {
@@ -56,17 +57,17 @@ struct Drill {
 // Why no drill begins, with what this status says.
 Result<void> may_drill(const Json& status);
 
-// The longest time without an answer, between the two. `answered_ms` in any order.
-std::int64_t longest_gap_ms(std::vector<std::int64_t> answered_ms, std::int64_t from_ms,
-                            std::int64_t to_ms);
+// The longest time without an answer, between the two. `answer_times` in any order.
+Milliseconds longest_gap(std::vector<Milliseconds> answer_times, Milliseconds begin,
+                         Milliseconds end);
 
 // Acknowledged records that the new primary did not have.
 std::uint64_t lost_records(const DrillLook& before, const DrillMove& move);
 
 struct DrillVerdict {
   std::uint64_t rpo_records = 0;
-  std::optional<std::int64_t> rto_ms;  // The longer one of the two gaps.
-  std::vector<std::string> troubles;   // Sentences; none: all is as it was before.
+  std::optional<Milliseconds> rto;    // The longer one of the two gaps.
+  std::vector<std::string> troubles;  // Sentences; none: all is as it was before.
 };
 DrillVerdict judge(const Drill& drill);
 

@@ -26,8 +26,8 @@ constexpr milliseconds kSettling{1'000};        // What is served for a moment o
 constexpr milliseconds kDrillResponseTimeout{30'000};
 constexpr const char* kUsualTimeout = "5m";
 
-std::int64_t ms_of(Steady::duration passed) {
-  return std::chrono::duration_cast<milliseconds>(passed).count();
+Milliseconds whole_ms(Steady::duration passed) {
+  return std::chrono::duration_cast<Milliseconds>(passed);
 }
 
 class DrillRun {
@@ -65,7 +65,7 @@ class DrillRun {
   // Of the move that is under way.
   Steady::time_point began_;
   std::uint64_t asked_before_ = 0;
-  std::vector<std::int64_t> answered_ms_;  // Since it began.
+  std::vector<Milliseconds> answer_times_;  // Since it began.
 };
 
 void progress(const std::string& text) {
@@ -150,7 +150,7 @@ Result<void> DrillRun::there_and_back() {
 // Asked of this node, whether it leads or not; it comes back when the pair is as wanted.
 Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
   if (const auto begun = begin_probing(); !begun) return tl::unexpected(begun.error());
-  answered_ms_.clear();
+  answer_times_.clear();
   asked_before_ = prober_->asked();
   began_ = Steady::now();
   const auto moved = client_.ask("switchover");
@@ -159,7 +159,7 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
   made.to = text_of(*moved, "to");
   made.term = moved->value("term", std::uint64_t{0});
   made.lsn = moved->value("lsn", std::uint64_t{0});
-  made.took_ms = moved->value("took_ms", std::int64_t{0});
+  made.took = Milliseconds(moved->value("took_ms", std::int64_t{0}));
   progress(made.to + " leads; waiting for clients and for the pair to be in sync");
   const Steady::time_point deadline = moved_at + timeout_;
   bool served = false;
@@ -170,7 +170,8 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
       if (Steady::now() - moved_at >= (served ? kSettling : std::min(kServedTimeout, timeout_)))
         end_probing(served, made);
     }
-    if (!look && (look = observe(wanted, deadline))) made.sync_ms = ms_of(Steady::now() - moved_at);
+    if (!look && (look = observe(wanted, deadline)))
+      made.sync_time = whole_ms(Steady::now() - moved_at);
     if (!look && Steady::now() >= deadline)
       return failure("the pair was not in sync again within " + std::to_string(timeout_.count()) +
                      " ms.");
@@ -181,15 +182,15 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
 
 void DrillRun::end_probing(bool served, DrillMove& made) {
   take_answers(began_);
-  if (served) made.gap_ms = longest_gap_ms(answered_ms_, 0, ms_of(Steady::now() - began_));
+  if (served) made.gap = longest_gap(answer_times_, 0ms, whole_ms(Steady::now() - began_));
   made.probes = prober_->asked() - asked_before_;
-  made.answered = answered_ms_.size();
+  made.answered = answer_times_.size();
   prober_.reset();
 }
 
 AdminClient DrillRun::client_until(Steady::time_point deadline) const {
   return AdminClient(client_.socket_path(),
-                     std::max(milliseconds(ms_of(deadline - Steady::now())), kAdminPollInterval));
+                     std::max(whole_ms(deadline - Steady::now()), kAdminPollInterval));
 }
 
 std::optional<DrillLook> DrillRun::observe(const WantedState& wanted,
@@ -218,7 +219,7 @@ Steady::time_point DrillRun::take_answers(Steady::time_point from) {
   Steady::time_point last{};
   for (const Prober::Answer& answer : prober_->take()) {
     last = std::max(last, answer.asked);
-    answered_ms_.push_back(std::max<std::int64_t>(0, ms_of(answer.answered - from)));
+    answer_times_.push_back(std::max(0ms, whole_ms(answer.answered - from)));
   }
   return last;
 }

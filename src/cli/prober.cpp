@@ -15,7 +15,7 @@ namespace {
 
 using asio::ip::tcp;
 
-constexpr std::chrono::milliseconds kAskEvery_ms{10};
+constexpr std::chrono::milliseconds kProbeEvery{10};
 constexpr std::chrono::seconds kProbeTimeout{1};
 constexpr std::uint32_t kConnackSize = 4;  // In MQTT 3.1.1.
 
@@ -102,7 +102,7 @@ std::vector<Prober::Answer> Prober::take() {
 
 void Prober::ask_all() {
   for (const DrillTarget& target : targets_) std::make_shared<Probe>(*this)->begin(target);
-  timer_.expires_after(kAskEvery_ms);
+  timer_.expires_after(kProbeEvery);
   timer_.async_wait([this](const asio::error_code& error) {
     if (!error) ask_all();
   });

@@ -85,14 +85,13 @@ std::string takeover_of(const Json& status) {
   const Json::json_pointer takeover("/failover/last_takeover");
   if (!status.contains(takeover)) return {};
   const Json& last = status[takeover];
-  constexpr std::int64_t kMsPerS = 1'000;
-  const std::int64_t ms = last.value("unserved_ms", std::int64_t{0});
-  std::string hundredths = std::to_string(ms % kMsPerS / 10);
+  const Milliseconds unserved = Milliseconds(last.value("unserved_ms", std::int64_t{0}));
+  std::string hundredths = std::to_string(unserved % 1s / 10ms);
   if (hundredths.size() < 2) hundredths.insert(0, "0");
   return show_value(last, {"at", "", CommandColumn::Show::time}, Instant{}) +
          ", clients had no broker for " +
-         (ms < 10 * kMsPerS ? std::to_string(ms / kMsPerS) + "." + hundredths + " s"
-                            : format_duration(std::chrono::milliseconds(ms)));
+         (unserved < 10s ? std::to_string(unserved / 1s) + "." + hundredths + " s"
+                         : format_duration(unserved));
 }
 
 // "b takes over if this node fails. If b fails, this node goes on alone: ..."
@@ -123,8 +122,8 @@ std::string followers_of(const Json& status) {
   std::string text;
   for (const Json& one : status.value("followers", Json::array())) {
     std::string lag = format_count(one.value("lag_records", std::uint64_t{0})) + " records";
-    const std::int64_t lag_ms = one.value("lag_ms", std::int64_t{0});
-    if (lag_ms > 0) lag += " (" + format_duration(std::chrono::milliseconds(lag_ms)) + ")";
+    const Milliseconds lag_time = Milliseconds(one.value("lag_ms", std::int64_t{0}));
+    if (lag_time > 0ms) lag += " (" + format_duration(lag_time) + ")";
     add(text, harmless(one.value("node", "")) + (one.contains("leads_in_term") ? " leads, too"
                                                  : one.value("connected", false)
                                                      ? ", " + lag + " behind"

@@ -1,5 +1,7 @@
 #include "cli/wanted_state.hpp"
 
+#include "base/time.hpp"
+
 #include <charconv>
 #include <cstdint>
 
@@ -8,10 +10,10 @@ namespace {
 
 struct Unit {
   std::string_view name;
-  std::int64_t ms;
+  Milliseconds length;
 };
-constexpr Unit kUnits[] = {{"ms", 1}, {"s", 1'000}, {"m", 60'000}, {"h", 3'600'000}, {"", 1'000}};
-constexpr std::int64_t kDurationMax_ms = 24LL * 3'600'000;
+constexpr Unit kUnits[] = {{"ms", 1ms}, {"s", 1s}, {"m", 1min}, {"h", 1h}, {"", 1s}};
+constexpr Milliseconds kDurationMax = 24h;
 
 // A node without a peer has no failover: it is alone.
 std::string failover_of(const Json& status) {
@@ -49,7 +51,7 @@ Result<std::chrono::milliseconds> parse_duration(std::string_view text) {
   const std::string_view unit(stop, static_cast<std::size_t>(end - stop));
   for (const Unit& one : kUnits) {
     if (error != std::errc() || one.name != unit || number < 0) continue;
-    if (number <= kDurationMax_ms / one.ms) return std::chrono::milliseconds(number * one.ms);
+    if (number <= kDurationMax / one.length) return number * one.length;
   }
   return failure("'" + std::string(text) +
                  "' is not a duration: expected 500ms, 30s or 5m, for example, and at most a day.");

@@ -1,6 +1,8 @@
 // The settings auth.*: which clients may connect.
 #pragma once
 
+#include "base/time.hpp"
+
 #include <cstdint>
 #include <string>
 
@@ -18,10 +20,10 @@ struct AuthConfig {
   std::string jwt_user_claim = "sub";
   std::string jwt_roles_claim;     // Empty: tokens bring no roles.
   std::uint32_t failures_max = 5;  // Of an address, before it has to wait; 0: it never has.
-  std::uint32_t failure_pause_max_s = 60;
+  Seconds failure_pause_max = 60s;
   std::string http_url;  // Empty: no server is asked.
   std::string http_ca;   // PEM; empty: the authorities that this machine trusts.
-  std::uint32_t http_timeout_ms = 2'000;
+  Milliseconds http_timeout = 2s;
 };
 
 }  // namespace tandemq

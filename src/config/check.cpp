@@ -246,16 +246,16 @@ class Checker {
       error("failover.policy = 'fence': set failover.fence_command, which ends the other node");
     if (failover.policy == FailoverPolicy::gateway && failover.gateways.empty())
       error("failover.policy = 'gateway': set failover.gateway, an address that answers a ping");
-    if (failover.silent_ms < 2 * replication.heartbeat_ms)
-      error("heartbeat.timeout_ms = '" + std::to_string(failover.silent_ms) +
+    if (failover.silent_after < 2 * replication.heartbeat_interval)
+      error("heartbeat.timeout_ms = '" + std::to_string(failover.silent_after.count()) +
             "': expected twice heartbeat.interval_ms or more, which is " +
-            std::to_string(replication.heartbeat_ms));
+            std::to_string(replication.heartbeat_interval.count()));
     // What no policy acts upon may stand as it likes.
     if (failover.policy != FailoverPolicy::manual && !replication.peer.empty() &&
-        failover.silent_ms >= replication.timeout_ms)
-      error("heartbeat.timeout_ms = '" + std::to_string(failover.silent_ms) +
+        failover.silent_after >= replication.timeout)
+      error("heartbeat.timeout_ms = '" + std::to_string(failover.silent_after.count()) +
             "': expected less than replication.timeout_ms, which is " +
-            std::to_string(replication.timeout_ms));
+            std::to_string(replication.timeout.count()));
     if (!failover.vip_claim_file.empty() && failover.vip_role_file.empty())
       error("vip.claim_file is set and vip.role_file is not: keepalived reads both");
     if (!failover.vip_command.empty() && failover.vip_address.empty())
@@ -276,10 +276,10 @@ class Checker {
       if (!is_ip_address(gateway))
         error("failover.gateway = '" + gateway +
               "': expected an IPv4 or IPv6 address; a name cannot be looked up without a network");
-    if (asked && config_.replication.timeout_ms < 2 * failover.silent_ms)
-      error("replication.timeout_ms = '" + std::to_string(config_.replication.timeout_ms) +
+    if (asked && config_.replication.timeout < 2 * failover.silent_after)
+      error("replication.timeout_ms = '" + std::to_string(config_.replication.timeout.count()) +
             "': with failover.gateway expected twice heartbeat.timeout_ms or more, which is " +
-            std::to_string(failover.silent_ms));
+            std::to_string(failover.silent_after.count()));
   }
 
   void check_heartbeat() {

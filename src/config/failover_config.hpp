@@ -1,6 +1,8 @@
 // The settings failover.*, heartbeat.*, vip.* and witness.*: which node leads.
 #pragma once
 
+#include "base/time.hpp"
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -15,7 +17,7 @@ struct FailoverConfig {
   FailoverPolicy policy = FailoverPolicy::automatic;
   std::vector<std::string> gateways;  // Addresses that answer while this machine has a network.
   std::string fence_command;          // A program and its arguments.
-  std::uint32_t silent_ms = 500;      // A primary that is silent for this long counts as lost.
+  Milliseconds silent_after = 500ms;  // A primary that is silent for this long counts as lost.
   std::string heartbeat_listen;       // host:port of UDP; empty: there is no second path.
   std::string heartbeat_peer;         // The same of the other node.
   std::string vip_role_file;          // For keepalived; empty: there is none.

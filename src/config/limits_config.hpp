@@ -2,6 +2,8 @@
 // own, see listener_limits.hpp.
 #pragma once
 
+#include "base/time.hpp"
+
 #include <cstdint>
 #include <string>
 
@@ -32,12 +34,12 @@ struct LimitsConfig {
   std::uint32_t bridge_queued_messages = 1'000'000;   // The same of a bridge.
   std::uint64_t bridge_queued_bytes = 4'294'967'296;  // The same.
   QueueFull queue_full = QueueFull::drop_oldest;
-  std::uint32_t block_max_ms = 30'000;  // A publisher held this long for a full queue is closed.
-  std::uint16_t topic_alias_max = 10;   // Both directions.
+  Milliseconds block_max = 30s;        // A publisher held this long for a full queue is closed.
+  std::uint16_t topic_alias_max = 10;  // Both directions.
   std::uint16_t max_keepalive_s = 65'535;
   std::uint32_t session_expiry_max_s = 0xFFFFFFFF;  // 0xFFFFFFFF: no limit.
   std::uint32_t session_expiry_v3_s = 2'592'000;    // Of MQTT 3, 30 days; 0: never.
-  std::uint32_t connect_timeout_ms = 10'000;        // From accept to CONNECT.
+  Milliseconds connect_timeout = 10s;               // From accept to CONNECT.
   std::uint32_t topic_levels_max = 200;
   std::uint32_t subscriptions_max = 100'000;  // A session.
   std::uint32_t outbox_bytes = 4'194'304;     // Unsent output of a connection.

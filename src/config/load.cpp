@@ -58,12 +58,12 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
   }
 }
 
-constexpr std::uint32_t kFarTimeout_ms = 10'000;  // A long line may be slow, and lose packets.
+constexpr Milliseconds kFarTimeout = 10s;  // A long line may be slow, and lose packets.
 
 // A follower gets the settings of the pair at the other site. These are true at that site only.
 void fit_follower(Config& config) {
   if (config.follower.of.empty()) return;
-  config.replication.timeout_ms = std::max(config.replication.timeout_ms, kFarTimeout_ms);
+  config.replication.timeout = std::max(config.replication.timeout, kFarTimeout);
   config.failover = {};
   config.failover.policy = FailoverPolicy::manual;
   config.witness = {};

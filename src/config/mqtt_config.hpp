@@ -1,7 +1,8 @@
 // The settings mqtt.*, but for mqtt.max_qos, which a listener may have too (limits_config.hpp).
 #pragma once
 
-#include <cstdint>
+#include "base/time.hpp"
+
 #include <string>
 
 namespace tandemq {
@@ -13,12 +14,12 @@ struct MqttConfig {
   bool allow_control_characters = true;         // In topics and filters.
   std::string refused_publish = "acknowledge";  // Of MQTT 3: acknowledge | close
   bool check_payload_format = true;  // Refuse a payload that is not the UTF-8 it claims to be.
-  std::uint32_t will_grace_s = 35;   // After a takeover or a restart, before wills are published.
+  Seconds will_grace = 35s;          // After a takeover or a restart, before wills are published.
   bool sparkplug_certificates = true;
-  std::uint32_t sys_interval_s = 10;  // $SYS; 0: never.
-  std::string dead_letter_topic;      // Prefix; empty: dropped messages are only counted.
-  std::string server_reference;       // Sent to clients on shutdown (0x9C); empty: none.
-  std::string response_information;   // Answer to Request Response Information; empty: none.
+  Seconds sys_interval = 10s;        // $SYS; 0: never.
+  std::string dead_letter_topic;     // Prefix; empty: dropped messages are only counted.
+  std::string server_reference;      // Sent to clients on shutdown (0x9C); empty: none.
+  std::string response_information;  // Answer to Request Response Information; empty: none.
 };
 
 }  // namespace tandemq

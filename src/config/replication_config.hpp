@@ -1,6 +1,8 @@
 // The settings replication.* and follower.*: the links to other nodes.
 #pragma once
 
+#include "base/time.hpp"
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -21,8 +23,8 @@ struct ReplicationConfig {
   std::string tls_cert;     // PEM, all three or none.
   std::string tls_key;
   std::string tls_ca;
-  std::uint32_t timeout_ms = 2'000;          // Without an answer the peer is lost.
-  std::uint32_t heartbeat_ms = 100;          // A primary that has nothing else to say says this.
+  Milliseconds timeout = 2s;                 // Without an answer the peer is lost.
+  Milliseconds heartbeat_interval = 100ms;   // A primary that has nothing else to say says this.
   std::uint64_t max_lag_bytes = 16'777'216;  // Of a standby in async; then publishers are slowed.
   std::uint64_t log_bytes_max = 1'073'741'824;  // Kept for a standby that catches up.
   std::uint64_t image_bytes_per_s = 0;          // Of a full sync; 0: no limit.

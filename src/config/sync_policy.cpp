@@ -8,13 +8,13 @@ namespace tandemq {
 namespace {
 
 constexpr std::string_view kInterval = "interval:";
-constexpr std::uint32_t kIntervalMaxMs = 60'000;
+constexpr Milliseconds kIntervalMax = 60s;
 
 }  // namespace
 
 Result<SyncPolicy> parse_sync_policy(std::string_view text) {
-  if (text == "commit") return SyncPolicy{SyncPolicy::Mode::commit, 0};
-  if (text == "never") return SyncPolicy{SyncPolicy::Mode::never, 0};
+  if (text == "commit") return SyncPolicy{SyncPolicy::Mode::commit};
+  if (text == "never") return SyncPolicy{SyncPolicy::Mode::never};
   std::uint32_t ms = 0;
   if (text.starts_with(kInterval)) {
     const std::string_view number = text.substr(kInterval.size());
@@ -22,22 +22,22 @@ Result<SyncPolicy> parse_sync_policy(std::string_view text) {
     const auto parsed = std::from_chars(number.data(), end, ms);
     if (parsed.ec != std::errc() || parsed.ptr != end) ms = 0;
   }
-  if (ms == 0 || ms > kIntervalMaxMs)
+  if (ms == 0 || Milliseconds(ms) > kIntervalMax)
     return failure("store.sync = '" + std::string(text) +
                    "': expected commit, interval:MS with 1 to 60000, or never");
-  return SyncPolicy{SyncPolicy::Mode::interval, ms};
+  return SyncPolicy{SyncPolicy::Mode::interval, Milliseconds(ms)};
 }
 
 Result<CommitWindow> parse_commit_window(std::string_view text) {
   if (text == "auto") return CommitWindow{};
-  constexpr std::uint32_t kWindowMaxMs = 1'000;
+  constexpr Milliseconds kWindowMax = 1s;
   std::uint32_t ms = 0;
   const char* const end = text.data() + text.size();
   const auto parsed = std::from_chars(text.data(), end, ms);
-  if (parsed.ec != std::errc() || parsed.ptr != end || ms > kWindowMaxMs)
+  if (parsed.ec != std::errc() || parsed.ptr != end || Milliseconds(ms) > kWindowMax)
     return failure("store.commit_window_ms = '" + std::string(text) +
                    "': expected auto, or a number from 0 to 1000");
-  return CommitWindow{ms, ms};
+  return CommitWindow{Milliseconds(ms), Milliseconds(ms)};
 }
 
 }  // namespace tandemq

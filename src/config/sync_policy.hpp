@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 
 #include <cstdint>
 #include <string_view>
@@ -16,7 +17,7 @@ struct SyncPolicy {
     never,     // When the operating system likes: a loss of power may take some 30 s.
   };
   Mode mode = Mode::commit;
-  std::uint32_t interval_ms = 0;
+  Milliseconds interval{};
 };
 
 // "commit", "interval:MS" with 1 to 60000, or "never".
@@ -24,8 +25,8 @@ Result<SyncPolicy> parse_sync_policy(std::string_view text);
 
 // For how long after a commit further messages are gathered for the next one, in milliseconds.
 struct CommitWindow {
-  std::uint32_t with_sync_ms = 10;    // While each commit syncs the disk: it spares the disk.
-  std::uint32_t without_sync_ms = 2;  // Otherwise it only saves CPU time.
+  Milliseconds with_sync = 10ms;    // While each commit syncs the disk: it spares the disk.
+  Milliseconds without_sync = 2ms;  // Otherwise it only saves CPU time.
 };
 
 // "auto", or 0 to 1000.

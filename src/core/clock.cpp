@@ -3,50 +3,49 @@
 #include "base/format.hpp"
 
 #include <atomic>
+#include <chrono>
 #include <ctime>
 
 namespace tandemq {
 namespace {
 
-std::atomic<std::int64_t> log_ahead_ms{0};
+std::atomic<Milliseconds> log_ahead{0ms};
 
-constexpr std::int64_t kMillisecond_ns = 1'000'000;
-
-std::int64_t read_ns(clockid_t clock) {
+Nanoseconds read_clock(clockid_t clock) {
   timespec time{};
   ::clock_gettime(clock, &time);
-  return std::int64_t{time.tv_sec} * 1'000 * kMillisecond_ns + time.tv_nsec;
+  return Seconds(time.tv_sec) + Nanoseconds(time.tv_nsec);
 }
 
 // By the wall clock as it is set now.
-std::int64_t boot_time_ns() {
-  const std::int64_t wall_ns = read_ns(CLOCK_REALTIME);
-  return wall_ns - read_ns(CLOCK_BOOTTIME);
+Nanoseconds boot_time() {
+  const Nanoseconds wall = read_clock(CLOCK_REALTIME);
+  return wall - read_clock(CLOCK_BOOTTIME);
 }
 
 }  // namespace
 
 // In nanoseconds, so that the milliseconds of two processes on one machine begin together.
-Clock::Clock(std::int64_t ahead_ms) : boot_ns_(boot_time_ns()), first_ahead_ms_(ahead_ms) {}
+Clock::Clock(Milliseconds ahead) : boot_time_(boot_time()), first_ahead_(ahead) {}
 
 Instant Clock::now() const {
-  return {(boot_ns_ + read_ns(CLOCK_BOOTTIME)) / kMillisecond_ns + first_ahead_ms_};
+  return {(boot_time_ + read_clock(CLOCK_BOOTTIME)) / 1ms + first_ahead_.count()};
 }
 
-std::int64_t Clock::ahead_ms() const {
-  return first_ahead_ms_ + (boot_ns_ - boot_time_ns()) / kMillisecond_ns;
+Milliseconds Clock::ahead() const {
+  return first_ahead_ + std::chrono::duration_cast<Milliseconds>(boot_time_ - boot_time());
 }
 
-void set_log_ahead(std::int64_t ahead_ms) {
-  log_ahead_ms = ahead_ms;
+void set_log_ahead(Milliseconds ahead) {
+  log_ahead = ahead;
 }
 
 std::int64_t wall_ms(std::int64_t log_ms) {
-  return log_ms - log_ahead_ms;
+  return log_ms - log_ahead.load().count();
 }
 
 Instant log_time(Instant wall) {
-  return wall.plus_ms(log_ahead_ms);
+  return wall + log_ahead.load();
 }
 
 std::string show_log_time(std::int64_t log_ms) {

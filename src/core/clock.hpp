@@ -13,19 +13,19 @@ namespace tandemq {
 
 class Clock {
  public:
-  explicit Clock(std::int64_t ahead_ms = 0);
+  explicit Clock(Milliseconds ahead = 0ms);
   [[nodiscard]] Instant now() const;
   // Of the wall clock as it is set now.
-  [[nodiscard]] std::int64_t ahead_ms() const;
-  [[nodiscard]] Instant wall() const { return now().plus_ms(-ahead_ms()); }
+  [[nodiscard]] Milliseconds ahead() const;
+  [[nodiscard]] Instant wall() const { return now() - ahead(); }
 
  private:
-  std::int64_t boot_ns_;  // Wall time at which the boot clock was zero, as it was set at first.
-  std::int64_t first_ahead_ms_;
+  Nanoseconds boot_time_;  // Wall time at which the boot clock was zero, as it was set at first.
+  Milliseconds first_ahead_;
 };
 
 // What operators read is wall time. Any thread.
-void set_log_ahead(std::int64_t ahead_ms);
+void set_log_ahead(Milliseconds ahead);
 std::int64_t wall_ms(std::int64_t log_ms);
 std::string show_log_time(std::int64_t log_ms);
 Instant log_time(Instant wall);  // The way back.

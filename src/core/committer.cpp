@@ -21,7 +21,7 @@ std::optional<std::chrono::milliseconds> sync_interval_of(const Config& config) 
   ENSURE(policy, "the settings were checked");
   if (policy->mode == SyncPolicy::Mode::never) return std::nullopt;
   if (policy->mode == SyncPolicy::Mode::commit) return kUnawaitedInterval;
-  return std::chrono::milliseconds(policy->interval_ms);
+  return policy->interval;
 }
 
 }  // namespace

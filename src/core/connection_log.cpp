@@ -9,7 +9,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint32_t kLinesMax = 100;  // A second.
-constexpr std::int64_t kWarningMs = 1'000;
+constexpr Milliseconds kWarningInterval = 1s;
 
 std::string_view name_of(mqtt::Version version) {
   switch (version) {
@@ -48,7 +48,7 @@ void ConnectionLog::closed(const Connection& connection, const std::string& why,
 }
 
 void ConnectionLog::warn(const AuditEvent& event, Instant now) {
-  if (ms_between(warned_at_, now) < kWarningMs) {
+  if (now - warned_at_ < kWarningInterval) {
     ++unwarned_;
     return;
   }
@@ -59,7 +59,7 @@ void ConnectionLog::warn(const AuditEvent& event, Instant now) {
 }
 
 bool ConnectionLog::may_write(Instant now) {
-  if (ms_between(second_, now) >= 1'000) {
+  if (now - second_ >= 1'000ms) {
     second_ = now;
     count_ = 0;
     if (suppressed_ > 0) {

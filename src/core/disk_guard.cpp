@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -16,13 +15,13 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kDiskPoll_ms = 100;
+constexpr Milliseconds kDiskPoll = 100ms;
 // In 200 ms a fast disk takes some 200 MB: well below the distance between low and floor.
 constexpr std::uint64_t kPollsPerCheck = 2;
 constexpr std::uint64_t kPollsPerSync = 50;      // Of the probe. More would wear out a memory card.
 constexpr std::uint64_t kChecksPerReclaim = 10;  // Every two seconds.
-constexpr std::int64_t kDiskLate_ms = 500;
-constexpr std::int64_t kStallMin_ms = 1'000;
+constexpr Milliseconds kDiskLate = 500ms;
+constexpr Milliseconds kStallMin = 1s;
 // A write of the tables may include a flush of 192 MB, so it may take this many times as long.
 constexpr std::int64_t kTablesFactor = 30;
 constexpr std::uint64_t kReserveMax = 64U << 20U;
@@ -52,7 +51,7 @@ DiskGuard::DiskGuard(asio::io_context& io, const Config& config, const CommitTim
     : io_(io),
       directory_(config.data_dir),
       config_(config.store),
-      stall_ms_(std::max<std::int64_t>(config.replication.timeout_ms, kStallMin_ms)),
+      stall_limit_(std::max(config.replication.timeout, kStallMin)),
       writes_(writes),
       callbacks_(std::move(callbacks)),
       timer_(io) {}
@@ -83,7 +82,7 @@ void DiskGuard::prove(Instant now) {
 
 // Counts polls and not the time, which also passes while the process is stopped.
 void DiskGuard::Wait::poll(std::uint64_t running) {
-  ms = running != 0 && running == operation ? ms + kDiskPoll_ms : 0;
+  length = running != 0 && running == operation ? length + kDiskPoll : 0ms;
   operation = running;
 }
 
@@ -95,7 +94,7 @@ void DiskGuard::poll() {
   failure_.poll(fails_ ? 1 : 0);
   if (is_stalled() != stalled_) callbacks_.stalled(stalled_ = !stalled_);
   if (++polls_ % kPollsPerCheck == 0 && !checks_) check(fails_ || polls_ % kPollsPerSync == 0);
-  timer_.expires_after(std::chrono::milliseconds(kDiskPoll_ms));
+  timer_.expires_after(kDiskPoll);
   timer_.async_wait([this](const asio::error_code& error) {
     if (!error) poll();
   });
@@ -124,17 +123,18 @@ void DiskGuard::set_free_bytes(std::uint64_t bytes) {
   if (low_ && ++low_checks_ % kChecksPerReclaim == 0) callbacks_.reclaim();
 }
 
-std::int64_t DiskGuard::waited_ms() const {
-  const bool tables_hang = tables_.ms >= kTablesFactor * stall_ms_;
-  return std::max({log_.ms, sync_.ms, job_.ms, failure_.ms, tables_hang ? tables_.ms : 0});
+Milliseconds DiskGuard::waited() const {
+  const bool tables_hang = tables_.length >= kTablesFactor * stall_limit_;
+  return std::max({log_.length, sync_.length, job_.length, failure_.length,
+                   tables_hang ? tables_.length : 0ms});
 }
 
 bool DiskGuard::is_late() const {
-  return waited_ms() >= kDiskLate_ms;
+  return waited() >= kDiskLate;
 }
 
-std::int64_t DiskGuard::stalled_ms() const {
-  return waited_ms() >= stall_ms_ ? waited_ms() : 0;
+Milliseconds DiskGuard::stalled_for() const {
+  return waited() >= stall_limit_ ? waited() : 0ms;
 }
 
 // ---------------------------------------------------------------- the guard's thread

@@ -62,22 +62,22 @@ class DiskGuard {
   // An operation has lasted for half a second. The core thread must not begin another one.
   [[nodiscard]] bool is_late() const;
   // An operation has lasted for replication.timeout_ms, and for a second at least.
-  [[nodiscard]] bool is_stalled() const { return stalled_ms() > 0; }
+  [[nodiscard]] bool is_stalled() const { return stalled_for() > 0ms; }
   // Returns how long that operation has lasted, or 0 if the disk is not stalled.
-  [[nodiscard]] std::int64_t stalled_ms() const;
+  [[nodiscard]] Milliseconds stalled_for() const;
 
  private:
   struct Wait {
     void poll(std::uint64_t running);  // See DiskOperation::running().
 
     std::uint64_t operation = 0;
-    std::int64_t ms = 0;
+    Milliseconds length{};
   };
 
   void poll();
   void check(bool syncs);
   void set_free_bytes(std::uint64_t bytes);
-  [[nodiscard]] std::int64_t waited_ms() const;
+  [[nodiscard]] Milliseconds waited() const;
   // The guard's thread.
   [[nodiscard]] std::uint64_t check_space() const;
   [[nodiscard]] bool write_probe(bool syncs);
@@ -85,7 +85,7 @@ class DiskGuard {
   asio::io_context& io_;
   const std::string directory_;
   const StoreConfig config_;
-  const std::int64_t stall_ms_;
+  const Milliseconds stall_limit_;
   const CommitTimings& writes_;
   const Callbacks callbacks_;
   asio::steady_timer timer_;

@@ -10,7 +10,7 @@ namespace {
 
 // Long enough for messages to subscribers that are there to come and go, short enough for a
 // recovery that has little to replay.
-constexpr std::int64_t kRoundMs = 1'000;
+constexpr Milliseconds kRoundTime = 1s;
 // Each busy session costs a row in each round, so thousands of them get half as many rounds. Beyond
 // that range a round of two seconds would hold up the core for too long.
 constexpr std::size_t kCrowdMin = 1'000;
@@ -76,7 +76,7 @@ Instant Materialiser::next_due(Lsn last) const {
     return Instant::never();
   const std::size_t sessions = state_.marks().sessions.size();
   const bool crowded = sessions >= kCrowdMin && sessions <= kCrowdMax;
-  return crowded ? next_round_.plus_ms(kRoundMs) : next_round_;
+  return crowded ? next_round_ + kRoundTime : next_round_;
 }
 
 void Materialiser::collect(const Position& at, Instant now) {
@@ -84,7 +84,7 @@ void Materialiser::collect(const Position& at, Instant now) {
   under_way_ = true;
   changes_ = state_.collect_changes(at);
   collected_at_ = at.lsn;
-  next_round_ = now.plus_ms(kRoundMs);
+  next_round_ = now + kRoundTime;
   queued_ = state_.queued_count();
 }
 

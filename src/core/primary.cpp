@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kRideMs = 10;
+constexpr Milliseconds kRideTime = 10ms;
 constexpr std::size_t kRideBytes = 65'536;   // A draft of this size is worth a record of its own.
 constexpr std::size_t kRideOutputs = 1'000;  // So is one with this many outputs.
 
@@ -74,7 +74,7 @@ Instant Primary::next_due() const {
 }
 
 Instant Primary::draft_due() const {
-  return effects_.gathered_count > 0 ? window_end_ : draft_since_.plus_ms(kRideMs);
+  return effects_.gathered_count > 0 ? window_end_ : draft_since_ + kRideTime;
 }
 
 std::optional<Record> Primary::seal(Instant now, bool at_once) {
@@ -104,9 +104,9 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
     effects_.next_lsn = position_.lsn + 1;
     draft_since_ = Instant::never();
     const CommitWindow& window = broker_.context().policy.window;
-    const std::uint32_t window_ms = syncs_ ? window.with_sync_ms : window.without_sync_ms;
+    const Milliseconds length = syncs_ ? window.with_sync : window.without_sync;
     // `now` is rounded down, and the window must not be shorter than its setting.
-    if (held > 0) window_end_ = now.plus_ms(window_ms == 0 ? 0 : window_ms + 1);
+    if (held > 0) window_end_ = now + (length == 0ms ? 0ms : length + 1ms);
   }
   if (held > 0 || round || at_once) last_awaited_ = std::max(last_awaited_, position_.lsn);
   hold_outputs();

@@ -179,7 +179,7 @@ void Runner::run_slice() {
   }
   finish_batch(now);
   const auto took = std::chrono::steady_clock::now() - began;
-  if (has_work() || took >= std::chrono::milliseconds(TimeSlice::kLength_ms))
+  if (has_work() || took >= TimeSlice::kLength)
     pause_ = std::max<std::chrono::steady_clock::duration>(took, kPauseMin);
 }
 
@@ -344,7 +344,7 @@ void Runner::set_timer(Instant now) {
   const Instant due = std::min(tick_at, role_->feed.next_due());
   if (due.is_never() || (due >= timer_at_ && (timer_at_ > now || due <= now))) return;
   timer_at_ = due;
-  timer_.expires_after(std::chrono::milliseconds(std::max<std::int64_t>(0, ms_between(now, due))));
+  timer_.expires_after(std::max(0ms, due - now));
   timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;  // It was set again.
     timer_at_ = Instant::never();

@@ -50,7 +50,7 @@ void Scrubber::poll(Instant now) {
 
 bool Scrubber::is_due(Instant now) const {
   if (bytes_per_day_ == 0 || pass_.valid()) return false;
-  return std::chrono::milliseconds(ms_between(began_at_, now)) >= time_for(kPassBytesMin);
+  return now - began_at_ >= time_for(kPassBytesMin);
 }
 
 std::chrono::microseconds Scrubber::time_for(std::uint64_t bytes) const {

@@ -15,7 +15,7 @@ Standby::Standby(State& state, const Config& config, const Position& end, Lsn ta
                  Term term_seen)
     : state_(state),
       buffers_(buffer_sizes(config.memory)),
-      timeout_ms_(config.replication.timeout_ms),
+      timeout_(config.replication.timeout),
       answers_at_once_(config.replication.mode < ReplicationMode::written),
       replay_(state, end),
       materialiser_(state, tables_at),
@@ -202,15 +202,15 @@ void Standby::hang_up(std::string why, bool alarm) {
 void Standby::tick(Instant now) {
   now_ = now;
   if (phase_ == Phase::absent) return;
-  if (ms_between(heard_at_, now) >= timeout_ms_)
-    hang_up("the primary has said nothing for " + std::to_string(timeout_ms_) + " ms");
+  if (now - heard_at_ >= timeout_)
+    hang_up("the primary has said nothing for " + std::to_string(timeout_.count()) + " ms");
 }
 
 Instant Standby::next_due() const {
   // take_tables() begins no round while a full sync is wanted.
   const Instant round =
       wants_snapshot_ ? Instant::never() : materialiser_.next_due(replay_.settled());
-  return phase_ == Phase::absent ? round : std::min(round, heard_at_.plus_ms(timeout_ms_));
+  return phase_ == Phase::absent ? round : std::min(round, heard_at_ + timeout_);
 }
 
 // ---------------------------------------------------------------- the store
@@ -263,7 +263,7 @@ std::vector<Frame> Standby::take_frames() {
   // While the tables are behind, the primary gets no acknowledgement and slows its clients down.
   // It must not give this node up, so a later ping or record ends the silence in any case.
   if (answers_ && materialiser_.is_out_of_memory()) {
-    silent_until_ = std::min(silent_until_, now_.plus_ms(timeout_ms_ / kSilenceParts));
+    silent_until_ = std::min(silent_until_, now_ + timeout_ / kSilenceParts);
     if (now_ < silent_until_) return std::exchange(frames_, {});
   }
   silent_until_ = Instant::never();

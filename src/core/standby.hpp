@@ -5,6 +5,7 @@
 // Never serves a client, never leads. Pure; core thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "config/buffer_sizes.hpp"
 #include "core/materialiser.hpp"
 #include "replication/standby_replay.hpp"
@@ -122,7 +123,7 @@ class Standby {
 
   State& state_;
   const BufferSizes buffers_;
-  const std::uint32_t timeout_ms_;
+  const Milliseconds timeout_;
   const bool answers_at_once_;  // The primary waits for less than a write.
   StandbyReplay replay_;
   Materialiser materialiser_;

@@ -2,7 +2,8 @@
 // peer and the witness are served again. Cheap enough to be asked after each event. Any thread.
 #pragma once
 
-#include <cstdint>
+#include "base/time.hpp"
+
 #include <ctime>
 
 namespace tandemq {
@@ -10,18 +11,18 @@ namespace tandemq {
 class TimeSlice {
  public:
   // The clock advances with the timer interrupt, so a slice may end up to 10 ms later.
-  static constexpr std::int64_t kLength_ms = 2;
+  static constexpr Milliseconds kLength = 2ms;
 
-  [[nodiscard]] bool is_over() const { return coarse_ms() >= end_ms_; }
+  [[nodiscard]] bool is_over() const { return coarse_now() >= end_; }
 
  private:
-  static std::int64_t coarse_ms() {
+  static Milliseconds coarse_now() {
     timespec time{};
     ::clock_gettime(CLOCK_MONOTONIC_COARSE, &time);
-    return std::int64_t{time.tv_sec} * 1'000 + time.tv_nsec / 1'000'000;
+    return Seconds(time.tv_sec) + Milliseconds(time.tv_nsec / 1'000'000);
   }
 
-  std::int64_t end_ms_ = coarse_ms() + kLength_ms;
+  Milliseconds end_ = coarse_now() + kLength;
 };
 
 }  // namespace tandemq

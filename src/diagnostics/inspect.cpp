@@ -44,7 +44,7 @@ ClientReport report_client(const BrokerContext& context, const Session& session,
   report.sent_count = connection.sent_count;
   report.held = connection.held;
   report.throttled_count = connection.habits().pauses.count;
-  report.throttled_ms = connection.habits().pauses.ms;
+  report.throttled_for = Milliseconds(connection.habits().pauses.total);
   const auto will = context.state.wills().find(session.client_id);
   if (connection.will_set && will != context.state.wills().end())
     report.will_topic = will->second.will.message->topic;
@@ -114,7 +114,7 @@ StatusReport inspect_status(const BrokerContext& context, Instant now) {
   const State& state = context.state;
   StatusReport report;
   report.node_id = context.policy.config.node_id;
-  report.uptime_ms = ms_between(context.telemetry.started_at, now);
+  report.uptime = now - context.telemetry.started_at;
   report.connections = context.clients.connections.size();
   report.connections_max = context.policy.limits.of(0).max_connections;
   report.sessions = state.session_count();
@@ -146,7 +146,7 @@ StatusReport inspect_status(const BrokerContext& context, Instant now) {
     report.drops[i] = context.telemetry.drops.count(static_cast<DropReason>(i));
   report.counters = context.telemetry.counters;
   report.logins_waiting = context.logins.waiting();
-  report.login_wait_ms = context.logins.wait_ms(now);
+  report.login_wait = context.logins.longest_wait(now);
   report.logins_known = context.logins.known.right_count();
   report.password_work = context.policy.access->password_work();
   report.hash_threads = context.logins.hashes.checks_max - 1;  // One check waits for a thread.

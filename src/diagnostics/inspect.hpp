@@ -4,6 +4,7 @@
 #pragma once
 
 #include "access/password_file.hpp"
+#include "base/time.hpp"
 #include "broker/context.hpp"
 #include "broker/telemetry/counters.hpp"
 #include "broker/telemetry/drops.hpp"
@@ -29,7 +30,7 @@ constexpr std::size_t page_weight(std::size_t bytes) {
 
 struct StatusReport {
   std::string node_id;
-  std::int64_t uptime_ms = 0;
+  Milliseconds uptime{};
   std::size_t connections = 0;
   std::uint32_t connections_max = 0;
   std::size_t sessions = 0;
@@ -54,7 +55,7 @@ struct StatusReport {
   std::array<std::uint64_t, static_cast<std::size_t>(DropReason::count)> drops{};  // By reason.
   Counters counters;
   std::size_t logins_waiting = 0;  // For a check,
-  std::int64_t login_wait_ms = 0;  // and how long one of them does by now.
+  Milliseconds login_wait{};       // and how long one of them does by now.
   std::size_t logins_known = 0;    // Right ones that need no hash.
   PasswordWork password_work;
   std::size_t hash_threads = 0;
@@ -89,7 +90,7 @@ struct ClientReport {
   std::uint64_t sent_count = 0;
   bool held = false;                  // Not read from for lack of memory.
   std::uint32_t throttled_count = 0;  // Pauses for limits.message_rate and byte_rate.
-  std::int64_t throttled_ms = 0;
+  Milliseconds throttled_for{};
   std::string will_topic;  // Empty: it has left no will.
 };
 

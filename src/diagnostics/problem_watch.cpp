@@ -21,17 +21,16 @@ constexpr std::size_t kBlockedMax = 50;  // Publishers, of a look.
 constexpr std::size_t kSessionsMax = 1'000;
 constexpr std::size_t kFrontsMax = 1'000;
 constexpr std::size_t kSightingCost = 20 * SearchBudget::kItem;  // One Problems::see().
-constexpr std::int64_t kMsPerS = 1'000;
 
 // "12 days": the largest unit.
-std::string age_of(std::int64_t ms) {
+std::string age_of(Milliseconds age) {
   struct Unit {
-    std::int64_t s;
+    Seconds length;
     const char* name;
   };
-  constexpr Unit kUnits[] = {{86'400, " day"}, {3'600, " hour"}, {60, " minute"}, {1, " second"}};
+  constexpr Unit kUnits[] = {{24h, " day"}, {1h, " hour"}, {1min, " minute"}, {1s, " second"}};
   for (const Unit& unit : kUnits)
-    if (const std::int64_t count = ms / kMsPerS / unit.s; count > 0)
+    if (const std::int64_t count = age / unit.length; count > 0)
       return std::to_string(count) + unit.name + (count == 1 ? "" : "s");
   return "less than a second";
 }
@@ -107,7 +106,7 @@ void look_at_connections(BrokerContext& context, Instant now) {
 
 // Problems with a queue are over when its session has ended, or when it has had room for a while.
 void look_at_solved(BrokerContext& context, Instant now) {
-  constexpr std::int64_t kCalmMs = 10'000;  // A queue that fills in bursts is one problem.
+  constexpr Milliseconds kCalm = 10s;  // A queue that fills in bursts is one problem.
   Problems& problems = context.telemetry.notes.problems;
   for (const ProblemKind kind : {ProblemKind::queue_full, ProblemKind::queue_filling,
                                  ProblemKind::held_up, ProblemKind::unconfirmed}) {
@@ -117,8 +116,7 @@ void look_at_solved(BrokerContext& context, Instant now) {
       const bool ended = session == nullptr && client_id.size() < Problems::kTextMax;
       const bool has_room = session != nullptr && kind != ProblemKind::unconfirmed &&
                             !context.telemetry.queue_levels.sessions().contains(session->id);
-      if (ended || (has_room && ms_between(one.last, now) >= kCalmMs))
-        problems.solve(kind, one.subject);
+      if (ended || (has_room && now - one.last >= kCalm)) problems.solve(kind, one.subject);
     }
   }
 }
@@ -273,9 +271,8 @@ std::size_t ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up
   for (const SessionId id : context.telemetry.queue_levels.filling()) {
     if (++count > kQueuesMax) break;
     const QueueReport report = inspect_queue(context, *context.state.session(id), now);
-    std::string text = report.away_since.is_never()
-                           ? "connected, but too slow"
-                           : "away for " + age_of(ms_between(report.away_since, now));
+    std::string text = report.away_since.is_never() ? "connected, but too slow"
+                                                    : "away for " + age_of(now - report.away_since);
     text += ", " + std::to_string(report.messages) + " messages wait";
     if (report.percent < QueueReport::kFullPercent)
       text += " (" + std::to_string(report.percent) + " %)";
@@ -351,12 +348,12 @@ void ProblemWatch::look_at_sessions(BrokerContext& context, Instant now) {
     if (fronts_.size() >= kFrontsMax && !fronts_.contains(id)) continue;
     Front& front = fronts_.try_emplace(id, Front{sequence, now}).first->second;
     if (front.sequence != sequence) front = {sequence, now};
-    const std::int64_t ms = ms_between(front.since, now);
-    if (ms < kUnconfirmedS * kMsPerS) continue;
+    const Milliseconds age = now - front.since;
+    if (age < kUnconfirmedMax) continue;
     // A stalled sink waits on purpose, and a restart would not help.
     if (context.telemetry.notes.problems.goes_on(ProblemKind::sink_stalled, session->client_id))
       continue;
-    const std::string since = age_of(ms);
+    const std::string since = age_of(age);
     const std::string count = std::to_string(session->outgoing.size());
     context.telemetry.notes.problems.see(
         {ProblemKind::unconfirmed, session->client_id, {}, since, count, 0}, now);

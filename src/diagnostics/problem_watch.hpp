@@ -37,7 +37,7 @@ class SearchBudget {
 
 class ProblemWatch {
  public:
-  static constexpr std::int64_t kUnconfirmedS = 60;
+  static constexpr Seconds kUnconfirmedMax = 60s;
 
   // Returns the work of its searches, in the unit of SearchBudget.
   std::size_t look(BrokerContext& context, Instant now);

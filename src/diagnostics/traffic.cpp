@@ -25,10 +25,10 @@ std::vector<TrafficReport> list_traffic(const BrokerContext& context, SessionCur
 }
 
 std::vector<TrafficRate> rates_of(const std::vector<TrafficReport>& before,
-                                  const std::vector<TrafficReport>& after, std::int64_t ms) {
+                                  const std::vector<TrafficReport>& after, Milliseconds elapsed) {
   std::unordered_map<std::string_view, const TrafficReport*> known;
   for (const TrafficReport& one : before) known.emplace(one.name, &one);
-  const double seconds = static_cast<double>(std::max<std::int64_t>(ms, 1)) / 1'000;
+  const double seconds = to_seconds(std::max(elapsed, 1ms));
   std::vector<TrafficRate> rates;
   double all = 0;
   for (const TrafficReport& one : after) {

@@ -38,6 +38,6 @@ struct TrafficRate {
   double share = 0;  // Of all messages, 0 to 1.
 };
 std::vector<TrafficRate> rates_of(const std::vector<TrafficReport>& before,
-                                  const std::vector<TrafficReport>& after, std::int64_t ms);
+                                  const std::vector<TrafficReport>& after, Milliseconds elapsed);
 
 }  // namespace tandemq

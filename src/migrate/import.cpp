@@ -321,7 +321,7 @@ Result<Importer::Taken> Importer::take_line(Step& step, const WillLine& line) {
   if (step.state.wills().contains(client)) clear_will(step, client);
   step.apply(line.will);
   // Connected clients have lost the connection now, as after a crash.
-  const Instant delayed = session != nullptr ? step.now.plus_s(line.will.delay_s) : step.now;
+  const Instant delayed = session != nullptr ? step.now + Seconds(line.will.delay_s) : step.now;
   schedule_will(step, client, line.at.is_never() ? delayed : line.at);
   return Taken::yes;
 }

@@ -8,22 +8,23 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kForgottenMs = 60'000;  // Since the last page of an import without an end.
+constexpr Milliseconds kImportIdleTimeout =
+    60s;  // Since the last page of an import without an end.
 
-void put_log_time(Line& line, std::int64_t ahead_ms) {
-  if (ahead_ms == 0) return;
+void put_log_time(Line& line, Milliseconds ahead) {
+  if (ahead == 0ms) return;
   if (auto* header = std::get_if<HeaderLine>(&line)) {
-    header->exported_at = header->exported_at.plus_ms(ahead_ms);
+    header->exported_at = header->exported_at + ahead;
   } else if (auto* session = std::get_if<SessionLine>(&line)) {
-    session->opened_at = session->opened_at.plus_ms(ahead_ms);
-    session->suspended_at = session->suspended_at.plus_ms(ahead_ms);
+    session->opened_at = session->opened_at + ahead;
+    session->suspended_at = session->suspended_at + ahead;
   } else if (auto* message = std::get_if<MessageLine>(&line)) {
     const auto copy = std::make_shared<Message>(*message->message);
-    copy->published_at = copy->published_at.plus_ms(ahead_ms);
-    copy->expires_at = copy->expires_at.plus_ms(ahead_ms);
+    copy->published_at = copy->published_at + ahead;
+    copy->expires_at = copy->expires_at + ahead;
     message->message = copy;
   } else if (auto* will = std::get_if<WillLine>(&line)) {
-    will->at = will->at.plus_ms(ahead_ms);
+    will->at = will->at + ahead;
   }
 }
 
@@ -34,7 +35,7 @@ SessionHere session_here(const Json& arguments) {
 
 }  // namespace
 
-Result<ImportPage> read_import_page(const Json& arguments, std::int64_t ahead_ms) {
+Result<ImportPage> read_import_page(const Json& arguments, Milliseconds ahead) {
   ImportPage page;
   page.import = arguments.value("import", std::uint32_t{0});
   page.here = session_here(arguments);
@@ -46,7 +47,7 @@ Result<ImportPage> read_import_page(const Json& arguments, std::int64_t ahead_ms
     auto line = parse_line(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line) {
-      put_log_time(*line, ahead_ms);
+      put_log_time(*line, ahead);
       page.lines.push_back(std::move(*line));
       page.places.push_back(place);
     } else {
@@ -57,7 +58,7 @@ Result<ImportPage> read_import_page(const Json& arguments, std::int64_t ahead_ms
 }
 
 Result<ImportAnswer> ImportDesk::take(Step& step, const ImportPage& page) {
-  const bool forgotten = used_at_.plus_ms(kForgottenMs) < step.now;
+  const bool forgotten = used_at_ + kImportIdleTimeout < step.now;
   if (page.import != 0 && (!importer_ || number_ != page.import))
     return failure("Import " + std::to_string(page.import) + " is not under way.");
   if (page.import == 0 && importer_ && !forgotten)

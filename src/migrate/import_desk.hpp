@@ -5,6 +5,7 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "migrate/import.hpp"
 
 #include <cstddef>
@@ -28,8 +29,8 @@ struct ImportAnswer {
   ImportReport report;
 };
 
-// Files have wall time; the time of the log is `ahead_ms` before it.
-Result<ImportPage> read_import_page(const Json& arguments, std::int64_t ahead_ms);
+// Files have wall time; the time of the log is `ahead` before it.
+Result<ImportPage> read_import_page(const Json& arguments, Milliseconds ahead);
 Json to_json(const ImportPage& page, ImportAnswer answer);
 
 class ImportDesk {

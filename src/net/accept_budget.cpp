@@ -5,19 +5,19 @@
 namespace tandemq {
 
 void AcceptBudget::set_rate(std::uint32_t per_second) {
-  constexpr std::int64_t kBurstMs = 100;
+  constexpr Milliseconds kBurstTime = 100ms;
   rate_ = per_second;
-  parts_max_ = std::max(kOne, rate_ * kBurstMs);
+  parts_max_ = std::max(kOne, rate_ * kBurstTime.count());
   parts_ = parts_max_;
 }
 
 Instant AcceptBudget::next_at(Instant now) {
   if (rate_ == 0) return now;
   // A pause of a second fills every bucket; the bound keeps the product small.
-  const std::int64_t elapsed_ms = std::clamp<std::int64_t>(ms_between(filled_at_, now), 0, 1'000);
+  const Milliseconds elapsed = std::clamp(now - filled_at_, 0ms, 1'000ms);
   filled_at_ = now;
-  parts_ = std::min(parts_max_, parts_ + elapsed_ms * rate_);
-  return parts_ >= kOne ? now : now.plus_ms((kOne - parts_ + rate_ - 1) / rate_);
+  parts_ = std::min(parts_max_, parts_ + elapsed.count() * rate_);
+  return parts_ >= kOne ? now : now + Milliseconds((kOne - parts_ + rate_ - 1) / rate_);
 }
 
 void AcceptBudget::take() {

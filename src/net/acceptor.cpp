@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kFullPauseMs = 2;  // Until newcomers have been let in or refused.
+constexpr Milliseconds kFullPause = 2ms;  // Until newcomers have been let in or refused.
 
 }  // namespace
 
@@ -32,7 +32,7 @@ Instant Acceptor::next_at(std::uint16_t listener, Instant now) {
   for (const std::uint16_t one : {std::uint16_t{0}, listener}) {
     if (!is_full(one)) continue;
     for (Hub* hub : hubs_) hub->make_room(one);
-    return now.plus_ms(kFullPauseMs);
+    return now + kFullPause;
   }
   return std::max(budget_of(0).next_at(now), budget_of(listener).next_at(now));
 }
@@ -75,7 +75,7 @@ std::uint64_t Acceptor::connections_of(std::uint16_t listener) const {
 }
 
 void Acceptor::report_full(const std::string& why, Instant now) {
-  if (ms_between(warned_at_, now) < 1'000) return;
+  if (now - warned_at_ < 1'000ms) return;
   warned_at_ = now;
   warn_(why);
 }

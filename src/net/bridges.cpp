@@ -211,8 +211,7 @@ void Bridges::watch() {
   for (const auto& link : links_) {
     const BridgeStatus status = link->status();
     const bool has_lost_session =
-        status.sessions_lost > 0 &&
-        callbacks_.now() < status.session_lost_at.plus_s(2 * kWatchInterval.count());
+        status.sessions_lost > 0 && callbacks_.now() < status.session_lost_at + 2 * kWatchInterval;
     runner_.post([status, has_lost_session](Primary& primary, Instant now) {
       BrokerContext& context = primary.broker().context();
       const std::string client_id = std::string(kBridgePrefix) + status.name;

@@ -64,8 +64,7 @@ void ConnectionSetup::finish(ClientSocket& socket) {
   const auto waited = SetupClock::now() - newcomer_of(socket).accepted_at;
   std::unique_ptr<Origin> origin = std::move(newcomer_of(socket).origin);
   newcomers_.erase(socket.id);
-  origin->waited_ms = static_cast<std::uint32_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(waited).count());
+  origin->waited = std::chrono::floor<Milliseconds>(waited);
   socket.phase = Phase::serving;
   callbacks_.serve(socket, std::move(origin));
   callbacks_.update_interest(socket);
@@ -84,8 +83,7 @@ bool ConnectionSetup::wants_input(const ClientSocket& socket) const {
 
 void ConnectionSetup::check(ClientSocket& socket, TimePoint now) {
   const Newcomer& late = newcomer_of(socket);
-  const bool is_late =
-      now - late.accepted_at >= std::chrono::milliseconds(limits_.connect_timeout_ms);
+  const bool is_late = now - late.accepted_at >= limits_.connect_timeout;
   const bool hesitates = late.has_place && now - late.progress_at >= kHesitationMax;
   if (is_late && socket.phase == Phase::announcing)
     return refuse_header(socket, "it took longer than limits.connect_timeout_ms");

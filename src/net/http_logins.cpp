@@ -44,8 +44,7 @@ void HttpLogins::check(LoginToCheck&& login) {
   ENSURE(login.second->remote() != nullptr, "other passwords are for the workers");
   auto job = std::make_shared<Job>();
   job->login = std::move(login);
-  job->deadline =
-      std::chrono::steady_clock::now() + std::chrono::milliseconds(config_.http_timeout_ms);
+  job->deadline = std::chrono::steady_clock::now() + config_.http_timeout;
   worker_.post([this, job] { take(job); });
 }
 

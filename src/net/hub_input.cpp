@@ -232,8 +232,8 @@ void Hub::set_gate(ClientSocket& socket) {
 
 void Hub::throttle(ClientSocket& socket) {
   socket.throttled = true;
-  const std::int64_t pause_ms = throttle_.pause(socket.id, socket.gate->opens_at());
-  add_event(Throttled{socket.id, pause_ms, socket.gate->lacks_bytes()});
+  const Milliseconds pause = Milliseconds(throttle_.pause(socket.id, socket.gate->opens_at()));
+  add_event(Throttled{socket.id, pause, socket.gate->lacks_bytes()});
 }
 
 // What the client has sent before its pause goes first.

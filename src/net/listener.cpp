@@ -17,7 +17,7 @@ using asio::ip::tcp;
 
 constexpr int kBacklog = 65'535;               // The kernel cuts it to net.core.somaxconn.
 constexpr int kAcceptsMax = 64;                // In one go; then others have their turn.
-constexpr std::int64_t kNoFilesPauseMs = 100;  // Until a file descriptor may be free again.
+constexpr Milliseconds kNoFilesPause = 100ms;  // Until a file descriptor may be free again.
 
 // Time only for the budget and its pauses.
 Instant now() {
@@ -172,12 +172,12 @@ void Listener::wait(ListenSocket& listen_socket) {
       AsioAcceptor::wait_read, [this, &listen_socket](const asio::error_code& error) {
         if (error == asio::error::operation_aborted) return;
         // The kernel may have no memory to watch it. That passes.
-        error ? wait_ms(listen_socket, kNoFilesPauseMs) : accept_waiting(listen_socket);
+        error ? accept_later(listen_socket, kNoFilesPause) : accept_waiting(listen_socket);
       });
 }
 
-void Listener::wait_ms(ListenSocket& listen_socket, std::int64_t pause_ms) {
-  listen_socket.pause.expires_after(std::chrono::milliseconds(pause_ms));
+void Listener::accept_later(ListenSocket& listen_socket, Milliseconds pause) {
+  listen_socket.pause.expires_after(pause);
   listen_socket.pause.async_wait([this, &listen_socket](const asio::error_code& error) {
     if (!error) wait(listen_socket);
   });
@@ -194,7 +194,7 @@ void Listener::accept_waiting(ListenSocket& listen_socket) {
 bool Listener::accept_one(ListenSocket& listen_socket) {
   const Instant at = now();
   if (const Instant next_at = acceptor_.next_at(config_.number, at); next_at > at) {
-    wait_ms(listen_socket, ms_between(at, next_at));
+    accept_later(listen_socket, next_at - at);
     return false;
   }
   tcp::endpoint peer;
@@ -209,7 +209,7 @@ bool Listener::accept_one(ListenSocket& listen_socket) {
           "no file descriptor or memory for a new connection; LimitNOFILE of "
           "the service, or limits.max_connections, does not fit",
           at);
-      wait_ms(listen_socket, kNoFilesPauseMs);
+      accept_later(listen_socket, kNoFilesPause);
     } else {
       wait(listen_socket);
     }

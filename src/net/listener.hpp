@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "config/listeners/listener_config.hpp"
 #include "net/acceptor.hpp"
 #include "os/unix_socket_file.hpp"
@@ -59,7 +60,7 @@ class Listener {
   [[nodiscard]] Error explain(const ListenSocket& listen_socket,
                               const asio::error_code& error) const;
   void wait(ListenSocket& listen_socket);
-  void wait_ms(ListenSocket& listen_socket, std::int64_t pause_ms);
+  void accept_later(ListenSocket& listen_socket, Milliseconds pause);
   void accept_waiting(ListenSocket& listen_socket);
   // False when nothing more can be accepted now, after arranging to go on later.
   bool accept_one(ListenSocket& listen_socket);

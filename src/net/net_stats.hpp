@@ -1,6 +1,7 @@
 // net_stats: what the threads that serve MQTT clients count, for the metrics. Plain values.
 #pragma once
 
+#include "base/time.hpp"
 #include "net/net_event.hpp"
 
 #include <array>
@@ -12,8 +13,8 @@ namespace tandemq {
 
 struct CertificateStats {
   std::string listener;
-  std::int64_t expires_in_s = 0;  // Less than 0: it has expired.
-  std::int64_t validity_s = 0;    // From its first to its last moment.
+  Seconds expires_in{};  // Less than 0: it has expired.
+  Seconds validity{};    // From its first to its last moment.
 };
 
 struct NetStats {

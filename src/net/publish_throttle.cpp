@@ -6,8 +6,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kPauseMinMs = 100;
-constexpr std::int64_t kLookAgainMs = 100;  // At one that cannot be read from for another reason.
+constexpr Milliseconds kPauseMin = 100ms;
+constexpr Milliseconds kLookAgain = 100ms;  // At one that cannot be read from for another reason.
 
 }  // namespace
 
@@ -19,11 +19,11 @@ Instant PublishThrottle::now() {
   return {std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
 }
 
-std::int64_t PublishThrottle::pause(ConnectionId id, Instant opens_at) {
+Milliseconds PublishThrottle::pause(ConnectionId id, Instant opens_at) {
   const Instant begin = now();
-  const Instant until = std::max(opens_at, begin.plus_ms(kPauseMinMs));
+  const Instant until = std::max(opens_at, begin + kPauseMin);
   set(id, until, begin);
-  return ms_between(begin, until);
+  return until - begin;
 }
 
 void PublishThrottle::end_pause(ConnectionId id) {
@@ -40,7 +40,7 @@ void PublishThrottle::set_timer(Instant now) {
   const Instant next = pauses_.next();
   if (next >= timer_at_) return;  // It is set already, or there is no pause.
   timer_at_ = next;
-  loop_.after(std::chrono::milliseconds(ms_between(now, next)), [this, next] {
+  loop_.after(next - now, [this, next] {
     if (timer_at_ == next) end_pauses();  // Otherwise an earlier timer has replaced this one.
   });
 }
@@ -49,7 +49,7 @@ void PublishThrottle::end_pauses() {
   const Instant at = now();
   timer_at_ = Instant::never();
   while (const auto id = pauses_.take_due(at))
-    if (!resume_(*id)) pauses_.set(at.plus_ms(kLookAgainMs), *id);
+    if (!resume_(*id)) pauses_.set(at + kLookAgain, *id);
   set_timer(at);
 }
 

@@ -9,8 +9,6 @@
 #include "base/timers.hpp"
 #include "net/hub_loop.hpp"
 
-#include <chrono>
-#include <cstdint>
 #include <functional>
 
 namespace tandemq {
@@ -22,8 +20,8 @@ class PublishThrottle {
   PublishThrottle(HubLoop& loop, std::function<bool(ConnectionId)> resume);
 
   // Until its PublishGate opens, but 100 ms at least: less would be work without effect. Returns
-  // the length in milliseconds.
-  std::int64_t pause(ConnectionId id, Instant opens_at);
+  // the length of the pause.
+  Milliseconds pause(ConnectionId id, Instant opens_at);
   void end_pause(ConnectionId id);  // Soon: its limits have changed.
 
   static Instant now();  // As a PublishGate counts it.

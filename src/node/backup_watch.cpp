@@ -10,7 +10,7 @@ namespace tandemq {
 namespace {
 
 // A day, plus an hour each for the timer's random delay, daylight saving time and the backup.
-constexpr std::int64_t kBackupOverdue_s = 27 * 3'600;
+constexpr Seconds kBackupOverdue = 27h;
 
 std::string backup_problem(const std::string& data_dir, Instant wall_time) {
   const auto status = read_backup_status(data_dir);
@@ -18,7 +18,7 @@ std::string backup_problem(const std::string& data_dir, Instant wall_time) {
   if (!*status) return {};
   const std::string at = format_time((*status)->at);
   if (!(*status)->error.empty()) return "failed at " + at + ": " + (*status)->error;
-  return (*status)->at < wall_time.plus_s(-kBackupOverdue_s) ? "has not run since " + at : "";
+  return (*status)->at < wall_time - kBackupOverdue ? "has not run since " + at : "";
 }
 
 }  // namespace

@@ -20,8 +20,8 @@ namespace tandemq {
 namespace {
 
 constexpr std::chrono::milliseconds kVersionPoll{100};
-constexpr std::int64_t kRebuildAfter_ms = 5'000;
-constexpr int kFlushGlances = 200;  // Longer than the usual replication.timeout_ms.
+constexpr Milliseconds kRebuildAfter = 5s;
+constexpr Milliseconds kFlushTimeout = 20s;  // Longer than the usual replication.timeout_ms.
 constexpr const char* kRoleChanged = "The role of this node is changing. Try again in a moment.";
 // Beside admin.socket. While it exists, tandemq-pull.path runs `tandemqctl config pull`.
 constexpr const char* kPullRequest = "/config-outdated";
@@ -118,7 +118,7 @@ void ConfigService::follow() {
   post<Lines>(job, [this](const Result<Lines>& lines) {
     is_following_ = false;
     if (lines) return review_later();
-    retry_at_ = parts_.runner.clock().now().plus_ms(kRebuildAfter_ms);
+    retry_at_ = parts_.runner.clock().now() + kRebuildAfter;
     const std::string blocker =
         "the newest configuration does not work here: " + lines.error().text;
     if (std::exchange(blocker_, blocker) != blocker) parts_.log->error("{}", blocker);
@@ -286,7 +286,7 @@ Result<void> ConfigService::record_block(const ConfigPut& block) {
         callbacks_.streams().when_committed(primary, [promise] { promise->set_value({}); });
       },
       refuse);
-  return await(parts_.io, promise->get_future(), kFlushGlances);
+  return await(parts_.io, promise->get_future(), kFlushTimeout);
 }
 
 Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
@@ -345,7 +345,7 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
         },
         refuse);
   }
-  return await(parts_.io, promise->get_future(), kFlushGlances).map([](Swapped old) {
+  return await(parts_.io, promise->get_future(), kFlushTimeout).map([](Swapped old) {
     return std::move(old.second);
   });
 }

@@ -3,7 +3,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kLimitLineMs = 10'000;
+constexpr Milliseconds kLimitLineInterval = 10s;
 
 std::string_view what_happens(Limit limit) {
   switch (limit) {
@@ -41,7 +41,7 @@ void LimitLog::look(const LimitHits& hits, Instant now) {
     const auto limit = static_cast<Limit>(i);
     const std::uint64_t count = hits.count(limit);
     if (count == logged_[i]) continue;
-    if (logged_[i] > 0 && ms_between(logged_at_[i], now) < kLimitLineMs) continue;
+    if (logged_[i] > 0 && now - logged_at_[i] < kLimitLineInterval) continue;
     std::string text =
         std::string(key(limit)) + " was reached, " + std::string(what_happens(limit)) + ": " +
         std::to_string(count - logged_[i]) + (logged_[i] > 0 ? " times more" : " times");

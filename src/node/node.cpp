@@ -15,13 +15,14 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kGoodbyeMaxMs = 5'000;  // For the clients to take their last packets.
-constexpr std::int64_t kAddressKeptMs = 300;   // Of that, at the most.
-constexpr std::int64_t kWitnessToldMs = 300;   // The same.
+constexpr Milliseconds kGoodbyeMax = 5s;            // For the clients to take their last packets.
+constexpr Milliseconds kAddressKept = 300ms;        // Of that, at the most.
+constexpr Milliseconds kWitnessReleaseMax = 300ms;  // The same.
 constexpr std::chrono::milliseconds kGoodbyePoll{20};
 constexpr std::chrono::milliseconds kProbePoll{2};
-constexpr std::int64_t kClockSet_ms = 1'000;
-constexpr std::int64_t kFirstClientMs = 30'000;  // Clients that were there before are back by then.
+constexpr Milliseconds kClockSet = 1s;
+constexpr Milliseconds kFirstClientTimeout =
+    30s;  // Clients that were there before are back by then.
 
 // Null: the log is not archived.
 std::unique_ptr<Archiver> make_archiver(const std::string& directory, const Data& data,
@@ -52,7 +53,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
     : settings_(configuration.in_force.settings),
       config_(settings_.config),
       log_(std::move(log)),
-      clock_(data.node.log_ahead_ms),
+      clock_(data.node.log_ahead),
       data_(std::move(data)),
       file_(data_.node, [this](const NodeState& state) { return write_state(state); }),
       history_(
@@ -83,7 +84,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
       config_service_({io_, runner_, data_.state->config(), configuration, log_},
                       config_callbacks()) {
   log_->set_level(spdlog::level::from_str(config_.log_level));
-  set_log_ahead(clock_.ahead_ms());
+  set_log_ahead(clock_.ahead());
   keep_logins(known_logins_, config_, log_);
   if (is_linked(config_)) make_pair();
   server_.emplace(MqttServer::Parts{io_, clock_, config_, certificates_, runner_,
@@ -130,15 +131,15 @@ bool Node::run() {
 // ---------------------------------------------------------------- clock, disk, memory
 
 void Node::watch_clock() {
-  set_log_ahead(clock_.ahead_ms());
-  const std::int64_t set_ms = file_.state().log_ahead_ms - clock_.ahead_ms();
-  if (std::abs(set_ms) < kClockSet_ms) return;
+  set_log_ahead(clock_.ahead());
+  const Milliseconds shift = file_.state().log_ahead - clock_.ahead();
+  if (std::chrono::abs(shift) < kClockSet) return;
   log_->warn(
       "the clock of this machine was set {} by {} s; sessions and messages still expire by elapsed "
       "time",
-      set_ms > 0 ? "forward" : "back", std::abs(set_ms) / 1'000);
-  const auto written = file_.change(
-      [ahead_ms = clock_.ahead_ms()](NodeState& state) { state.log_ahead_ms = ahead_ms; });
+      shift > 0ms ? "forward" : "back", std::chrono::abs(shift) / 1s);
+  const auto written =
+      file_.change([ahead = clock_.ahead()](NodeState& state) { state.log_ahead = ahead; });
   if (!written) log_->error("{}", written.error().text);
 }
 
@@ -160,7 +161,7 @@ Result<void> Node::write_state(const NodeState& state) {
 void Node::on_disk_stalled(bool stalled) {
   if (!stalled) return log_->info("the disk of {} responds again", config_.data_dir);
   log_->error("the disk of {} is stalled: it has not completed a write for {} ms", config_.data_dir,
-              disk_guard_.stalled_ms());
+              disk_guard_.stalled_for().count());
 }
 
 void Node::take_disk_low(bool low) {
@@ -198,7 +199,7 @@ void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
   problem_log_.backups().poll(disk_guard_, config_.data_dir, clock_.wall());
   const auto take = [this, resident_bytes, max_bytes](Primary& primary, Instant now) {
     Broker& broker = primary.broker();
-    broker.context().logins.clock_ahead_ms = clock_.ahead_ms();
+    broker.context().logins.clock_ahead = clock_.ahead();
     const bool changed = broker.check_memory(resident_bytes, max_bytes, now, primary.effects());
     const Pressure pressure = broker.context().backpressure.memory.pressure();
     Problems& problems = broker.context().telemetry.notes.problems;
@@ -269,7 +270,7 @@ void Node::take_sample(BrokerContext& context, std::uint64_t resident_bytes, Ins
 // If no client comes, the gap ends with the listeners being open.
 void Node::note_served(const BrokerContext& context, Instant now) {
   if (!runner_.first_client_at().is_never()) return history_.served(runner_.first_client_at());
-  if (ms_between(context.telemetry.started_at, now) > kFirstClientMs)
+  if (now - context.telemetry.started_at > kFirstClientTimeout)
     history_.served(context.telemetry.started_at);
 }
 
@@ -332,7 +333,7 @@ std::vector<std::string> Node::use_new_config(Primary* primary) {
 
 void Node::stop() {
   if (!stop_at_.is_never()) return;  // It is on its way.
-  stop_at_ = clock_.now().plus_ms(kGoodbyeMaxMs);
+  stop_at_ = clock_.now() + kGoodbyeMax;
   server_->close();
   if (pair_) pair_->begin_stop();
   if (after_run_ == AfterRun::restart && runner_.leads()) disk_guard_.prove(clock_.now());
@@ -343,8 +344,7 @@ void Node::stop() {
 void Node::wait_until_gone() {
   const Instant at = clock_.now();
   const bool ends = !runner_.leads() || server_->connections() == 0 || at >= stop_at_;
-  if (pair_ && (ends || at >= stop_at_.plus_ms(kAddressKeptMs - kGoodbyeMaxMs)))
-    pair_->release_address();
+  if (pair_ && (ends || at >= stop_at_ + (kAddressKept - kGoodbyeMax))) pair_->release_address();
   if (!runner_.leads()) return io_.stop();
   // Again and again, for clients that were being accepted meanwhile.
   runner_.run([](Primary& primary, Instant now) {
@@ -353,7 +353,7 @@ void Node::wait_until_gone() {
   if (disk_guard_.is_stalled() || feed_->switchover().has_offered_lead())
     runner_.run([](Primary& primary, Instant) { primary.abandon_outputs(); });
   const bool released = !pair_ || pair_->has_released() ||
-                        clock_.now() >= stop_at_.plus_ms(kWitnessToldMs - kGoodbyeMaxMs);
+                        clock_.now() >= stop_at_ + (kWitnessReleaseMax - kGoodbyeMax);
   const bool gone = server_->connections() == 0 && released;
   if (gone || clock_.now() >= stop_at_) return wait_for_disk();
   stop_timer_.expires_after(kGoodbyePoll);
@@ -365,7 +365,7 @@ void Node::wait_until_gone() {
 // The next run needs the disk. Until the disk responds, the loop goes on as a node without a role,
 // so that the operator gets responses and systemd's watchdog is fed.
 void Node::wait_for_disk() {
-  const Instant began_at = stop_at_.plus_ms(-kGoodbyeMaxMs);
+  const Instant began_at = stop_at_ - kGoodbyeMax;
   const bool responds = disk_guard_.proved_at() >= began_at && !disk_guard_.is_late();
   if (after_run_ != AfterRun::restart || responds) return io_.stop();
   if (disk_guard_.is_late() && !runner_.is_retired()) {

@@ -186,7 +186,7 @@ void Node::set_up_broker(BrokerContext& context) {
   primary_->broker().set_disk_low(disk_guard_.is_low());
   context.logins.known = std::move(known_logins_);
   context.telemetry.notes = std::move(data_.notes);
-  context.logins.clock_ahead_ms = clock_.ahead_ms();  // Clients with tokens come at once.
+  context.logins.clock_ahead = clock_.ahead();  // Clients with tokens come at once.
   context.logins.hashes.checks_max = server_->password_checks_max();
   context.logins.remote.checks_max = HttpLogins::kAtOnce;
   context.telemetry.sys.traffic = [this] { return server_->traffic(); };
@@ -229,9 +229,9 @@ NodeStatus Node::status() const {
   if (leads)
     status.memory_pressure = name(primary_->broker().context().backpressure.memory.pressure());
   status.store_damage = data_.store->damage().sentence();
-  if (const auto at = scrubber_.completed_at()) status.scrubbed_ms = ms_between(*at, clock_.now());
+  if (const auto at = scrubber_.completed_at()) status.scrubbed_ago = clock_.now() - *at;
   if (pair_) status.pair = pair_->status();
-  status.disk_stalled_ms = disk_guard_.stalled_ms();
+  status.disk_stalled_for = disk_guard_.stalled_for();
   return status;
 }
 

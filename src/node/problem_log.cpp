@@ -10,13 +10,12 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kNewsMax = 20;  // Lines of one look; a switch may take all away.
-constexpr std::int64_t kCommitsEvery_ms = 10'000;
-constexpr std::uint64_t kSlowCommit_ms = 100;  // On average.
-constexpr std::uint64_t kCommitsMin = 5;       // Of an average.
-constexpr std::uint64_t kNsPerMs = 1'000'000;
-constexpr std::int64_t kFollowerBehind_ms = 60'000;
-constexpr std::int64_t kRenewedBefore_s = 14 * 86'400;
-constexpr std::int64_t kRenewedBefore = 4;  // The last quarter of a certificate that is short.
+constexpr Milliseconds kCommitsEvery = 10s;
+constexpr Milliseconds kSlowCommit = 100ms;  // On average.
+constexpr std::uint64_t kCommitsMin = 5;     // Of an average.
+constexpr Milliseconds kFollowerBehind = 60s;
+constexpr Seconds kRenewedBefore = Days(14);
+constexpr std::int64_t kRenewedShare = 4;  // The last quarter of a certificate that is short.
 
 void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
   if (peer.connected) return;
@@ -34,9 +33,9 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
     connected = connected || one.connected;
     if (one.newer_term != 0) {
       problems.see({ProblemKind::two_sites, one.node, {}, one.address}, now);
-    } else if (one.lag_ms >= kFollowerBehind_ms) {
-      const std::string lacks = std::to_string(one.lag_records) + " records of the last " +
-                                format_duration(std::chrono::milliseconds(one.lag_ms));
+    } else if (one.lag_time >= kFollowerBehind) {
+      const std::string lacks =
+          std::to_string(one.lag_records) + " records of the last " + format_duration(one.lag_time);
       problems.see({ProblemKind::follower_behind, one.node, {}, lacks}, now);
     }
   }
@@ -46,12 +45,11 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
         {ProblemKind::follower_away, pair.followers_at, {}, "none has come since this node leads"},
         now);
   const FollowerStatus& last = pair.followers.front();
-  problems.see(
-      {ProblemKind::follower_away,
-       last.node,
-       {},
-       "it was here " + format_duration(std::chrono::milliseconds(last.heard_ms)) + " ago"},
-      now);
+  problems.see({ProblemKind::follower_away,
+                last.node,
+                {},
+                "it was here " + format_duration(last.heard_ago) + " ago"},
+               now);
 }
 
 }  // namespace
@@ -94,10 +92,10 @@ void note_condition(Problems& problems, ProblemKind kind, const std::string& nod
 void note_certificates(Problems& problems, const std::vector<CertificateStats>& certificates,
                        Instant now) {
   for (const CertificateStats& one : certificates) {
-    if (one.expires_in_s <= 0) {
+    if (one.expires_in <= 0s) {
       problems.see({ProblemKind::certificate_expired, one.listener, {}, {}, {}, 0}, now);
-    } else if (one.expires_in_s < std::min(kRenewedBefore_s, one.validity_s / kRenewedBefore)) {
-      const std::string left = format_duration(std::chrono::seconds(one.expires_in_s));
+    } else if (one.expires_in < std::min(kRenewedBefore, one.validity / kRenewedShare)) {
+      const std::string left = format_duration(one.expires_in);
       problems.see({ProblemKind::certificate_ends, one.listener, {}, left, {}, 0}, now);
     }
   }
@@ -128,7 +126,7 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
 void expire_http_problems(Problems& problems, Instant now) {
   for (const ProblemKind kind : {ProblemKind::http_flood, ProblemKind::console_login})
     for (const Problem& one : problems.open(kind))
-      if (one.last.plus_s(rule_of(kind).over_after_s) <= now) problems.end(kind, one.subject);
+      if (one.last + rule_of(kind).over_after <= now) problems.end(kind, one.subject);
 }
 
 void ProblemLog::look(BrokerContext& context, const CommitTimings& timings, Instant now) {
@@ -142,34 +140,34 @@ void ProblemLog::look(BrokerContext& context, const CommitTimings& timings, Inst
 
 // Once a term: when all nodes are back, or soon after the wills of the others were published.
 void ProblemLog::log_sparkplug(const BrokerContext& context, Instant now) {
-  constexpr std::int64_t kCatchingUp_s = 5;
+  constexpr Seconds kCatchUpTime = 5s;
   const SparkplugView& view = context.sparkplug;
   if (view.lost_count == 0 || summarised_term_at_ == context.telemetry.started_at) return;
-  if (!view.missing.empty() && now < context.deadlines.wills_wait_until.plus_s(kCatchingUp_s))
-    return;
+  if (!view.missing.empty() && now < context.deadlines.wills_wait_until + kCatchUpTime) return;
   summarised_term_at_ = context.telemetry.started_at;
   (view.missing.empty() ? inform_ : warn_)("Sparkplug: " + takeover_summary(view));
 }
 
 void ProblemLog::look_at_commits(BrokerContext& context, const CommitTimings& timings,
                                  Instant now) {
-  if (ms_between(commits_at_, now) < kCommitsEvery_ms) return;
+  if (now - commits_at_ < kCommitsEvery) return;
   commits_at_ = now;
   const Histogram::Snapshot commits = timings.commit_ns.snapshot();
   const Histogram::Snapshot fsyncs = timings.fsync_ns.snapshot();
   const Sums was = std::exchange(before_, {commits.count, commits.sum, fsyncs.count, fsyncs.sum});
   const std::uint64_t count = commits.count - was.commits;
   if (count < kCommitsMin || commits.sum < was.commit_ns) return;
-  const std::uint64_t commit_ms = (commits.sum - was.commit_ns) / count / kNsPerMs;
-  if (commit_ms < kSlowCommit_ms) return;
-  const std::uint64_t fsync_ms = (fsyncs.sum - was.fsync_ns) /
-                                 std::max<std::uint64_t>(1, fsyncs.count - was.fsyncs) / kNsPerMs;
-  const bool disk = fsync_ms * 2 > commit_ms;
-  const std::string took = std::to_string(commit_ms) + " ms";
+  const Milliseconds commit_time =
+      std::chrono::floor<Milliseconds>(Nanoseconds((commits.sum - was.commit_ns) / count));
+  if (commit_time < kSlowCommit) return;
+  const Milliseconds fsync_time = std::chrono::floor<Milliseconds>(Nanoseconds(
+      (fsyncs.sum - was.fsync_ns) / std::max<std::uint64_t>(1, fsyncs.count - was.fsyncs)));
+  const bool disk = fsync_time * 2 > commit_time;
+  const std::string took = std::to_string(commit_time.count()) + " ms";
   const std::string why =
-      disk ? "the disk of this node needs " + std::to_string(fsync_ms) + " ms of them"
-           : "the standby confirms late; the disk of this node needs " + std::to_string(fsync_ms) +
-                 " ms of them";
+      disk ? "the disk of this node needs " + std::to_string(fsync_time.count()) + " ms of them"
+           : "the standby confirms late; the disk of this node needs " +
+                 std::to_string(fsync_time.count()) + " ms of them";
   context.telemetry.notes.problems.see(
       {ProblemKind::slow_commit, disk ? context.policy.config.node_id : "standby", {}, took, why},
       now);
@@ -188,10 +186,8 @@ void ProblemLog::report(const std::vector<Problems::News>& news) {
         warn_("problem goes on, " + count + " so far: " + line_of(problem));
         break;
       case Problems::Change::ended:
-        inform_(
-            "problem over, " + count + " in " +
-            format_duration(std::chrono::milliseconds(ms_between(problem.since, problem.last))) +
-            ": " + problem.subject + ": " + finding_of(problem));
+        inform_("problem over, " + count + " in " + format_duration(problem.last - problem.since) +
+                ": " + problem.subject + ": " + finding_of(problem));
         break;
     }
   }

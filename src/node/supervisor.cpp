@@ -1,5 +1,7 @@
 #include "node/supervisor.hpp"
 
+#include "base/time.hpp"
+
 #include <cstdint>
 
 #include <systemd/sd-daemon.h>
@@ -8,7 +10,7 @@ namespace tandemq {
 namespace {
 
 // Between two roles of the node, while its data are read.
-constexpr std::uint64_t kRestartMax_us = 300'000'000;
+constexpr Microseconds kRestartMax = 5min;
 
 // A failure means that systemd does not listen, which does not matter to the broker.
 void tell(const std::string& state) {
@@ -34,13 +36,12 @@ void Supervisor::ready(const std::string& status) {
 
 void Supervisor::restarting() {
   tell("STATUS=restarting with its new role");
-  if (limit_.count() > 0) tell("WATCHDOG_USEC=" + std::to_string(kRestartMax_us));
+  if (limit_.count() > 0) tell("WATCHDOG_USEC=" + std::to_string(kRestartMax.count()));
 }
 
 void Supervisor::reloading() {
   const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  const auto now_us = std::chrono::duration_cast<std::chrono::microseconds>(now).count();
-  tell("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(now_us));
+  tell("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(now / 1us));
 }
 
 void Supervisor::stopping() {

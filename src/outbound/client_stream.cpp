@@ -116,16 +116,16 @@ void ClientWebSocket::send(Done done, std::size_t payload_size) {
 }
 
 bool ClientStream::is_sending() {
-  constexpr std::uint32_t kRecent_ms = 2'000;
+  constexpr Milliseconds kRecent = 2s;
   const tcp_info info = tcp_info_of(socket);
-  return info.tcpi_unacked > 1 && info.tcpi_last_ack_recv < kRecent_ms;
+  return info.tcpi_unacked > 1 && Milliseconds(info.tcpi_last_ack_recv) < kRecent;
 }
 
 bool ClientStream::is_silent() {
-  constexpr std::uint32_t kOverdue_ms = (kKeepaliveIdle_s + 3) * 1'000;
+  constexpr Milliseconds kOverdue = kKeepaliveIdle + 3s;
   const tcp_info info = tcp_info_of(socket);
   return (info.tcpi_probes > 0 || info.tcpi_unacked > 0) &&
-         info.tcpi_last_ack_recv >= kOverdue_ms && info.tcpi_last_data_recv >= kOverdue_ms;
+         Milliseconds(std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv)) >= kOverdue;
 }
 
 void ClientStream::close() {

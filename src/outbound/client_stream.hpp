@@ -3,6 +3,7 @@
 // Made by a Dialer; one io_context, one thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "outbound/websocket_input.hpp"
 
 #include <cstddef>
@@ -22,7 +23,8 @@ namespace tandemq {
 
 struct ClientStream;
 
-inline constexpr int kKeepaliveIdle_s = 5;  // The silence after which TCP sends a keepalive probe.
+inline constexpr Seconds kKeepaliveIdle =
+    5s;  // The silence after which TCP sends a keepalive probe.
 
 // Returns a new Sec-WebSocket-Key.
 std::string new_websocket_key();

@@ -3,7 +3,6 @@
 #include "base/ensure.hpp"
 #include "config/tls/tls_files.hpp"
 
-#include <cstdint>
 #include <ctime>
 #include <memory>
 
@@ -16,8 +15,6 @@
 
 namespace tandemq {
 namespace {
-
-constexpr std::int64_t kDayS = 86'400;
 
 Result<void> load(SSL_CTX* context, const ClientTlsFiles& files) {
   const auto file = [&](const char* key, const std::string& path) {
@@ -74,7 +71,8 @@ std::string client_tls_finding(const SSL* connection) {
   std::string found = SSL_get_version(connection);
   if (certificate)
     found += ", its certificate is valid for " +
-             std::to_string((expiry_s(certificate.get()) - std::time(nullptr)) / kDayS) + " days";
+             std::to_string(Seconds(expiry_s(certificate.get()) - std::time(nullptr)) / Days(1)) +
+             " days";
   return found;
 }
 

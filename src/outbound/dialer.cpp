@@ -18,7 +18,7 @@
 namespace tandemq {
 namespace {
 
-constexpr int kProbeInterval_s = 10;
+constexpr Seconds kProbeInterval = 10s;
 constexpr std::size_t kResponseHeadMax = 16'384;  // Bytes.
 
 // If the server's address has moved to another machine, that one answers with a reset. A client
@@ -26,8 +26,10 @@ constexpr std::size_t kResponseHeadMax = 16'384;  // Bytes.
 void look_when_silent(asio::ip::tcp::socket& socket) {
   const int on = 1;
   ::setsockopt(socket.native_handle(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPIDLE, &kKeepaliveIdle_s, sizeof(int));
-  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPINTVL, &kProbeInterval_s, sizeof(int));
+  constexpr int idle = kKeepaliveIdle / 1s;
+  constexpr int interval = kProbeInterval / 1s;
+  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
+  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof interval);
 }
 
 }  // namespace

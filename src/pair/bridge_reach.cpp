@@ -5,8 +5,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kEvery_ms = 3'600'000;
-constexpr std::int64_t kCompareEvery_ms = 1'000;
+constexpr Milliseconds kReachInterval = 1h;
+constexpr Milliseconds kCompareEvery = 1s;
 
 std::string sentence_of(const BridgeTrials::Step& step) {
   return "the standby does not reach " + step.address + " of bridge '" + step.bridge +
@@ -48,11 +48,11 @@ std::vector<Frame> BridgeReach::due(bool follows) {
 void BridgeReach::go_on() {
   if (!trial_) {
     const Instant now = callbacks_.now();
-    if (now < due_at_ && ms_between(compared_at_, now) < kCompareEvery_ms) return;
+    if (now < due_at_ && now - compared_at_ < kCompareEvery) return;
     compared_at_ = now;
     left_ = callbacks_.bridges();
     if (now < due_at_ && left_ == tried_) return;
-    due_at_ = now.plus_ms(kEvery_ms);
+    due_at_ = now + kReachInterval;
     tried_ = left_;
     found_.clear();
     return begin_next();

@@ -2,14 +2,13 @@
 
 #include "config/command_words.hpp"
 
-#include <cstdint>
 #include <sstream>
 
 namespace tandemq {
 namespace {
 
 // A machine that is switched off by its power strip takes a while.
-constexpr std::uint32_t kFenceTimeout_ms = 30'000;
+constexpr Milliseconds kFenceTimeout = 30s;
 
 // A line each, for a table has no room for their ends.
 Json lines_of(const std::string& text) {
@@ -42,7 +41,7 @@ void FenceCommand::ask(bool force, Answered answered) {
 }
 
 void FenceCommand::run() {
-  command_.run(words_, kFenceTimeout_ms, [this](const CommandEnd& ended) { end(ended); });
+  command_.run(words_, kFenceTimeout, [this](const CommandEnd& ended) { end(ended); });
 }
 
 void FenceCommand::end(const CommandEnd& done) {

@@ -24,7 +24,7 @@ namespace {
 
 using VrrpInstance = doctor::KeepalivedFile::Instance;
 
-constexpr std::int64_t kKeepalivedPoll_ms = 100;
+constexpr Milliseconds kKeepalivedPoll = 100ms;
 constexpr std::uint32_t kPollsPerProbe = 5;
 // Counted in polls, so that a pause of the whole machine does not count.
 constexpr std::uint32_t kUnreadPollsMax = 10;
@@ -133,7 +133,7 @@ bool KeepalivedWatch::poll(bool leads, Instant now) {
     fault_.clear();
     fault_since_ = Instant::never();
   }
-  if (ms_between(polled_at_, now) < kKeepalivedPoll_ms * (leads ? kPollsPerProbe : 1)) return false;
+  if (now - polled_at_ < kKeepalivedPoll * (leads ? kPollsPerProbe : 1)) return false;
   polled_at_ = now;
   const std::string id_before = router_id();
   if (std::string sockets = vrrp_sockets(); sockets != sockets_) {

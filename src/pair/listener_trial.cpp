@@ -3,12 +3,12 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kTryListenersEvery_ms = 1'000;
+constexpr Milliseconds kTryListenersEvery = 1s;
 
 }  // namespace
 
 void ListenerTrial::look(Instant now) {
-  if (ms_between(tried_at_, now) >= kTryListenersEvery_ms) try_now(now);
+  if (now - tried_at_ >= kTryListenersEvery) try_now(now);
 }
 
 void ListenerTrial::try_now(Instant now) {

@@ -5,7 +5,6 @@
 #include "recovery/diverged.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -15,7 +14,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kSyncAgain_ms = 10'000;
+constexpr Milliseconds kSyncAgain = 10s;
 
 bool is_incomplete(const NodeFile& file) {
   return file.state().damage == NodeState::Damage::incomplete;
@@ -270,10 +269,10 @@ void LogReceiver::save_then(const std::function<Result<void>()>& save,
   if (saved) return discard();
   if (std::exchange(trouble_, saved.error().text) != saved.error().text)
     log_->error("replication: {}. This node keeps its data, and tries again every {} s", trouble_,
-                kSyncAgain_ms / 1'000);
+                kSyncAgain / 1s);
   snapshot_.reset();
   sync_again_at_ = Instant::never();
-  timer_.expires_after(std::chrono::milliseconds(kSyncAgain_ms));
+  timer_.expires_after(kSyncAgain);
   timer_.async_wait([this, save, discard](const asio::error_code& error) {
     if (!error && is_paused()) save_then(save, discard);
   });
@@ -341,7 +340,7 @@ bool LogReceiver::has_room(const SnapshotBegin& snapshot) {
     trouble_.clear();
     return true;
   }
-  sync_again_at_ = clock_.now().plus_ms(kSyncAgain_ms);
+  sync_again_at_ = clock_.now() + kSyncAgain;
   const bool is_new = trouble_.empty();
   trouble_ =
       "it waits for room for a full sync beside its own data: " + std::to_string(wanted >> 20U) +
@@ -384,7 +383,7 @@ void LogReceiver::on_sync_failed(const std::string& why) {
   trouble_ = "the full sync has failed: " + why;
   log_->error("replication: {}", trouble_);
   snapshot_.reset();
-  if (std::exchange(sync_failed_, true)) sync_again_at_ = clock_.now().plus_ms(kSyncAgain_ms);
+  if (std::exchange(sync_failed_, true)) sync_again_at_ = clock_.now() + kSyncAgain;
   drop_link("the full sync starts again");
 }
 
@@ -430,7 +429,7 @@ void LogReceiver::set_timer() {
   if (stopped_ || due >= timer_at_) return;
   timer_at_ = due;
   const Instant now = clock_.now();
-  timer_.expires_after(std::chrono::milliseconds(std::max<std::int64_t>(0, ms_between(now, due))));
+  timer_.expires_after(std::max(0ms, due - now));
   timer_.async_wait([this](const asio::error_code& error) {
     if (error || stopped_) return;
     timer_at_ = Instant::never();

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "access/login_memory.hpp"
+#include "base/time.hpp"
 #include "core/clock.hpp"
 #include "core/committer.hpp"
 #include "core/data.hpp"
@@ -76,8 +77,8 @@ class LogReceiver {
   // When the primary was noticed last: by what it has sent, or by the end of its connection, which
   // its kernel reports when the process dies. Zero: never.
   [[nodiscard]] Instant last_sign() const { return std::max(standby_.heard_at(), closed_at_); }
-  // See PeerLink::silent_ms(). Only with a link.
-  [[nodiscard]] std::int64_t silent_ms() const { return link_->silent_ms(); }
+  // See PeerLink::silence(). Only with a link.
+  [[nodiscard]] Milliseconds silence() const { return link_->silence(); }
   // Why it does not take what the primary has; empty: it does.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
   // Returns true while this node stays away from its primary because of trouble().

@@ -9,7 +9,7 @@ constexpr std::size_t kUnsentBytesMax = 256U
                                         << 10U;  // Bytes; records are not kept waiting for longer.
 constexpr std::size_t kLoginsOfFrame = 4'096;
 constexpr std::size_t kNotesOfFrame = 64U << 10U;  // Bytes of each kind.
-constexpr std::int64_t kNotesEvery_ms = 1'000;
+constexpr Milliseconds kNotesEvery = 1s;
 
 }  // namespace
 
@@ -138,8 +138,7 @@ void LogSender::share_logins() {
 
 void LogSender::share_notes(Instant now) {
   if (!link_ || !link_->is_open()) return;
-  if (ms_between(notes_at_, now) < kNotesEvery_ms || link_->unsent_bytes() > kUnsentBytesMax)
-    return;
+  if (now - notes_at_ < kNotesEvery || link_->unsent_bytes() > kUnsentBytesMax) return;
   notes_at_ = now;
   Observed observed{notes_.problems.take_unshared(kNotesOfFrame),
                     notes_.visits.take_unshared(kNotesOfFrame)};

@@ -13,16 +13,16 @@ constexpr std::uint32_t kGapOfTimeout = 2;
 
 }  // namespace
 
-Result<void> NetworkProbes::start(std::uint32_t silent_ms) {
+Result<void> NetworkProbes::start(Milliseconds silent_after) {
   const Config& config = node_.config();
   if (!config.failover.heartbeat_listen.empty())
     if (auto opened = open_second_path(); !opened) return opened;
   if (config.failover.gateways.empty()) return {};
-  const std::uint32_t every_ms =
-      std::min(config.replication.heartbeat_ms, silent_ms / kAsksOfTimeout);
+  const Milliseconds interval =
+      std::min(config.replication.heartbeat_interval, silent_after / kAsksOfTimeout);
   gateways_ = std::make_unique<GatewayProbe>(
       node_.io,
-      GatewayProbe::Config{config.failover.gateways, every_ms, silent_ms / kGapOfTimeout,
+      GatewayProbe::Config{config.failover.gateways, interval, silent_after / kGapOfTimeout,
                            node_.incarnation},
       GatewayProbe::Callbacks{[this] { return node_.clock.now(); },
                               [this](const std::string& text) { node_.log->warn("{}", text); }});
@@ -36,7 +36,7 @@ Result<void> NetworkProbes::open_second_path() {
   second_path_ = std::make_unique<HeartbeatSocket>(
       node_.io,
       HeartbeatSocket::Config{config.failover.heartbeat_listen, config.failover.heartbeat_peer,
-                              config.replication.heartbeat_ms},
+                              config.replication.heartbeat_interval},
       Heartbeat(node_.settings.secrets.front(), us),
       HeartbeatSocket::Callbacks{[this] { return node_.clock.now(); }, callbacks_.about_us,
                                  [this] { take_heartbeat(); },
@@ -74,11 +74,11 @@ void NetworkProbes::add_to(FailoverStatus& status) const {
   const Instant now = node_.clock.now();
   status.has_second_path = second_path_ != nullptr;
   if (second_path_ && second_path_->heartbeat().peer() != nullptr)
-    status.second_path_ms = ms_between(second_path_->heartbeat().heard_at(), now);
+    status.second_path_age = now - second_path_->heartbeat().heard_at();
   if (!gateways_) return;
   status.gateway_answers = gateways_->answers();
   const GatewayRecord& record = gateways_->record();
-  if (!record.since().is_never()) status.gateway_ms = ms_between(record.answered_at(), now);
+  if (!record.since().is_never()) status.gateway_age = now - record.answered_at();
 }
 
 }  // namespace tandemq

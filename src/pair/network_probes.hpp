@@ -5,13 +5,13 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "failover/pair_controller.hpp"
 #include "failover/probes/gateway_probe.hpp"
 #include "failover/probes/heartbeat_socket.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/node_status.hpp"
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 
@@ -30,8 +30,8 @@ class NetworkProbes {
   NetworkProbes(const NodeParts& node, Callbacks callbacks)
       : node_(node), callbacks_(std::move(callbacks)) {}
 
-  // `silent_ms`: see failover::Settings. The error is for the operator.
-  Result<void> start(std::uint32_t silent_ms);
+  // `silent_after`: see failover::Settings. The error is for the operator.
+  Result<void> start(Milliseconds silent_after);
   void stop();
   void reload();  // The secrets have changed.
   void tell();    // See HeartbeatSocket.

@@ -11,6 +11,10 @@ void put(Json& json, const char* key, const std::optional<Value>& value) {
   if (value) json[key] = *value;
 }
 
+void put(Json& json, const char* key, const std::optional<Milliseconds>& duration) {
+  if (duration) json[key] = duration->count();
+}
+
 void put(Json& json, const char* key, const std::string& text) {
   if (!text.empty()) json[key] = text;
 }
@@ -18,7 +22,7 @@ void put(Json& json, const char* key, const std::string& text) {
 Json to_json(const SnapshotStatus& snapshot) {
   const SnapshotBegin& begin = snapshot.begin;
   const std::uint64_t total = std::max(begin.rows, snapshot.rows);
-  const double seconds = static_cast<double>(snapshot.took_ms) / 1'000;
+  const double seconds = to_seconds(snapshot.took);
   const double rate = seconds > 0 ? static_cast<double>(snapshot.rows) / seconds : 0;
   const double share =
       total == 0 ? 1 : static_cast<double>(snapshot.rows) / static_cast<double>(total);
@@ -34,9 +38,9 @@ Json to_json(const SnapshotStatus& snapshot) {
 Json to_json(const PeerStatus& peer) {
   Json json{{"address", peer.address}, {"node", peer.node}, {"connected", peer.connected},
             {"role", peer.role},       {"lsn", peer.lsn},   {"in_sync", peer.in_sync}};
-  put(json, "heard_ms_ago", peer.heard_ms);
+  put(json, "heard_ms_ago", peer.heard_ago);
   put(json, "version", peer.version);
-  if (peer.version) json["clock_offset_ms"] = peer.clock_offset_ms;
+  if (peer.version) json["clock_offset_ms"] = peer.clock_offset.count();
   put(json, "vip_here", peer.has_address);
   if (!peer.different_settings.empty()) json["different_settings"] = peer.different_settings;
   put(json, "problem", peer.problem);
@@ -55,7 +59,7 @@ Json to_json(const ReplicationStatus& replication) {
   json["lag_records"] = replication.lag_records;
   if (replication.leading) {
     json["lag_bytes"] = replication.leading->lag_bytes;
-    json["lag_ms"] = replication.leading->lag_ms;
+    json["lag_ms"] = replication.leading->lag_time.count();
   }
   put(json, "refill", replication.refill);
   if (replication.snapshot) json["image"] = to_json(*replication.snapshot);
@@ -70,8 +74,8 @@ Json to_json(const FollowerStatus& follower) {
             {"lsn", follower.lsn},
             {"lag_records", follower.lag_records},
             {"lag_bytes", follower.lag_bytes},
-            {"lag_ms", follower.lag_ms},
-            {"heard_ms_ago", follower.heard_ms}};
+            {"lag_ms", follower.lag_time.count()},
+            {"heard_ms_ago", follower.heard_ago.count()}};
   put(json, "version", follower.version);
   if (follower.takes_snapshot) json["full_sync"] = true;
   if (follower.takes_snapshot) json["full_sync_rows"] = follower.full_sync_rows;
@@ -106,21 +110,21 @@ Json to_json(const FailoverStatus& failover) {
             {"why", failover.why},
             {"if_peer_dies", failover.if_peer_dies},
             {"serves_if_peer_dies", failover.serves_if_peer_dies},
-            {"takeover_ms", failover.takeover_ms},
+            {"takeover_ms", failover.takeover_time.count()},
             {"wake", to_json(failover.wake)}};
   if (failover.last_takeover)
     json["last_takeover"] = {{"at", failover.last_takeover->at_ms},
-                             {"unserved_ms", failover.last_takeover->unserved_ms}};
+                             {"unserved_ms", failover.last_takeover->unserved_for.count()}};
   put(json, "waits", failover.waits);
   json["verdict"] = to_json(failover.verdict);
   put(json, "unreachable", failover.verdict.unreachable);
   if (failover.has_second_path) {
-    Json& path = json["second_path"] = Json{{"heard", failover.second_path_ms.has_value()}};
-    put(path, "heard_ms_ago", failover.second_path_ms);
+    Json& path = json["second_path"] = Json{{"heard", failover.second_path_age.has_value()}};
+    put(path, "heard_ms_ago", failover.second_path_age);
   }
   if (failover.gateway_answers) {
     Json& gateway = json["gateway"] = Json{{"answers", *failover.gateway_answers}};
-    put(gateway, "answered_ms_ago", failover.gateway_ms);
+    put(gateway, "answered_ms_ago", failover.gateway_age);
   }
   json["clients_side"] = failover.clients_side;
   return json;
@@ -130,7 +134,7 @@ Json to_json(const FailoverStatus& failover) {
 
 Json to_json(const WitnessStatus& witness) {
   Json json{{"answers", witness.answers}, {"takes_writes", witness.takes_writes}};
-  put(json, "age_ms", witness.age_ms);
+  put(json, "age_ms", witness.age);
   put(json, "trouble", witness.trouble);
   if (!witness.record) return json;
   Json insync = Json::array();
@@ -151,8 +155,8 @@ Json to_json(const NodeStatus& status) {
             {"durable_sessions", status.durable_sessions}};
   if (!status.memory_pressure.empty()) json["memory"] = {{"pressure", status.memory_pressure}};
   put(json, "store_damage", status.store_damage);
-  put(json, "scrubbed_ms_ago", status.scrubbed_ms);
-  if (status.disk_stalled_ms > 0) json["disk_stalled_ms"] = status.disk_stalled_ms;
+  put(json, "scrubbed_ms_ago", status.scrubbed_ago);
+  if (status.disk_stalled_for > 0ms) json["disk_stalled_ms"] = status.disk_stalled_for.count();
   if (!status.pair) return json;
   const PairStatus& pair = *status.pair;
   json["failover"] = to_json(pair.failover);

@@ -4,6 +4,7 @@
 
 #include "base/ids.hpp"
 #include "base/json.hpp"
+#include "base/time.hpp"
 #include "failover/verdict.hpp"
 #include "failover/witness/witness_record.hpp"
 #include "replication/protocol.hpp"
@@ -20,7 +21,7 @@ namespace tandemq {
 struct SnapshotStatus {  // A full sync under way.
   SnapshotBegin begin;
   std::uint64_t rows = 0;  // Taken.
-  std::int64_t took_ms = 0;
+  Milliseconds took{};
 };
 
 struct PeerStatus {
@@ -30,9 +31,9 @@ struct PeerStatus {
   std::string_view role = "unknown";
   Lsn lsn = 0;  // The end of its log, as far as it is known.
   bool in_sync = false;
-  std::optional<std::int64_t> heard_ms{};  // Of a standby that has had a primary.
-  std::optional<std::string> version{};    // It has said so, and with it its clock.
-  std::int64_t clock_offset_ms = 0;
+  std::optional<Milliseconds> heard_ago{};  // Of a standby that has had a primary.
+  std::optional<std::string> version{};     // It has said so, and with it its clock.
+  Milliseconds clock_offset{};
   std::optional<bool> has_address{};  // The virtual IP.
   std::vector<std::string> different_settings;
   std::string problem;  // Why there is no connection, or no full sync.
@@ -43,7 +44,7 @@ struct ReplicationStatus {
     Lsn committed = 0;
     std::string_view acknowledges;
     std::uint64_t lag_bytes = 0;
-    std::int64_t lag_ms = 0;
+    Milliseconds lag_time{};
   };
   std::string_view mode;
   std::optional<Leading> leading{};  // None: this node does not lead.
@@ -67,8 +68,8 @@ struct FollowerStatus {  // At another site, as the node that leads sees it.
   Lsn lsn = 0;
   std::uint64_t lag_records = 0;
   std::uint64_t lag_bytes = 0;
-  std::int64_t lag_ms = 0;  // The age of the oldest record that it lacks.
-  std::int64_t heard_ms = 0;
+  Milliseconds lag_time{};  // The age of the oldest record that it lacks.
+  Milliseconds heard_ago{};
   std::uint64_t newer_term = 0;  // It leads in this one, beside this node. 0: it does not.
 };
 
@@ -80,7 +81,7 @@ struct TickleStatus {   // Of the clients of the node that led before.
 
 struct TakeoverStatus {  // Of this node, the last one.
   std::int64_t at_ms = 0;
-  std::int64_t unserved_ms = 0;  // See failover::RoleEvent.
+  Milliseconds unserved_for{};  // See failover::RoleEvent.
 };
 
 struct FailoverStatus {
@@ -92,21 +93,21 @@ struct FailoverStatus {
   std::optional<TakeoverStatus> last_takeover{};
   std::string if_peer_dies;
   bool serves_if_peer_dies = false;
-  std::uint32_t takeover_ms = 0;  // See failover::takeover_ms().
+  Milliseconds takeover_time{};  // See failover::takeover_time().
   TickleStatus wake;
   std::string waits;  // See failover::waits_for().
   failover::Verdict verdict{};
   bool has_second_path = false;
-  std::optional<std::int64_t> second_path_ms{};  // None: nothing has come on it.
-  std::optional<bool> gateway_answers{};         // None: there is no failover.gateway.
-  std::optional<std::int64_t> gateway_ms{};
+  std::optional<Milliseconds> second_path_age{};  // None: nothing has come on it.
+  std::optional<bool> gateway_answers{};          // None: there is no failover.gateway.
+  std::optional<Milliseconds> gateway_age{};
   std::string_view clients_side;
 };
 
 struct WitnessStatus {
   bool answers = false;
   bool takes_writes = true;
-  std::optional<std::int64_t> age_ms{};  // None: it has never answered.
+  std::optional<Milliseconds> age{};  // None: it has never answered.
   std::string trouble;
   std::optional<WitnessRecord> record{};
 };
@@ -133,11 +134,11 @@ struct NodeStatus {
   std::uint64_t term = 0;
   Lsn lsn = 0;
   std::size_t durable_sessions = 0;
-  std::string memory_pressure;                // Of a node that leads.
-  std::optional<PairStatus> pair{};           // None: there is no peer.
-  std::string store_damage{};                 // Empty: none is known.
-  std::optional<std::int64_t> scrubbed_ms{};  // The end of the last complete scrub, if any.
-  std::int64_t disk_stalled_ms = 0;           // See DiskGuard::stalled_ms().
+  std::string memory_pressure;                 // Of a node that leads.
+  std::optional<PairStatus> pair{};            // None: there is no peer.
+  std::string store_damage{};                  // Empty: none is known.
+  std::optional<Milliseconds> scrubbed_ago{};  // The end of the last complete scrub, if any.
+  Milliseconds disk_stalled_for{};             // See DiskGuard::stalled_for().
 };
 
 Json to_json(const WitnessStatus& witness);

@@ -6,7 +6,7 @@ WitnessStatus witness_status(const failover::WitnessProtocol& protocol, Instant 
   WitnessStatus status;
   status.answers = protocol.answered_at().ms > 0 && protocol.trouble().empty();
   status.takes_writes = !protocol.full();
-  if (protocol.answered_at().ms > 0) status.age_ms = ms_between(protocol.answered_at(), now);
+  if (protocol.answered_at().ms > 0) status.age = now - protocol.answered_at();
   status.trouble = protocol.concern();
   status.record = protocol.entry().record;
   return status;

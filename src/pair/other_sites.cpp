@@ -7,8 +7,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kAskSiteEvery_ms = 3'000;
-constexpr std::int64_t kOtherSiteOver_ms = 15'000;  // Several questions without an answer.
+constexpr Milliseconds kAskSiteEvery = 3s;
+constexpr Milliseconds kOtherSiteOver = 15s;  // Several questions without an answer.
 
 }  // namespace
 
@@ -61,7 +61,7 @@ void OtherSites::open() {
 void OtherSites::on_followers(std::vector<FollowerStatus> all) {
   followers_ = std::move(all);
   for (FollowerStatus& one : followers_) {
-    if (one.heard_ms >= kOtherSiteOver_ms) one.newer_term = 0;
+    if (one.heard_ago >= kOtherSiteOver) one.newer_term = 0;
     if (one.node == met_ && one.connected) met_at_ = {};  // It follows this node now.
   }
 }
@@ -100,7 +100,7 @@ void OtherSites::reload() {
 // ---------------------------------------------------------------- the site that is followed
 
 bool OtherSites::may_call() const {
-  return ms_between(called_at_, node_.clock.now()) >= kAskSiteEvery_ms;
+  return node_.clock.now() - called_at_ >= kAskSiteEvery;
 }
 
 void OtherSites::meet(const std::string& node) {
@@ -128,12 +128,12 @@ std::string_view OtherSites::next_steps() const {
 
 // A standby knows only the problems that its primary shares.
 std::string OtherSites::other_leader(bool follows_peer) const {
-  if (met_at_.ms > 0 && ms_between(met_at_, node_.clock.now()) < kOtherSiteOver_ms) return met_;
+  if (met_at_.ms > 0 && node_.clock.now() - met_at_ < kOtherSiteOver) return met_;
   for (const FollowerStatus& one : followers_)
     if (one.newer_term != 0) return one.node;
   if (!follows_peer) return {};
   for (const Problem& one : node_.data.notes.problems.open(ProblemKind::two_sites))
-    if (ms_between(one.last, node_.clock.now()) < kOtherSiteOver_ms) return one.subject;
+    if (node_.clock.now() - one.last < kOtherSiteOver) return one.subject;
   return {};
 }
 

@@ -144,10 +144,9 @@ void PairLinks::add_to(failover::PairView& view) const {
   if (leads()) return;
   view.standby = receiver_->standby().status();
   // Asks the kernel only if the primary seems to be late.
-  const bool is_late =
-      ms_between(view.standby.heard_at, view.now) >= node_.config().failover.silent_ms / 2;
+  const bool is_late = view.now - view.standby.heard_at >= node_.config().failover.silent_after / 2;
   if (is_late && view.has_link && !view.standby.greeting)
-    view.input_at = view.now.plus_ms(-receiver_->silent_ms());
+    view.input_at = view.now - receiver_->silence();
   view.takes_snapshot = receiver_->snapshot().has_value();
 }
 
@@ -157,7 +156,7 @@ void PairLinks::add_to(PairStatus& status) const {
   peer.node = controller_.peer().node;
   if (const auto& about = beside_.about.last()) {
     peer.version = about->version;
-    peer.clock_offset_ms = beside_.about.clock_offset_ms();
+    peer.clock_offset = beside_.about.clock_offset();
     peer.has_address = beside_.about.address_there();
   }
   peer.different_settings = beside_.about.differences();
@@ -178,7 +177,7 @@ void PairLinks::add_role_to(PairStatus& status) const {
                     node_.file.state().outdated,
                     std::nullopt};
   if (const auto& snapshot = receiver_->snapshot())
-    view.snapshot = {snapshot->begin, snapshot->progress.rows, ms_between(snapshot->began_at, now)};
+    view.snapshot = {snapshot->begin, snapshot->progress.rows, now - snapshot->began_at};
   add(status, view, now);
   const bool is_incomplete = node_.file.state().damage == NodeState::Damage::incomplete;
   if (is_incomplete || node_.data.store->damage().found())

@@ -7,7 +7,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kTimeout_ms = 4'000;  // The command gives up after 5 s.
+constexpr Milliseconds kPromotionTimeout = 4s;  // The command gives up after 5 s.
 constexpr std::chrono::milliseconds kPromotionEvery{20};
 
 std::string shown(const Position& end) {
@@ -35,15 +35,14 @@ std::string PairRequests::known_data() const {
                   : "; of the peer's data nothing is known";
   }
   if (standby.heard_at().ms > 0)
-    known +=
-        ", " + std::to_string(ms_between(standby.heard_at(), node_.clock.now()) / 1'000) + " s ago";
+    known += ", " + std::to_string((node_.clock.now() - standby.heard_at()) / 1s) + " s ago";
   return known + ".";
 }
 
 void PairRequests::promote(bool force, Answered answered) {
   if (links_.leads()) return answered(failure("This node is the primary already."));
   if (promotion_) return answered(failure("This node is being promoted already."));
-  promotion_ = {std::move(answered), known_data(), node_.clock.now().plus_ms(kTimeout_ms), force};
+  promotion_ = {std::move(answered), known_data(), node_.clock.now() + kPromotionTimeout, force};
   go_on_promoting();
 }
 

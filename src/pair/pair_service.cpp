@@ -18,9 +18,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::milliseconds kLookEvery{failover::PairController::kLookEvery_ms};
-constexpr std::int64_t kQuietWait_ms = 5'000;  // Two nodes that start find each other sooner.
-constexpr std::int64_t kTimesApart_ms = 10'000;
+constexpr Milliseconds kQuietWait = 5s;  // Two nodes that start find each other sooner.
+constexpr Milliseconds kTimesApart = 10s;
 constexpr std::string_view kModes[] = {"async", "received", "written", "flushed"};
 
 failover::PairController::Config controller_config_of(const NodeParts& node) {
@@ -46,7 +45,7 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
               [this](const Readiness& theirs) {
                 if (!node_.is_follower()) controller_.take_rules(theirs);
               },
-              [this](std::int64_t ahead_ms) { follow_time(ahead_ms); },
+              [this](Milliseconds ahead) { follow_time(ahead); },
               [log = node_.log](const std::string& text) { log->warn("{}", text); },
               callbacks_.console, callbacks_.take_console, callbacks_.findings,
               callbacks_.take_findings}),
@@ -89,7 +88,7 @@ Result<void> PairService::start() {
   if (auto prepared = prepare(); !prepared) return prepared;
   prepare_wake();
   if (auto started = links_.start(); !started) return started;
-  if (auto started = probes_.start(controller_.settings().silent_ms); !started) return started;
+  if (auto started = probes_.start(controller_.settings().silent_after); !started) return started;
   if (auto opened = virtual_ip_->open(); !opened) return opened;
   node_.log->info("replication: this node follows, at log position {}; {}", node_.data.position.lsn,
                   node_.is_follower() ? "it leads only when an operator promotes it"
@@ -167,7 +166,7 @@ failover::PairView PairService::see() const {
 }
 
 void PairService::look_every() {
-  look_timer_.expires_after(kLookEvery);
+  look_timer_.expires_after(failover::PairController::kLookEvery);
   look_timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;
     look();
@@ -216,7 +215,7 @@ void PairService::log_wait() {
   }
   const Instant now = node_.clock.now();
   wait_.since = std::min(wait_.since, now);
-  const bool lasts = ms_between(wait_.since, now) >= kQuietWait_ms;
+  const bool lasts = now - wait_.since >= kQuietWait;
   if (lasts && !std::exchange(wait_.logged, true)) node_.log->error("failover: {}", waits);
 }
 
@@ -313,7 +312,7 @@ void PairService::execute(const failover::AskWitness& order) {
 
 void PairService::execute(const failover::NearMiss& order) {
   ++node_.counts.near_misses;
-  node_.log->debug("the primary was silent for {} ms", order.silent_ms);
+  node_.log->debug("the primary was silent for {} ms", order.silence.count());
 }
 
 void PairService::execute(const failover::LogLine& line) {
@@ -337,13 +336,13 @@ void PairService::restart(const std::string& why, bool aside) {
 
 // Follows the clock of the primary, so that sessions and messages expire at the same time on both
 // nodes. If the clocks are too far apart, this node restarts, so that all its timers begin again.
-void PairService::follow_time(std::int64_t ahead_ms) {
-  if (links_.leads() || std::abs(ahead_ms) < kTimesApart_ms) return;
-  const std::int64_t log_ahead_ms = node_.clock.ahead_ms() + ahead_ms;
+void PairService::follow_time(Milliseconds ahead) {
+  if (links_.leads() || std::chrono::abs(ahead) < kTimesApart) return;
+  const Milliseconds log_ahead = node_.clock.ahead() + ahead;
   const auto written =
-      node_.file.change([log_ahead_ms](NodeState& state) { state.log_ahead_ms = log_ahead_ms; });
+      node_.file.change([log_ahead](NodeState& state) { state.log_ahead = log_ahead; });
   if (!written) node_.log->error("{}", written.error().text);
-  restart("its clock is " + std::to_string(std::abs(ahead_ms) / 1'000) +
+  restart("its clock is " + std::to_string(std::chrono::abs(ahead) / 1s) +
           " s from that of the primary, by which it goes now");
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "core/primary.hpp"
 #include "failover/pair_controller.hpp"
 #include "failover/verdict.hpp"
@@ -29,7 +30,6 @@
 #include "pair/peer_about.hpp"
 #include "replication/feed.hpp"
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -92,7 +92,7 @@ class PairService {
   [[nodiscard]] ForwardedCommands& forwarded() { return forwarded_; }
 
   [[nodiscard]] PairRequests& requests() { return requests_; }  // Of operators.
-  // Every kLookEvery_ms, and when something may have changed.
+  // Every kLookEvery, and when something may have changed.
   void look();
   [[nodiscard]] PairStatus status() const;
   [[nodiscard]] ClientRoll& clients() { return links_.clients(); }
@@ -115,7 +115,7 @@ class PairService {
   void watch_blocker();
   [[nodiscard]] Readiness readiness() const;
   void note_role(std::string from, std::string_view event, std::string to, std::string why);
-  void follow_time(std::int64_t ahead_ms);
+  void follow_time(Milliseconds ahead);
   void restart(const std::string& why, bool aside = false);
 
   // Those of a switchover are in PairSwitchover.

@@ -25,11 +25,11 @@ void add(PairStatus& status, const LeadingView& view) {
   peer.in_sync = feed.commit == CommitPoint::Phase::paired;
   ReplicationStatus& replication = status.replication;
   replication.leading = {view.committed, kAcknowledges[static_cast<std::size_t>(feed.commit)],
-                         feed.lag_bytes, feed.lag_ms};
+                         feed.lag_bytes, feed.lag_time};
   replication.phase = kPhases[static_cast<std::size_t>(feed.phase)];
   replication.lag_records = feed.lag_records;
   if (feed.phase == Feed::Phase::snapshot)
-    replication.snapshot = {feed.snapshot, feed.snapshot_rows, feed.snapshot_ms};
+    replication.snapshot = {feed.snapshot, feed.snapshot_rows, feed.snapshot_time};
 }
 
 void add(PairStatus& status, const ReceiverView& view, Instant now) {
@@ -41,7 +41,7 @@ void add(PairStatus& status, const ReceiverView& view, Instant now) {
   peer.role = follows ? "primary" : view.peer_end ? "standby" : "unknown";
   peer.lsn = view.peer_end && !follows ? view.peer_end->lsn : theirs;
   peer.in_sync = standby.in_sync;
-  if (standby.heard_at.ms > 0) peer.heard_ms = ms_between(standby.heard_at, now);
+  if (standby.heard_at.ms > 0) peer.heard_ago = now - standby.heard_at;
   ReplicationStatus& replication = status.replication;
   replication.outdated = view.outdated;
   replication.phase = view.snapshot   ? "image"
@@ -67,11 +67,11 @@ FailoverStatus failover_status(failover::Role role, const failover::Facts& facts
   status.event = last.event;
   status.why = last.why;
   const auto takeover = std::find_if(events.rbegin(), events.rend(),
-                                     [](const auto& event) { return event.unserved_ms; });
-  if (takeover != events.rend()) status.last_takeover = {takeover->at.ms, *takeover->unserved_ms};
+                                     [](const auto& event) { return event.unserved_for; });
+  if (takeover != events.rend()) status.last_takeover = {takeover->at.ms, *takeover->unserved_for};
   status.if_peer_dies = std::move(forecast.text);
   status.serves_if_peer_dies = forecast.serves;
-  status.takeover_ms = failover::takeover_ms(facts, settings);
+  status.takeover_time = failover::takeover_time(facts, settings);
   status.clients_side = failover::name_of(failover::reach_of(facts, settings, now));
   return status;
 }

@@ -94,7 +94,7 @@ Json PairSwitchover::moved(const std::string& from, const std::string& to,
               {"to", to},
               {"term", first.term.counter},
               {"lsn", first.lsn},
-              {"took_ms", ms_between(asked_at_, node_.clock.now())}};
+              {"took_ms", (node_.clock.now() - asked_at_).count()}};
 }
 
 void PairSwitchover::tried_to_lead(const PeerConnector::Link& link, Term seen,

@@ -6,15 +6,16 @@
 #include "pair/node_settings.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kAboutEvery_ms = 10'000;
-constexpr std::int64_t kAddressMoves_ms = 12'000;  // Longer than kAboutEvery_ms.
-constexpr std::int64_t kClocksTogether_ms = kClocksApart_ms / 2;
+constexpr Milliseconds kAboutEvery = 10s;
+constexpr Milliseconds kAddressMoves = 12s;  // Longer than kAboutEvery.
+constexpr Milliseconds kClocksTogether = kClocksApart / 2;
 
 }  // namespace
 
@@ -28,7 +29,7 @@ std::vector<Frame> PeerAbout::due(Instant now) {
   const std::optional<bool> here = callbacks_.address_here();
   if (now < due_at_ && here == said_here_) return {};
   said_here_ = here;
-  due_at_ = now.plus_ms(kAboutEvery_ms);
+  due_at_ = now + kAboutEvery;
   About about;
   about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
   about.version = kVersion;
@@ -55,7 +56,7 @@ bool PeerAbout::take(const Frame& frame, const std::string& node, Instant now) {
   if (about == nullptr) return false;
   last_ = *about;
   node_ = node;
-  clock_offset_ms_ = static_cast<std::int64_t>(about->at_ms) - wall_ms(now.ms);
+  clock_offset_ = Milliseconds(static_cast<std::int64_t>(about->at_ms) - wall_ms(now.ms));
   look_at_clock(node);
   return true;
 }
@@ -68,7 +69,7 @@ std::optional<bool> PeerAbout::address_there() const {
 void PeerAbout::take_readiness(const Readiness& readiness, const std::string& node, Instant now) {
   readiness_ = readiness;
   callbacks_.take_rules(readiness);
-  callbacks_.follow_time(static_cast<std::int64_t>(readiness.log_ms) - now.ms);
+  callbacks_.follow_time(Instant{static_cast<std::int64_t>(readiness.log_ms)} - now);
   std::string keys;
   for (const std::string& key : differences()) keys += (keys.empty() ? "" : ", ") + key;
   if (std::exchange(logged_differences_, keys) == keys || keys.empty()) return;
@@ -91,12 +92,12 @@ bool PeerAbout::has_other_vip(const std::string& vip_address) const {
 }
 
 void PeerAbout::look_at_clock(const std::string& node) {
-  const std::int64_t apart_ms = std::abs(clock_offset_ms_);
-  if (apart_ms < kClocksTogether_ms) clocks_apart_ = false;
-  if (apart_ms < kClocksApart_ms || std::exchange(clocks_apart_, true)) return;
+  const Milliseconds apart = std::chrono::abs(clock_offset_);
+  if (apart < kClocksTogether) clocks_apart_ = false;
+  if (apart < kClocksApart || std::exchange(clocks_apart_, true)) return;
   callbacks_.complain(
-      "the clock of " + node + " is " + std::to_string(apart_ms) + " ms " +
-      (clock_offset_ms_ > 0 ? "ahead of" : "behind") +
+      "the clock of " + node + " is " + std::to_string(apart.count()) + " ms " +
+      (clock_offset_ > 0ms ? "ahead of" : "behind") +
       " the clock here, so messages and sessions would expire at the wrong time after a failover: "
       "set both with NTP (chrony), then restart tandemqd on the node whose clock was wrong");
 }
@@ -104,7 +105,7 @@ void PeerAbout::look_at_clock(const std::string& node) {
 void PeerAbout::look_at_address(Instant now) {
   const bool both = address_there() == true && callbacks_.address_here() == true;
   address_on_both_since_ = both ? std::min(address_on_both_since_, now) : Instant::never();
-  const bool stays = both && ms_between(address_on_both_since_, now) >= kAddressMoves_ms;
+  const bool stays = both && now - address_on_both_since_ >= kAddressMoves;
   if (std::exchange(address_on_both_, stays) || !stays) return;
   callbacks_.complain(
       "vip.address is on this machine and on that of " + node_ +

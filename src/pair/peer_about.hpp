@@ -9,7 +9,6 @@
 #include "failover/pair_controller.hpp"
 #include "replication/protocol.hpp"
 
-#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -17,8 +16,8 @@
 
 namespace tandemq {
 
-// Milliseconds: the clock of the primary decides what expires.
-inline constexpr std::int64_t kClocksApart_ms = 1'000;
+// The clock of the primary decides what expires.
+inline constexpr Milliseconds kClocksApart = 1s;
 
 // An entry of Readiness::settings with the text of vip.address.
 inline constexpr const char* kVipEntry = "virtual addresses";
@@ -32,7 +31,7 @@ class PeerAbout {
     std::function<void(Readiness&)> add_rules;
     std::function<void(const Readiness&)> take_rules;
     // So much the time of the peer's log is ahead of ours, give or take the way.
-    std::function<void(std::int64_t ahead_ms)> follow_time;
+    std::function<void(Milliseconds ahead)> follow_time;
     std::function<void(const std::string&)> complain;
     // Of the web console: what the other node has to know, and what it says.
     std::function<ConsoleNews()> console;
@@ -56,7 +55,7 @@ class PeerAbout {
   // Whether it has the virtual address; nothing: not known.
   [[nodiscard]] std::optional<bool> address_there() const;
   // So much is its clock ahead of ours.
-  [[nodiscard]] std::int64_t clock_offset_ms() const { return clock_offset_ms_; }
+  [[nodiscard]] Milliseconds clock_offset() const { return clock_offset_; }
   // Returns the last blocker that the peer has sent; see failover::blocker_of().
   [[nodiscard]] const std::string& blocker() const { return readiness_.blocker; }
   // The keys of settings that are not alike on both nodes.
@@ -74,7 +73,7 @@ class PeerAbout {
   std::optional<bool> said_here_;
   std::optional<About> last_;
   std::string node_;  // Its name.
-  std::int64_t clock_offset_ms_ = 0;
+  Milliseconds clock_offset_{};
   Readiness readiness_;
   std::string logged_differences_;
   bool clocks_apart_ = false;

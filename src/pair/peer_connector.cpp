@@ -13,10 +13,10 @@ namespace {
 constexpr std::size_t kWaitingMax = 8;
 constexpr std::chrono::milliseconds kDialEvery{250};
 constexpr std::chrono::milliseconds kDialSoon{5};
-constexpr std::uint32_t kDialMax_ms = 3'000;   // Then the next address.
+constexpr Milliseconds kDialTimeout = 3s;      // Then the next address.
 constexpr std::uint64_t kPeersPerSecond = 50;  // It dials four times a second.
 constexpr std::uint64_t kUnlistedPerSecond = 2;
-constexpr std::int64_t kReportEveryMs = 60'000;
+constexpr Milliseconds kReportEvery = 60s;
 constexpr std::size_t kReportedMax = 100;
 
 }  // namespace
@@ -123,7 +123,7 @@ void PeerConnector::accept(asio::ip::tcp::socket socket) {
   }
   const auto link = std::make_shared<PeerLink>(std::move(socket), tls_, Channel::Side::acceptor,
                                                make_identity(config_, secrets_, 0, entropy_),
-                                               config_.replication.timeout_ms);
+                                               config_.replication.timeout);
   waiting_.push_back(link);
   await_hello(link);
 }
@@ -169,7 +169,7 @@ void PeerConnector::dial_now() {
 void PeerConnector::dial() {
   if (!callbacks_.wants_to_dial()) return dial_later();
   dialling_ = true;
-  dialler_.dial(addresses_[next_address_], std::min(config_.replication.timeout_ms, kDialMax_ms),
+  dialler_.dial(addresses_[next_address_], std::min(config_.replication.timeout, kDialTimeout),
                 [this](Result<asio::ip::tcp::socket> socket) {
                   if (socket) return take_dialled(std::move(*socket));
                   take_failure(socket.error().text);
@@ -193,7 +193,7 @@ void PeerConnector::take_failure(const std::string& why) {
 void PeerConnector::take_dialled(asio::ip::tcp::socket socket) {
   const auto link = std::make_shared<PeerLink>(
       std::move(socket), tls_, Channel::Side::dialler,
-      make_identity(config_, secrets_, dials_with_, entropy_), config_.replication.timeout_ms);
+      make_identity(config_, secrets_, dials_with_, entropy_), config_.replication.timeout);
   dialled_ = link;
   const std::weak_ptr<PeerLink> weak = link;
   PeerLink::Handlers handlers;
@@ -233,8 +233,7 @@ void PeerConnector::report(const std::string& sentence, const std::string& calle
     const auto port = caller.rfind(':');
     news.erase(at + port, caller.size() - port);
   }
-  std::erase_if(reported_,
-                [now](const auto& one) { return ms_between(one.second, now) >= kReportEveryMs; });
+  std::erase_if(reported_, [now](const auto& one) { return now - one.second >= kReportEvery; });
   if (reported_.size() >= kReportedMax || !reported_.emplace(std::move(news), now).second) return;
   log_->warn("{}", sentence);
 }

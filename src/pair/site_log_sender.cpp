@@ -11,14 +11,14 @@ namespace tandemq {
 namespace {
 
 constexpr std::chrono::milliseconds kSiteTick{20};
-constexpr std::uint32_t kSiteHandshake_ms = 10'000;  // Over a long line.
+constexpr Milliseconds kSiteHandshakeTimeout = 10s;  // Over a long line.
 constexpr std::size_t kSiteCallersMax = 8;
 constexpr std::uint64_t kSiteCallersPerSecond = 5;  // Each costs a handshake of TLS.
 constexpr std::size_t kRemotesMax = 4;
-constexpr std::int64_t kSiteOpenAgain_ms = 5'000;
-constexpr std::int64_t kSiteRefusedEvery_ms = 60'000;
-constexpr std::int64_t kSiteAboutEvery_ms = 10'000;
-constexpr std::int64_t kSiteReportEvery_ms = 200;
+constexpr Milliseconds kSiteOpenAgain = 5s;
+constexpr Milliseconds kSiteRefusedEvery = 60s;
+constexpr Milliseconds kSiteAboutEvery = 10s;
+constexpr Milliseconds kSiteReportEvery = 200ms;
 
 }  // namespace
 
@@ -71,7 +71,7 @@ void SiteLogSender::send(SiteHandover::Output::Message message) {
 void SiteLogSender::open() {
   const Instant now = clock_.now();
   if (open_ || now < open_again_at_) return;
-  open_again_at_ = now.plus_ms(kSiteOpenAgain_ms);
+  open_again_at_ = now + kSiteOpenAgain;
   Result<void> opened;
   if (auto tls = make_peer_context(config_.replication)) {
     tls_ = std::move(*tls);
@@ -93,9 +93,9 @@ void SiteLogSender::accept(asio::ip::tcp::socket socket) {
     waiting_.front()->close();
     waiting_.erase(waiting_.begin());
   }
-  const auto link =
-      std::make_shared<PeerLink>(std::move(socket), tls_, Channel::Side::acceptor,
-                                 make_identity(config_, secrets_, 0, entropy_), kSiteHandshake_ms);
+  const auto link = std::make_shared<PeerLink>(std::move(socket), tls_, Channel::Side::acceptor,
+                                               make_identity(config_, secrets_, 0, entropy_),
+                                               kSiteHandshakeTimeout);
   waiting_.push_back(link);
   await_hello(link);
 }
@@ -120,7 +120,7 @@ void SiteLogSender::await_hello(const Link& link) {
 
 void SiteLogSender::refuse(const std::string& why) {
   const Instant now = clock_.now();
-  if (refused_at_.ms > 0 && ms_between(refused_at_, now) < kSiteRefusedEvery_ms) return;
+  if (refused_at_.ms > 0 && now - refused_at_ < kSiteRefusedEvery) return;
   refused_at_ = now;
   log_->warn("followers: a connection was refused: {}", why);
 }
@@ -208,7 +208,7 @@ void SiteLogSender::flush(Remote& remote) {
 void SiteLogSender::tell_about(Remote& remote) {
   const Instant now = clock_.now();
   if (now < remote.about_at || remote.feed.status().newer_term != 0) return;
-  remote.about_at = now.plus_ms(kSiteAboutEvery_ms);
+  remote.about_at = now + kSiteAboutEvery;
   About about;
   about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
   about.version = kVersion;
@@ -241,7 +241,7 @@ void SiteLogSender::tick() {
 
 void SiteLogSender::report() {
   const Instant now = clock_.now();
-  if (ms_between(reported_at_, now) < kSiteReportEvery_ms) return;
+  if (now - reported_at_ < kSiteReportEvery) return;
   reported_at_ = now;
   std::vector<FollowerStatus> all;
   for (const auto& remote : remotes_) all.push_back(status_of(*remote));
@@ -263,8 +263,8 @@ FollowerStatus SiteLogSender::status_of(const Remote& remote) const {
   status.lsn = feed.received;
   status.lag_records = lag.records;
   status.lag_bytes = lag.bytes;
-  status.lag_ms = lag.ms;
-  status.heard_ms = ms_between(feed.heard_at, clock_.now());
+  status.lag_time = Milliseconds(lag.age);
+  status.heard_ago = clock_.now() - feed.heard_at;
   status.newer_term = feed.newer_term;
   return status;
 }

@@ -55,7 +55,7 @@ struct Session {
   [[nodiscard]] bool connected() const { return suspended_at.is_never(); }
   [[nodiscard]] Instant expires_at() const {
     return connected() || expiry_s == kNeverExpires ? Instant::never()
-                                                    : suspended_at.plus_s(expiry_s);
+                                                    : suspended_at + Seconds(expiry_s);
   }
   // Returns true if the next delivery that waits has to be packed.
   [[nodiscard]] bool packs_next(bool sending) const {

@@ -13,8 +13,8 @@ using mqtt::PropertyId;
 using mqtt::ReasonCode;
 
 constexpr std::uint16_t kKeepAlive_s = 60;
-constexpr std::int64_t kGreetingMax_ms = 30'000;  // The broker may have many logins to check.
-constexpr std::uint32_t kBatchesOnTheWay = 2;     // One is being written, one is coming.
+constexpr Milliseconds kGreetingMax = 30s;     // The broker may have many logins to check.
+constexpr std::uint32_t kBatchesOnTheWay = 2;  // One is being written, one is coming.
 constexpr std::uint16_t kSubscribeId = 1;
 constexpr std::uint16_t kUnsubscribeId = 2;
 constexpr std::uint32_t kSubscribePauseMax = 30;  // Ticks.
@@ -163,17 +163,17 @@ void SinkProtocol::acknowledge(const std::vector<std::uint16_t>& packet_ids) {
 void SinkProtocol::tick(Instant now, bool reads) {
   if (!end_.empty()) return;
   if (!reads) received_at_ = now;
-  if (phase_ != Phase::serving && ms_between(begun_at_, now) > kGreetingMax_ms)
+  if (phase_ != Phase::serving && now - begun_at_ > kGreetingMax)
     return fail("the broker does not answer CONNECT and SUBSCRIBE in time");
-  constexpr std::int64_t kSilenceMax_ms = kKeepAlive_s * 1'500;
-  if (ms_between(received_at_, now) > kSilenceMax_ms)
-    return fail("the broker has sent nothing for " + std::to_string(kSilenceMax_ms / 1'000) + " s");
+  constexpr Milliseconds kSilenceMax = kKeepAlive_s * 1'500ms;
+  if (now - received_at_ > kSilenceMax)
+    return fail("the broker has sent nothing for " + std::to_string(kSilenceMax / 1s) + " s");
   if (subscribe_in_ > 0 && --subscribe_in_ == 0) subscribe();
   if (++ticks_ % kReportInterval == 0)
     for (std::size_t kind = 0; kind < reports_.size(); ++kind)
       if (!reports_[kind].empty()) send_report(kind);
-  constexpr std::int64_t kInterval_ms = kKeepAlive_s * 500;
-  if (phase_ != Phase::serving || ms_between(pinged_at_, now) < kInterval_ms) return;
+  constexpr Milliseconds kPingInterval = kKeepAlive_s * 500ms;
+  if (phase_ != Phase::serving || now - pinged_at_ < kPingInterval) return;
   pinged_at_ = now;
   packets_.emplace_back(mqtt::Ping{PacketType::pingreq});
 }

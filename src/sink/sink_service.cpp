@@ -11,11 +11,12 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kHeldBytes = 64U << 20U;  // Then no more is read from the broker.
-constexpr std::int64_t kPauseMin_ms = 500;
-constexpr std::int64_t kPauseMax_ms = 10'000;
-constexpr std::int64_t kLook_ms = 30'000;  // Also on the standby: it finds a wrong password early.
-constexpr std::int64_t kRefusedPoll_ms = 3'000;  // So that the problem ends soon after a replay.
-constexpr std::int64_t kSlowWrite_s = 15;        // Longer than the timeout of a connection.
+constexpr Milliseconds kPauseMin = 500ms;
+constexpr Milliseconds kPauseMax = 10s;
+constexpr Milliseconds kDatabasePoll =
+    30s;                                   // Also on the standby: it finds a wrong password early.
+constexpr Milliseconds kRefusedPoll = 3s;  // So that the problem ends soon after a replay.
+constexpr Seconds kSlowWrite = 15s;        // Longer than the timeout of a connection.
 // Each transaction syncs the disk of the database. Meanwhile the rows are safe in the broker.
 constexpr std::chrono::milliseconds kBatchInterval{100};
 
@@ -60,11 +61,11 @@ void SinkService::feed() {
 
 void SinkService::write(std::vector<SinkRow>&& batch) {
   writing_ = true;
-  slow_timer_.expires_after(std::chrono::seconds(kSlowWrite_s));
+  slow_timer_.expires_after(kSlowWrite);
   slow_timer_.async_wait([this](const asio::error_code& error) {
     if (error || !writing_ || slow_timer_.expiry() > std::chrono::steady_clock::now()) return;
     if (database_why_.value_or("") != "") return;  // That reason is more precise.
-    set_database_state("a write has not finished within " + std::to_string(kSlowWrite_s) +
+    set_database_state("a write has not finished within " + std::to_string(kSlowWrite.count()) +
                        " s; look for a lock on the table in pg_stat_activity");
   });
   worker_.post([this, rows = std::move(batch)]() mutable {
@@ -100,12 +101,12 @@ void SinkService::set_refused_count(std::uint64_t count) {
                                             (count == Database::kCountMax ? " or more" : "");
   if (std::exchange(refused_, text) == text) return;
   link_.report(mqtt::SinkReport::refused_rows, text);
-  look_in(poll_interval_ms());
+  look_in(poll_interval());
   tell_status();
 }
 
-std::int64_t SinkService::poll_interval_ms() const {
-  return refused_.empty() ? kLook_ms : kRefusedPoll_ms;
+Milliseconds SinkService::poll_interval() const {
+  return refused_.empty() ? kDatabasePoll : kRefusedPoll;
 }
 
 void SinkService::set_database_state(const std::string& why) {
@@ -115,20 +116,20 @@ void SinkService::set_database_state(const std::string& why) {
     callbacks_.inform("The database takes rows for " + settings_.table + ".");
   if (is_new && !why.empty())
     callbacks_.warn("The database takes no rows, so messages wait in the broker: " + why);
-  pause_ms_ = why.empty() ? 0 : std::clamp(pause_ms_ * 2, kPauseMin_ms, kPauseMax_ms);
+  pause_ = why.empty() ? 0ms : std::clamp(pause_ * 2, kPauseMin, kPauseMax);
   if (!is_new && why.empty()) return;
   link_.report(mqtt::SinkReport::stalled, why);
-  look_in(why.empty() ? poll_interval_ms() : pause_ms_);
+  look_in(why.empty() ? poll_interval() : pause_);
   tell_status();
 }
 
-void SinkService::look_in(std::int64_t ms) {
-  timer_.expires_after(std::chrono::milliseconds(ms));
+void SinkService::look_in(Milliseconds pause) {
+  timer_.expires_after(pause);
   timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;
     tell_status();
     if (!writing_) write(queue_.begin());
-    if (database_why_ == "") look_in(poll_interval_ms());
+    if (database_why_ == "") look_in(poll_interval());
   });
 }
 

@@ -3,6 +3,7 @@
 // Owned by main(); the thread of its io_context.
 #pragma once
 
+#include "base/time.hpp"
 #include "os/worker_thread.hpp"
 #include "sink/database.hpp"
 #include "sink/sink_link.hpp"
@@ -38,9 +39,9 @@ class SinkService {
   void take_result(std::vector<SinkRow>&& batch, const StoredRows& result,
                    std::uint64_t refused_count);
   void set_refused_count(std::uint64_t count);
-  [[nodiscard]] std::int64_t poll_interval_ms() const;
+  [[nodiscard]] Milliseconds poll_interval() const;
   void set_database_state(const std::string& why);
-  void look_in(std::int64_t ms);
+  void look_in(Milliseconds pause);
   void tell_broker_state();
   void tell_status();
 
@@ -55,7 +56,7 @@ class SinkService {
   asio::steady_timer pace_timer_;            // Until it expires, only a full batch begins.
   bool writing_ = false;                     // The thread is busy.
   std::optional<std::string> database_why_;  // It takes nothing; empty: it does. None: not known.
-  std::int64_t pause_ms_ = 0;                // Before the next try.
+  Milliseconds pause_{};                     // Before the next try.
   std::uint64_t rows_ = 0;                   // Written since the start.
   std::string refused_;  // How many refused rows are kept, and where; empty: none.
   std::string status_;

@@ -71,8 +71,8 @@ TEST_CASE("an answer is remembered for the same login and no other one") {
   const std::string key = cache.key_of(kLogin);
   CHECK(key.find("secret") == std::string::npos);
   cache.put(key, yes(), kBegin);
-  REQUIRE(cache.find(key, kBegin.plus_s(59)) != nullptr);
-  CHECK(cache.find(key, kBegin.plus_s(59))->granted);
+  REQUIRE(cache.find(key, kBegin + 59s) != nullptr);
+  CHECK(cache.find(key, kBegin + 59s)->granted);
   RemoteLogin other_port = kLogin;
   other_port.address = "192.0.2.7:1";
   CHECK(cache.key_of(other_port) == key);
@@ -92,10 +92,10 @@ TEST_CASE("an answer is remembered for the same login and no other one") {
 TEST_CASE("a yes is forgotten in time, a no sooner, no answer at once") {
   HttpLoginCache cache("key");
   cache.put("yes", yes(), kBegin);
-  CHECK(cache.find("yes", kBegin.plus_s(HttpLoginCache::kGrantS)) == nullptr);
+  CHECK(cache.find("yes", kBegin + HttpLoginCache::kGrantLifetime) == nullptr);
   cache.put("no", answered(R"({"result":"deny"})"), kBegin);
-  CHECK(cache.find("no", kBegin.plus_s(4)) != nullptr);
-  CHECK(cache.find("no", kBegin.plus_s(HttpLoginCache::kDenialS)) == nullptr);
+  CHECK(cache.find("no", kBegin + 4s) != nullptr);
+  CHECK(cache.find("no", kBegin + HttpLoginCache::kDenialLifetime) == nullptr);
   cache.put("none", answered("", 500), kBegin);
   CHECK(cache.find("none", kBegin) == nullptr);
 }

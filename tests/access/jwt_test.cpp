@@ -79,7 +79,7 @@ TEST_CASE("the tokens of RFC 7515 appendices A.1, A.2 and A.3 are good until the
   };
   JwtPolicy policy;
   policy.user_claim = "iss";
-  policy.leeway_s = 0;
+  policy.leeway = 0s;
   for (const Row& row : rows) {
     CAPTURE(row.header);
     const JwtKeys keys = keys_from(std::string(row.jwk));
@@ -170,7 +170,7 @@ TEST_CASE("a token that is not valid is refused") {
 
 TEST_CASE("a token is good between nbf and exp, with the leeway on both sides") {
   JwtPolicy strict;
-  strict.leeway_s = 0;
+  strict.leeway = 0s;
   const std::string expired = "the token has expired";
   CHECK(verdict_on(R"({"sub":"ann","exp":1700000001})", strict) == "ann 1700000001000");
   CHECK(verdict_on(R"({"sub":"ann","exp":1700000000})", strict) == expired);

@@ -8,11 +8,11 @@ using namespace tandemq;
 
 namespace {
 
-constexpr LoginBrake::Rules kRules{3, 60};
+constexpr LoginBrake::Rules kRules{3, 60s};
 constexpr Instant kBegin{1'700'000'000'000};
 
 // A guess that is admitted and wrong; how long its answer waits.
-std::int64_t fail(LoginBrake& brake, const std::string& network, const std::string& client,
+Milliseconds fail(LoginBrake& brake, const std::string& network, const std::string& client,
                   Instant at) {
   const auto pass = brake.admit({network, client}, kRules, at);
   REQUIRE(pass);
@@ -40,33 +40,33 @@ TEST_CASE("logins are counted by IPv4 address and by the first 64 bits of IPv6")
 
 TEST_CASE("the first wrong guesses cost nothing, each further one doubles the pause") {
   LoginBrake brake;
-  CHECK(fail(brake, "a", "1", kBegin) == 0);
-  CHECK(fail(brake, "a", "2", kBegin) == 0);
-  CHECK(fail(brake, "a", "3", kBegin) == 1'000);
-  CHECK(fail(brake, "a", "4", kBegin) == 2'000);
-  CHECK(fail(brake, "a", "5", kBegin) == 4'000);
+  CHECK(fail(brake, "a", "1", kBegin) == 0ms);
+  CHECK(fail(brake, "a", "2", kBegin) == 0ms);
+  CHECK(fail(brake, "a", "3", kBegin) == 1'000ms);
+  CHECK(fail(brake, "a", "4", kBegin) == 2'000ms);
+  CHECK(fail(brake, "a", "5", kBegin) == 4'000ms);
   Instant at = kBegin;
-  for (int i = 6; i < 20; ++i) fail(brake, "a", std::to_string(i), at = at.plus_s(60));
-  CHECK(fail(brake, "a", "last", at.plus_s(60)) == 60'000);
+  for (int i = 6; i < 20; ++i) fail(brake, "a", std::to_string(i), at = at + 60s);
+  CHECK(fail(brake, "a", "last", at + 60s) == 60'000ms);
 }
 
 TEST_CASE(
     "an address has as many places for guesses as failures are free, each taken for a pause") {
   LoginBrake brake;
   exhaust(brake, "a", kBegin);  // Places until 1, 2 and 4 s.
-  CHECK_FALSE(brake.admit({"a", "x"}, kRules, kBegin.plus_ms(999)));
-  CHECK(brake.admit({"a", "x"}, kRules, kBegin.plus_ms(1'000)));
-  CHECK_FALSE(brake.admit({"a", "y"}, kRules, kBegin.plus_ms(1'000)));
-  CHECK(brake.admit({"a", "y"}, kRules, kBegin.plus_ms(2'000)));
+  CHECK_FALSE(brake.admit({"a", "x"}, kRules, kBegin + 999ms));
+  CHECK(brake.admit({"a", "x"}, kRules, kBegin + 1'000ms));
+  CHECK_FALSE(brake.admit({"a", "y"}, kRules, kBegin + 1'000ms));
+  CHECK(brake.admit({"a", "y"}, kRules, kBegin + 2'000ms));
   CHECK(brake.admit({"b", "x"}, kRules, kBegin));  // Another address.
 }
 
 TEST_CASE("one client that guesses on takes no places of its address") {
   LoginBrake brake;
   Instant at = kBegin;
-  std::int64_t pause = 0;
-  for (int i = 0; i < 100; ++i) pause = fail(brake, "a", "bad", at = at.plus_s(60));
-  CHECK(pause == 60'000);
+  Milliseconds pause{};
+  for (int i = 0; i < 100; ++i) pause = fail(brake, "a", "bad", at = at + 60s);
+  CHECK(pause == 60'000ms);
   for (int i = 0; i < 100; ++i) CHECK(brake.admit({"a", std::to_string(i)}, kRules, at));
 }
 
@@ -80,13 +80,13 @@ TEST_CASE("a right password gives its place back and makes up for a wrong one") 
     REQUIRE(pass);
     brake.right(*pass);
   }
-  CHECK(fail(brake, "a", "4", kBegin) == 0);
+  CHECK(fail(brake, "a", "4", kBegin) == 0ms);
 }
 
 TEST_CASE("a check that says nothing, or never ends, frees its place") {
   LoginBrake brake;
   for (const char* client : {"1", "2", "3"}) fail(brake, "a", client, kBegin);
-  const Instant later = kBegin.plus_s(10);
+  const Instant later = kBegin + 10s;
   for (int i = 0; i < 10; ++i) {
     const auto pass = brake.admit({"a", "x"}, kRules, later);
     REQUIRE(pass);
@@ -94,7 +94,7 @@ TEST_CASE("a check that says nothing, or never ends, frees its place") {
   }
   for (int i = 0; i < 3; ++i) CHECK(brake.admit({"a", "x"}, kRules, later));
   CHECK_FALSE(brake.admit({"a", "x"}, kRules, later));
-  CHECK(brake.admit({"a", "x"}, kRules, later.plus_s(LoginBrake::kCheckMaxS)));
+  CHECK(brake.admit({"a", "x"}, kRules, later + LoginBrake::kCheckMax));
 }
 
 TEST_CASE("the client of a session has one guess of its own when its address has no place") {
@@ -110,7 +110,7 @@ TEST_CASE("the client of a session has one guess of its own when its address has
 TEST_CASE("an address that fails no more is forgotten after an hour") {
   LoginBrake brake;
   exhaust(brake, "a", kBegin);
-  CHECK(fail(brake, "a", "x", kBegin.plus_s(LoginBrake::kForgetS)) == 0);
+  CHECK(fail(brake, "a", "x", kBegin + LoginBrake::kForgetAfter) == 0ms);
   CHECK(brake.count() == 2);  // The address and the client.
 }
 
@@ -118,9 +118,9 @@ TEST_CASE("a full table forgets what has failed longest ago") {
   LoginBrake brake;
   for (const char* client : {"1", "2", "3"}) fail(brake, "a", client, kBegin);
   for (std::size_t i = 0; i < LoginBrake::kEntriesMax / 2; ++i)
-    fail(brake, std::to_string(i), "x", kBegin.plus_ms(1));
+    fail(brake, std::to_string(i), "x", kBegin + 1ms);
   CHECK(brake.count() == LoginBrake::kEntriesMax);
-  CHECK(fail(brake, "a", "4", kBegin.plus_ms(2)) == 0);
+  CHECK(fail(brake, "a", "4", kBegin + 2ms) == 0ms);
 }
 
 TEST_CASE("with failures_max 0 no login is slowed down and nothing is kept") {
@@ -129,7 +129,7 @@ TEST_CASE("with failures_max 0 no login is slowed down and nothing is kept") {
   for (int i = 0; i < 100; ++i) {
     const auto pass = brake.admit({"a", "x"}, off, kBegin);
     REQUIRE(pass);
-    CHECK(brake.wrong(*pass, off, kBegin) == 0);
+    CHECK(brake.wrong(*pass, off, kBegin) == 0ms);
   }
   CHECK(brake.count() == 0);
 }

@@ -3,7 +3,6 @@
 #include <doctest/doctest.h>
 
 using namespace tandemq;
-using namespace std::chrono_literals;
 
 TEST_CASE("sizes are short and counts have groups") {
   CHECK(format_bytes(0) == "0 B");
@@ -54,10 +53,10 @@ TEST_CASE("a point in time is written with milliseconds, in UTC") {
 }
 
 TEST_CASE("an age is a number and its unit") {
-  CHECK(parse_age("90s") == 90'000);
-  CHECK(parse_age("12h") == 12 * 3'600'000);
-  CHECK(parse_age("7d") == 7 * 86'400'000LL);
-  CHECK(parse_age("2w") == 14 * 86'400'000LL);
+  CHECK(parse_age("90s") == 90s);
+  CHECK(parse_age("12h") == 12h);
+  CHECK(parse_age("7d") == Days(7));
+  CHECK(parse_age("2w") == Days(14));
   for (const char* wrong : {"", "7", "d", "7 d", "-1d", "7x", "99999999999w"})
     CHECK_FALSE(parse_age(wrong).has_value());
 }

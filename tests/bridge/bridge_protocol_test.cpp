@@ -214,18 +214,18 @@ TEST_CASE("the limits of the other site are kept") {
 TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
   Talk talk({{"#", out, 1, "", ""}});
   SUBCASE("while it is greeted") {
-    talk.protocol.tick(talk.now.plus_s(11));
+    talk.protocol.tick(talk.now + 11s);
     CHECK(talk.protocol.end()->why == "it does not answer CONNECT and SUBSCRIBE in time");
   }
   SUBCASE("later") {
     talk.begin();
-    talk.now = talk.now.plus_s(31);
+    talk.now = talk.now + 31s;
     talk.protocol.tick(talk.now);
     CHECK(talk.there<mqtt::Ping>().type == PacketType::pingreq);
     talk.answer(mqtt::Ping{PacketType::pingresp});
-    talk.protocol.tick(talk.now.plus_s(89));
+    talk.protocol.tick(talk.now + 89s);
     CHECK_FALSE(talk.protocol.end());
-    talk.protocol.tick(talk.now.plus_s(91));
+    talk.protocol.tick(talk.now + 91s);
     CHECK(talk.protocol.end()->why == "it has said nothing for 91 s");
   }
   SUBCASE("with a message on its way") {
@@ -233,7 +233,7 @@ TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
     talk.protocol.from_here(message("a"));
     for (int i = 0; i < 7; ++i) {
       CHECK_FALSE(talk.protocol.end());
-      talk.now = talk.now.plus_s(10);
+      talk.now = talk.now + 10s;
       talk.answer(mqtt::Ping{PacketType::pingresp});
       talk.protocol.tick(talk.now);
     }
@@ -255,7 +255,7 @@ TEST_CASE("a subscription that was denied is asked for again, and works once it 
   CHECK(talk.protocol.serves());
   CHECK(talk.protocol.denied_there().contains("cmd/#"));
   talk.begun();
-  talk.now = talk.now.plus_s(20);
+  talk.now = talk.now + 20s;
   talk.protocol.tick(talk.now);
   CHECK(talk.silent());
   talk.pass_time(300);
@@ -356,12 +356,12 @@ TEST_CASE("a broker without room answers no message, and its own go out") {
   talk.protocol.from_here(Ack{PacketType::puback, 7, ReasonCode::quota_exceeded, {}});
   talk.answer(message("b", QoS::at_least_once, 8));
   CHECK(talk.silent());
-  talk.protocol.tick(talk.now.plus_s(10));
+  talk.protocol.tick(talk.now + 10s);
   CHECK(talk.there<mqtt::Ping>() == mqtt::Ping{PacketType::pingreq});  // It may have moved.
   talk.answer(Ack{PacketType::puback, 3, {}, {}});
-  talk.protocol.tick(talk.now.plus_s(1));
+  talk.protocol.tick(talk.now + 1s);
   CHECK_FALSE(talk.protocol.end());  // The next one may be on its way.
-  talk.protocol.tick(talk.now.plus_s(3));
+  talk.protocol.tick(talk.now + 3s);
   REQUIRE(talk.protocol.end());
   CHECK(talk.protocol.end()->why == "this broker has no room now: Quota exceeded");
 }

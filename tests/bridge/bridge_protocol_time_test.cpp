@@ -35,7 +35,7 @@ TEST_CASE("a backlog ahead of the SUBACK is forwarded, however long it takes") {
   talk.here<mqtt::Connect>();
   CHECK(talk.here<mqtt::Publish>().topic == "first");
   for (int i = 0; i < 200; ++i) {
-    talk.now = talk.now.plus_s(9);
+    talk.now = talk.now + 9s;
     talk.protocol.tick(talk.now);
     talk.protocol.note_traffic(talk.now);
   }
@@ -48,7 +48,7 @@ TEST_CASE("an acknowledgement is awaited while bytes move and no later PINGREQ i
   talk.begin();
   talk.protocol.from_here(message("large"));
   for (int i = 0; i < 100; ++i) {
-    talk.now = talk.now.plus_s(10);
+    talk.now = talk.now + 10s;
     talk.protocol.note_traffic(talk.now);
     talk.protocol.tick(talk.now);
   }
@@ -58,12 +58,12 @@ TEST_CASE("an acknowledgement is awaited while bytes move and no later PINGREQ i
 
 TEST_CASE("a site that owes a response stalls the bridge, and an idle one does not") {
   Talk talk({{"#", out, 1, "", ""}});
-  CHECK_FALSE(talk.protocol.stall(talk.now.plus_ms(kStall_ms)).empty());  // No CONNACK.
+  CHECK_FALSE(talk.protocol.stall(talk.now + kStall).empty());  // No CONNACK.
   talk.begin();
-  CHECK(talk.protocol.stall(talk.now.plus_s(20)).empty());
+  CHECK(talk.protocol.stall(talk.now + 20s).empty());
   talk.protocol.from_here(message("alarm"));
-  CHECK(talk.protocol.stall(talk.now.plus_ms(kStall_ms - 1)).empty());
-  talk.now = talk.now.plus_ms(kStall_ms);
+  CHECK(talk.protocol.stall(talk.now + (kStall - 1ms)).empty());
+  talk.now = talk.now + kStall;
   talk.protocol.tick(talk.now);
   CHECK(talk.protocol.stall(talk.now).ends_with("has stopped responding"));
   talk.answer(mqtt::Ping{PacketType::pingresp});
@@ -78,11 +78,11 @@ TEST_CASE("a steady flow that stops is followed by one PINGREQ, and then by a st
   talk.begin();
   for (int i = 0; i < 2; ++i) talk.answer(message("t", QoS::at_most_once, 0));
   const Instant stopped = talk.now;
-  talk.protocol.tick(stopped.plus_s(3));
+  talk.protocol.tick(stopped + 3s);
   talk.there<mqtt::Ping>();
-  talk.protocol.tick(stopped.plus_ms(kStall_ms));
+  talk.protocol.tick(stopped + kStall);
   CHECK(talk.there_is_silent());
-  CHECK(talk.protocol.stall(stopped.plus_ms(kStall_ms)).ends_with("has stopped responding"));
+  CHECK(talk.protocol.stall(stopped + kStall).ends_with("has stopped responding"));
 }
 
 TEST_CASE("an outgoing message of QoS 0 is followed by one PINGREQ, and then by a stall") {
@@ -90,11 +90,11 @@ TEST_CASE("an outgoing message of QoS 0 is followed by one PINGREQ, and then by 
   talk.begin();
   talk.protocol.from_here(message("t", QoS::at_most_once, 0));
   talk.there<mqtt::Publish>();
-  talk.protocol.tick(talk.now.plus_s(3));
+  talk.protocol.tick(talk.now + 3s);
   talk.there<mqtt::Ping>();
-  talk.protocol.tick(talk.now.plus_ms(kStall_ms));
+  talk.protocol.tick(talk.now + kStall);
   CHECK(talk.there_is_silent());
-  CHECK(talk.protocol.stall(talk.now.plus_ms(kStall_ms)).ends_with("has stopped responding"));
+  CHECK(talk.protocol.stall(talk.now + kStall).ends_with("has stopped responding"));
 }
 
 TEST_CASE("retained messages of `in` lines are fetched again, those of QoS 1 after the backlog") {
@@ -110,7 +110,7 @@ TEST_CASE("retained messages of `in` lines are fetched again, those of QoS 1 aft
     REQUIRE(again.entries.size() == 1);
     CHECK(again.entries[0].filter == filter);
     CHECK(again.entries[0].retain_handling == 0);
-    talk.now = talk.now.plus_s(1);
+    talk.now = talk.now + 1s;
   }
   talk.protocol.tick(talk.now);
   CHECK(talk.there_is_silent());

@@ -45,7 +45,7 @@ TEST_CASE("one search holds back all messages that are unusual in the same way, 
   CHECK_FALSE(passes(suspects, "b/" + kDeep));
   CHECK_FALSE(passes(suspects, kDeep, 0));
   CHECK(passes(suspects, "alarm"));
-  CHECK(passes(suspects, kDeep, 1, kNow.plus_s(60)));
+  CHECK(passes(suspects, kDeep, 1, kNow + 60s));
 }
 
 TEST_CASE("a culprit of QoS 2 is tried with QoS 1 at a site that cannot announce its limits") {

@@ -2,6 +2,7 @@
 // by one. A packet of another kind than expected fails the test.
 #pragma once
 
+#include "base/time.hpp"
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_protocol.hpp"
 
@@ -87,7 +88,7 @@ struct Talk {
   // The other site answers each PINGREQ.
   void pass_time(int seconds) {
     for (int i = 0; i < seconds; i += 10) {
-      now = now.plus_s(10);
+      now = now + 10s;
       protocol.tick(now);
       answer(mqtt::Ping{mqtt::PacketType::pingresp});
       std::erase_if(packets().there,

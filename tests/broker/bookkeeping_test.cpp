@@ -31,7 +31,7 @@ TEST_CASE("the search for near misses has a budget, and goes on behind a session
   ProblemWatch watch;
   Client& device = lab.join(v5("device"));
   subscribe_to_many(device, "+/", 620);
-  lab.advance_ms(1);  // So many filters take several ticks.
+  lab.advance(1ms);  // So many filters take several ticks.
   lab.join(v5("hmi")).subscribe("Hall/temp");
   device.publish("hall/temp", "21");
   for (int i = 0; i < 16; ++i) device.publish(long_name("own/", i), "x");
@@ -146,9 +146,9 @@ TEST_CASE("timers of deleted messages, wills and connections do not pile up") {
   }
   CHECK(lab.context().deadlines.timers.size() < 100);
   CHECK(lab.context().deadlines.watched.size() < 100);
-  lab.advance_s(100);
+  lab.advance(100s);
   CHECK(lab.state().retained_topics().size() == 1);
-  lab.advance_s(kYearS - 200);
+  lab.advance(Seconds(kYearS - 200));
   CHECK(lab.state().retained_topics().size() == 0);
 }
 

@@ -75,7 +75,7 @@ TEST_CASE("wills that are due together are published in slices") {
   for (const char* name : {"1", "2", "3"})
     lab.join(with_will(v5(name, 100), will("t", name, 5))).lose();
   end_each_slice_at_once(lab);
-  lab.now = lab.now.plus_s(5);
+  lab.now = lab.now + 5s;
   CHECK(one_in_each_tick(lab, watch).size() == 3);
 }
 
@@ -101,7 +101,7 @@ TEST_CASE("$SYS topics are published in slices") {
   const std::size_t topics = watch.all().size();
   REQUIRE(topics > 1);
   end_each_slice_at_once(lab);
-  lab.now = lab.now.plus_s(Config{}.mqtt.sys_interval_s);
+  lab.now = lab.now + Config{}.mqtt.sys_interval;
   CHECK(one_in_each_tick(lab, watch).size() == topics);
 }
 
@@ -122,7 +122,7 @@ TEST_CASE("the subscriptions of a session that becomes a bridge are changed in s
   };
   CHECK(no_local("a"));
   CHECK_FALSE(no_local("b"));
-  lab.advance_ms(0);
+  lab.advance(0ms);
   CHECK(no_local("b"));
   CHECK(no_local("c"));
 }
@@ -133,10 +133,10 @@ TEST_CASE("a Keep Alive does not expire while packets may wait for their step") 
   connect.keep_alive_s = 2;
   Client& client = lab.join(std::move(connect));
   lab.context().ongoing.events_until = lab.now;
-  lab.advance_s(4);
+  lab.advance(4s);
   CHECK_FALSE(client.closed());
   lab.context().ongoing.events_until = lab.now;
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(client.closed());
 }
 
@@ -163,7 +163,7 @@ TEST_CASE("all clients together have a limit on the deep levels of wildcard filt
   mqtt::Subscribe many{1, {}, {}};
   for (int i = 0; i < 1'000; ++i) many.entries.push_back(entry(deep_filter(i)));
   first.send(many);
-  lab.advance_ms(0);
+  lab.advance(0ms);
   first.drain();
   REQUIRE(lab.state().subscriptions().deep_nodes() == 100'000);
   Client& second = lab.join(v5("second"));

@@ -45,7 +45,7 @@ TEST_CASE("a session that a stopping server has told goodbye is there when it is
     lab.primary().broker().disconnect_clients(lab.now, lab.primary().effects());
     publisher.send(message("t", "late", 1, 1));
   });
-  lab.advance_s(1'000);
+  lab.advance(1'000s);
   CHECK(lab.state().find_session("c") != nullptr);
   lab.restart();
   CHECK(lab.join(v5("c", 100)).connack.session_present);
@@ -81,9 +81,9 @@ TEST_CASE("after the process died the expiry of a connected session begins then"
   lab.join(v5("volatile"));
   lab.restart();
   CHECK(lab.state().session_count() == 1);
-  lab.advance_s(9);
+  lab.advance(9s);
   CHECK(lab.state().session_count() == 1);
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(lab.state().session_count() == 0);
 }
 
@@ -100,7 +100,7 @@ TEST_CASE("a dropped message is published under the dead letter topic with the r
   Client& publisher = lab.join(v5("p"));
   publisher.publish("t", "1", 1);
   publisher.publish("t", "2", 1);
-  lab.advance_s(10);
+  lab.advance(10s);
   CHECK(watch.all() == Lines{"dead/queue_full/t 1", "dead/session_ended/t 2"});
 }
 
@@ -149,10 +149,10 @@ TEST_CASE("of much that expires together each tick takes a part") {
       publisher.send(with(retained("t/" + std::to_string(i), "x"),
                           mqtt::PropertyId::message_expiry_interval, 5U));
   });
-  lab.now = lab.now.plus_s(6);
+  lab.now = lab.now + 6s;
   lab.batch([&] { lab.primary().tick(lab.now); });
   CHECK(lab.state().retained_topics().size() < 15'000);
   CHECK(lab.state().retained_topics().size() > 14'000);
-  lab.advance_ms(0);
+  lab.advance(0ms);
   CHECK(lab.state().retained_topics().size() == 0);
 }

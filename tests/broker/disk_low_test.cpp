@@ -115,7 +115,7 @@ TEST_CASE("a 3.1.1 publisher that has waited for limits.block_max_ms is closed w
   Client& publisher = lab.join(v311("p"));
   set_low(lab, true);
   publisher.send(message("t", "1", 1, 1));
-  lab.advance_s(31);
+  lab.advance(31s);
   CHECK(publisher.all().empty());
   CHECK(publisher.closed());
 }
@@ -155,7 +155,7 @@ TEST_CASE("wills still go out, delayed ones too") {
   set_low(lab, true);
   one.lose();
   two.lose();
-  lab.advance_s(6);
+  lab.advance(6s);
   Client& client = lab.join(v5("c", 1'000));
   CHECK(client.all() == Lines{"t at once q1 #1", "t later q1 #2"});
 }

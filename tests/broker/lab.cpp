@@ -40,7 +40,7 @@ std::string bytes_of(const Deliver& delivery, const Message& body, mqtt::Version
 
 Config quiet() {
   Config config;
-  config.mqtt.sys_interval_s = 0;
+  config.mqtt.sys_interval = 0s;
   config.trust_rules = {*parse_trust_rule("bridge address 198.51.100.1"),
                         *parse_trust_rule("sink address 198.51.100.1")};
   return config;
@@ -294,8 +294,8 @@ void Lab::hand_out() {
   }
 }
 
-void Lab::advance_ms(std::int64_t ms) {
-  const Instant until = now.plus_ms(ms);
+void Lab::advance(Milliseconds time) {
+  const Instant until = now + time;
   while (primary_->next_due() <= until) {
     now = std::max(now, primary_->next_due());
     primary_->tick(now);

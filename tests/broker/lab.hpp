@@ -5,6 +5,7 @@
 // Owned by one test case.
 #pragma once
 
+#include "base/time.hpp"
 #include "core/primary.hpp"
 #include "tests/broker/packets.hpp"
 #include "tests/core/replica.hpp"
@@ -98,8 +99,7 @@ class Lab {
   void step(Event event);
   // Several steps as one batch.
   void batch(const std::function<void()>& steps);
-  void advance_ms(std::int64_t ms);
-  void advance_s(std::int64_t s) { advance_ms(s * 1000); }
+  void advance(Milliseconds time);
   // Everything sealed so far is durable. Goes without saying unless holds_commits.
   void commit();
   // The process dies and a new one goes on with what the store holds.

@@ -82,7 +82,7 @@ TEST_CASE("a will that waits is not taken back by another user") {
   CHECK(answer_to(lab, "bob", v5("sensor")) == "CONNACK 0x87");
   Client& watcher = lab.join(v5("watcher"));
   watcher.subscribe("w");
-  lab.advance_s(35);
+  lab.advance(35s);
   CHECK(watcher.next() == "w gone");
   CHECK(answer_to(lab, "bob", v5("sensor")) == "CONNACK");
 }

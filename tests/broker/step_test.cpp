@@ -147,7 +147,7 @@ TEST_CASE("wills and dead letters of QoS 2 wait for their commit") {
     lab.join(v5("p")).publish(
         with(message("t", "x", 2), mqtt::PropertyId::message_expiry_interval, 1U));
     lab.holds_commits = true;
-    lab.advance_s(10);
+    lab.advance(10s);
     lab.connect(v5("away", 100));  // The message is found expired when it is to be sent.
     expected = "dead/expired/t x";
   }

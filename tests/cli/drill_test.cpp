@@ -37,9 +37,9 @@ DrillLook look_at(const char* role, std::uint64_t term, std::uint64_t lsn) {
 Drill whole() {
   Drill drill;
   drill.before = look_at("primary", 3, 100);
-  drill.there = {"b", 4, 105, 20, 80, 40, 30, 2'000};
+  drill.there = {"b", 4, 105, 20ms, 80ms, 40, 30, 2'000ms};
   drill.between = look_at("standby", 4, 120);
-  drill.back = {"a", 5, 121, 25, 120, 44, 32, 2'100};
+  drill.back = {"a", 5, 121, 25ms, 120ms, 44, 32, 2'100ms};
   drill.after = look_at("primary", 5, 130);
   for (DrillLook* look : {&drill.before, &drill.after}) look->digest = look->peer_digest = "0f";
   return drill;
@@ -90,20 +90,20 @@ TEST_CASE("a look has what the status says, and what the leader has acknowledged
 }
 
 TEST_CASE("the gap is the longest time between two answers, from the beginning to the end") {
-  CHECK(longest_gap_ms({}, 0, 0) == 0);
-  CHECK(longest_gap_ms({}, 100, 700) == 600);
-  CHECK(longest_gap_ms({10, 20, 110, 120}, 0, 125) == 90);
-  CHECK(longest_gap_ms({120, 20, 110, 10}, 0, 125) == 90);
-  CHECK(longest_gap_ms({300, 310}, 0, 320) == 300);
-  CHECK(longest_gap_ms({300, 310}, 290, 315) == 10);
-  CHECK(longest_gap_ms({10, 20}, 0, 500) == 480);
+  CHECK(longest_gap({}, 0, 0) == 0ms);
+  CHECK(longest_gap({}, 100, 700) == 600ms);
+  CHECK(longest_gap({10, 20, 110, 120}, 0, 125) == 90ms);
+  CHECK(longest_gap({120, 20, 110, 10}, 0, 125) == 90ms);
+  CHECK(longest_gap({300, 310}, 0, 320) == 300ms);
+  CHECK(longest_gap({300, 310}, 290, 315) == 10ms);
+  CHECK(longest_gap({10, 20}, 0, 500) == 480ms);
 }
 
 TEST_CASE("there and back without a loss is as before, with the longer gap as RTO") {
   const DrillVerdict verdict = judge(whole());
   CHECK(verdict.troubles.empty());
   CHECK(verdict.rpo_records == 0);
-  CHECK(verdict.rto_ms == std::optional<std::int64_t>(120));
+  CHECK(verdict.rto == 120ms);
 }
 
 TEST_CASE("a new primary that begins behind what was acknowledged has lost something") {
@@ -145,9 +145,9 @@ TEST_CASE("whatever is not as before is told") {
   drill.back.term = 4;
   CHECK(has(trouble_of(drill), "not newer than 4"));
   drill = whole();
-  drill.there.gap_ms.reset();
+  drill.there.gap.reset();
   CHECK(has(trouble_of(drill), "No client was served when b led"));
-  CHECK_FALSE(judge(drill).rto_ms.has_value());
+  CHECK_FALSE(judge(drill).rto.has_value());
 }
 
 TEST_CASE("more sessions, and a log that has grown, are no trouble") {

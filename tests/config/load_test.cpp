@@ -66,7 +66,7 @@ TEST_CASE("a follower at another site has no virtual address, witness or policy 
   CHECK(loaded.config.failover.vip_address.empty());
   CHECK(loaded.config.failover.policy == FailoverPolicy::manual);
   CHECK(loaded.config.witness.etcd.empty());
-  CHECK(loaded.config.replication.timeout_ms == 10'000);
+  CHECK(loaded.config.replication.timeout == 10'000ms);
 }
 
 TEST_CASE("rules between options are checked when each option is right") {

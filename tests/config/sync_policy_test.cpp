@@ -15,7 +15,7 @@ TEST_CASE("store.sync is commit, an interval in milliseconds, or never") {
     const auto policy = parse_sync_policy("interval:" + std::to_string(ms));
     REQUIRE(policy.has_value());
     CHECK(policy->mode == Mode::interval);
-    CHECK(policy->interval_ms == ms);
+    CHECK(policy->interval == Milliseconds(ms));
   }
 }
 
@@ -33,10 +33,10 @@ TEST_CASE("anything else is an error that says what it is and what may be there"
 }
 
 TEST_CASE("the commit window is auto or a number of milliseconds") {
-  CHECK(parse_commit_window("auto")->with_sync_ms == 10);
-  CHECK(parse_commit_window("auto")->without_sync_ms == 2);
-  CHECK(parse_commit_window("0")->with_sync_ms == 0);
-  CHECK(parse_commit_window("1000")->without_sync_ms == 1'000);
+  CHECK(parse_commit_window("auto")->with_sync == 10ms);
+  CHECK(parse_commit_window("auto")->without_sync == 2ms);
+  CHECK(parse_commit_window("0")->with_sync == 0ms);
+  CHECK(parse_commit_window("1000")->without_sync == 1'000ms);
   for (const std::string wrong : {"", "-1", "1001", "5ms", "off"})
     CHECK(parse_commit_window(wrong).error().text ==
           "store.commit_window_ms = '" + wrong + "': expected auto, or a number from 0 to 1000");

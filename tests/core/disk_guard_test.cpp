@@ -88,7 +88,7 @@ TEST_CASE("a disk with room has a reserve, which is given back below the floor")
 TEST_CASE("a write that does not return is late, then stalled, until it returns") {
   const TempDirectory directory;
   Config config = config_of(directory);
-  config.replication.timeout_ms = 100;
+  config.replication.timeout = 100ms;
   asio::io_context io;
   CommitTimings writes;
   std::vector<bool> reports;
@@ -99,7 +99,7 @@ TEST_CASE("a write that does not return is late, then stalled, until it returns"
   while (!guard.is_late()) io.run_one();
   CHECK(reports.empty());
   while (reports.empty()) io.run_one();
-  CHECK(guard.stalled_ms() == 1'000);
+  CHECK(guard.stalled_for() == 1'000ms);
   write.reset();
   while (guard.is_late()) io.run_one();
   CHECK(reports == std::vector<bool>{true, false});

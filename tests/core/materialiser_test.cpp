@@ -77,11 +77,11 @@ TEST_CASE("a round follows a second after the one before began, if there is some
   open(state);
   Materialiser materialiser(state, 0);
   write_round(materialiser, 1);
-  CHECK_FALSE(materialiser.due(1, kStart.plus_ms(5'000)));
+  CHECK_FALSE(materialiser.due(1, kStart + 5'000ms));
   CHECK(materialiser.next_due(1).is_never());
-  CHECK_FALSE(materialiser.due(2, kStart.plus_ms(999)));
-  CHECK(materialiser.next_due(2) == kStart.plus_ms(1'000));
-  CHECK(materialiser.due(2, kStart.plus_ms(1'000)));
+  CHECK_FALSE(materialiser.due(2, kStart + 999ms));
+  CHECK(materialiser.next_due(2) == kStart + 1'000ms);
+  CHECK(materialiser.due(2, kStart + 1'000ms));
 }
 
 TEST_CASE("what waits in queues is written early: from 16384 deliveries or 4 MB on") {
@@ -157,13 +157,13 @@ TEST_CASE("with 1000 to 8192 busy sessions a round follows after two seconds") {
   Materialiser materialiser(state, 0);
   write_round(materialiser, 1);
   open_more(state, 999);
-  CHECK(materialiser.next_due(2) == kStart.plus_ms(1'000));
+  CHECK(materialiser.next_due(2) == kStart + 1'000ms);
   open_more(state, 1);
-  CHECK(materialiser.next_due(2) == kStart.plus_ms(2'000));
-  CHECK_FALSE(materialiser.due(2, kStart.plus_ms(1'999)));
-  CHECK(materialiser.due(2, kStart.plus_ms(2'000)));
+  CHECK(materialiser.next_due(2) == kStart + 2'000ms);
+  CHECK_FALSE(materialiser.due(2, kStart + 1'999ms));
+  CHECK(materialiser.due(2, kStart + 2'000ms));
   open_more(state, 7'193);
-  CHECK(materialiser.next_due(2) == kStart.plus_ms(1'000));
+  CHECK(materialiser.next_due(2) == kStart + 1'000ms);
 }
 
 TEST_CASE("what is in flight waits for the round of each second") {
@@ -175,8 +175,8 @@ TEST_CASE("what is in flight waits for the round of each second") {
     queue(state, id, 100);
     state.apply(Sent{kAnn, id});
   }
-  CHECK_FALSE(materialiser.due(2, kStart.plus_ms(999)));
-  CHECK(materialiser.due(2, kStart.plus_ms(1'000)));
+  CHECK_FALSE(materialiser.due(2, kStart + 999ms));
+  CHECK(materialiser.due(2, kStart + 1'000ms));
 }
 
 TEST_CASE("a round can be taken when its position is committed, once") {
@@ -199,7 +199,7 @@ TEST_CASE("while a round is under way no other begins, however much there is") {
   materialiser.collect(at(1), kStart);
   const auto nothing_begins = [&] {
     CHECK(materialiser.under_way());
-    CHECK_FALSE(materialiser.due(2, kStart.plus_ms(9'000)));
+    CHECK_FALSE(materialiser.due(2, kStart + 9'000ms));
     CHECK(materialiser.next_due(2).is_never());
   };
   for (std::uint64_t i = 0; i < 20'000; ++i) queue(state, i, 1);

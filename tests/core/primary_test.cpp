@@ -117,15 +117,15 @@ TEST_CASE("an acknowledgement of a receiver rides with a later record, 10 ms at 
   Bare bare;
   bare.send(1, message("t", "x", 1, 1));
   CHECK(bare.seal(false));
-  bare.now = bare.now.plus_ms(3);
+  bare.now = bare.now + 3ms;
   bare.send(0, ack(mqtt::PacketType::puback, 1));
   CHECK_FALSE(bare.seal(false));
   CHECK(bare.state.message_count() == 0);  // Memory changes at once.
   SUBCASE("it is sealed when it has waited for 10 ms, and not before") {
-    CHECK(bare.primary->next_due() == bare.now.plus_ms(10));
-    bare.now = bare.now.plus_ms(9);
+    CHECK(bare.primary->next_due() == bare.now + 10ms);
+    bare.now = bare.now + 9ms;
     CHECK_FALSE(bare.seal(false));
-    bare.now = bare.now.plus_ms(1);
+    bare.now = bare.now + 1ms;
     CHECK(bare.seal(false));
   }
   SUBCASE("it is sealed with what somebody waits for") {
@@ -140,11 +140,11 @@ TEST_CASE("an acknowledgement of a receiver rides with a later record, 10 ms at 
   }
   SUBCASE("a later one does not prolong it") {
     bare.send(1, message("t", "y", 0));
-    bare.now = bare.now.plus_ms(10);
+    bare.now = bare.now + 10ms;
     CHECK(bare.seal(false));
   }
   CHECK_FALSE(bare.seal(true));
-  CHECK(bare.primary->next_due() > bare.now.plus_ms(10));
+  CHECK(bare.primary->next_due() > bare.now + 10ms);
 }
 
 TEST_CASE("what a client waits for never rides") {
@@ -162,11 +162,11 @@ TEST_CASE("a round begins a second after the one before, behind all that was sea
   bare.send(1, message("t", "x", 1, 1));
   bare.seal();
   CHECK_FALSE(bare.take_round());
-  bare.now = bare.now.plus_ms(999);
+  bare.now = bare.now + 999ms;
   bare.seal();
   CHECK_FALSE(bare.take_round());
-  CHECK(bare.primary->next_due() == bare.now.plus_ms(1));
-  bare.now = bare.now.plus_ms(1);
+  CHECK(bare.primary->next_due() == bare.now + 1ms);
+  bare.now = bare.now + 1ms;
   bare.send(0, ack(mqtt::PacketType::puback, 1));  // It may not ride: the round speaks of it.
   const auto record = bare.primary->seal(bare.now, false);
   REQUIRE(record.has_value());
@@ -220,7 +220,7 @@ TEST_CASE("a queue that was empty at a restart goes on behind the same log") {
   client.subscribe("t", 1);
   lab.join(v5("p")).publish("t", "1", 1);
   CHECK(client.next_acknowledged() == "t 1 q1 #1");
-  lab.advance_s(3);  // The tables know nothing of the message, the log does.
+  lab.advance(3s);  // The tables know nothing of the message, the log does.
   lab.restart();
   Client& again = lab.join(v5("c", 1'000));
   lab.join(v5("p")).publish("t", "2", 1);

@@ -22,8 +22,8 @@ constexpr std::size_t kCostlySteps = 12;
 Config with_frequent_pings() {
   Config config;
   config.replication.peer = "standby:1";
-  config.replication.heartbeat_ms = 1;
-  config.replication.timeout_ms = 600'000;
+  config.replication.heartbeat_interval = 1ms;
+  config.replication.timeout = 600'000ms;
   return config;
 }
 

@@ -20,7 +20,7 @@ StandbyLab::StandbyLab(ReplicationMode mode) {
     const auto record = open_record(log.records[lsn - 1].bytes);
     for (const Mutation& mutation : record->mutations) state.apply(mutation);
   }
-  config.replication.timeout_ms = 2'000;
+  config.replication.timeout = 2'000ms;
   config.replication.mode = mode;
   standby = std::make_unique<Standby>(state, config, log.position(3), 2, Term{1, 1});
 }

@@ -110,7 +110,7 @@ TEST_CASE("what waits for a client that is away says since when, and QoS 0 that 
   Client& client = lab.join(v5("c", 100));
   client.subscribe("t", 1);
   client.disconnect();
-  lab.advance_s(5);
+  lab.advance(5s);
   Client& publisher = lab.join(v5("p"));
   publisher.publish("t", "a", 1);
   publisher.publish("t", "b");
@@ -209,7 +209,7 @@ TEST_CASE("expired and purged messages are told with their reason, many as one r
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 3; ++i)
     publisher.publish(with(message("t", "x", 1), PropertyId::message_expiry_interval, 10U));
-  lab.advance_s(20);
+  lab.advance(20s);
   lab.join(v5("c", 1'000));
   const Explained told = explain(lab, "c");
   CHECK(told.rows.back() == "dropped t (expired, and 2 more) log");
@@ -235,7 +235,7 @@ TEST_CASE("a session id that is used again is nobody else's history, in the ring
   Client& first = lab.join(v5("first", 100));
   first.subscribe("of/first", 1);
   first.send(mqtt::Disconnect{mqtt::ReasonCode::success, {}});
-  lab.advance_s(200);
+  lab.advance(200s);
   Client& second = lab.join(v5("second", 100));
   second.subscribe("of/second", 1);
   CHECK(explain(lab, "second").rows == Lines{"session opened log", "SUBSCRIBE (of/second) log"});
@@ -256,7 +256,7 @@ TEST_CASE("a client that is back has missed what came while it had no session") 
   client.subscribe("orders", 1);
   CHECK(explain(lab, "scanner").sentences.size() == 2);
   client.disconnect();
-  lab.advance_s(20);
+  lab.advance(20s);
   Client& back = lab.join(v5("scanner"));
   back.subscribe("orders", 1);
   const Explained explained = explain(lab, "scanner");

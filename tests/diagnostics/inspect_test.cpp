@@ -39,9 +39,9 @@ TEST_CASE("the status counts what the broker holds and has done") {
   Client& publisher = lab.join(v311("p"));
   publisher.publish(retained("t", "12345", 1));
   publisher.publish("nowhere", "x", 2);
-  lab.advance_s(7);
+  lab.advance(7s);
   const StatusReport status = inspect_status(lab.context(), lab.now);
-  CHECK(status.uptime_ms == 7'000);
+  CHECK(status.uptime == 7'000ms);
   CHECK(status.connections == 1);
   CHECK(status.sessions == 2);
   CHECK(status.subscriptions == 1);
@@ -113,7 +113,7 @@ TEST_CASE("clients list only those that are connected, sessions list all") {
   CHECK_FALSE(sessions[0].durable);
   CHECK_FALSE(sessions[1].connected);
   CHECK(sessions[1].durable);
-  CHECK(sessions[1].expires_at == lab.now.plus_s(60));
+  CHECK(sessions[1].expires_at == lab.now + 60s);
   CHECK_FALSE(inspect_client(lab.context(), "away").has_value());
   CHECK(inspect_session(lab.context(), "away").has_value());
   CHECK_FALSE(inspect_session(lab.context(), "nobody").has_value());
@@ -125,7 +125,7 @@ TEST_CASE("a list of more than a page comes in pages, each session once") {
   lab.batch([&] {
     for (std::size_t i = 0; i < kSessions; ++i) lab.open().send(v5("c" + std::to_string(i)));
   });
-  lab.advance_ms(100);  // They are served one group after the other.
+  lab.advance(100ms);  // They are served one group after the other.
   SessionCursor cursor;
   CHECK(list_sessions(lab.context(), cursor).size() == kPageRows);
   CHECK_FALSE(cursor.done);
@@ -169,7 +169,7 @@ TEST_CASE("a page of subscriptions may end within a session and goes on there") 
       client.send(std::move(packet));
     }
   });
-  lab.advance_ms(0);
+  lab.advance(0ms);
   std::set<std::string> seen;
   for (const auto& row : all_pages<SubscriptionCursor>(
            [&](SubscriptionCursor& cursor) { return list_subscriptions(lab.context(), cursor); }))

@@ -42,7 +42,7 @@ TEST_CASE("a full queue names the client that is away, and the publishers that i
     Client& laptop = lab.join(v5("old-laptop", 1'000'000));
     laptop.subscribe("hall/#", 1);
     laptop.lose();
-    lab.advance_s(7'200);
+    lab.advance(7'200s);
     Client& publisher = lab.join(v5("plc-b"));
     for (std::uint16_t i = 1; i <= 3; ++i) publisher.send(message("hall/1", "x", 1, i));
     CHECK(findings(lab, watch) ==
@@ -75,9 +75,9 @@ TEST_CASE("a client that confirms nothing is a problem after a minute") {
   publisher.publish("t", "1", 1);
   publisher.publish("t", "2", 1);
   CHECK(findings(lab, watch).empty());
-  lab.advance_s(59);
+  lab.advance(59s);
   CHECK(findings(lab, watch).empty());
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(findings(lab, watch) ==
         Lines{"hangs: Is connected, but has not confirmed a message for 1 minute; 2 messages "
               "wait."});
@@ -132,7 +132,7 @@ TEST_CASE("a near miss is found if another client gets the topic, and other topi
       for (int i = 0; i < others; ++i) publisher.publish("hall/1/" + std::to_string(i), "x");
       publisher.publish("hall/3/oven/temp", "21");
       if (!findings(lab, watch).empty()) break;
-      lab.advance_s(2);
+      lab.advance(2s);
     }
     CHECK(findings(lab, watch) == Lines{"hmi-3: Does not get 'hall/3/oven/temp': its subscription "
                                         "'Hall/3/+/temp' differs in upper case."});

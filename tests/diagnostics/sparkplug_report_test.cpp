@@ -23,7 +23,7 @@ Lines problems_of(Lab& lab) {
   for (int i = 0; i < 12; ++i) {
     watch.look(lab.context(), lab.now);
     problems.look(lab.now);
-    lab.advance_ms(500);
+    lab.advance(500ms);
   }
   Lines lines;
   for (const Problem& one : problems.list())

@@ -18,7 +18,7 @@ TEST_CASE("the busiest client is first, with its share of all messages") {
   for (int i = 0; i < 60; ++i) busy.publish("nobody", "12345");
   for (int i = 0; i < 10; ++i) calm.publish("nobody", "1", 2);
   for (int i = 0; i < 10; ++i) calm.publish("t", "1");
-  const auto rates = rates_of(before, look(), 2'000);
+  const auto rates = rates_of(before, look(), 2'000ms);
   REQUIRE(rates.size() == 3);
   CHECK(rates[0].name == "busy");
   CHECK(rates[0].in_s == doctest::Approx(30));
@@ -48,7 +48,7 @@ TEST_CASE("topics are counted while somebody looks, and forgotten after it") {
   meter.end(lab.now);
   publisher.publish("u", "12");  // Who looks again within a minute finds all of it.
   CHECK(meter.counts().at("u").messages_in == 2);
-  lab.advance_s(61);
+  lab.advance(61s);
   publisher.publish("u", "12");
   CHECK(meter.counts().empty());
 }

@@ -10,9 +10,9 @@ using namespace tandemq::failover;
 namespace {
 
 constexpr Instant kNow{1'000'000};
-constexpr Settings kHeartbeat{FailoverPolicy::heartbeat, false, 500, 2'000};
-constexpr Settings kFence{FailoverPolicy::fence, false, 500, 2'000};
-constexpr Settings kManual{FailoverPolicy::manual, false, 500, 2'000};
+constexpr Settings kHeartbeat{FailoverPolicy::heartbeat, false, 500ms, 2s};
+constexpr Settings kFence{FailoverPolicy::fence, false, 500ms, 2s};
+constexpr Settings kManual{FailoverPolicy::manual, false, 500ms, 2s};
 
 Facts following() {
   Facts facts;
@@ -57,16 +57,16 @@ TEST_CASE("with a fence the command comes before a standby leads or a primary go
 }
 
 TEST_CASE("with gateways one of them has to answer before a node acts") {
-  constexpr Settings kGateway{FailoverPolicy::gateway, false, 500, 2'000};
+  constexpr Settings kGateway{FailoverPolicy::gateway, false, 500ms, 2s};
   Facts facts = following();
   facts.gateway_at = kNow;
-  facts.gateway_since = kNow.plus_ms(-1'000);
+  facts.gateway_since = kNow - 1'000ms;
   for (const Role role : {Role::insync, Role::claiming, Role::paired, Role::stalled})
     CHECK(says(forecast_of(role, facts, kGateway, kNow), "if a failover.gateway answers"));
 }
 
 TEST_CASE("a node in sync that no gateway answers says that it would not serve") {
-  constexpr Settings kGateway{FailoverPolicy::gateway, false, 500, 2'000};
+  constexpr Settings kGateway{FailoverPolicy::gateway, false, 500ms, 2s};
   for (const Role role : {Role::insync, Role::paired}) {
     const Forecast forecast = forecast_of(role, following(), kGateway, kNow);
     CHECK_FALSE(forecast.serves);
@@ -104,7 +104,7 @@ TEST_CASE("the forecast of a standby in sync is that which the rules then follow
     const bool serves = forecast_of(Role::insync, facts, settings, kNow).serves;
     facts.standing.follows = false;
     facts.refused = true;
-    facts.heard_at = now.plus_ms(-1);
+    facts.heard_at = now - 1ms;
     CHECK((classify(Role::insync, facts, settings, now) == Event::primary_gone) == serves);
   }
 }

@@ -11,28 +11,28 @@ using namespace tandemq::failover;
 namespace {
 
 constexpr Instant kNow{1'000'000};
-constexpr Settings kHeartbeat{FailoverPolicy::heartbeat, false, 500, 2'000};
-constexpr Settings kManual{FailoverPolicy::manual, false, 500, 2'000};
-constexpr Settings kGateway{FailoverPolicy::gateway, false, 500, 2'000};
+constexpr Settings kHeartbeat{FailoverPolicy::heartbeat, false, 500ms, 2s};
+constexpr Settings kManual{FailoverPolicy::manual, false, 500ms, 2s};
+constexpr Settings kGateway{FailoverPolicy::gateway, false, 500ms, 2s};
 
-// A standby in sync whose link has ended `silent_ms` ago.
-Facts orphan(std::int64_t silent_ms) {
+// A standby in sync whose link has ended `silence` ago.
+Facts orphan(Milliseconds silence) {
   Facts facts;
   facts.standing.in_sync = true;
   facts.standing.term_seen = Term{1, 1};
   facts.standing.end = {Term{1, 1}, 10, 0};
-  facts.heard_at = kNow.plus_ms(-silent_ms);
+  facts.heard_at = kNow - silence;
   return facts;
 }
 
-Facts with_gateway(Facts facts, std::int64_t answered_for_ms) {
+Facts with_gateway(Facts facts, Milliseconds answered_for) {
   facts.gateway_at = kNow;
-  facts.gateway_since = kNow.plus_ms(-answered_for_ms);
+  facts.gateway_since = kNow - answered_for;
   return facts;
 }
 
 Facts following(bool in_sync) {
-  Facts facts = orphan(0);
+  Facts facts = orphan(0ms);
   facts.standing.follows = true;
   facts.standing.in_sync = in_sync;
   return facts;
@@ -57,48 +57,48 @@ TEST_CASE("a node follows, and is in sync when the primary says so, until it say
 }
 
 TEST_CASE("a primary is gone when it is silent, or at once when its process is dead") {
-  CHECK_FALSE(seen(Role::insync, orphan(499)));
-  CHECK(seen(Role::insync, orphan(500)) == Event::primary_gone);
-  Facts refused = orphan(1);
+  CHECK_FALSE(seen(Role::insync, orphan(499ms)));
+  CHECK(seen(Role::insync, orphan(500ms)) == Event::primary_gone);
+  Facts refused = orphan(1ms);
   refused.refused = true;
   CHECK(seen(Role::insync, refused) == Event::primary_gone);
   CHECK_FALSE(seen(Role::insync, refused, kManual));
-  CHECK_FALSE(seen(Role::insync, orphan(500), kManual));
+  CHECK_FALSE(seen(Role::insync, orphan(500ms), kManual));
 }
 
 TEST_CASE("of a host that is lost nobody closes the connection") {
-  Facts facts = orphan(500);
+  Facts facts = orphan(500ms);
   facts.standing.follows = true;
   CHECK(seen(Role::insync, facts) == Event::primary_gone);
   CHECK_FALSE(seen(Role::insync, facts, kManual));
 }
 
 TEST_CASE("nobody takes over when the primary may have gone on alone, however dead it is") {
-  CHECK(seen(Role::insync, orphan(2'000)) == Event::outdated);
-  CHECK(seen(Role::claiming, orphan(2'000)) == Event::outdated);
-  Facts facts = orphan(2'000);
+  CHECK(seen(Role::insync, orphan(2'000ms)) == Event::outdated);
+  CHECK(seen(Role::claiming, orphan(2'000ms)) == Event::outdated);
+  Facts facts = orphan(2'000ms);
   facts.refused = true;
   CHECK(seen(Role::insync, facts) == Event::outdated);
-  facts = orphan(600);
+  facts = orphan(600ms);
   facts.standing.outdated = true;
   CHECK(seen(Role::insync, facts) == Event::outdated);
 }
 
 TEST_CASE("nobody takes over who has let the peer lead again, or who is not whole") {
-  Facts facts = orphan(600);
+  Facts facts = orphan(600ms);
   facts.standing.in_sync = false;
   CHECK(seen(Role::insync, facts) == Event::outdated);
   CHECK(seen(Role::claiming, facts) == Event::outdated);
-  facts = orphan(600);
+  facts = orphan(600ms);
   facts.standing.whole = false;
   CHECK_FALSE(seen(Role::insync, facts));
-  facts = orphan(600);
+  facts = orphan(600ms);
   facts.standing.peer_end = Position{Term{2, 1}, 1, 0};
   CHECK_FALSE(seen(Role::insync, facts));
 }
 
 TEST_CASE("who led before leads again, when the peer was asked") {
-  Facts facts = orphan(10);
+  Facts facts = orphan(10ms);
   facts.standing.was = NodeState::Role::solo;
   CHECK_FALSE(seen(Role::reconciling, facts));
   facts.tried_peer = true;
@@ -130,7 +130,7 @@ TEST_CASE("a leader's events are its feed's wishes, and a newer term is before a
 
 TEST_CASE("a leader goes on alone when its standby cannot have taken over") {
   Facts facts;
-  facts.heard_at = kNow.plus_ms(-1'999);
+  facts.heard_at = kNow - 1'999ms;
   const auto may = [&](const Settings& settings) {
     return may_prove(Role::stalled, facts, settings, kNow);
   };
@@ -142,7 +142,7 @@ TEST_CASE("a leader goes on alone when its standby cannot have taken over") {
   facts.standby_answers = true;
   CHECK(may(kHeartbeat));
   facts.standby_answers = false;
-  facts.heard_at = kNow.plus_ms(-2'000);
+  facts.heard_at = kNow - 2'000ms;
   CHECK(may(kHeartbeat));
   CHECK(may_prove(Role::claiming, Facts{}, kHeartbeat, kNow));
   CHECK_FALSE(may_prove(Role::paired, facts, kHeartbeat, kNow));
@@ -151,7 +151,7 @@ TEST_CASE("a leader goes on alone when its standby cannot have taken over") {
 TEST_CASE("a leader whose process stood still listens anew before it goes on alone") {
   Machine machine(kHeartbeat);
   Facts facts;
-  facts.heard_at = kNow.plus_ms(-5'000);
+  facts.heard_at = kNow - 5'000ms;
   const auto may = [&](Instant now) {
     machine.wake(now);
     facts.awake_since = machine.awake_since();
@@ -159,28 +159,28 @@ TEST_CASE("a leader whose process stood still listens anew before it goes on alo
   };
   CHECK_FALSE(may(kNow));
   Instant now = kNow;
-  for (; now < kNow.plus_ms(1'980); now = now.plus_ms(20)) CHECK_FALSE(may(now));
-  CHECK(may(kNow.plus_ms(2'000)));
-  CHECK_FALSE(may(kNow.plus_ms(2'250)));
+  for (; now < kNow + 1'980ms; now = now + 20ms) CHECK_FALSE(may(now));
+  CHECK(may(kNow + 2'000ms));
+  CHECK_FALSE(may(kNow + 2'250ms));
   facts.refused = true;  // That is no silence.
-  CHECK(may(kNow.plus_ms(2'260)));
+  CHECK(may(kNow + 2'260ms));
 }
 
 TEST_CASE("a standby that hears its primary on the second path does not take over") {
-  Facts facts = orphan(1'000);
-  facts.seen_at = kNow.plus_ms(-499);
+  Facts facts = orphan(1'000ms);
+  facts.seen_at = kNow - 499ms;
   CHECK_FALSE(seen(Role::insync, facts));
   CHECK(seen(Role::claiming, facts) == Event::refuted);
-  facts.seen_at = kNow.plus_ms(-500);
+  facts.seen_at = kNow - 500ms;
   CHECK(seen(Role::insync, facts) == Event::primary_gone);
   // One that does not hear us may have gone on alone all the same.
-  facts = orphan(2'000);
+  facts = orphan(2'000ms);
   facts.seen_at = kNow;
   CHECK(seen(Role::insync, facts) == Event::outdated);
 }
 
 TEST_CASE("a standby that has noted that it is outdated is waited for no longer, nor fenced") {
-  constexpr Settings kFence{FailoverPolicy::fence, false, 500, 2'000};
+  constexpr Settings kFence{FailoverPolicy::fence, false, 500ms, 2s};
   for (const Settings& settings : {kHeartbeat, kGateway, kFence}) {
     Facts facts;
     facts.heard_at = facts.seen_at = kNow;
@@ -195,17 +195,17 @@ TEST_CASE("by gateway a standby claims that has had a network since it heard its
   const auto may = [](const Facts& facts) {
     return may_prove(Role::claiming, facts, kGateway, kNow);
   };
-  CHECK(seen(Role::insync, orphan(500), kGateway) == Event::primary_gone);
-  CHECK_FALSE(may(orphan(600)));
-  CHECK(may(with_gateway(orphan(600), 10'000)));
-  CHECK_FALSE(may(with_gateway(orphan(600), 500)));  // It was cut off for a while itself.
-  Facts facts = with_gateway(orphan(600), 10'000);
-  facts.gateway_at = kNow.plus_ms(-101);  // And since it ought to have heard it again.
+  CHECK(seen(Role::insync, orphan(500ms), kGateway) == Event::primary_gone);
+  CHECK_FALSE(may(orphan(600ms)));
+  CHECK(may(with_gateway(orphan(600ms), 10'000ms)));
+  CHECK_FALSE(may(with_gateway(orphan(600ms), 500ms)));  // It was cut off for a while itself.
+  Facts facts = with_gateway(orphan(600ms), 10'000ms);
+  facts.gateway_at = kNow - 101ms;  // And since it ought to have heard it again.
   CHECK_FALSE(may(facts));
-  facts.gateway_at = kNow.plus_ms(-100);
+  facts.gateway_at = kNow - 100ms;
   CHECK(may(facts));
   // Who is told by the kernel of the other host that the process is dead needs no more than that.
-  facts = with_gateway(orphan(10), 5);
+  facts = with_gateway(orphan(10ms), 5ms);
   facts.refused = true;
   CHECK(may(facts));
   facts.gateway_since = Instant::never();
@@ -213,25 +213,25 @@ TEST_CASE("by gateway a standby claims that has had a network since it heard its
 }
 
 TEST_CASE("by gateway a standby stops to claim well before its primary goes on alone") {
-  CHECK_FALSE(seen(Role::claiming, orphan(1'749), kGateway));
-  CHECK(seen(Role::claiming, orphan(1'750), kGateway) == Event::outdated);
-  CHECK(seen(Role::insync, orphan(1'750), kGateway) == Event::outdated);
+  CHECK_FALSE(seen(Role::claiming, orphan(1'749ms), kGateway));
+  CHECK(seen(Role::claiming, orphan(1'750ms), kGateway) == Event::outdated);
+  CHECK(seen(Role::insync, orphan(1'750ms), kGateway) == Event::outdated);
 }
 
 TEST_CASE("a primary that reaches neither its standby nor a gateway steps aside at once") {
   for (const Role role : {Role::paired, Role::stalled}) {
-    CHECK(seen(role, orphan(500), kGateway) == Event::isolated);
-    CHECK_FALSE(seen(role, orphan(499), kGateway));
-    CHECK_FALSE(seen(role, with_gateway(orphan(500), 10'000), kGateway));
-    CHECK_FALSE(seen(role, orphan(500), kHeartbeat));
-    Facts facts = orphan(500);
-    facts.seen_at = kNow.plus_ms(-400);
+    CHECK(seen(role, orphan(500ms), kGateway) == Event::isolated);
+    CHECK_FALSE(seen(role, orphan(499ms), kGateway));
+    CHECK_FALSE(seen(role, with_gateway(orphan(500ms), 10'000ms), kGateway));
+    CHECK_FALSE(seen(role, orphan(500ms), kHeartbeat));
+    Facts facts = orphan(500ms);
+    facts.seen_at = kNow - 400ms;
     CHECK_FALSE(seen(role, facts, kGateway));
-    facts = orphan(500);
+    facts = orphan(500ms);
     facts.refused = true;
     CHECK_FALSE(seen(role, facts, kGateway));
   }
-  CHECK_FALSE(seen(Role::solo, orphan(500), kGateway));  // Nobody can take over from it.
+  CHECK_FALSE(seen(Role::solo, orphan(500ms), kGateway));  // Nobody can take over from it.
   CHECK(rule_for(Role::paired, Event::isolated).action == Action::step_aside);
   CHECK(rule_for(Role::paired, Event::isolated).to == Role::demoting);
 }
@@ -240,10 +240,10 @@ TEST_CASE("by gateway a primary goes on alone if it has had a network since it l
   const auto may = [](const Facts& facts) {
     return may_prove(Role::stalled, facts, kGateway, kNow);
   };
-  CHECK(may(with_gateway(orphan(2'000), 10'000)));
-  CHECK_FALSE(may(with_gateway(orphan(1'999), 10'000)));
+  CHECK(may(with_gateway(orphan(2'000ms), 10'000ms)));
+  CHECK_FALSE(may(with_gateway(orphan(1'999ms), 10'000ms)));
   // Who was cut off meanwhile cannot tell any more, and stops.
-  const Facts broken = with_gateway(orphan(2'000), 1'000);
+  const Facts broken = with_gateway(orphan(2'000ms), 1'000ms);
   CHECK_FALSE(may(broken));
   CHECK(seen(Role::stalled, broken, kGateway) == Event::isolated);
   Facts facts = broken;
@@ -272,29 +272,29 @@ TEST_CASE("a machine remembers its changes, and why") {
   CHECK(machine.take(Event::in_sync, kNow) == Action::none);
   CHECK(machine.take(Event::in_sync, kNow) == Action::none);
   CHECK(machine.take(Event::primary_gone, kNow) == Action::prove);
-  CHECK(machine.take(Event::proven, kNow.plus_ms(3)) == Action::lead);
+  CHECK(machine.take(Event::proven, kNow + 3ms) == Action::lead);
   REQUIRE(machine.changes().size() == 4);
   CHECK(machine.changes().back().from == Role::claiming);
   CHECK(machine.changes().back().to == Role::promoting);
-  CHECK(machine.changes().back().at == kNow.plus_ms(3));
+  CHECK(machine.changes().back().at == kNow + 3ms);
   CHECK_FALSE(machine.changes().back().why.empty());
 }
 
 TEST_CASE("of many changes the last hundred are remembered") {
   Machine machine(kHeartbeat);
   for (int i = 0; i < 200; ++i) {
-    machine.take(Event::follows, kNow.plus_ms(i));
-    machine.take(Event::link_lost, kNow.plus_ms(i));
+    machine.take(Event::follows, kNow + Milliseconds(i));
+    machine.take(Event::link_lost, kNow + Milliseconds(i));
   }
   CHECK(machine.changes().size() == Machine::kChangesKept);
-  CHECK(machine.changes().back().at == kNow.plus_ms(199));
+  CHECK(machine.changes().back().at == kNow + 199ms);
 }
 
 TEST_CASE("whatever the facts are, events come to an end") {
   std::mt19937 random(11);
   const auto coin = [&random] { return random() % 2 == 0; };
   for (int run = 0; run < 20'000; ++run) {
-    Facts facts = orphan(random() % 3'000);
+    Facts facts = orphan(Milliseconds(random() % 3'000));
     Standing& standing = facts.standing;
     standing.was = static_cast<NodeState::Role>(random() % 3);
     standing.outdated = coin();
@@ -304,13 +304,13 @@ TEST_CASE("whatever the facts are, events come to an end") {
     if (coin()) standing.peer_end = Position{Term{random() % 3, 1}, random() % 20, 0};
     facts.tried_peer = coin();
     facts.refused = coin();
-    facts.seen_at = kNow.plus_ms(-static_cast<std::int64_t>(random() % 3'000));
-    if (coin()) facts = with_gateway(facts, random() % 3'000);
+    facts.seen_at = kNow - Milliseconds(random() % 3'000);
+    if (coin()) facts = with_gateway(facts, Milliseconds(random() % 3'000));
     facts.standby_noted = coin();
     facts.serves = coin();
     facts.wants_pair = coin();
     facts.wants_alone = !facts.wants_pair && coin();
-    const Settings settings{static_cast<FailoverPolicy>(1 + random() % 4), false, 500, 2'000};
+    const Settings settings{static_cast<FailoverPolicy>(1 + random() % 4), false, 500ms, 2s};
     auto role = static_cast<Role>(random() % kRoles);
     std::size_t events = 0;
     while (const auto event = classify(role, facts, settings, kNow)) {
@@ -323,7 +323,7 @@ TEST_CASE("whatever the facts are, events come to an end") {
 }
 
 TEST_CASE("a standby that is here is not fenced; a primary that is silent or dead is") {
-  constexpr Settings kFence{FailoverPolicy::fence, false, 500, 2'000};
+  constexpr Settings kFence{FailoverPolicy::fence, false, 500ms, 2s};
   Facts facts;
   CHECK(needs_fence(Role::stalled, facts, kFence));
   CHECK(needs_fence(Role::claiming, facts, kFence));
@@ -345,11 +345,11 @@ TEST_CASE("the policy is the one that is set, or follows from the gateways") {
 
 namespace {
 
-constexpr Settings kWitness{FailoverPolicy::heartbeat, true, 500, 2'000};
+constexpr Settings kWitness{FailoverPolicy::heartbeat, true, 500ms, 2s};
 
 // The same, listed by a witness whose record has not moved since.
-Facts listed_orphan(std::int64_t silent_ms) {
-  Facts facts = orphan(silent_ms);
+Facts listed_orphan(Milliseconds silence) {
+  Facts facts = orphan(silence);
   facts.witness.may_claim = true;
   facts.witness.unmoved_since = facts.heard_at;
   return facts;
@@ -359,31 +359,31 @@ Facts listed_orphan(std::int64_t silent_ms) {
 
 TEST_CASE(
     "with a witness a standby claims when its promise and the renewals are over, or at once") {
-  CHECK_FALSE(seen(Role::insync, listed_orphan(899), kWitness));
-  CHECK(seen(Role::insync, listed_orphan(900), kWitness) == Event::primary_gone);
+  CHECK_FALSE(seen(Role::insync, listed_orphan(899ms), kWitness));
+  CHECK(seen(Role::insync, listed_orphan(900ms), kWitness) == Event::primary_gone);
   // However long it takes: the record says whether something may be missing.
-  CHECK(seen(Role::insync, listed_orphan(60'000), kWitness) == Event::primary_gone);
-  Facts renewed = listed_orphan(5'000);
-  Facts unrenewed = listed_orphan(899);  // A primary that is heard renews nothing.
-  unrenewed.witness.unmoved_since = kNow.plus_ms(-60'000);
+  CHECK(seen(Role::insync, listed_orphan(60'000ms), kWitness) == Event::primary_gone);
+  Facts renewed = listed_orphan(5'000ms);
+  Facts unrenewed = listed_orphan(899ms);  // A primary that is heard renews nothing.
+  unrenewed.witness.unmoved_since = kNow - 60'000ms;
   CHECK_FALSE(seen(Role::insync, unrenewed, kWitness));
-  for (const int ms : {2'899, 2'900}) {  // Nor can it where the witness is full.
-    Facts full = listed_orphan(ms);
+  for (const Milliseconds silence : {2'899ms, 2'900ms}) {  // Nor can it where the witness is full.
+    Facts full = listed_orphan(silence);
     full.witness.full = true;
-    CHECK(seen(Role::insync, full, kWitness).has_value() == (ms == 2'900));
+    CHECK(seen(Role::insync, full, kWitness).has_value() == (silence == 2'900ms));
   }
-  renewed.witness.unmoved_since = kNow.plus_ms(-899);
+  renewed.witness.unmoved_since = kNow - 899ms;
   CHECK_FALSE(seen(Role::insync, renewed, kWitness));
-  Facts heard = listed_orphan(499);
-  heard.witness.unmoved_since = kNow.plus_ms(-5'000);
+  Facts heard = listed_orphan(499ms);
+  heard.witness.unmoved_since = kNow - 5'000ms;
   CHECK_FALSE(seen(Role::insync, heard, kWitness));
-  Facts refused = listed_orphan(1);
+  Facts refused = listed_orphan(1ms);
   refused.refused = true;
   CHECK(seen(Role::insync, refused, kWitness) == Event::primary_gone);
-  Facts released = listed_orphan(1);
+  Facts released = listed_orphan(1ms);
   released.witness.released = true;
   CHECK(seen(Role::insync, released, kWitness) == Event::primary_gone);
-  Facts unlisted = listed_orphan(5'000);
+  Facts unlisted = listed_orphan(5'000ms);
   unlisted.witness.may_claim = false;
   CHECK_FALSE(seen(Role::insync, unlisted, kWitness));
   unlisted.witness.left_out = true;
@@ -391,13 +391,13 @@ TEST_CASE(
 }
 
 TEST_CASE("with a witness a node that comes back claims if it is listed, its own term at once") {
-  CHECK(seen(Role::reconciling, listed_orphan(900), kWitness) == Event::listed);
-  Facts own = listed_orphan(0);
+  CHECK(seen(Role::reconciling, listed_orphan(900ms), kWitness) == Event::listed);
+  Facts own = listed_orphan(0ms);
   own.witness.own = true;
   CHECK(seen(Role::reconciling, own, kWitness) == Event::listed);
   Settings manual = kWitness;
   manual.policy = FailoverPolicy::manual;
-  CHECK_FALSE(seen(Role::reconciling, listed_orphan(900), manual));
+  CHECK_FALSE(seen(Role::reconciling, listed_orphan(900ms), manual));
   CHECK(seen(Role::reconciling, own, manual) == Event::listed);
   own.tried_peer = true;
   own.witness.may_claim = false;
@@ -408,15 +408,15 @@ TEST_CASE("with a witness a node that comes back claims if it is listed, its own
 TEST_CASE("a primary that has neither a promise nor a renewal stops, unless it leads alone") {
   Facts facts;
   facts.serves = true;
-  facts.promised_at = kNow.plus_ms(-799);
-  facts.witness.renewed_at = kNow.plus_ms(-5'000);
+  facts.promised_at = kNow - 799ms;
+  facts.witness.renewed_at = kNow - 5'000ms;
   CHECK_FALSE(seen(Role::paired, facts, kWitness));
-  facts.promised_at = kNow.plus_ms(-800);
+  facts.promised_at = kNow - 800ms;
   CHECK(seen(Role::paired, facts, kWitness) == Event::cut_off);
   CHECK(seen(Role::stalled, facts, kWitness) == Event::cut_off);
   CHECK_FALSE(seen(Role::solo, facts, kWitness));
   CHECK_FALSE(seen(Role::paired, facts));  // Without a witness nothing was promised.
-  facts.witness.renewed_at = kNow.plus_ms(-799);
+  facts.witness.renewed_at = kNow - 799ms;
   CHECK_FALSE(seen(Role::stalled, facts, kWitness));
   facts.witness.superseded = true;
   CHECK(seen(Role::solo, facts, kWitness) == Event::superseded);
@@ -425,12 +425,12 @@ TEST_CASE("a primary that has neither a promise nor a renewal stops, unless it l
 TEST_CASE("the witness is needed as soon as one node misses the other, and not by one alone") {
   Facts facts;
   const auto misses = [&](Role role) { return misses_peer(role, facts, kWitness, kNow); };
-  facts.promised_at = facts.heard_at = kNow.plus_ms(-249);
+  facts.promised_at = facts.heard_at = kNow - 249ms;
   CHECK_FALSE(misses(Role::paired));
   CHECK(misses(Role::insync));  // It has no connection.
   facts.standing.follows = true;
   CHECK_FALSE(misses(Role::insync));
-  facts.promised_at = facts.heard_at = kNow.plus_ms(-250);
+  facts.promised_at = facts.heard_at = kNow - 250ms;
   CHECK(misses(Role::paired));
   CHECK(misses(Role::stalled));
   CHECK(misses(Role::insync));
@@ -476,9 +476,9 @@ TEST_CASE("a planned move follows what the feed says, and the answer counts befo
 }
 
 TEST_CASE("an operator needs force when the primary may have gone on alone since it was heard") {
-  Facts facts = orphan(1'999);
+  Facts facts = orphan(1'999ms);
   CHECK(objection_to_promote(facts, kHeartbeat, kNow) == Objection::none);
-  facts = orphan(2'000);
+  facts = orphan(2'000ms);
   CHECK(objection_to_promote(facts, kHeartbeat, kNow) == Objection::alone);
   CHECK(objection_to_promote(facts, kManual, kNow) == Objection::none);
   // It is back, does not lead, and has no more.
@@ -487,8 +487,8 @@ TEST_CASE("an operator needs force when the primary may have gone on alone since
 }
 
 TEST_CASE("with a witness its record decides, and a node whose data are older does not lead") {
-  const Settings settings{FailoverPolicy::heartbeat, true, 500, 2'000};
-  Facts facts = orphan(60'000);
+  const Settings settings{FailoverPolicy::heartbeat, true, 500ms, 2s};
+  Facts facts = orphan(60'000ms);
   facts.standing.in_sync = false;
   CHECK(objection_to_promote(facts, settings, kNow) == Objection::unknown);
   facts.witness.may_claim = true;

@@ -18,7 +18,7 @@ namespace {
 
 using tests::TempDirectory;
 
-constexpr std::uint32_t kTimeout_ms = 20'000;
+constexpr Milliseconds kTimeout = 20s;
 
 std::vector<std::string> shell(const std::string& script) {
   return {"/bin/sh", "-c", script};
@@ -28,7 +28,7 @@ CommandEnd end_of(const std::vector<std::string>& words) {
   asio::io_context io;
   OutsideCommand command(io);
   std::optional<CommandEnd> end;
-  command.run(words, kTimeout_ms, [&](const CommandEnd& told) { end = told; });
+  command.run(words, kTimeout, [&](const CommandEnd& told) { end = told; });
   CHECK(command.is_running());
   io.run();
   CHECK_FALSE(command.is_running());
@@ -70,14 +70,14 @@ TEST_CASE("a command that takes too long is killed, and what it has started too"
               [&](const CommandEnd& told) { end = told; });
   // The timeout can only strike once the loop runs, so wait for the child first.
   pollfd started{reader, POLLIN, 0};
-  REQUIRE(::poll(&started, 1, static_cast<int>(kTimeout_ms)) == 1);
+  REQUIRE(::poll(&started, 1, static_cast<int>(kTimeout.count())) == 1);
   io.run();
   CHECK_FALSE(command.is_running());
   REQUIRE(end.has_value());
   CHECK_FALSE(end->succeeded);
   CHECK(end->what == "it did not end within 200 ms and was killed");
   pollfd hang_up{reader, 0, 0};
-  CHECK(::poll(&hang_up, 1, static_cast<int>(kTimeout_ms)) == 1);
+  CHECK(::poll(&hang_up, 1, static_cast<int>(kTimeout.count())) == 1);
   CHECK((hang_up.revents & POLLHUP) != 0);
   ::close(reader);
 }
@@ -109,10 +109,10 @@ TEST_CASE("nobody hears of a command that was cancelled, and it is gone") {
   asio::io_context io;
   auto command = std::make_unique<OutsideCommand>(io);
   bool told = false;
-  command->run(shell("read x < /dev/zero"), kTimeout_ms, [&](const CommandEnd&) { told = true; });
+  command->run(shell("read x < /dev/zero"), kTimeout, [&](const CommandEnd&) { told = true; });
   command->cancel();
   CHECK_FALSE(command->is_running());
-  command->run(shell("read x < /dev/zero"), kTimeout_ms, [&](const CommandEnd&) { told = true; });
+  command->run(shell("read x < /dev/zero"), kTimeout, [&](const CommandEnd&) { told = true; });
   command.reset();
   io.run();  // Returns when both processes have ended.
   CHECK_FALSE(told);
@@ -122,7 +122,7 @@ TEST_CASE("an io_context that goes before a command has ended takes it along") {
   bool told = false;
   asio::io_context io;
   OutsideCommand command(io);
-  command.run(shell("read x < /dev/zero"), kTimeout_ms, [&](const CommandEnd&) { told = true; });
+  command.run(shell("read x < /dev/zero"), kTimeout, [&](const CommandEnd&) { told = true; });
   CHECK_FALSE(told);
 }
 
@@ -130,9 +130,9 @@ TEST_CASE("who hears of the end of a command may start the next or let go of it"
   asio::io_context io;
   auto command = std::make_unique<OutsideCommand>(io);
   int ends = 0;
-  command->run(shell("exit 0"), kTimeout_ms, [&](const CommandEnd&) {
+  command->run(shell("exit 0"), kTimeout, [&](const CommandEnd&) {
     ++ends;
-    command->run(shell("exit 1"), kTimeout_ms, [&](const CommandEnd&) {
+    command->run(shell("exit 1"), kTimeout, [&](const CommandEnd&) {
       ++ends;
       command.reset();
     });

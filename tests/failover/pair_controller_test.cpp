@@ -43,7 +43,7 @@ class Node {
   // The process of the primary is dead.
   void lose_primary() {
     view.has_link = false;
-    view.now = view.now.plus_ms(1);
+    view.now = view.now + 1ms;
     controller.unreachable(true);
   }
   [[nodiscard]] Role role() const { return controller.machine().role(); }
@@ -103,10 +103,10 @@ TEST_CASE("a standby takes over from a primary that dies right after it has said
 
 TEST_CASE("a standby takes over only when no input from the primary waits or arrives") {
   Node node;
-  node.view.now = node.view.input_at = node.view.now.plus_ms(Settings{}.silent_ms);
+  node.view.now = node.view.input_at = node.view.now + Settings{}.silent_after;
   node.controller.look();
   CHECK(node.role() == Role::insync);
-  node.view.now = node.view.now.plus_ms(Settings{}.silent_ms);
+  node.view.now = node.view.now + Settings{}.silent_after;
   node.controller.look();
   CHECK(node.role() == Role::promoting);
 }
@@ -121,31 +121,31 @@ TEST_CASE("a standby that has let its peer lead again does not take over") {
 
 TEST_CASE("a standby accepts the lead only after a probe of its disk that follows the offer") {
   Node node;
-  node.view.disk_proved_at = node.view.now.plus_ms(-1);
+  node.view.disk_proved_at = node.view.now - 1ms;
   node.controller.offered(std::string(kDiskFailed));
   CHECK(node.role() == Role::insync);
   CHECK_FALSE(has<DeclineOffer>(node.actions()));
   const Instant offered_at = node.view.now;
-  const auto pass = [&node](std::int64_t ms) {
-    node.view.standby.heard_at = node.view.now = node.view.now.plus_ms(ms);
+  const auto pass = [&node](Milliseconds time) {
+    node.view.standby.heard_at = node.view.now = node.view.now + time;
     node.controller.look();
   };
   SUBCASE("the probe returns") {
     node.view.disk_proved_at = offered_at;
-    pass(200);
+    pass(200ms);
     CHECK(has<BeginTerm>(node.actions()));
   }
   SUBCASE("it does not") {
-    pass(1'000);
+    pass(1'000ms);
     CHECK(has<DeclineOffer>(node.actions()));
     node.view.disk_proved_at = offered_at;
-    pass(1);
+    pass(1ms);
     CHECK(node.role() == Role::insync);
   }
   SUBCASE("the link is lost first") {
     node.view.has_link = false;
     node.view.disk_proved_at = offered_at;
-    pass(1);
+    pass(1ms);
     CHECK(has<OfferLapsed>(node.actions()));
     CHECK(node.role() == Role::insync);
   }
@@ -340,10 +340,10 @@ TEST_CASE("a standby whose keepalived starts asks to lead if the primary has no 
     node.controller.look();
     CHECK_FALSE(has<AskForLead>(node.actions()));  // That of the primary may start as well.
     node.view.peer_has_address = primary_has_it;
-    node.view.now = node.view.standby.heard_at = node.view.now.plus_ms(2'000);
+    node.view.now = node.view.standby.heard_at = node.view.now + 2'000ms;
     node.controller.look();
     CHECK(has<AskForLead>(node.actions()) == !primary_has_it);
-    node.view.now = node.view.standby.heard_at = node.view.now.plus_ms(2'000);
+    node.view.now = node.view.standby.heard_at = node.view.now + 2'000ms;
     node.controller.look();
     CHECK_FALSE(has<AskForLead>(node.actions()));
   }
@@ -353,7 +353,7 @@ TEST_CASE("a standby without the virtual IP does not ask to lead while its keepa
   Node node;
   node.view.peer_has_address = false;
   for (int i = 0; i < 5; ++i) {
-    node.view.now = node.view.standby.heard_at = node.view.now.plus_ms(2'000);
+    node.view.now = node.view.standby.heard_at = node.view.now + 2'000ms;
     node.controller.look();
   }
   CHECK_FALSE(has<AskForLead>(node.actions()));

@@ -103,11 +103,11 @@ TEST_CASE("a takeover gets the time for which nobody was served, and a restart k
     history.add(event_at(250));
     history.served(Instant{280});
     history.served(Instant{9'000});  // Once.
-    CHECK(history.events().front().unserved_ms == 180);
+    CHECK(history.events().front().unserved_for == 180ms);
   }
   const RoleHistory again = lab.open();
   REQUIRE(again.events().size() == 2);
-  CHECK(again.events().front().unserved_ms == 180);
+  CHECK(again.events().front().unserved_for == 180ms);
   CHECK(lab.complaints.empty());
 }
 
@@ -117,5 +117,5 @@ TEST_CASE("a first start measures no gap") {
   history.unserved_since(Instant{});
   history.add({Instant{200}, 8, "promoting", "serves", "solo", "it has all data"});
   history.served(Instant{280});
-  CHECK_FALSE(history.events().back().unserved_ms);
+  CHECK_FALSE(history.events().back().unserved_for);
 }

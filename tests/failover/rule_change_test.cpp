@@ -25,8 +25,8 @@ TEST_CASE("without a witness, a standby takes over only under the same policy an
   CHECK(rules_agree(kPlain, kPlain));
   CHECK(rules_agree(kReleased, kPlain));
   for (const Settings& other :
-       {Settings{FailoverPolicy::gateway}, Settings{FailoverPolicy::heartbeat, false, 900},
-        Settings{FailoverPolicy::heartbeat, false, 500, 4'000}}) {
+       {Settings{FailoverPolicy::gateway}, Settings{FailoverPolicy::heartbeat, false, 900ms},
+        Settings{FailoverPolicy::heartbeat, false, 500ms, 4s}}) {
     CHECK_FALSE(rules_agree(kPlain, rules_of(other, false)));
     CHECK_FALSE(rules_agree(rules_of(other, false), kPlain));
   }

@@ -12,8 +12,8 @@ namespace {
 using Standby = Verdict::State;
 
 constexpr Instant kNow{1'000'000};
-constexpr Settings kHeartbeat{FailoverPolicy::heartbeat, false, 500, 2'000};
-constexpr Settings kWitness{FailoverPolicy::heartbeat, true, 500, 2'000};
+constexpr Settings kHeartbeat{FailoverPolicy::heartbeat, false, 500ms, 2s};
+constexpr Settings kWitness{FailoverPolicy::heartbeat, true, 500ms, 2s};
 
 Facts following() {
   Facts facts;
@@ -74,12 +74,12 @@ TEST_CASE("a blocker names the fault, and only one that counts in the role") {
 TEST_CASE("a blocker counts when it has lasted for 2 s, and ends at once") {
   LastingBlocker lasting;
   CHECK_FALSE(lasting.update("fault", false, false, kNow));
-  CHECK_FALSE(lasting.update("fault", false, false, kNow.plus_ms(1'999)));
-  CHECK(lasting.update("fault", false, false, kNow.plus_ms(2'000)));
+  CHECK_FALSE(lasting.update("fault", false, false, kNow + 1'999ms));
+  CHECK(lasting.update("fault", false, false, kNow + 2'000ms));
   CHECK(lasting.text() == "fault");
-  CHECK(lasting.update("", false, false, kNow.plus_ms(2'001)));
+  CHECK(lasting.update("", false, false, kNow + 2'001ms));
   CHECK(lasting.text().empty());
-  CHECK(lasting.update("certain", true, false, kNow.plus_ms(2'002)));
+  CHECK(lasting.update("certain", true, false, kNow + 2'002ms));
 }
 
 TEST_CASE("only a standby that is connected, in sync and without a blocker would serve") {

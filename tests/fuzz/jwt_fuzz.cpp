@@ -49,7 +49,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view header = take_part(text);
   const std::string_view payload = take_part(text);
   const JwtKeys keys = parse_jwt_keys(kTokenSecret).value();
-  const JwtPolicy named{"issuer", "audience", "sub", 0};
+  const JwtPolicy named{"issuer", "audience", "sub", 0s};
 
   const std::string token = secret_token(kTokenSecret, header, payload);
   for (const JwtPolicy& policy : {JwtPolicy{}, named}) {

@@ -134,7 +134,7 @@ TEST_CASE("messages that are on disk only are read for the export") {
   config.memory.bodies_max_bytes = 1;
   Lab lab(config);
   queue_for(lab, "c", 50);
-  lab.advance_s(60);  // The tables are written.
+  lab.advance(60s);  // The tables are written.
   const Session& session = *lab.state().find_session("c");
   REQUIRE(session.outgoing[session.outgoing.size() - 1].on_disk());
   const Exported exported = export_of(lab);
@@ -147,7 +147,7 @@ TEST_CASE("what is delivered between two pages is left out") {
   config.memory.bodies_max_bytes = 1;
   Lab lab(config);
   queue_for(lab, "c", 5);
-  lab.advance_s(60);
+  lab.advance(60s);
   ExportCursor cursor;
   ExportText text;
   auto page = export_page(lab.state(), {}, cursor);

@@ -183,9 +183,9 @@ TEST_CASE("what was imported is there after a restart") {
 TEST_CASE("a session that is imported expires counted from the import") {
   Lab lab;
   CHECK(import_into(lab, {session_line("c", 60)}).empty());
-  lab.advance_s(59);
+  lab.advance(59s);
   CHECK(lab.state().find_session("c") != nullptr);
-  lab.advance_s(2);
+  lab.advance(2s);
   CHECK(lab.state().find_session("c") == nullptr);
 }
 
@@ -398,14 +398,14 @@ TEST_CASE("a will is published when it is due, and not if its client is there be
   Lab lab;
   Client& watcher = lab.join(v5("watcher"));
   watcher.subscribe("will", 1);
-  const std::string at = R"(,"at":)" + std::to_string(lab.now.plus_s(30).ms);
+  const std::string at = R"(,"at":)" + std::to_string((lab.now + 30s).ms);
   CHECK(import_into(lab, {session_line("late"), session_line("back"), will_line("late", at),
                           will_line("back", at)})
             .empty());
-  lab.advance_s(29);
+  lab.advance(29s);
   CHECK(watcher.next().empty());
   lab.join(v5("back", 600));
-  lab.advance_s(2);
+  lab.advance(2s);
   CHECK(watcher.next_acknowledged() == "will gone q1 #1");
   CHECK(watcher.next().empty());
 }
@@ -416,7 +416,7 @@ TEST_CASE("the will of a client that was connected waits for its delay, or is du
   watcher.subscribe("will", 1);
   import_into(lab, {session_line("c"), will_line("c", R"(,"delay_s":10)"), will_line("gone")});
   CHECK(watcher.next_acknowledged() == "will gone q1 #1");
-  lab.advance_s(11);
+  lab.advance(11s);
   CHECK(watcher.next_acknowledged() == "will gone q1 #2");
 }
 

@@ -30,7 +30,7 @@ TEST_CASE("whoever waits until the time that is told may accept") {
   for (int i = 0; i < 10; ++i) {
     const Instant next = budget.next_at(now);
     REQUIRE(next > now);
-    CHECK(ms_between(now, next) <= 334);
+    CHECK(next - now <= 334ms);
     now = next;
     CHECK(accept_all(budget, now, 1'000) == 1);
   }

@@ -47,12 +47,12 @@ std::string http_message(const std::string& body, const std::string& status = "2
          "\r\nConnection: close\r\n\r\n" + body;
 }
 
-constexpr std::uint32_t kTimeout_ms = 20'000;  // Only the silent server lets a timeout pass.
+constexpr Milliseconds kTimeout = 20s;  // Only the silent server lets a timeout pass.
 
-AuthConfig config_for(const std::string& url, std::uint32_t timeout_ms = kTimeout_ms) {
+AuthConfig config_for(const std::string& url, Milliseconds timeout = kTimeout) {
   AuthConfig config;
   config.http_url = url;
-  config.http_timeout_ms = timeout_ms;
+  config.http_timeout = timeout;
   return config;
 }
 
@@ -98,10 +98,9 @@ TEST_CASE("the server decides, and is asked once as long as its answer is rememb
 }
 
 TEST_CASE("a server that errs, is silent, says too much or is gone lets nobody in") {
-  const auto refused = [](tests::FakeHttpServer::Answer answer,
-                          std::uint32_t timeout_ms = kTimeout_ms) {
+  const auto refused = [](tests::FakeHttpServer::Answer answer, Milliseconds timeout = kTimeout) {
     LoginServer server(std::move(answer));
-    Asked asked(config_for(server.url(), timeout_ms));
+    Asked asked(config_for(server.url(), timeout));
     const CheckResult result = asked.ask("right");
     CHECK_FALSE(result.granted);
     CHECK(result.unavailable);

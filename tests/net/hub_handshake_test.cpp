@@ -165,7 +165,7 @@ TEST_CASE("an end that was asked for says goodbye, behind the last packet") {
 TEST_CASE("the core hears nothing of a handshake that does not end") {
   const TlsLab lab;
   LimitsConfig limits;
-  limits.connect_timeout_ms = 100;
+  limits.connect_timeout = 100ms;
   Loopback loop(limits);
   auto silent = dial(loop, lab.context(), lab.settings);
   auto half = dial(loop, lab.context(), lab.settings);
@@ -183,7 +183,7 @@ TEST_CASE("the core hears nothing of a handshake that does not end") {
 TEST_CASE("while as many handshakes as may be are under way others wait, and go on then") {
   const TlsLab lab;
   LimitsConfig limits;
-  limits.connect_timeout_ms = 60'000;
+  limits.connect_timeout = 60'000ms;
   Loopback loop(limits);
   const Context context = lab.context();
   std::vector<std::unique_ptr<TlsPeer>> half;

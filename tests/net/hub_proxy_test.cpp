@@ -121,7 +121,7 @@ TEST_CASE("who connects and says nothing wants to know if the port is open: no b
 
 TEST_CASE("a PROXY header has the time of limits.connect_timeout_ms") {
   LimitsConfig limits;
-  limits.connect_timeout_ms = 100;
+  limits.connect_timeout = 100ms;
   Loopback loop(limits);
   const auto peer = come(loop);
   peer->send(kLine.substr(0, 20));

@@ -179,7 +179,7 @@ TEST_CASE("the core hears nothing of an upgrade that is refused") {
 
 TEST_CASE("an upgrade does not take for ever, nor does a client that hears that it was refused") {
   LimitsConfig limits;
-  limits.connect_timeout_ms = 100;
+  limits.connect_timeout = 100ms;
   Loopback loop(limits);
   auto silent = call(loop);
   auto slow = call(loop);
@@ -321,7 +321,7 @@ TEST_CASE("a client of wss that never asks for the upgrade is not served") {
   const auto context = TlsContext::make(listener, std::make_shared<const TicketKeys>("a secret"));
   REQUIRE(context.has_value());
   LimitsConfig limits;
-  limits.connect_timeout_ms = 500;
+  limits.connect_timeout = 500ms;
   Loopback loop(limits);
   const auto [accepted, client] = make_connection();
   loop.hub.offer(accepted, std::make_unique<Origin>(),

@@ -20,11 +20,11 @@ TEST_CASE("slow acknowledgements are a problem of the disk or of the standby") {
       timings.commit_ns.observe(400'000'000);
       timings.fsync_ns.observe(fsync_ms * 1'000'000);
     }
-    log.look(lab.context(), timings, lab.now.plus_s(10));
+    log.look(lab.context(), timings, lab.now + 10s);
     REQUIRE(lines.size() == 1);
     CHECK(lines[0].find("Acknowledgements take 400 ms, because") != std::string::npos);
     CHECK((lines[0].find("the standby confirms late") != std::string::npos) == (fsync_ms == 1));
-    log.look(lab.context(), timings, lab.now.plus_s(200));
+    log.look(lab.context(), timings, lab.now + 200s);
     REQUIRE(lines.size() == 2);
     CHECK(lines[1].starts_with("problem over, 1 time"));
   }
@@ -35,15 +35,15 @@ TEST_CASE("a standby that stays away is a problem, one that comes back is none")
   PairStatus pair;
   pair.peer.address = "192.0.2.2:7201";
   const Instant start{1'700'000'000'000};
-  for (int i = 0; i < 9; ++i) note_nodes(problems, "a", pair, start.plus_ms(i * 500));
+  for (int i = 0; i < 9; ++i) note_nodes(problems, "a", pair, start + i * 500ms);
   CHECK(problems.list().empty());
-  note_nodes(problems, "a", pair, start.plus_ms(5'000));
+  note_nodes(problems, "a", pair, start + 5'000ms);
   REQUIRE(problems.list().size() == 1);
   CHECK(finding_of(problems.list()[0]) ==
         "The other node of the pair is not connected (it does not answer).");
   pair.peer.connected = true;
-  note_nodes(problems, "a", pair, start.plus_ms(20'000));
-  static_cast<void>(problems.look(start.plus_ms(20'000)));
+  note_nodes(problems, "a", pair, start + 20'000ms);
+  static_cast<void>(problems.look(start + 20'000ms));
   CHECK(problems.list()[0].over);
 }
 
@@ -52,7 +52,7 @@ TEST_CASE("a node that serves no clients says so, with what to do, until there i
   const Instant start{1'700'000'000'000};
   const auto wait = [&](const std::string& waits, int from_s) {
     for (int i = 0; i < 10; ++i)
-      note_waiting(problems, "b", waits, start.plus_s(from_s).plus_ms(i * 500));
+      note_waiting(problems, "b", waits, (start + Seconds(from_s)) + i * 500ms);
   };
   wait("The other node has started again and leads in a moment.", 0);
   CHECK(problems.list().empty());
@@ -80,28 +80,25 @@ TEST_CASE("a disk that is nearly full is a problem of its node") {
 }
 
 TEST_CASE("a certificate is a problem if it has expired or its renewal is late") {
-  constexpr std::int64_t kHourS = 3'600;
-  constexpr std::int64_t kDayS = 24 * kHourS;
-  const auto found = [](std::int64_t expires_in_s, std::int64_t validity_s) {
+  const auto found = [](Seconds expires_in, Seconds validity) {
     Problems problems;
-    note_certificates(problems, {{"mqtts://0.0.0.0:8883", expires_in_s, validity_s}},
+    note_certificates(problems, {{"mqtts://0.0.0.0:8883", expires_in, validity}},
                       Instant{1'700'000'000'000});
     return problems.list().empty() ? "" : finding_of(problems.list()[0]);
   };
-  CHECK(found(15 * kDayS, 365 * kDayS).empty());
-  CHECK(found(13 * kDayS, 365 * kDayS)
-            .starts_with("The certificate of this listener expires in 13 "));
-  CHECK(found(0, 365 * kDayS).find("has expired") != std::string::npos);
+  CHECK(found(Days(15), Days(365)).empty());
+  CHECK(found(Days(13), Days(365)).starts_with("The certificate of this listener expires in 13 "));
+  CHECK(found(0s, Days(365)).find("has expired") != std::string::npos);
   // One of a day is renewed every few hours.
-  CHECK(found(7 * kHourS, kDayS).empty());
-  CHECK(found(5 * kHourS, kDayS).find("expires in 5 h") != std::string::npos);
+  CHECK(found(7h, 24h).empty());
+  CHECK(found(5h, 24h).find("expires in 5 h") != std::string::npos);
 }
 
 TEST_CASE("a follower at another site that is away, behind or leads is a problem") {
   const Instant start{1'700'000'000'000};
   const auto found = [&](const PairStatus& pair) {
     Problems problems;
-    for (int i = 0; i < 31; ++i) note_nodes(problems, "a", pair, start.plus_s(i));
+    for (int i = 0; i < 31; ++i) note_nodes(problems, "a", pair, start + Seconds(i));
     return problems.list().empty()
                ? ""
                : problems.list()[0].subject + ": " + finding_of(problems.list()[0]);
@@ -115,13 +112,13 @@ TEST_CASE("a follower at another site that is away, behind or leads is a problem
         "node leads.");
   FollowerStatus& follower = pair.followers.emplace_back();
   follower.node = "far";
-  follower.heard_ms = 90'000;
+  follower.heard_ago = 90'000ms;
   CHECK(
       found(pair).starts_with("far: No follower at another site is connected here: it was here "));
   follower.connected = true;
-  follower.lag_ms = 59'000;
+  follower.lag_time = 59'000ms;
   CHECK(found(pair).empty());
-  follower.lag_ms = 61'000;
+  follower.lag_time = 61'000ms;
   follower.lag_records = 700;
   CHECK(found(pair).find("it lacks 700 records of the last ") != std::string::npos);
   follower.newer_term = 1'007;

@@ -18,9 +18,9 @@ TEST_CASE("a standby tries its listeners every second, and logs only a changed r
                        [&](const failover::LogLine& line) { lines.push_back(line); }});
   const Instant start{1'700'000'000'000};
   trial.look(start);
-  trial.look(start.plus_ms(999));
+  trial.look(start + 999ms);
   CHECK(tries == 1);
-  trial.look(start.plus_ms(1'000));
+  trial.look(start + 1'000ms);
   CHECK(tries == 2);
   CHECK(trial.blocker() == blocker);
   REQUIRE(lines.size() == 1);
@@ -28,12 +28,12 @@ TEST_CASE("a standby tries its listeners every second, and logs only a changed r
   CHECK(lines[0].text.ends_with("so it does not lead: port 1883 is in use"));
 
   blocker.clear();
-  trial.look(start.plus_ms(2'000));
+  trial.look(start + 2'000ms);
   CHECK(trial.blocker().empty());
   REQUIRE(lines.size() == 2);
   CHECK(lines[1].severity == failover::Severity::info);
 
   blocker = "port 8883 is in use";
-  trial.try_now(start.plus_ms(2'001));
+  trial.try_now(start + 2'001ms);
   CHECK(trial.blocker() == blocker);
 }

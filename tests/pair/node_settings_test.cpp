@@ -72,7 +72,7 @@ TEST_CASE("what differs between the nodes of a pair is named, unless the log has
     b.limits.sessions_max = 7;
   }
   SUBCASE("a timeout, and a port for clients") {
-    b.replication.timeout_ms = 7'000;
+    b.replication.timeout = 7'000ms;
     b.listeners[0].port = 1885;
     keys = {"replication.timeout_ms", "listener"};
   }

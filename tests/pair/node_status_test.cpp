@@ -48,7 +48,7 @@ TEST_CASE("what is not known of a pair has no key") {
 TEST_CASE("all that is known of a pair has its key") {
   NodeStatus status = with_pair();
   PairStatus& pair = *status.pair;
-  pair.peer.heard_ms = 20;
+  pair.peer.heard_ago = 20ms;
   pair.peer.version = "1.0";
   pair.peer.has_address = true;
   pair.peer.different_settings = {"limits.max_connections"};
@@ -58,12 +58,12 @@ TEST_CASE("all that is known of a pair has its key") {
   pair.failover.waits = "start the other node";
   pair.failover.verdict = {failover::Verdict::State::blocked, "why", "what", false, "no address"};
   pair.failover.has_second_path = true;
-  pair.failover.second_path_ms = 40;
+  pair.failover.second_path_age = 40ms;
   pair.failover.gateway_answers = true;
-  pair.failover.gateway_ms = 60;
+  pair.failover.gateway_age = 60ms;
   pair.vip_address = "192.0.2.10";
   pair.vip_here = false;
-  pair.witness.emplace().age_ms = 250;
+  pair.witness.emplace().age = 250ms;
   pair.witness->record.emplace().insync = {{"a", 1, ""}, {"b", 2, ""}};
   const Json json = to_json(status);
   CHECK(keys_of(json) ==

@@ -11,7 +11,7 @@ constexpr Instant kNow{1'700'000'000'000};
 ReceiverView standby() {
   ReceiverView view;
   view.standby.end = {Term{3, 1}, 90, 0};
-  view.standby.heard_at = kNow.plus_ms(-20);
+  view.standby.heard_at = kNow - 20ms;
   view.primary_end = 100;
   view.connected = true;
   return view;
@@ -63,7 +63,7 @@ TEST_CASE("a standby shows its primary, and what it lacks itself") {
   const PairStatus status = status_of(standby());
   CHECK(status.peer.role == "primary");
   CHECK(status.peer.lsn == 100);
-  CHECK(status.peer.heard_ms == 20);
+  CHECK(status.peer.heard_ago == 20ms);
   CHECK(status.replication.phase == "following");
   CHECK(status.replication.lag_records == 10);
 }
@@ -95,11 +95,11 @@ TEST_CASE("a fence command is not shown as the last change of the role") {
 TEST_CASE("the last takeover is shown with the time that clients were not served") {
   std::deque<failover::RoleEvent> events = {event_of(1'000, "proven"), event_of(2'000, "proven"),
                                             event_of(3'000, "in sync")};
-  events[0].unserved_ms = 900;
-  events[1].unserved_ms = 120;
+  events[0].unserved_for = 900ms;
+  events[1].unserved_for = 120ms;
   const FailoverStatus status = failover_status(failover::Role::paired, {}, {}, events, kNow);
   REQUIRE(status.last_takeover);
   CHECK(status.last_takeover->at_ms == 2'000);
-  CHECK(status.last_takeover->unserved_ms == 120);
+  CHECK(status.last_takeover->unserved_for == 120ms);
   CHECK(status.event == "in sync");
 }

@@ -15,21 +15,21 @@ struct Lab {
   std::optional<bool> here;
   Readiness ours;
   std::vector<std::string> complaints;
-  std::int64_t log_ahead_ms = 0;
+  Milliseconds log_ahead{};
   ConsoleNews taken;
   DoctorFindings findings;
-  PeerAbout about{
-      {[this] { return here; }, [this] { return ours; }, [](Readiness&) {}, [](const Readiness&) {},
-       [this](std::int64_t ahead_ms) { log_ahead_ms = ahead_ms; },
-       [this](const std::string& text) { complaints.push_back(text); },
-       [] {
-         return ConsoleNews{"", 7, {8}};
-       },
-       [this](const ConsoleNews& news) { taken = news; }, [] { return DoctorFindings{"{}"}; },
-       [this](const DoctorFindings& theirs) { findings = theirs; }}};
+  PeerAbout about{{[this] { return here; }, [this] { return ours; }, [](Readiness&) {},
+                   [](const Readiness&) {}, [this](Milliseconds ahead) { log_ahead = ahead; },
+                   [this](const std::string& text) { complaints.push_back(text); },
+                   [] {
+                     return ConsoleNews{"", 7, {8}};
+                   },
+                   [this](const ConsoleNews& news) { taken = news; },
+                   [] { return DoctorFindings{"{}"}; },
+                   [this](const DoctorFindings& theirs) { findings = theirs; }}};
 
-  void hear(std::int64_t offset_ms, About::Address address = About::Address::unknown) {
-    about.take(About{static_cast<std::uint64_t>(kNow.ms + offset_ms), address, "1"}, "b", kNow);
+  void hear(Milliseconds offset, About::Address address = About::Address::unknown) {
+    about.take(About{static_cast<std::uint64_t>((kNow + offset).ms), address, "1"}, "b", kNow);
   }
 };
 
@@ -45,10 +45,10 @@ TEST_CASE("a node says what it is when it has met the other one, and again after
   CHECK(said.at_ms == 1'700'000'000'000);
   CHECK(said.address == About::Address::absent);
   CHECK_FALSE(said.version.empty());
-  CHECK(lab.about.due(kNow.plus_ms(9'999)).empty());
-  CHECK(lab.about.due(kNow.plus_ms(10'000)).size() == 4);
+  CHECK(lab.about.due(kNow + 9'999ms).empty());
+  CHECK(lab.about.due(kNow + 10'000ms).size() == 4);
   lab.about.renew();
-  CHECK_FALSE(lab.about.due(kNow.plus_ms(10'001)).empty());
+  CHECK_FALSE(lab.about.due(kNow + 10'001ms).empty());
 }
 
 TEST_CASE("sessions that have ended and codes that were used are known to both nodes") {
@@ -67,42 +67,42 @@ TEST_CASE("the findings of the doctor go to the other node") {
 
 TEST_CASE("clocks a second apart are told once, until they have come together again") {
   Lab lab;
-  lab.hear(999);
+  lab.hear(999ms);
   CHECK(lab.complaints.empty());
-  lab.hear(-1'000);
-  lab.hear(3'600'000);
+  lab.hear(-1'000ms);
+  lab.hear(3'600'000ms);
   REQUIRE(lab.complaints.size() == 1);
   CHECK(lab.complaints[0].starts_with("the clock of b is 1000 ms behind the clock here"));
-  CHECK(lab.about.clock_offset_ms() == 3'600'000);
-  lab.hear(700);
-  lab.hear(2'000);
+  CHECK(lab.about.clock_offset() == 3'600'000ms);
+  lab.hear(700ms);
+  lab.hear(2'000ms);
   CHECK(lab.complaints.size() == 1);
-  lab.hear(100);
-  lab.hear(2'000);
+  lab.hear(100ms);
+  lab.hear(2'000ms);
   CHECK(lab.complaints.size() == 2);
 }
 
 TEST_CASE("an address that stays on both machines is logged once") {
   Lab lab;
   Instant now = kNow;
-  const auto pass = [&](std::int64_t ms) {
-    now = now.plus_ms(ms);
+  const auto pass = [&](Milliseconds time) {
+    now = now + time;
     lab.about.due(now);
   };
   lab.here = true;
-  lab.hear(0, About::Address::here);
-  pass(0);
-  pass(11'999);
+  lab.hear(0ms, About::Address::here);
+  pass(0ms);
+  pass(11'999ms);
   CHECK(lab.complaints == std::vector<std::string>{});
-  pass(1);
-  pass(20'000);
+  pass(1ms);
+  pass(20'000ms);
   REQUIRE(lab.complaints.size() == 1);
   CHECK(lab.complaints[0].starts_with("vip.address is on this machine and on that of b"));
-  lab.hear(0, About::Address::absent);
-  pass(0);
-  lab.hear(0, About::Address::here);
-  pass(0);
-  pass(12'000);
+  lab.hear(0ms, About::Address::absent);
+  pass(0ms);
+  lab.hear(0ms, About::Address::here);
+  pass(0ms);
+  pass(12'000ms);
   CHECK(lab.complaints.size() == 2);
 }
 

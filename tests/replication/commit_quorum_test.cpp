@@ -24,18 +24,18 @@ struct QuorumLab {
     REQUIRE(quorum.phase() == Phase::solo);
   }
   // Until a standby that stays near is admitted and in sync, ms.
-  std::int64_t pair() {
+  Milliseconds pair() {
     const Instant begin = now;
     acknowledge();
     if (quorum.phase() == Phase::solo) {
-      now = quorum.admission_at().plus_ms(-1);
+      now = quorum.admission_at() - 1ms;
       acknowledge();
       REQUIRE(quorum.phase() == Phase::solo);
-      now = now.plus_ms(1);
+      now = now + 1ms;
       acknowledge();
     }
     REQUIRE(quorum.confirm_change(now));
-    return ms_between(begin, now);
+    return now - begin;
   }
 
   Instant now{1'000'000};
@@ -48,14 +48,14 @@ struct QuorumLab {
 
 TEST_CASE("a standby is admitted later each time, until one has stayed for ten minutes") {
   QuorumLab lab;
-  CHECK(lab.pair() == 0);
-  for (const std::int64_t wait_ms : {2'000, 4'000, 8'000}) {
+  CHECK(lab.pair() == 0ms);
+  for (const Milliseconds wait : {2'000ms, 4'000ms, 8'000ms}) {
     lab.lose_and_go_alone();
-    CHECK(lab.pair() == wait_ms);
+    CHECK(lab.pair() == wait);
   }
-  lab.now = lab.now.plus_s(600);
+  lab.now = lab.now + 600s;
   lab.lose_and_go_alone();
-  CHECK(lab.pair() == 0);
+  CHECK(lab.pair() == 0ms);
 }
 
 TEST_CASE("commits need a standby that was lost until the change is confirmed") {

@@ -33,17 +33,17 @@ TEST_CASE("one part a second is due, and the parts go round all sessions") {
   const State state = with_sessions(600);
   DigestParts parts(state);
   parts.postpone(kNow);
-  CHECK_FALSE(parts.next_due(7, kNow.plus_ms(999)));
+  CHECK_FALSE(parts.next_due(7, kNow + 999ms));
   std::uint32_t next = 0;
   for (int i = 1; i <= 4; ++i) {
-    const auto part = parts.next_due(7, kNow.plus_s(i));
+    const auto part = parts.next_due(7, kNow + Seconds(i));
     REQUIRE(part);
     CHECK(part->lsn == 7);
     CHECK(part->first_session == (i == 4 ? 0 : next));
     CHECK(part->last_session - part->first_session <= 256);
     CHECK(part->digest == state.digest(part->first_session, part->last_session));
     CHECK(parts.is_last(*part) == (i == 3));
-    CHECK_FALSE(parts.next_due(7, kNow.plus_s(i)));
+    CHECK_FALSE(parts.next_due(7, kNow + Seconds(i)));
     next = part->last_session;
   }
 }
@@ -76,6 +76,6 @@ TEST_CASE("a very large session is a part of its own, which is not sent every se
   DigestParts parts(state);
   CHECK(parts.part(1, 2).last_session == 3);
   CHECK(parts.next_due(1, kNow).value().last_session == 2);
-  CHECK_FALSE(parts.next_due(1, kNow.plus_s(1)));
-  CHECK(parts.next_due(1, kNow.plus_s(2)).value().first_session == 3);
+  CHECK_FALSE(parts.next_due(1, kNow + 1s));
+  CHECK(parts.next_due(1, kNow + 2s).value().first_session == 3);
 }

@@ -26,7 +26,7 @@ std::int64_t hold_down_after_return(FeedLab& lab) {
   std::int64_t waited = 0;
   while (commit_phase(lab) == Commit::solo) {
     REQUIRE(waited < 1'000'000);
-    lab.pass(500);
+    lab.pass(500ms);
     waited += 500;
     lab.acknowledge();
   }
@@ -73,7 +73,7 @@ TEST_CASE("a standby is not called in sync before that is granted") {
   lab.acknowledge();
   REQUIRE(lab.wanted_change() == QuorumChange::pair);
   for (int i = 0; i < 5; ++i) {
-    lab.pass(500);
+    lab.pass(500ms);
     lab.acknowledge();
     for (const Ping& ping : lab.frames<Ping>()) CHECK_FALSE(ping.in_sync);
   }
@@ -82,11 +82,11 @@ TEST_CASE("a standby is not called in sync before that is granted") {
 TEST_CASE("a standby that has said nothing yet is not needed") {
   FeedLab lab;
   lab.connect();
-  lab.pass(1'500);
+  lab.pass(1'500ms);
   CHECK(commit_phase(lab) == Commit::solo);
   lab.append();
   CHECK(lab.feed.committed() == 5);
-  lab.pass(1'000);
+  lab.pass(1'000ms);
   CHECK(lab.wanted_change() == QuorumChange::none);
   CHECK(lab.feed.take_hang_up().has_value());
 }
@@ -105,7 +105,7 @@ TEST_CASE("a standby that is not near is not admitted") {
 
 TEST_CASE("a standby that writes slowly has its time-out from its admission on, not from before") {
   FeedLab lab(feed_config(Mode::flushed));
-  lab.pass(60'000);
+  lab.pass(60'000ms);
   lab.connect(lab.hello(1));
   (void)lab.request();
   lab.answer_log(2, 2);
@@ -113,7 +113,7 @@ TEST_CASE("a standby that writes slowly has its time-out from its admission on, 
   lab.answer_log(2, 3);
   lab.acknowledge(4, 2, 1);  // The records that it lacks are a minute old.
   REQUIRE(commit_phase(lab) == Commit::admitting);
-  lab.pass(1'000);
+  lab.pass(1'000ms);
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
   lab.acknowledge();
   CHECK(lab.wanted_change() == QuorumChange::pair);
@@ -128,7 +128,7 @@ TEST_CASE("what waits for a standby that was lost waits until this node may go o
   lab.feed.disconnected(lab.now);
   CHECK(lab.wanted_change() == QuorumChange::alone);
   lab.append();
-  lab.pass(100'000);
+  lab.pass(100'000ms);
   CHECK(lab.feed.committed() == 4);
   lab.feed.confirm_change(lab.now);
   CHECK(lab.feed.committed() == 6);
@@ -198,7 +198,7 @@ TEST_CASE("one that comes back before this node may go on alone is not called in
   lab.append();
   lab.connect(lab.hello(3));  // It may have lost what it had.
   CHECK(lab.wanted_change() == QuorumChange::alone);
-  lab.pass(1'000);
+  lab.pass(1'000ms);
   CHECK(lab.wanted_change() == QuorumChange::alone);
   lab.acknowledge();
   CHECK(lab.wanted_change() == QuorumChange::alone);
@@ -212,11 +212,11 @@ TEST_CASE("one that comes back before this node may go on alone has time to catc
   FeedLab lab;
   lab.pair();
   lab.append();
-  lab.pass(3'000);
+  lab.pass(3'000ms);
   REQUIRE(lab.feed.take_hang_up().has_value());
   lab.connect(lab.hello(4));
   for (int i = 0; i < 6; ++i) {
-    lab.pass(1'000);
+    lab.pass(1'000ms);
     lab.acknowledge(4, 4, 4);  // It is busy with something.
   }
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
@@ -240,7 +240,7 @@ TEST_CASE("a standby that comes and goes is held down twice as long each time") 
   CHECK(hold_down_after_return(lab) == 300'000);
   SUBCASE("and not at all after ten minutes in sync") {
     for (int i = 0; i < 600; ++i) {
-      lab.pass(1'000);
+      lab.pass(1'000ms);
       lab.acknowledge();
     }
     lose_and_go_alone(lab);
@@ -254,25 +254,25 @@ TEST_CASE("a hold-down begins anew when the standby falls behind") {
   lose_and_go_alone(lab);
   lab.connect();
   lab.acknowledge();
-  lab.pass(1'900);
+  lab.pass(1'900ms);
   lab.append(2 * kMegabyte);
   lab.acknowledge(4);
-  lab.pass(500);
+  lab.pass(500ms);
   CHECK(commit_phase(lab) == Commit::solo);
   lab.acknowledge();
-  lab.pass(1'900);
+  lab.pass(1'900ms);
   lab.acknowledge();
   CHECK(commit_phase(lab) == Commit::solo);
-  lab.pass(100);
+  lab.pass(100ms);
   CHECK(commit_phase(lab) == Commit::admitting);
 }
 
 TEST_CASE("a standby that is silent is lost after the time-out") {
   FeedLab lab;
   lab.pair();
-  lab.pass(1'999);
+  lab.pass(1'999ms);
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
-  lab.pass(1);
+  lab.pass(1ms);
   CHECK(lab.feed.take_hang_up().has_value());
   CHECK(lab.wanted_change() == QuorumChange::alone);
   CHECK(lab.feed.status(lab.now).phase == Phase::absent);
@@ -283,11 +283,11 @@ TEST_CASE("a standby that answers pings but takes no record is lost after the ti
   lab.pair();
   lab.append();
   for (int i = 0; i < 3; ++i) {
-    lab.pass(500);
+    lab.pass(500ms);
     lab.acknowledge(4);
     REQUIRE_FALSE(lab.feed.take_hang_up().has_value());
   }
-  lab.pass(500);
+  lab.pass(500ms);
   CHECK(lab.feed.take_hang_up().has_value());
   CHECK(lab.wanted_change() == QuorumChange::alone);
 }
@@ -297,7 +297,7 @@ TEST_CASE("a slow standby is not lost as long as each record has its time") {
   lab.pair();
   for (int i = 0; i < 20; ++i) {
     lab.append();
-    lab.pass(900);
+    lab.pass(900ms);
     if (i > 0) lab.acknowledge(lab.log.end().lsn - 1);
   }
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
@@ -307,18 +307,18 @@ TEST_CASE("a slow standby is not lost as long as each record has its time") {
 TEST_CASE("a quarter of the time-out after a ping comes the next, whatever else is said") {
   FeedLab lab;
   lab.pair();
-  lab.pass(499);
+  lab.pass(499ms);
   CHECK(lab.frames<Ping>().empty());
-  lab.pass(1);
+  lab.pass(1ms);
   const auto pings = lab.frames<Ping>();
   REQUIRE(pings.size() == 1);
   CHECK(pings[0].committed == 4);
   CHECK(pings[0].in_sync);
-  lab.pass(300);
+  lab.pass(300ms);
   lab.append();
-  lab.pass(199);
+  lab.pass(199ms);
   CHECK(lab.frames<Ping>().empty());
-  lab.pass(1);
+  lab.pass(1ms);
   const auto next = lab.frames<Ping>();
   REQUIRE(next.size() == 1);
   CHECK(next[0].number == pings[0].number + 1);
@@ -327,15 +327,15 @@ TEST_CASE("a quarter of the time-out after a ping comes the next, whatever else 
 TEST_CASE("a promise counts from when the ping was sent that the standby has answered") {
   FeedLab lab;
   lab.pair();
-  lab.pass(500);
+  lab.pass(500ms);
   const auto first = lab.frames<Ping>();
   REQUIRE(first.size() == 1);
   const Instant sent = lab.now;
-  lab.pass(400);
+  lab.pass(400ms);
   Durable answer{4, 4, 4, first[0].number};
   lab.feed.receive(answer, lab.now);
   CHECK(lab.feed.status(lab.now).promised_at == sent);
-  lab.pass(300);
+  lab.pass(300ms);
   answer.ping = 0;  // An answer to something older.
   lab.feed.receive(answer, lab.now);
   CHECK(lab.feed.status(lab.now).promised_at == sent);
@@ -350,7 +350,7 @@ TEST_CASE("in async nothing waits for the standby, and only a silent one is lost
   lab.append();
   CHECK(lab.feed.committed() == 5);
   for (int i = 0; i < 10; ++i) {
-    lab.pass(1'000);
+    lab.pass(1'000ms);
     lab.acknowledge(4);
   }
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
@@ -472,10 +472,10 @@ TEST_CASE("a standby that keeps an acknowledgement waiting is lost, whatever the
     lab.pair();
     lab.feed.await({UINT64_MAX, UINT64_MAX, 5});
     lab.append();
-    lab.pass(1'000);
+    lab.pass(1'000ms);
     lab.acknowledge(5, 5, 4);
     REQUIRE_FALSE(lab.feed.take_hang_up());
-    lab.pass(1'000);
+    lab.pass(1'000ms);
     CHECK(lab.feed.take_hang_up());
     REQUIRE(lab.wanted_change() == QuorumChange::alone);
     lab.feed.confirm_change(lab.now);

@@ -9,11 +9,11 @@ namespace tandemq::tests {
 
 ReplicationConfig feed_config(ReplicationMode mode) {
   ReplicationConfig config;
-  config.heartbeat_ms = config.timeout_ms / 4;
+  config.heartbeat_interval = config.timeout / 4;
   config.listen = "127.0.0.1:1";
   config.peer = "127.0.0.1:2";
   config.mode = mode;
-  config.timeout_ms = 2'000;
+  config.timeout = 2'000ms;
   return config;
 }
 
@@ -38,8 +38,8 @@ void FeedLab::append(const Record& record) {
   feed.local(record.position.lsn, record.position.lsn);
 }
 
-void FeedLab::pass(std::int64_t ms) {
-  const Instant until = now.plus_ms(ms);
+void FeedLab::pass(Milliseconds time) {
+  const Instant until = now + time;
   while (feed.next_due() <= until) {
     const Instant due = std::max(now, feed.next_due());
     now = due;

@@ -2,6 +2,7 @@
 // {1, 1} up to `before`, then the Feed's own term {2, 1} begins.
 #pragma once
 
+#include "base/time.hpp"
 #include "replication/feed.hpp"
 #include "tests/replication/sample_log.hpp"
 
@@ -21,7 +22,7 @@ class FeedLab {
   void append(std::size_t size = 10);
   void append(const Record& record);
   // Lets time pass, with each tick that is due on the way.
-  void pass(std::int64_t ms);
+  void pass(Milliseconds time);
 
   // Of a standby that has our log up to `lsn`, and its tables there.
   [[nodiscard]] Hello hello(Lsn lsn) const;

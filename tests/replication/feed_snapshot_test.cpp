@@ -75,7 +75,7 @@ TEST_CASE("at most 16 pieces are sent and not taken") {
   Lab lab;
   for (int i = 0; i < 16; ++i) lab.piece();
   CHECK_FALSE(lab.asks());
-  lab.pass(500);
+  lab.pass(500ms);
   CHECK_FALSE(lab.asks());
   lab.take(9);  // Not all of the first piece.
   CHECK_FALSE(lab.asks());
@@ -92,14 +92,14 @@ TEST_CASE("a snapshot takes no more of the link than image_bytes_per_s") {
   CHECK_FALSE(lab.asks());
   lab.take(1);
   CHECK_FALSE(lab.asks());
-  lab.pass(499);
+  lab.pass(499ms);
   CHECK_FALSE(lab.asks());
-  lab.pass(2);
+  lab.pass(2ms);
   lab.piece(1, 10'000);
   lab.take(2);
-  lab.pass(99);
+  lab.pass(99ms);
   CHECK_FALSE(lab.asks());
-  lab.pass(2);
+  lab.pass(2ms);
   CHECK(lab.asks());
 }
 
@@ -129,9 +129,9 @@ TEST_CASE("the log behind a snapshot is kept for the node that has taken it") {
     CHECK(lab.feed.needed_from() == UINT64_MAX);
   }
   SUBCASE("ten minutes") {
-    lab.pass(599'999);
+    lab.pass(599'999ms);
     CHECK(lab.feed.needed_from() == 4);
-    lab.pass(1);
+    lab.pass(1ms);
     CHECK(lab.feed.needed_from() == UINT64_MAX);
     CHECK(lab.feed.next_due().is_never());
   }
@@ -154,7 +154,7 @@ TEST_CASE("a snapshot and the log behind it may weigh more than the log alone") 
     CHECK(lab.feed.log_allowance() == 0);
   }
   SUBCASE("until it has been away for ten minutes") {
-    lab.pass(600'000);
+    lab.pass(600'000ms);
     CHECK(lab.feed.log_allowance() == 0);
   }
 }
@@ -192,7 +192,7 @@ TEST_CASE("a snapshot begins anew, under another number, when it cannot go on") 
   }
   SUBCASE("the snapshot was let go") {
     hello.snapshot = SnapshotProgress{lab.begin.snapshot, Table::sessions, "key9", 10};
-    lab.pass(60'000);
+    lab.pass(60'000ms);
     REQUIRE(std::holds_alternative<DropSnapshot>(lab.request().what));
   }
   lab.connect(hello, 3);
@@ -206,10 +206,10 @@ TEST_CASE("a snapshot is let go a minute after the standby was lost, not earlier
   Lab lab;
   lab.feed.disconnected(lab.now);
   (void)lab.feed.take_requests();
-  lab.pass(59'999);
+  lab.pass(59'999ms);
   CHECK_FALSE(lab.asks());
   CHECK(lab.feed.needed_from() == 4);
-  lab.pass(1);
+  lab.pass(1ms);
   CHECK(std::holds_alternative<DropSnapshot>(lab.request().what));
   CHECK(lab.feed.needed_from() == UINT64_MAX);
   CHECK(lab.feed.next_due().is_never());
@@ -222,7 +222,7 @@ TEST_CASE("a snapshot whose opening nobody heard of any more is let go too") {
   lab.feed.disconnected(lab.now);
   lab.answer(begin_of(request, 3));
   CHECK(lab.frames<SnapshotBegin>().empty());
-  lab.pass(60'000);
+  lab.pass(60'000ms);
   CHECK(std::holds_alternative<DropSnapshot>(lab.request().what));
 }
 
@@ -261,25 +261,25 @@ TEST_CASE("pieces of a snapshot for an earlier link are ignored") {
 TEST_CASE("a standby that takes a snapshot and answers pings is not lost, a silent one is") {
   Lab lab;
   for (int i = 0; i < 10; ++i) {
-    lab.pass(500);
+    lab.pass(500ms);
     CHECK(lab.frames<Ping>().size() == 1);
     lab.acknowledge(1);
   }
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
-  lab.pass(2'000);
+  lab.pass(2'000ms);
   CHECK(lab.feed.take_hang_up().has_value());
 }
 
 TEST_CASE("what the status says of a snapshot") {
   Lab lab;
   lab.piece(10, 1'000);
-  lab.pass(700);
+  lab.pass(700ms);
   const Feed::Status status = lab.feed.status(lab.now);
   CHECK(status.phase == Phase::snapshot);
   CHECK(status.snapshot == lab.begin);
   CHECK(status.snapshot_rows == 10);
   CHECK(status.snapshot_bytes == 1'040);
-  CHECK(status.snapshot_ms == 700);
+  CHECK(status.snapshot_time == 700ms);
   CHECK(status.lag_records == 4);
 }
 

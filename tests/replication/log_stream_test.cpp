@@ -206,7 +206,7 @@ TEST_CASE("a record that the disk has not taken is not asked for") {
   CHECK(lab.feed.take_requests().empty());
   CHECK(lab.feed.status(lab.now).phase == Phase::catching_up);
   lab.feed.local(12, 4);
-  lab.pass(500);
+  lab.pass(500ms);
   CHECK(std::get<ReadLog>(lab.request().what).from == 6);
 }
 
@@ -242,24 +242,24 @@ TEST_CASE("of two standbys the later one is served, and what was under way to th
 
 TEST_CASE("the lag in time is the age of the oldest record that is not acknowledged") {
   FeedLab lab;  // Of mode written.
-  const auto lag = [&] { return lab.feed.status(lab.now).lag_ms; };
+  const auto lag = [&] { return lab.feed.status(lab.now).lag_time; };
   lab.append();
-  CHECK(lag() == 0);  // Nobody is there.
+  CHECK(lag() == 0ms);  // Nobody is there.
   lab.connect();
   lab.acknowledge();
-  CHECK(lag() == 0);
+  CHECK(lag() == 0ms);
   lab.append();
-  lab.now = lab.now.plus_ms(30);
+  lab.now = lab.now + 30ms;
   const Lsn first = lab.log.end().lsn;
   lab.append();
-  lab.now = lab.now.plus_ms(20);
-  CHECK(lag() == 50);
+  lab.now = lab.now + 20ms;
+  CHECK(lag() == 50ms);
   lab.acknowledge(first, first - 1, first - 1);  // Received is not written.
-  CHECK(lag() == 50);
+  CHECK(lag() == 50ms);
   lab.acknowledge(first);
-  CHECK(lag() == 20);
+  CHECK(lag() == 20ms);
   lab.acknowledge();
-  CHECK(lag() == 0);
+  CHECK(lag() == 0ms);
 }
 
 TEST_CASE("a digest stands right behind the record that it is of, once a second at the most") {
@@ -268,7 +268,7 @@ TEST_CASE("a digest stands right behind the record that it is of, once a second 
   lab.connect();
   lab.append();
   CHECK(lab.frames<StateDigest>().empty());
-  lab.pass(1'000);
+  lab.pass(1'000ms);
   CHECK(lab.frames<StateDigest>().empty());  // Not between records.
   lab.append();
   const auto frames = lab.frames();
@@ -288,7 +288,7 @@ TEST_CASE("no digest is sent while records wait that were sealed before it") {
   lab.connect();
   for (int i = 0; i < 10; ++i) lab.append(kMegabyte);
   lab.frames();
-  lab.pass(1'000);
+  lab.pass(1'000ms);
   lab.append();
   CHECK(lab.frames<StateDigest>().empty());
   lab.acknowledge(12, 4, 4);

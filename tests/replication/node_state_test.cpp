@@ -69,9 +69,9 @@ TEST_CASE("a node state is read as it was written, with every role and phase") {
 
 TEST_CASE("a node state says whether the node is a follower at another site") {
   NodeState state = sample();
-  for (const std::int64_t ahead_ms : {0, -7}) {
+  for (const Milliseconds ahead : {0ms, -7ms}) {
     state.is_follower = true;
-    state.log_ahead_ms = ahead_ms;
+    state.log_ahead = ahead;
     CHECK(decode_node_state(encode(state)).value() == state);
   }
 }

@@ -18,9 +18,9 @@ namespace {
 using asio::ip::tcp;
 using tests::TwoNodes;
 
-std::string error_of(TwoNodes& nodes, const std::string& address, std::uint32_t timeout_ms) {
+std::string error_of(TwoNodes& nodes, const std::string& address, Milliseconds timeout) {
   std::optional<std::string> text;
-  nodes.dialler_calls.dial(address, timeout_ms, [&](Result<tcp::socket> result) {
+  nodes.dialler_calls.dial(address, timeout, [&](Result<tcp::socket> result) {
     REQUIRE_FALSE(text.has_value());
     REQUIRE_FALSE(result.has_value());
     text = result.error().text;
@@ -93,15 +93,15 @@ TEST_CASE("what cannot be reached is said with its address") {
   TwoNodes nodes;
   const std::string address = "127.0.0.1:" + std::to_string(nodes.listener.port());
   nodes.listener.close();
-  CHECK(error_of(nodes, address, 20'000) ==
+  CHECK(error_of(nodes, address, 20'000ms) ==
         "'" + address + "' cannot be reached: Connection refused");
-  CHECK(error_of(nodes, "7400", 20'000).find("'7400': expected HOST:PORT") == 0);
+  CHECK(error_of(nodes, "7400", 20'000ms).find("'7400': expected HOST:PORT") == 0);
 }
 
 TEST_CASE("an address that does not answer is given up in time") {
   TwoNodes nodes;
   const SilentPort port(nodes.io);
-  CHECK(error_of(nodes, port.text(), 100) ==
+  CHECK(error_of(nodes, port.text(), 100ms) ==
         "'" + port.text() + "' cannot be reached: Connection timed out");
   CHECK(nodes.run_out());
 }
@@ -165,7 +165,7 @@ TEST_CASE("a listener that is closed or gone accepts nobody") {
   io.run();
   CHECK(accepted == 1);
   nodes.listener.close();
-  CHECK(error_of(nodes, address, 20'000).find("Connection refused") != std::string::npos);
+  CHECK(error_of(nodes, address, 20'000ms).find("Connection refused") != std::string::npos);
 }
 
 TEST_CASE("a listener that cannot be opened says why and what to do") {

@@ -72,9 +72,9 @@ TEST_CASE("a link is not silent while bytes of the peer are unread") {
     }
     return condition();
   };
-  REQUIRE(becomes([&] { return link.silent_ms() > 1; }));
+  REQUIRE(becomes([&] { return link.silence() > 1ms; }));
   peer.send(peer.bytes_of(ping(1)).substr(0, 3));
-  CHECK(becomes([&] { return link.silent_ms() == 0; }));
+  CHECK(becomes([&] { return link.silence() == 0ms; }));
 }
 
 TEST_CASE("two nodes that know the secret open a link, and frames go both ways") {
@@ -176,7 +176,7 @@ TEST_CASE("a peer that speaks another protocol is refused") {
 TEST_CASE("a peer has so much time to prove itself and no more") {
   for (const bool speaks : {false, true}) {
     TwoNodes nodes;
-    nodes.acceptor.timeout_ms = 50;
+    nodes.acceptor.timeout = 50ms;
     tcp::socket client = nodes.start_acceptor();
     if (speaks) asio::write(client, asio::buffer(std::string("TM")));
     REQUIRE(nodes.run_until([&] { return nodes.acceptor.why.has_value(); }));
@@ -188,7 +188,7 @@ TEST_CASE("a peer has so much time to prove itself and no more") {
 
 TEST_CASE("the time for the proof is no limit for an open link") {
   TwoNodes nodes;
-  nodes.acceptor.timeout_ms = 500;
+  nodes.acceptor.timeout = 500ms;
   nodes.open();
   bool passed = false;
   asio::steady_timer timer(nodes.io, std::chrono::milliseconds(700));

@@ -159,7 +159,7 @@ TEST_CASE("the time for the proof covers TLS") {
   const Directory files;
   TwoNodes nodes;
   nodes.acceptor.tls = context_of(files.authority.issue("b"));
-  nodes.acceptor.timeout_ms = 50;
+  nodes.acceptor.timeout = 50ms;
   const tcp::socket client = nodes.start_acceptor();
   REQUIRE(nodes.run_until([&] { return nodes.acceptor.why.has_value(); }));
   expect_text(nodes.acceptor.why, "did not finish the handshake of TLS within 50 ms");

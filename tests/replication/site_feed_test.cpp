@@ -63,9 +63,9 @@ TEST_CASE("a follower at another site gets what is committed, and nothing else")
   CHECK(welcomes[0].way == Welcome::Way::stream);
   CHECK(welcomes[0].lsn == 3);
   CHECK(frames_of<Records>(frames) == std::vector{lab.log.frame(3, 7, 7)});
-  lab.feed.advance(7, lab.now.plus_ms(20));
+  lab.feed.advance(7, lab.now + 20ms);
   CHECK(lab.frames<Records>().empty());
-  lab.feed.advance(9, lab.now.plus_ms(40));
+  lab.feed.advance(9, lab.now + 40ms);
   CHECK(lab.frames<Records>() == std::vector{lab.log.frame(8, 9, 9)});
 }
 
@@ -74,7 +74,7 @@ TEST_CASE("a follower may be promoted once it has had all that was committed whe
   lab.append(5);
   lab.connect(lab.hello(0), 10);
   CHECK(lab.feed.lag(lab.now).records == 10);
-  CHECK(lab.feed.lag(lab.now).ms == ms_between(Instant{1}, lab.now));
+  CHECK(lab.feed.lag(lab.now).age == lab.now - Instant{1});
   lab.feed.take(Durable{9, 9, 9, 0}, lab.now);
   CHECK_FALSE(lab.feed.status().in_sync);
   lab.feed.take(Durable{10, 10, 10, 0}, lab.now);
@@ -95,19 +95,19 @@ TEST_CASE("a slow follower gets no more than a window before it answers") {
   for (const Records& records : lab.frames<Records>()) sent += records.records.size();
   CHECK(sent > 20);
   CHECK(sent < 60);
-  lab.feed.advance(105, lab.now.plus_ms(20));
+  lab.feed.advance(105, lab.now + 20ms);
   CHECK(lab.frames<Records>().empty());
   lab.feed.take(Durable{5 + sent, 0, 0, 0}, lab.now);
-  lab.feed.advance(105, lab.now.plus_ms(40));
+  lab.feed.advance(105, lab.now + 40ms);
   CHECK_FALSE(lab.frames<Records>().empty());
 }
 
 TEST_CASE("a follower that does not answer is given up after a while") {
   Lab lab;
   lab.connect(lab.hello(5), 5);
-  lab.feed.advance(5, lab.now.plus_ms(9'999));
+  lab.feed.advance(5, lab.now + 9'999ms);
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
-  lab.feed.advance(5, lab.now.plus_ms(10'000));
+  lab.feed.advance(5, lab.now + 10'000ms);
   CHECK(lab.feed.take_hang_up().has_value());
 }
 
@@ -184,12 +184,12 @@ TEST_CASE("the log behind a snapshot is kept for ten minutes after the follower 
   lab.store.trim(5);
   lab.connect(lab.hello(2), 5);
   lab.feed.disconnected(lab.now);
-  lab.feed.advance(5, lab.now.plus_s(599));
+  lab.feed.advance(5, lab.now + 599s);
   CHECK(lab.feed.log_allowance() > 0);
-  CHECK_FALSE(lab.feed.is_forgotten(lab.now.plus_s(599)));
-  lab.feed.advance(5, lab.now.plus_s(600));
+  CHECK_FALSE(lab.feed.is_forgotten(lab.now + 599s));
+  lab.feed.advance(5, lab.now + 600s);
   CHECK(lab.feed.log_allowance() == 0);
-  CHECK(lab.feed.is_forgotten(lab.now.plus_s(600)));
+  CHECK(lab.feed.is_forgotten(lab.now + 600s));
 }
 
 TEST_CASE("of two sites that lead neither follows, and the older one knows of the newer one") {

@@ -49,9 +49,9 @@ TEST_CASE("16 pieces of a snapshot are under way at the most") {
 TEST_CASE("the rows of a snapshot keep to their rate") {
   SnapshotSender sender = opened(1'000);
   sender.sent(rows_of(500), kNow);
-  CHECK(sender.next_rows_at() == kNow.plus_ms(500));
-  CHECK_FALSE(sender.next_request(kNow.plus_ms(499)));
-  CHECK(sender.next_request(kNow.plus_ms(500)));
+  CHECK(sender.next_rows_at() == kNow + 500ms);
+  CHECK_FALSE(sender.next_request(kNow + 499ms));
+  CHECK(sender.next_request(kNow + 500ms));
 }
 
 TEST_CASE("a snapshot goes on only if it is held, and the standby has a part of it") {
@@ -80,13 +80,13 @@ TEST_CASE("after the connection is lost, the snapshot is held a minute and the l
   CHECK(sender.log_needed_from() == 4);
   sender.sent_all();
   sender.disconnected(kNow);
-  CHECK(sender.expires_at() == kNow.plus_s(60));
-  CHECK_FALSE(sender.expire(kNow.plus_s(59)));
-  CHECK(sender.expire(kNow.plus_s(60)));
+  CHECK(sender.expires_at() == kNow + 60s);
+  CHECK_FALSE(sender.expire(kNow + 59s));
+  CHECK(sender.expire(kNow + 60s));
   CHECK(sender.keeps_log());
   CHECK(sender.log_allowance() == 100'000);
-  CHECK(sender.expires_at() == kNow.plus_s(600));
-  CHECK_FALSE(sender.expire(kNow.plus_s(600)));
+  CHECK(sender.expires_at() == kNow + 600s);
+  CHECK_FALSE(sender.expire(kNow + 600s));
   CHECK_FALSE(sender.keeps_log());
   CHECK(sender.log_allowance() == 0);
   CHECK(sender.expires_at().is_never());

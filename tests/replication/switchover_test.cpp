@@ -108,7 +108,7 @@ TEST_CASE("an offer stands when the standby is lost, because it may have been ta
     lab.feed.disconnected(lab.now);
   }
   SUBCASE("by its silence") {
-    lab.pass(2'500);
+    lab.pass(2'500ms);
   }
   CHECK(lab.feed.switchover().has_offered_lead());
   CHECK(lab.feed.quorum().wanted_change() == QuorumChange::alone);
@@ -125,7 +125,7 @@ TEST_CASE("a switchover without an offer ends with its standby, or when it takes
     lab.acknowledge();
     lab.feed.await({UINT64_MAX, UINT64_MAX, lab.log.end().lsn + 1});
     for (int i = 0; i < 30; ++i) {
-      lab.pass(100);
+      lab.pass(100ms);
       lab.acknowledge();
     }
   }

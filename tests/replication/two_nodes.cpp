@@ -19,8 +19,8 @@ Channel::Identity identity_of(Channel::Side side, const std::string& secret) {
 }
 
 void End::start(tcp::socket socket, Channel::Side side) {
-  link = std::make_shared<PeerLink>(std::move(socket), tls, side, identity_of(side, secret),
-                                    timeout_ms);
+  link =
+      std::make_shared<PeerLink>(std::move(socket), tls, side, identity_of(side, secret), timeout);
   link->start(handlers());
 }
 

@@ -2,9 +2,9 @@
 // until what it waits for has happened. RawPeer is an end that the test moves by hand.
 #pragma once
 
+#include "base/time.hpp"
 #include "replication/peer_link.hpp"
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -27,7 +27,7 @@ struct End {
 
   std::string secret = "secret";
   std::shared_ptr<asio::ssl::context> tls;
-  std::uint32_t timeout_ms = 20'000;
+  Milliseconds timeout = 20'000ms;
   std::function<void()> when_open;
   std::function<void(Frame&&)> when_frame;  // Instead of keeping it.
 

@@ -13,8 +13,8 @@ constexpr std::uint32_t kTwiceOnceIn = 20;
 void BeatNet::send(NodeIndex from, std::string bytes, Instant now) {
   if (cut_until_[other(from)] > now || luck_.once_in(lost_once_in_)) return;
   if (luck_.once_in(kTwiceOnceIn))
-    flying_.push_back({now.plus_ms(luck_.below(2 * lag_ms_)), other(from), bytes});
-  flying_.push_back({now.plus_ms(luck_.below(lag_ms_)), other(from), std::move(bytes)});
+    flying_.push_back({now + luck_.below(2 * lag_), other(from), bytes});
+  flying_.push_back({now + luck_.below(lag_), other(from), std::move(bytes)});
 }
 
 void BeatNet::cut(NodeIndex towards, Instant until) {

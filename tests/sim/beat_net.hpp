@@ -18,8 +18,8 @@ class BeatNet {
  public:
   using Handler = std::function<void(const std::string&)>;
 
-  BeatNet(Luck& luck, std::uint32_t lag_ms, std::array<Handler, 2> handlers)
-      : luck_(luck), lag_ms_(lag_ms), handlers_(std::move(handlers)) {}
+  BeatNet(Luck& luck, Milliseconds lag, std::array<Handler, 2> handlers)
+      : luck_(luck), lag_(lag), handlers_(std::move(handlers)) {}
 
   void send(NodeIndex from, std::string bytes, Instant now);
   // What is sent to it until then is lost.
@@ -40,7 +40,7 @@ class BeatNet {
   };
 
   Luck& luck_;
-  const std::uint32_t lag_ms_;
+  const Milliseconds lag_;
   const std::array<Handler, 2> handlers_;
   std::vector<Datagram> flying_;
   std::array<Instant, 2> cut_until_{};

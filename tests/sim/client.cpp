@@ -125,7 +125,7 @@ void SimClient::fail(Instant now, Instant left_at) {
 }
 
 bool SimClient::has_expired(Instant now) const {
-  return role_.expiry_s != kNeverExpires && left_at_.plus_s(role_.expiry_s) <= now;
+  return role_.expiry_s != kNeverExpires && left_at_ + Seconds(role_.expiry_s) <= now;
 }
 
 // The session goes on, or a new one begins.

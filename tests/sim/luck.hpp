@@ -3,6 +3,8 @@
 // Owned by one Simulation.
 #pragma once
 
+#include "base/time.hpp"
+
 #include <cstdint>
 
 namespace tandemq::sim {
@@ -19,6 +21,9 @@ class Luck {
   explicit Luck(std::uint64_t seed) : state_(seed) {}
 
   std::uint32_t below(std::uint64_t n);  // n is above 0.
+  Milliseconds below(Milliseconds limit) {
+    return Milliseconds(below(static_cast<std::uint64_t>(limit.count())));
+  }
   bool once_in(std::uint32_t n) { return below(n) == 0; }
 
  private:

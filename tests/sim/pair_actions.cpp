@@ -13,9 +13,9 @@ using failover::PairView;
 
 namespace {
 
-constexpr std::int64_t kWitnessTimeout_ms = 300;
-constexpr std::uint32_t kFenceMost_ms = 400;
-constexpr std::int64_t kDiskLate_ms = 500;  // As in core/disk_guard.
+constexpr Milliseconds kWitnessTimeout = 300ms;
+constexpr Milliseconds kFenceMost = 400ms;
+constexpr Milliseconds kDiskLate = 500ms;  // As in core/disk_guard.
 
 }  // namespace
 
@@ -45,19 +45,19 @@ PairView PairNode::see() const {
   view.gateway = life.gateway ? &*life.gateway : nullptr;
   view.peer_lacks_gateway = life.peer_lacks_gateway;
   view.carrier_gone_at = view.address_gone_at = world_.carrier_gone_at[index_];
-  if (is_frozen_for(config_.replication.timeout_ms)) {
+  if (is_frozen_for(config_.replication.timeout)) {
     view.disk = failover::Disk::stalled;
     view.blocker = "its disk is stalled";
   }
-  if (!has(PairFault::trusts_its_disk)) view.disk_proved_at = frozen_at_.plus_ms(-1);
+  if (!has(PairFault::trusts_its_disk)) view.disk_proved_at = frozen_at_ - 1ms;
   return view;
 }
 
 void PairNode::look() {
   Life& life = *life_;
-  life.look_at = world_.now.plus_ms(PairController::kLookEvery_ms);
+  life.look_at = world_.now + PairController::kLookEvery;
   if (store_->damage().found()) static_cast<void>(failover::note_damage(*life.file));
-  if (life.feed) life.feed->set_disk_late(is_frozen_for(kDiskLate_ms), world_.now);
+  if (life.feed) life.feed->set_disk_late(is_frozen_for(kDiskLate), world_.now);
   life.controller->look();
   if (has(PairFault::alone_unproven)) life.controller->prove_blindly();
   act_soon();
@@ -67,8 +67,8 @@ void PairNode::look() {
 
 // As a task of its own, before which others may come.
 void PairNode::act_soon() {
-  const std::uint32_t late_ms = world_.luck.once_in(8) ? 1 + world_.luck.below(3) : 0;
-  life_->act_at = std::min(life_->act_at, world_.now.plus_ms(late_ms));
+  const Milliseconds late = world_.luck.once_in(8) ? 1ms + world_.luck.below(3ms) : 0ms;
+  life_->act_at = std::min(life_->act_at, world_.now + late);
 }
 
 void PairNode::execute_all() {
@@ -134,7 +134,7 @@ void PairNode::restart(const std::string& why, bool aside) {
   Life& life = *life_;
   if (!life.controller->end_run(aside)) return;
   tell("starts anew: " + why);
-  life.again_at = world_.now.plus_ms(world_.luck.below(300));
+  life.again_at = world_.now + world_.luck.below(300ms);
   if (!leads()) return;
   if (life.feed->switchover_phase() == Switchover::Phase::offered &&
       has(PairFault::forgets_its_offer))
@@ -153,7 +153,7 @@ void PairNode::restart(const std::string& why, bool aside) {
 
 // It takes its time, and may fail; what it has switched off is off.
 void PairNode::execute(const failover::RunFence&) {
-  life_->fence_at = world_.now.plus_ms(world_.luck.below(kFenceMost_ms));
+  life_->fence_at = world_.now + world_.luck.below(kFenceMost);
 }
 
 void PairNode::end_fence() {
@@ -176,8 +176,7 @@ void PairNode::execute(const failover::AskWitness& order) {
   });
   question.arrived = false;
   question.lost = world_.luck.once_in(world_.plan.witness_lost_once_in);
-  question.at =
-      world_.now.plus_ms(question.lost ? kWitnessTimeout_ms : std::int64_t{world_.luck.below(10)});
+  question.at = world_.now + (question.lost ? kWitnessTimeout : world_.luck.below(10ms));
 }
 
 void PairNode::carry_question() {
@@ -189,8 +188,7 @@ void PairNode::carry_question() {
   if (!std::exchange(question.arrived, true)) {
     world_.witness->arrive(file_.node);
     question.lost = world_.luck.once_in(world_.plan.witness_lost_once_in);
-    question.at = world_.now.plus_ms(question.lost ? kWitnessTimeout_ms
-                                                   : std::int64_t{world_.luck.below(10)});
+    question.at = world_.now + (question.lost ? kWitnessTimeout : world_.luck.below(10ms));
     return;
   }
   question.at = Instant::never();

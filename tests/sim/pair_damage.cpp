@@ -104,7 +104,7 @@ bool PairSimulation::end_damaged_stalemate() {
     const Position end = nodes_[node].end();
     // A witness may hold a newer claim, which the damaged node had no time to write down.
     if (!plan_.witness && end.lsn > 0 && end == damaged.needed_end) {
-      advance(world_.now.plus_s(30));  // A slow disk may still be syncing the last records.
+      advance(world_.now + 30s);  // A slow disk may still be syncing the last records.
       if (anybody_serves()) return true;
       judge_.find("the sound node has the whole log of the damaged one, and does not lead");
     }

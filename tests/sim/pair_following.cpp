@@ -62,7 +62,7 @@ void PairNode::obey(Demand&& demand) {
     start_snapshot(start->begin);
   } else if (auto* rows = std::get_if<SnapshotRows>(&demand)) {
     life.snapshot_work.push_back(
-        {std::move(*rows), world_.now.plus_ms(world_.luck.below(world_.plan.wire_lag_ms))});
+        {std::move(*rows), world_.now + world_.luck.below(world_.plan.wire_lag)});
   } else if (const auto* end = std::get_if<SnapshotEnd>(&demand)) {
     life.snapshot_work.push_back({*end, world_.now});
   } else if (const auto* offer = std::get_if<TakeOver>(&demand)) {

@@ -46,7 +46,7 @@ Result<void> PairNode::lead() {
 
 void PairNode::lead_writer() {
   Life& life = *life_;
-  life.writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_bytes_max, disk_lag_ms_);
+  life.writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_bytes_max, disk_lag_);
   life.flushing = life.feed->quorum().needs_flush();
   life.writer->set_flush(life.flushing, world_.now);
   if (!has(PairFault::trims_too_early))
@@ -128,7 +128,7 @@ void PairNode::replicate() {
     if (life.link != 0) world_.net->send(life.link, index_, frame, world_.now);
   report();
   for (FeedRequest& request : life.feed->take_requests())
-    life.questions.push_back({std::move(request), world_.now.plus_ms(world_.luck.below(10))});
+    life.questions.push_back({std::move(request), world_.now + world_.luck.below(10ms)});
   for (const std::string& alarm : life.feed->take_alarms()) world_.judge.alarm(index_, alarm);
   if (const auto why = life.feed->take_hang_up()) {
     tell("hangs up: " + *why);

@@ -6,7 +6,7 @@
 namespace tandemq::sim {
 namespace {
 
-constexpr std::int64_t kDialEveryMs = 250;
+constexpr Milliseconds kDialEvery = 250ms;
 
 // Where they stand.
 Position tables_of(const MemoryStore& store) {
@@ -26,7 +26,7 @@ PairNode::PairNode(NodeIndex index, PairWorld& world)
       config_(world.plan.plan.config),
       rules_(failover::settings_of(config_)),
       store_(std::make_unique<MemoryStore>()),
-      disk_lag_ms_(world.plan.plan.writer_lag_ms) {
+      disk_lag_(world.plan.plan.writer_lag) {
   file_.node = index == 0 ? "a" : "b";
 }
 
@@ -89,8 +89,7 @@ void PairNode::start() {
   life_->incarnation = world_.luck.below(UINT32_MAX);
   life_->standby = std::make_unique<Standby>(life_->state, config_, recovery.position,
                                              recovery.tables_at, file_.term_seen);
-  life_->writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_bytes_max,
-                        disk_lag_ms_);
+  life_->writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_bytes_max, disk_lag_);
   life_->flushing = config_.replication.mode == ReplicationMode::flushed;
   life_->writer->set_flush(life_->flushing, world_.now);
   life_->dial_at = world_.now;
@@ -143,9 +142,9 @@ void PairNode::lose_data() {
   tell("has lost its data");
 }
 
-void PairNode::set_disk_lag(std::uint32_t ms) {
-  disk_lag_ms_ = ms;
-  if (life_) life_->writer->set_lag(ms, world_.now);
+void PairNode::set_disk_lag(Milliseconds time) {
+  disk_lag_ = time;
+  if (life_) life_->writer->set_lag(time, world_.now);
 }
 
 void PairNode::set_disk_frozen(bool frozen) {
@@ -154,8 +153,8 @@ void PairNode::set_disk_frozen(bool frozen) {
   frozen_at_ = frozen ? world_.now : Instant::never();
 }
 
-bool PairNode::is_frozen_for(std::int64_t ms) const {
-  return frozen_at_.plus_ms(ms) <= world_.now && !has(PairFault::ignores_its_disk);
+bool PairNode::is_frozen_for(Milliseconds time) const {
+  return frozen_at_ + time <= world_.now && !has(PairFault::ignores_its_disk);
 }
 
 Instant PairNode::next_due() const {
@@ -213,7 +212,7 @@ void PairNode::act() {
     work_on_snapshot();
   } else if (wants_to_dial() && !world_.net->is_dialling(index_) && life.dial_at <= now) {
     world_.net->dial(index_, now);
-    life.dial_at = now.plus_ms(kDialEveryMs);
+    life.dial_at = now + kDialEvery;
   } else if (life.primary) {
     const bool reads =
         !life.feed->switchover().has_offered_lead() && life.reader->next_due() <= now;

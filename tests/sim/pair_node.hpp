@@ -5,6 +5,7 @@
 // Owned by one PairSimulation.
 #pragma once
 
+#include "base/time.hpp"
 #include "core/primary.hpp"
 #include "core/standby.hpp"
 #include "failover/probes/gateway_record.hpp"
@@ -95,7 +96,7 @@ class PairNode {
   // It stands still (SIGSTOP) until it goes on.
   void set_hanging(bool hangs) { hangs_ = hangs; }
   [[nodiscard]] bool hangs() const { return hangs_; }
-  void set_disk_lag(std::uint32_t ms);
+  void set_disk_lag(Milliseconds time);
   // A frozen disk completes no write, until it is thawed or the process is killed.
   void set_disk_frozen(bool frozen);
   [[nodiscard]] bool disk_is_frozen() const { return !frozen_at_.is_never(); }
@@ -219,7 +220,7 @@ class PairNode {
   void run_writer();
   [[nodiscard]] const MemoryStore& next_store() const;  // That the next process would find.
   void note_disk();
-  [[nodiscard]] bool is_frozen_for(std::int64_t ms) const;
+  [[nodiscard]] bool is_frozen_for(Milliseconds time) const;
 
   // pair_damage.cpp
   void replace_store(LogRescue::Log readable);
@@ -315,7 +316,7 @@ class PairNode {
   std::unique_ptr<Life> life_;
   bool hangs_ = false;
   Instant frozen_at_ = Instant::never();
-  std::uint32_t disk_lag_ms_;  // Between two things that its writer does, at the most.
+  Milliseconds disk_lag_;  // Between two things that its writer does, at the most.
   Durable disk_;  // What its log has ever had; a true answer may come when it is lost already.
   int snapshots_ = 0;
   int boots_ = 0;               // Of the machine.

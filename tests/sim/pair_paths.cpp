@@ -22,13 +22,13 @@ void PairNode::open_paths() {
   }
   const failover::Settings& settings = life.controller->settings();
   if (settings.policy != FailoverPolicy::gateway) return;
-  life.gateway.emplace(settings.silent_ms / kGapOfTimeout);
+  life.gateway.emplace(settings.silent_after / kGapOfTimeout);
   life.ask_at = world_.now;
 }
 
 void PairNode::ask_gateway() {
   life_->ask_at =
-      world_.now.plus_ms(std::max(1U, life_->controller->settings().silent_ms / kAsksOfTimeout));
+      world_.now + std::max(1ms, life_->controller->settings().silent_after / kAsksOfTimeout);
   if (world_.off_until[index_] <= world_.now) life_->gateway->answered(world_.now);
 }
 
@@ -36,7 +36,7 @@ void PairNode::send_beat() {
   Life& life = *life_;
   if (!life.heartbeat) return;
   life.said = life.controller->beat();
-  life.beat_at = world_.now.plus_ms(config_.replication.heartbeat_ms);
+  life.beat_at = world_.now + config_.replication.heartbeat_interval;
   world_.beats->send(index_, life.heartbeat->beat(life.said, world_.now), world_.now);
 }
 

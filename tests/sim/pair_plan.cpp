@@ -63,8 +63,8 @@ void draw_paths(PairPlan& pair, Luck& more) {
   FailoverConfig& failover = pair.plan.config.failover;
   failover.policy = FailoverPolicy::gateway;
   failover.gateways = {"the router"};
-  std::uint32_t& timeout_ms = pair.plan.config.replication.timeout_ms;
-  timeout_ms = std::max(timeout_ms, 2 * failover.silent_ms);
+  Milliseconds& timeout = pair.plan.config.replication.timeout;
+  timeout = std::max(timeout, 2 * failover.silent_after);
 }
 
 }  // namespace
@@ -78,36 +78,37 @@ PairPlan pair_plan_for(Luck& luck, Luck& more) {
                                   ReplicationMode::flushed,  ReplicationMode::flushed,
                                   ReplicationMode::received, ReplicationMode::async};
   replication.mode = kLikely[luck.below(kLikely.size())];
-  replication.timeout_ms = 200 + luck.below(1'000);
+  replication.timeout = 200ms + luck.below(1'000ms);
   replication.max_lag_bytes = 1'000 + luck.below(20'000);
   replication.log_bytes_max = luck.below(luck.once_in(2) ? 4'000 : 40'000);
   if (luck.once_in(3)) replication.image_bytes_per_s = 1'000 + luck.below(100'000);
   if (luck.once_in(2)) pair.plan.config.store.log_bytes_max = luck.below(4'000);
   pair.forces = luck.once_in(4);
-  pair.wire_lag_ms = 1 + luck.below(luck.once_in(4) ? 150 : 10);
-  pair.plan.writer_lag_ms = 1 + luck.below(luck.once_in(4) ? 100 : 20);
+  pair.wire_lag = 1ms + luck.below(luck.once_in(4) ? 150ms : 10ms);
+  pair.plan.writer_lag = 1ms + luck.below(luck.once_in(4) ? 100ms : 20ms);
   pair.trouble = luck.once_in(6) ? 1'000 : 20 + luck.below(100);
   pair.restart_steps = 1 + luck.below(20);
   pair.channels = luck.once_in(12);
   if (luck.once_in(2)) pair.plan.config.acks = acks_for(luck);
   FailoverConfig& failover = pair.plan.config.failover;
   failover.policy = luck.once_in(2) ? FailoverPolicy::fence : FailoverPolicy::manual;
-  replication.heartbeat_ms = 20 + luck.below(40);
+  replication.heartbeat_interval = 20ms + luck.below(40ms);
   // A ping and its answer get through, and the disk need not hurry.
-  replication.timeout_ms = std::max(replication.timeout_ms, 100 + 2 * pair.wire_lag_ms);
+  replication.timeout = std::max(replication.timeout, 100ms + 2 * pair.wire_lag);
   // Nobody is switched off only because the network is as slow as it always is.
-  const std::uint32_t quick_ms = 100 + 4 * pair.wire_lag_ms + pair.plan.writer_lag_ms;
+  const Milliseconds quick = 100ms + 4 * pair.wire_lag + pair.plan.writer_lag;
   if (failover.policy == FailoverPolicy::fence)
-    replication.timeout_ms = std::max(replication.timeout_ms, 2 * quick_ms);
-  failover.silent_ms = quick_ms + luck.below(500);
+    replication.timeout = std::max(replication.timeout, 2 * quick);
+  failover.silent_after = quick + luck.below(500ms);
   draw_paths(pair, more);
   pair.dies_early = 20;
   // Not drawn, so that the runs without them stay what they were.
-  if (failover.silent_ms % 7 == 0) pair.state_lost_once_in = 2 + failover.silent_ms % 19;
-  pair.witness = failover.silent_ms % 4 == 0;
+  const auto dice = static_cast<std::uint32_t>(failover.silent_after.count());
+  if (dice % 7 == 0) pair.state_lost_once_in = 2 + dice % 19;
+  pair.witness = dice % 4 == 0;
   if (pair.witness) {
     pair.plan.config.witness.etcd = {"in memory"};
-    failover.policy = failover.silent_ms % 8 == 0 ? FailoverPolicy::heartbeat : failover.policy;
+    failover.policy = dice % 8 == 0 ? FailoverPolicy::heartbeat : failover.policy;
   }
   return pair;
 }

@@ -3,6 +3,7 @@
 // Plain values.
 #pragma once
 
+#include "base/time.hpp"
 #include "tests/sim/luck.hpp"
 #include "tests/sim/plan.hpp"
 
@@ -14,7 +15,7 @@ namespace tandemq::sim {
 struct PairPlan {
   Plan plan;
   bool forces = false;              // The operator may lead with a node that may lack something.
-  std::uint32_t wire_lag_ms = 0;    // Of a frame, at the most.
+  Milliseconds wire_lag{};          // Of a frame, at the most.
   std::uint32_t trouble = 0;        // Once in so many steps, for each kind of trouble.
   std::uint32_t restart_steps = 0;  // A node that is down stays so about as long.
   bool second_path = false;         // Datagrams between the nodes; see BeatNet.

@@ -7,10 +7,10 @@
 namespace tandemq::sim {
 namespace {
 
-constexpr int kRestingMax = 4'000;      // Rounds; a run needs some dozens.
-constexpr int kStalemate = 100;         // Rounds without a primary.
-constexpr int kClaimRounds = 50;        // Until the witness agrees, also if the node dies once.
-constexpr std::uint32_t kRoundMs = 40;  // While clients are busy; else ten times that.
+constexpr int kRestingMax = 4'000;         // Rounds; a run needs some dozens.
+constexpr int kStalemate = 100;            // Rounds without a primary.
+constexpr int kClaimRounds = 50;           // Until the witness agrees, also if the node dies once.
+constexpr Milliseconds kRoundTime = 40ms;  // While clients are busy; else ten times that.
 
 }  // namespace
 
@@ -64,7 +64,7 @@ void PairSimulation::settle() {
                          nodes_[1].shown());
     const bool quiet = clients_are_quiet();
     if (quiet && is_together()) return;
-    advance(world_.now.plus_ms(quiet ? 10 * kRoundMs : kRoundMs));
+    advance(world_.now + (quiet ? 10 * kRoundTime : kRoundTime));
     if (found()) return;
     let_clients_act(true);
     for (std::size_t client = 0; client < clients_.size(); ++client) drain(client, SIZE_MAX);
@@ -95,10 +95,10 @@ void PairSimulation::end_stalemate(bool at_last) {
 
 void PairSimulation::judge_at_rest() {
   // Their tables follow, and their digests are compared once more.
-  advance(world_.now.plus_ms(3'000));
+  advance(world_.now + 3'000ms);
   for (int i = 0; i < kRestingMax && !is_together(); ++i) {
     start_again();
-    advance(world_.now.plus_ms(7));
+    advance(world_.now + 7ms);
   }
   if (found()) return;
   if (!is_together()) return judge_.find("the two nodes do not stay together");

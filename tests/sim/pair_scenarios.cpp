@@ -8,38 +8,39 @@ namespace tandemq::sim {
 namespace {
 
 // The lost one's standby leads: the policy's word is the operator's where nobody else has one.
-void replace(PairStage& stage, std::uint32_t automatic_ms) {
+void replace(PairStage& stage, Milliseconds automatic) {
   // A fence takes its time, and may fail once or twice.
-  const std::uint32_t fence_ms = stage.is(Setting::fence) ? 1'500 : 0;
+  const Milliseconds fence_time = stage.is(Setting::fence) ? 1'500ms : 0ms;
   if (!stage.is(Setting::manual)) {
-    stage.leads_within(kB, automatic_ms + fence_ms);
+    stage.leads_within(kB, automatic + fence_time);
   } else {
-    stage.nobody_leads_for(3'000);
+    stage.nobody_leads_for(3'000ms);
     stage.promote(kB);
-    stage.leads_within(kB, 200);
+    stage.leads_within(kB, 200ms);
   }
-  stage.acknowledges_within(3'000);
+  stage.acknowledges_within(3'000ms);
   stage.leads_in_the_end(kB);
 }
 
 void row_1(PairStage& stage) {
   stage.crash(kA);
   stage.never_leads(kA);
-  replace(stage, 700);
-  stage.pass(stage.below(1'500));
+  replace(stage, 700ms);
+  stage.pass(stage.below(1'500ms));
   stage.start(kA);
-  stage.in_sync_within(6'000);
+  stage.in_sync_within(6'000ms);
 }
 
 void row_2(PairStage& stage) {
   stage.lose_power(kA);
   stage.never_leads(kA);
   // Nobody knows yet.
-  if (!stage.is(Setting::manual)) stage.nobody_leads_for(stage.is(Setting::witness) ? 600 : 350);
-  replace(stage, 1'000);
-  stage.pass(stage.below(1'500));
+  if (!stage.is(Setting::manual))
+    stage.nobody_leads_for(stage.is(Setting::witness) ? 600ms : 350ms);
+  replace(stage, 1'000ms);
+  stage.pass(stage.below(1'500ms));
   stage.start(kA);
-  stage.in_sync_within(6'000);
+  stage.in_sync_within(6'000ms);
 }
 
 // Its process, or the host, from which nothing comes: then it is waited for.
@@ -47,78 +48,78 @@ void row_3(PairStage& stage) {
   const bool host = stage.once_in(2);
   stage.never_leads(kB);
   host ? stage.lose_power(kB) : stage.crash(kB);
-  const std::uint32_t fence_ms = stage.is(Setting::fence) ? 1'500 : 0;
-  stage.within((host ? 2'500 : 500) + fence_ms, "it is known that the standby is lost",
+  const Milliseconds fence_time = stage.is(Setting::fence) ? 1'500ms : 0ms;
+  stage.within((host ? 2'500ms : 500ms) + fence_time, "it is known that the standby is lost",
                [&] { return stage.parts().world.insync.size() == 1; });
-  stage.acknowledges_within(1'500);
-  stage.keeps_leading(kA, 500 + stage.below(2'000));
+  stage.acknowledges_within(1'500ms);
+  stage.keeps_leading(kA, 500ms + stage.below(2'000ms));
   stage.start(kB);
-  stage.in_sync_within(6'000);
-  stage.keeps_leading(kA, 200);
+  stage.in_sync_within(6'000ms);
+  stage.keeps_leading(kA, 200ms);
 }
 
 // What it had taken, and not forced to its disk, may be gone with its power.
 void row_4(PairStage& stage) {
   stage.lose_power(kB);
-  stage.keeps_leading(kA, 100 + stage.below(1'000));
+  stage.keeps_leading(kA, 100ms + stage.below(1'000ms));
   stage.check(stage.parts().world.insync.size() == 2, "nobody has noticed");
   stage.start(kB);
   stage.crash(kA);
-  stage.nobody_leads_for(4'000);
+  stage.nobody_leads_for(4'000ms);
   if (stage.once_in(3)) {
     stage.promote(kB, true);
-    stage.leads_within(kB, 500);
+    stage.leads_within(kB, 500ms);
     return stage.leads_in_the_end(kB);
   }
   stage.start(kA);  // Then they know who has all, which may be both.
-  stage.one_leads_within(2'000);
+  stage.one_leads_within(2'000ms);
 }
 
 // The primary writes what does not reach its standby any more.
 void cut_off_a_tail(PairStage& stage) {
-  stage.acknowledges_within(5'000);  // So somebody publishes.
+  stage.acknowledges_within(5'000ms);  // So somebody publishes.
   stage.cut_both();
-  stage.within(450, "the primary has what its standby has not", [&] {
+  stage.within(450ms, "the primary has what its standby has not", [&] {
     return stage.parts().nodes[kA].disk().flushed > stage.parts().nodes[kB].end().lsn;
   });
 }
 
 // Until then the standby leads, or nobody does.
-void expect_no_primary(PairStage& stage, std::uint32_t ms) {
+void expect_no_primary(PairStage& stage, Milliseconds time) {
   if (stage.is(Setting::manual)) {
     stage.never_leads(kB);
-    return stage.nobody_leads_for(ms);
+    return stage.nobody_leads_for(time);
   }
-  const Instant until = stage.parts().world.now.plus_ms(ms);
-  replace(stage, 1'700);
-  stage.pass(static_cast<std::uint32_t>(until.ms - stage.parts().world.now.ms));
+  const Instant until = stage.parts().world.now + time;
+  replace(stage, 1'700ms);
+  stage.pass(until - stage.parts().world.now);
 }
 
 void expect_awakening(PairStage& stage) {
   if (stage.has_ended(kA)) return;  // It was fenced.
-  stage.may_overlap(stage.is(Setting::witness) ? 100 : 500);
+  stage.may_overlap(stage.is(Setting::witness) ? 100ms : 500ms);
   stage.go_on(kA);
-  if (stage.is(Setting::manual)) return stage.leads_within(kA, 500);
-  stage.within(1'000, "the old primary leads no more", [&] { return !stage.leads(kA); });
+  if (stage.is(Setting::manual)) return stage.leads_within(kA, 500ms);
+  stage.within(1'000ms, "the old primary leads no more", [&] { return !stage.leads(kA); });
   stage.never_leads(kA);
-  stage.in_sync_within(6'000);
+  stage.in_sync_within(6'000ms);
 }
 
 // The standby answers after the pause, so its later death does not stop the primary.
 void survive_short_pause(PairStage& stage) {
   stage.hang(kA);
-  stage.pass(300);
+  stage.pass(300ms);
   stage.go_on(kA);
-  stage.keeps_leading(kA, 300);
+  stage.keeps_leading(kA, 300ms);
   stage.crash(kB);
-  stage.keeps_leading(kA, 3'000);
-  stage.acknowledges_within(3'000);
+  stage.keeps_leading(kA, 3'000ms);
+  stage.acknowledges_within(3'000ms);
 }
 
 void row_15(PairStage& stage) {
   if (stage.once_in(4)) return survive_short_pause(stage);
   stage.hang(kA);
-  expect_no_primary(stage, 5'000);
+  expect_no_primary(stage, 5'000ms);
   expect_awakening(stage);
 }
 
@@ -126,7 +127,7 @@ void row_15(PairStage& stage) {
 void row_16(PairStage& stage) {
   cut_off_a_tail(stage);
   stage.hang(kA);
-  expect_no_primary(stage, 10'000);
+  expect_no_primary(stage, 10'000ms);
   stage.heal();
   expect_awakening(stage);
 }
@@ -136,46 +137,46 @@ void row_16(PairStage& stage) {
 void row_17(PairStage& stage) {
   const bool replaced = stage.is(Setting::witness) || !stage.once_in(3);
   stage.hang(kA);
-  if (replaced) replace(stage, 1'700);
+  if (replaced) replace(stage, 1'700ms);
   const std::uint32_t fate = stage.below(3);
   fate == 0 ? stage.hang(kB) : fate == 1 ? stage.crash(kB) : stage.lose_power(kB);
-  stage.pass(300 + stage.below(3'000));
+  stage.pass(300ms + stage.below(3'000ms));
   stage.go_on(kA);
-  stage.within(2'500, "the old primary stops serving", [&] { return !stage.leads(kA); });
-  stage.nobody_leads_for(3'000);
+  stage.within(2'500ms, "the old primary stops serving", [&] { return !stage.leads(kA); });
+  stage.nobody_leads_for(3'000ms);
   if (!replaced && fate != 0 && stage.once_in(2)) {
     stage.promote(kA, true);
-    stage.leads_within(kA, 500);
-    return stage.acknowledges_within(5'000);
+    stage.leads_within(kA, 500ms);
+    return stage.acknowledges_within(5'000ms);
   }
   fate == 0 ? stage.go_on(kB) : stage.start(kB);
-  replaced ? stage.leads_within(kB, 3'000) : stage.one_leads_within(3'000);
+  replaced ? stage.leads_within(kB, 3'000ms) : stage.one_leads_within(3'000ms);
 }
 
 void row_20(PairStage& stage) {
   const NodeIndex node = stage.below(2);
   stage.never_leads(kB);
-  stage.slow_disk(node, node == kA ? 300 : 20'000);
-  stage.keeps_leading(kA, 2'600);
-  if (node == kB) stage.acknowledges_within(2'000);
-  stage.keeps_leading(kA, stage.below(2'000));
+  stage.slow_disk(node, node == kA ? 300ms : 20'000ms);
+  stage.keeps_leading(kA, 2'600ms);
+  if (node == kB) stage.acknowledges_within(2'000ms);
+  stage.keeps_leading(kA, stage.below(2'000ms));
 }
 
 // The old primary may be killed while it waits for its disk: then its log lacks records.
 void row_54(PairStage& stage) {
   stage.freeze_disk(kA);
-  stage.keeps_leading(kA, 1'900);
-  stage.leads_within(kB, 600);
+  stage.keeps_leading(kA, 1'900ms);
+  stage.leads_within(kB, 600ms);
   stage.never_leads(kA);
   stage.leads_in_the_end(kB);
-  stage.acknowledges_within(3'000);
-  stage.keeps_leading(kB, stage.below(3'000));
+  stage.acknowledges_within(3'000ms);
+  stage.keeps_leading(kB, stage.below(3'000ms));
   if (stage.once_in(2)) {
     stage.crash(kA);
     stage.start(kA);
   }
   stage.thaw_disk(kA);
-  stage.in_sync_within(6'000);
+  stage.in_sync_within(6'000ms);
   stage.check(stage.counts().cuts == 0, "the old primary has no record that the new one lacks");
 }
 
@@ -184,33 +185,33 @@ void row_21(PairStage& stage) {
   stage.never_leads(kB);
   if (stage.once_in(3)) {
     stage.freeze_disk(kB);
-    stage.keeps_leading(kA, 3'500);
-    return stage.acknowledges_within(3'000);
+    stage.keeps_leading(kA, 3'500ms);
+    return stage.acknowledges_within(3'000ms);
   }
   stage.freeze_disk(kA);
-  stage.pass(stage.below(1'900));
+  stage.pass(stage.below(1'900ms));
   stage.freeze_disk(kB);
-  stage.pass(10'000);
+  stage.pass(10'000ms);
   stage.check(stage.parts().world.insync.size() == 2, "the primary keeps its standby");
   const NodeIndex first = stage.below(2);
   stage.thaw_disk(first);
-  stage.pass(stage.below(300));
+  stage.pass(stage.below(300ms));
   stage.thaw_disk(other(first));
-  stage.acknowledges_within(3'000);
+  stage.acknowledges_within(3'000ms);
 }
 
 // B was left behind; A goes on alone, and then both are gone.
 void row_24(PairStage& stage) {
   stage.never_leads(kB);
   stage.lose_power(kB);
-  stage.within(4'500, "A goes on alone", [&] { return stage.parts().world.insync.size() == 1; });
-  stage.acknowledges_within(2'000);
-  stage.pass(stage.below(1'000));
+  stage.within(4'500ms, "A goes on alone", [&] { return stage.parts().world.insync.size() == 1; });
+  stage.acknowledges_within(2'000ms);
+  stage.pass(stage.below(1'000ms));
   stage.lose_power(kA);
   stage.start(kB);
-  stage.nobody_leads_for(4'000);
+  stage.nobody_leads_for(4'000ms);
   stage.start(kA);
-  stage.leads_within(kA, 1'500);
+  stage.leads_within(kA, 1'500ms);
 }
 
 void row_25(PairStage& stage) {
@@ -218,17 +219,18 @@ void row_25(PairStage& stage) {
   if (alone) {
     stage.never_leads(kB);
     stage.crash(kB);
-    stage.within(2'000, "A goes on alone", [&] { return stage.parts().world.insync.size() == 1; });
-    stage.acknowledges_within(2'000);
+    stage.within(2'000ms, "A goes on alone",
+                 [&] { return stage.parts().world.insync.size() == 1; });
+    stage.acknowledges_within(2'000ms);
   }
   stage.lose_power(kA);
   stage.lose_power(kB);
-  stage.pass(stage.below(500));
+  stage.pass(stage.below(500ms));
   const NodeIndex first = stage.below(2);
   stage.start(first);
-  stage.pass(stage.below(3'000));
+  stage.pass(stage.below(3'000ms));
   stage.start(other(first));
-  stage.one_leads_within(3'000);
+  stage.one_leads_within(3'000ms);
 }
 
 // Both were in sync, and the one with the data is away.
@@ -238,25 +240,25 @@ void row_40(PairStage& stage) {
   stage.crash(kB);
   stage.parts().nodes[kB].lose_data();
   stage.start(kB);
-  stage.nobody_leads_for(4'000);
+  stage.nobody_leads_for(4'000ms);
   stage.check(!stage.parts().nodes[kB].may_lead(), "without force it cannot be promoted");
   stage.start(kA);
-  stage.leads_within(kA, 2'000);
-  stage.in_sync_within(10'000);
+  stage.leads_within(kA, 2'000ms);
+  stage.in_sync_within(10'000ms);
 }
 
 // If the standby has more than the primary had written, that one waits for it, too.
 void row_47(PairStage& stage) {
   stage.take_port(kB, true);
-  stage.pass(stage.below(500));
+  stage.pass(stage.below(500ms));
   stage.crash(kA);
-  stage.nobody_leads_for(3'000 + stage.below(2'000));
+  stage.nobody_leads_for(3'000ms + stage.below(2'000ms));
   stage.check(!stage.parts().nodes[kB].may_lead(), "without force it cannot be promoted");
   stage.start(kA);
-  stage.pass(1'000);
+  stage.pass(1'000ms);
   stage.check(!stage.leads(kB), "the standby does not lead");
   stage.take_port(kB, false);
-  stage.one_leads_within(2'000);
+  stage.one_leads_within(2'000ms);
 }
 
 // Otherwise a tail may be gone with the power of both.
@@ -266,7 +268,7 @@ void flush(PairPlan& pair) {
 
 void flush_and_write_often(PairPlan& pair) {
   flush(pair);
-  pair.plan.step_ms = 30;
+  pair.plan.step_max = 30ms;
 }
 
 void write_only(PairPlan& pair) {
@@ -286,7 +288,7 @@ void trim_soon_and_send_slowly(PairPlan& pair) {
 void leave_behind(PairStage& stage) {
   stage.crash(kB);
   const Lsn end = stage.parts().nodes[kA].end().lsn;
-  stage.within(20'000, "the log is trimmed beyond what the standby has",
+  stage.within(20'000ms, "the log is trimmed beyond what the standby has",
                [&] { return stage.parts().nodes[kA].store().first_lsn() > end + 1; });
 }
 
@@ -294,8 +296,8 @@ void row_28(PairStage& stage) {
   stage.never_leads(kB);
   leave_behind(stage);
   stage.start(kB);
-  stage.in_sync_within(20'000);
-  stage.keeps_leading(kA, 100);
+  stage.in_sync_within(20'000ms);
+  stage.keeps_leading(kA, 100ms);
   stage.check(stage.parts().nodes[kB].snapshots() > 0, "the standby got a full sync");
 }
 
@@ -305,33 +307,33 @@ void row_29(PairStage& stage) {
   stage.start(kB);
   for (std::uint32_t times = 1 + stage.below(3); times > 0; --times) {
     if (stage.parts().nodes[kB].snapshots() > 0) break;
-    stage.within(10'000, "a full sync is under way",
+    stage.within(10'000ms, "a full sync is under way",
                  [&] { return stage.parts().nodes[kB].takes_snapshot(); });
-    stage.pass(stage.below(400));
+    stage.pass(stage.below(400ms));
     if (!stage.parts().nodes[kB].takes_snapshot()) break;  // It has all of it.
     const NodeIndex victim = stage.below(2);
     stage.once_in(2) ? stage.crash(victim) : stage.lose_power(victim);
-    if (victim == kA) stage.nobody_leads_for(1'000);
+    if (victim == kA) stage.nobody_leads_for(1'000ms);
     stage.start(victim);
-    if (victim == kA) stage.leads_within(kA, 2'000);
+    if (victim == kA) stage.leads_within(kA, 2'000ms);
   }
-  stage.in_sync_within(30'000);
+  stage.in_sync_within(30'000ms);
 }
 
 void row_33(PairStage& stage) {
   cut_off_a_tail(stage);
   stage.lose_power(kA);
   stage.heal();
-  replace(stage, 1'700);
+  replace(stage, 1'700ms);
   stage.start(kA);
   stage.never_leads(kA);
-  stage.in_sync_within(6'000);
+  stage.in_sync_within(6'000ms);
   stage.check(stage.counts().exports > 0, "what the old primary had alone is exported");
 }
 
 void row_34(PairStage& stage) {
   stage.switch_over();
-  stage.pass(stage.below(100));
+  stage.pass(stage.below(100ms));
   const NodeIndex victim = stage.below(2);
   switch (stage.below(stage.is(Setting::witness) ? 5 : 3)) {
     case 0:
@@ -349,12 +351,12 @@ void row_34(PairStage& stage) {
     default:
       stage.stall_witness(true);
   }
-  stage.pass(500 + stage.below(1'000));
+  stage.pass(500ms + stage.below(1'000ms));
   stage.heal();
   for (const NodeIndex node : {kA, kB})
     if (stage.has_ended(node)) stage.start(node);
-  stage.one_leads_within(6'000);
-  stage.in_sync_within(10'000);
+  stage.one_leads_within(6'000ms);
+  stage.in_sync_within(10'000ms);
 }
 
 // Both are down, and the primary, which may have led alone, comes back damaged.
@@ -362,21 +364,22 @@ void damage_stopped_primary(PairStage& stage) {
   const bool alone = stage.once_in(2);
   stage.crash(kB);
   if (alone) {
-    stage.within(5'000, "A goes on alone", [&] { return stage.parts().world.insync.size() == 1; });
-    stage.acknowledges_within(3'000);
+    stage.within(5'000ms, "A goes on alone",
+                 [&] { return stage.parts().world.insync.size() == 1; });
+    stage.acknowledges_within(3'000ms);
   }
   stage.crash(kA);
   const bool log_too = stage.once_in(3);
   stage.parts().nodes[kA].damage_store(log_too);
   stage.start(kA);
-  stage.nobody_leads_for(2'000);
+  stage.nobody_leads_for(2'000ms);
   stage.start(kB);
   if (alone && log_too) {
-    stage.nobody_leads_for(3'000);
+    stage.nobody_leads_for(3'000ms);
     stage.promote(kB, true);
     stage.parts().judge.permit_loss("the only copy was damaged");
   }
-  stage.leads_within(kB, 5'000);
+  stage.leads_within(kB, 5'000ms);
   stage.leads_in_the_end(kB);
 }
 
@@ -384,8 +387,8 @@ void row_27(PairStage& stage) {
   const bool at_start = !stage.once_in(3);
   const PairNode& damaged = stage.parts().nodes[at_start ? kA : kB];
   at_start ? damage_stopped_primary(stage) : stage.parts().nodes[kB].find_damage();
-  stage.within(20'000, "the damaged node is refilled", [&] { return damaged.is_sound(); });
-  stage.in_sync_within(10'000);
+  stage.within(20'000ms, "the damaged node is refilled", [&] { return damaged.is_sound(); });
+  stage.in_sync_within(10'000ms);
 }
 
 void keep_the_log(PairPlan& pair) {

@@ -8,30 +8,30 @@ namespace {
 void expect_primary_alone(PairStage& stage) {
   stage.never_leads(kB);
   stage.never("a node was fenced", [&] { return stage.has_ended(kA) || stage.has_ended(kB); });
-  stage.within(2'500, "the primary goes on alone",
+  stage.within(2'500ms, "the primary goes on alone",
                [&] { return stage.parts().world.insync.size() == 1; });
-  stage.acknowledges_within(3'000);
-  stage.keeps_leading(kA, 1'000 + stage.below(3'000));
+  stage.acknowledges_within(3'000ms);
+  stage.keeps_leading(kA, 1'000ms + stage.below(3'000ms));
 }
 
 // Both live, and each is silent to the other one.
 void expect_partition(PairStage& stage) {
   if (stage.is(Setting::witness) || stage.is(Setting::manual)) return expect_primary_alone(stage);
   if (stage.is(Setting::fence)) {
-    stage.within(4'000, "one of them is ended",
+    stage.within(4'000ms, "one of them is ended",
                  [&] { return stage.has_ended(kA) || stage.has_ended(kB); });
-    stage.one_leads_within(1'000);
-    return stage.pass(stage.below(2'000));
+    stage.one_leads_within(1'000ms);
+    return stage.pass(stage.below(2'000ms));
   }
   stage.may_both_lead();
-  stage.leads_within(kB, 900);
-  stage.keeps_leading(kB, 3'000);
+  stage.leads_within(kB, 900ms);
+  stage.keeps_leading(kB, 3'000ms);
   stage.check(stage.leads(kA), "both lead");
-  stage.acknowledges_within(3'000);
+  stage.acknowledges_within(3'000ms);
   stage.heal();
   stage.leads_in_the_end(kB);
-  stage.within(3'000, "the newer term wins", [&] { return stage.leads(kB) && !stage.leads(kA); });
-  stage.in_sync_within(6'000);
+  stage.within(3'000ms, "the newer term wins", [&] { return stage.leads(kB) && !stage.leads(kA); });
+  stage.in_sync_within(6'000ms);
   stage.check(stage.counts().exports > 0, "what the other one acknowledged alone is exported");
 }
 
@@ -41,8 +41,8 @@ void row_5(PairStage& stage) {
   if (!stage.is(Setting::witness))
     stage.check(stage.parts().nodes[kB].file().outdated, "the standby knows that it is outdated");
   stage.heal();
-  stage.in_sync_within(6'000);
-  stage.keeps_leading(kA, 100);
+  stage.in_sync_within(6'000ms);
+  stage.keeps_leading(kA, 100ms);
 }
 
 // A gateway is no witness: it tells only who has no network at all.
@@ -58,32 +58,32 @@ void row_7(PairStage& stage) {
   const int terms = stage.counts().leads;
   stage.cut_witness(node);
   stage.never("the standby is lost", [&] { return !stage.are_in_sync(); });
-  stage.keeps_leading(kA, 3'000 + stage.below(3'000));
-  stage.acknowledges_within(3'000);
+  stage.keeps_leading(kA, 3'000ms + stage.below(3'000ms));
+  stage.acknowledges_within(3'000ms);
   stage.check(stage.counts().leads == terms, "no term has begun");
   stage.heal();
-  stage.keeps_leading(kA, 500);
+  stage.keeps_leading(kA, 500ms);
 }
 
 void row_8(PairStage& stage) {
   stage.cut_off(kA);
   if (stage.is(Setting::manual)) {
     stage.never_leads(kB);
-    stage.keeps_leading(kA, 3'000);
-    return stage.acknowledges_within(3'000);
+    stage.keeps_leading(kA, 3'000ms);
+    return stage.acknowledges_within(3'000ms);
   }
   if (stage.is(Setting::heartbeat)) return expect_partition(stage);
-  if (stage.is(Setting::gateway)) stage.may_overlap(150);
+  if (stage.is(Setting::gateway)) stage.may_overlap(150ms);
   if (!stage.is(Setting::fence))
-    stage.within(900, "the primary stops", [&] { return !stage.leads(kA); });
-  stage.leads_within(kB, stage.is(Setting::fence) ? 2'500 : 1'500);
-  stage.acknowledges_within(3'000);
+    stage.within(900ms, "the primary stops", [&] { return !stage.leads(kA); });
+  stage.leads_within(kB, stage.is(Setting::fence) ? 2'500ms : 1'500ms);
+  stage.acknowledges_within(3'000ms);
   stage.leads_in_the_end(kB);
   stage.never_leads(kA);
-  stage.keeps_leading(kB, stage.below(2'000));
+  stage.keeps_leading(kB, stage.below(2'000ms));
   stage.heal();
   if (stage.has_ended(kA)) stage.start(kA);
-  stage.in_sync_within(6'000);
+  stage.in_sync_within(6'000ms);
 }
 
 // Whoever still hears the other one does not take over.
@@ -95,58 +95,58 @@ void row_9(PairStage& stage) {
   if (stage.is(Setting::fence) && second_too) return expect_partition(stage);
   if (!second_too || deaf == kA || asks) return expect_primary_alone(stage);
   // It takes over, and the primary hears of that.
-  stage.may_overlap(150);
-  stage.leads_within(kB, 900);
+  stage.may_overlap(150ms);
+  stage.leads_within(kB, 900ms);
   stage.leads_in_the_end(kB);
-  stage.within(150, "the primary stops", [&] { return !stage.leads(kA); });
+  stage.within(150ms, "the primary stops", [&] { return !stage.leads(kA); });
   stage.never_leads(kA);
-  stage.keeps_leading(kB, stage.below(2'000));
-  stage.acknowledges_within(3'000);
+  stage.keeps_leading(kB, stage.below(2'000ms));
+  stage.acknowledges_within(3'000ms);
 }
 
 void row_10(PairStage& stage) {
   stage.stall_witness(true);
-  stage.keeps_leading(kA, 2'000 + stage.below(2'000));
-  stage.acknowledges_within(3'000);
+  stage.keeps_leading(kA, 2'000ms + stage.below(2'000ms));
+  stage.acknowledges_within(3'000ms);
   const bool returns = stage.once_in(2);
   stage.crash(kA);
-  stage.nobody_leads_for(4'000);
+  stage.nobody_leads_for(4'000ms);
   if (returns) {
     stage.start(kA);
-    stage.nobody_leads_for(3'000);
+    stage.nobody_leads_for(3'000ms);
   }
   stage.stall_witness(false);
-  stage.one_leads_within(2'500);
+  stage.one_leads_within(2'500ms);
 }
 
 void row_11(PairStage& stage) {
   stage.stall_witness(true);
-  stage.pass(stage.below(2'000));
+  stage.pass(stage.below(2'000ms));
   stage.cut_both();
-  stage.within(1'300, "the primary stops", [&] { return !stage.leads(kA); });
-  stage.nobody_leads_for(3'000);
+  stage.within(1'300ms, "the primary stops", [&] { return !stage.leads(kA); });
+  stage.nobody_leads_for(3'000ms);
   if (stage.once_in(2)) {
     stage.heal_paths();
-    stage.nobody_leads_for(2'000);
+    stage.nobody_leads_for(2'000ms);
   }
   stage.stall_witness(false);
-  stage.one_leads_within(2'500);
+  stage.one_leads_within(2'500ms);
 }
 
 void row_12(PairStage& stage) {
   const int terms = stage.counts().leads;
   stage.parts().witness.lose_data();
-  stage.keeps_leading(kA, 3'000);
-  stage.acknowledges_within(3'000);
+  stage.keeps_leading(kA, 3'000ms);
+  stage.acknowledges_within(3'000ms);
   stage.repair_witness();
-  stage.within(2'000, "it has a record again", [&] {
+  stage.within(2'000ms, "it has a record again", [&] {
     const auto& record = stage.parts().witness.entry().record;
     return record && record->primary == "a" && record->insync.size() == 2;
   });
   stage.check(stage.counts().leads == terms, "no term has begun");
   stage.never_leads(kA);
   stage.crash(kA);
-  stage.leads_within(kB, 1'000);
+  stage.leads_within(kB, 1'000ms);
   stage.leads_in_the_end(kB);
 }
 
@@ -154,10 +154,10 @@ void row_13(PairStage& stage) {
   const int terms = stage.counts().leads;
   stage.never("the standby is lost", [&] { return !stage.are_in_sync(); });
   stage.stall_witness(true);
-  stage.keeps_leading(kA, 2'000);
-  stage.acknowledges_within(3'000);
+  stage.keeps_leading(kA, 2'000ms);
+  stage.acknowledges_within(3'000ms);
   stage.stall_witness(false);
-  stage.keeps_leading(kA, 2'000);
+  stage.keeps_leading(kA, 2'000ms);
   stage.check(stage.counts().leads == terms, "no term has begun");
 }
 
@@ -165,14 +165,14 @@ void row_13(PairStage& stage) {
 void row_14(PairStage& stage) {
   stage.cut_both();
   stage.end_connections();
-  stage.pass(stage.below(150));
+  stage.pass(stage.below(150ms));
   stage.stall_witness(true);
-  stage.pass(600 + stage.below(900));
+  stage.pass(600ms + stage.below(900ms));
   stage.stall_witness(false);
-  stage.pass(500);  // One that leads still may stop.
-  stage.one_leads_within(2'500);
-  stage.keeps_leading(stage.leads(kA) ? kA : kB, 2'000);
-  stage.acknowledges_within(3'000);
+  stage.pass(500ms);  // One that leads still may stop.
+  stage.one_leads_within(2'500ms);
+  stage.keeps_leading(stage.leads(kA) ? kA : kB, 2'000ms);
+  stage.acknowledges_within(3'000ms);
 }
 
 // A planned switchover: both nodes answer, so nothing has to be proven.
@@ -181,14 +181,14 @@ void row_44(PairStage& stage) {
   if (stage.once_in(3)) {  // Clients do not reach the standby either.
     stage.cut_clients(kB);
     stage.never_leads(kB);
-    stage.pass(3'000);
-    return stage.acknowledges_within(3'000);
+    stage.pass(3'000ms);
+    return stage.acknowledges_within(3'000ms);
   }
-  stage.leads_within(kB, 1'000);
+  stage.leads_within(kB, 1'000ms);
   stage.leads_in_the_end(kB);
-  stage.acknowledges_within(3'000);
-  stage.in_sync_within(6'000);
-  stage.keeps_leading(kB, 1'000 + stage.below(2'000));
+  stage.acknowledges_within(3'000ms);
+  stage.in_sync_within(6'000ms);
+  stage.keeps_leading(kB, 1'000ms + stage.below(2'000ms));
 }
 
 // Yesterday's record lists whom the primary has left behind since, or not whom it has admitted, or
@@ -199,39 +199,40 @@ void row_45(PairStage& stage) {
   const NodeIndex lost = stage.below(2);
   const NodeIndex leader = other(lost);
   stage.crash(lost);
-  stage.leads_within(leader, 1'000);
-  stage.within(1'000, "it is listed alone",
+  stage.leads_within(leader, 1'000ms);
+  stage.within(1'000ms, "it is listed alone",
                [&] { return witness.entry().record->insync.size() == 1; });
-  stage.acknowledges_within(3'000);
+  stage.acknowledges_within(3'000ms);
   const WitnessEntry alone = witness.entry();
   if (stage.once_in(2)) {
-    stage.slow_disk(leader, 1'000);  // For the judge: until it is mended, nothing is acknowledged.
-    stage.pass(50);
+    stage.slow_disk(leader,
+                    1'000ms);  // For the judge: until it is mended, nothing is acknowledged.
+    stage.pass(50ms);
     witness.restore(paired);
-    stage.keeps_leading(leader, 750);
-    stage.slow_disk(leader, 1);
-    stage.acknowledges_within(3'000);
+    stage.keeps_leading(leader, 750ms);
+    stage.slow_disk(leader, 1ms);
+    stage.acknowledges_within(3'000ms);
     stage.crash(leader);
     stage.start(lost);
-    stage.nobody_leads_for(3'000);
+    stage.nobody_leads_for(3'000ms);
     stage.start(leader);
   } else {
     stage.start(lost);
-    stage.in_sync_within(6'000);
+    stage.in_sync_within(6'000ms);
     witness.restore(alone);
-    stage.keeps_leading(leader, 750);
+    stage.keeps_leading(leader, 750ms);
     stage.crash(leader);
-    stage.leads_within(lost, 1'000);
+    stage.leads_within(lost, 1'000ms);
     return stage.leads_in_the_end(lost);
   }
-  stage.leads_within(leader, 2'500);
+  stage.leads_within(leader, 2'500ms);
   stage.leads_in_the_end(leader);
 }
 
 // It still deletes, which is enough for the loss of one node, and not for its return.
 void row_46(PairStage& stage) {
   stage.parts().witness.set_full(true);
-  stage.keeps_leading(kA, 1'000 + stage.below(12'000));
+  stage.keeps_leading(kA, 1'000ms + stage.below(12'000ms));
   const NodeIndex lost = stage.below(2);
   const NodeIndex left = other(lost);
   stage.leads_in_the_end(left);
@@ -240,8 +241,8 @@ void row_46(PairStage& stage) {
       stage.cut_both();
       stage.never_leads(kB);
       stage.leads_in_the_end(kA);
-      stage.keeps_leading(kA, 4'000);
-      stage.acknowledges_within(3'000);
+      stage.keeps_leading(kA, 4'000ms);
+      stage.acknowledges_within(3'000ms);
       return stage.parts().witness.set_full(false);
     case 1:
       stage.lose_power(lost);
@@ -249,10 +250,10 @@ void row_46(PairStage& stage) {
     default:
       stage.crash(lost);
   }
-  stage.leads_within(left, 4'500);
-  stage.acknowledges_within(4'000);
+  stage.leads_within(left, 4'500ms);
+  stage.acknowledges_within(4'000ms);
   stage.start(lost);
-  stage.keeps_leading(left, 4'000);
+  stage.keeps_leading(left, 4'000ms);
   stage.check(!stage.are_in_sync(), "nobody is admitted");
   stage.parts().witness.set_full(false);
 }
@@ -264,9 +265,9 @@ void use_channels(PairPlan& pair) {
 void row_26(PairStage& stage) {
   stage.never_leads(kB);
   stage.parts().net.flip_next();
-  stage.within(2'500, "the link ends", [&] { return !stage.are_in_sync(); });
-  stage.in_sync_within(15'000);
-  stage.keeps_leading(kA, 100);
+  stage.within(2'500ms, "the link ends", [&] { return !stage.are_in_sync(); });
+  stage.in_sync_within(15'000ms);
+  stage.keeps_leading(kA, 100ms);
 }
 
 // A second up, a second down; then each time until it is admitted, twice as late as before.
@@ -275,18 +276,18 @@ void row_30(PairStage& stage) {
   for (std::uint32_t i = 0; i < 4; ++i) {
     stage.close_link(true);
     stage.end_connections();
-    stage.keeps_leading(kA, 1'000);
+    stage.keeps_leading(kA, 1'000ms);
     stage.check(!stage.are_in_sync(), "a standby that cannot be reached is not in sync");
     stage.close_link(false);
-    const std::uint32_t held_ms = i < 2 ? 1'000 : 2'000U << (i - 2U);
-    stage.throughout(held_ms - 10, "it is not admitted yet", [&] { return !stage.are_in_sync(); });
-    if (i >= 2) stage.in_sync_within(1'500);
+    const Milliseconds held = i < 2 ? 1'000ms : 2'000ms * (1 << (i - 2U));
+    stage.throughout(held - 10ms, "it is not admitted yet", [&] { return !stage.are_in_sync(); });
+    if (i >= 2) stage.in_sync_within(1'500ms);
   }
-  stage.acknowledges_within(3'000);
+  stage.acknowledges_within(3'000ms);
 }
 
 void lag(PairPlan& pair) {
-  pair.wire_lag_ms = 200;
+  pair.wire_lag = 200ms;
   pair.witness_lost_once_in = UINT32_MAX;
 }
 
@@ -296,11 +297,10 @@ void row_31(PairStage& stage) {
   stage.never_leads(kB);
   stage.parts().beats.set_lost_once_in(3);
   for (int i = 0; i < 10; ++i) {
-    stage.parts().net.stall(stage.below(2),
-                            stage.parts().world.now.plus_ms(100 + stage.below(150)));
-    stage.keeps_leading(kA, 300 + stage.below(300));
+    stage.parts().net.stall(stage.below(2), stage.parts().world.now + (100ms + stage.below(150ms)));
+    stage.keeps_leading(kA, 300ms + stage.below(300ms));
   }
-  stage.acknowledges_within(2'000);
+  stage.acknowledges_within(2'000ms);
   stage.check(stage.are_in_sync(), "the standby has stayed");
   stage.check(stage.counts().leads == terms, "no term has begun");
 }
@@ -308,13 +308,13 @@ void row_31(PairStage& stage) {
 void row_35(PairStage& stage) {
   stage.never_leads(kB);
   stage.parts().net.set_longest(200);
-  stage.within(20'000, "the primary goes on alone",
+  stage.within(20'000ms, "the primary goes on alone",
                [&] { return stage.parts().world.insync.size() == 1; });
-  stage.acknowledges_within(3'000);
-  stage.keeps_leading(kA, 2'000);
+  stage.acknowledges_within(3'000ms);
+  stage.keeps_leading(kA, 2'000ms);
   stage.heal();
-  stage.in_sync_within(20'000);
-  stage.keeps_leading(kA, 100);
+  stage.in_sync_within(20'000ms);
+  stage.keeps_leading(kA, 100ms);
 }
 
 }  // namespace

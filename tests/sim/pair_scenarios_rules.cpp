@@ -6,7 +6,7 @@
 namespace tandemq::sim {
 namespace {
 
-constexpr std::uint32_t kOperatorPoll_ms = 20;
+constexpr Milliseconds kOperatorPoll = 20ms;
 constexpr int kOperatorPollsMax = 2'000;
 
 // Right after a restart of the standby, its primary still counts it as in sync.
@@ -16,7 +16,7 @@ bool both_report_sync(const PairStage& stage) {
 }
 
 void await_both_in_sync(PairStage& stage) {
-  stage.within(30'000, "both report that they are in sync",
+  stage.within(30'000ms, "both report that they are in sync",
                [&] { return both_report_sync(stage); });
 }
 
@@ -37,7 +37,7 @@ class RuleOperator {
       if (take_step()) {
         --steps;
       } else {
-        stage_.pass(kOperatorPoll_ms);
+        stage_.pass(kOperatorPoll);
       }
     }
   }
@@ -83,7 +83,7 @@ class RuleOperator {
   bool switch_over(NodeIndex primary) {
     const Instant now = stage_.parts().world.now;
     if (now < switches_at_) return false;
-    switches_at_ = now.plus_ms(1'000);
+    switches_at_ = now + 1'000ms;
     node_at(primary).switch_over();
     return true;
   }
@@ -130,25 +130,25 @@ void change_rules(PairStage& stage, const failover::Settings& rules) {
   RuleOperator admin(stage, rules);
   admin.work(1 + stage.below(6));
   if (stage.once_in(2)) await_both_in_sync(stage);  // The operator pauses between the commands.
-  stage.pass(stage.below(stage.once_in(4) ? 1'500 : 120));
+  stage.pass(stage.below(stage.once_in(4) ? 1'500ms : 120ms));
   interrupt_change(stage, admin);
-  stage.pass(stage.below(6'000));
+  stage.pass(stage.below(6'000ms));
   stage.heal();
-  stage.pass(3'000);  // A fence that is due or under way ends its node.
+  stage.pass(3'000ms);  // A fence that is due or under way ends its node.
   for (const NodeIndex node : {kA, kB})
     if (stage.has_ended(node)) admin.start(node);
-  stage.in_sync_within(30'000);
+  stage.in_sync_within(30'000ms);
   admin.work(UINT32_MAX);
   await_both_in_sync(stage);
-  stage.pass(1'000);
+  stage.pass(1'000ms);
   const NodeIndex primary = stage.leads(kA) ? kA : kB;
   stage.crash(primary);
   if (rules.policy == FailoverPolicy::manual) {
-    stage.nobody_leads_for(3'000);
+    stage.nobody_leads_for(3'000ms);
     stage.promote(other(primary));
   }
-  stage.leads_within(other(primary), 4'000);
-  stage.acknowledges_within(3'000);
+  stage.leads_within(other(primary), 4'000ms);
+  stage.acknowledges_within(3'000ms);
   stage.leads_in_the_end(other(primary));
 }
 
@@ -175,19 +175,19 @@ void row_57(PairStage& stage) {
                                    FailoverPolicy::fence, FailoverPolicy::manual};
   failover::Settings rules = current_rules(stage);
   const FailoverPolicy policy = kChoices[stage.below(kChoices.size())];
-  if (std::exchange(rules.policy, policy) == policy) rules.silent_ms *= 2;
+  if (std::exchange(rules.policy, policy) == policy) rules.silent_after *= 2;
   change_rules(stage, rules);
 }
 
 void row_58(PairStage& stage) {
   stage.cut_gateways(kB);
-  stage.pass(4'000);  // Otherwise a hands over, because b has reported that a gateway answers.
+  stage.pass(4'000ms);  // Otherwise a hands over, because b has reported that a gateway answers.
   stage.cut_gateways(kA);
-  stage.keeps_leading(kA, 5'000);
+  stage.keeps_leading(kA, 5'000ms);
   stage.never_leads(kB);
   stage.once_in(2) ? stage.lose_power(kB) : stage.cut_both();
-  stage.keeps_leading(kA, 4'000);
-  stage.acknowledges_within(3'000);
+  stage.keeps_leading(kA, 4'000ms);
+  stage.acknowledges_within(3'000ms);
 }
 
 void flush_on_both(PairPlan& pair) {

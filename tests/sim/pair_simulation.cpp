@@ -17,7 +17,7 @@ constexpr std::uint64_t kMore = 0x5bf03635ea3f8b91;
 }  // namespace
 
 PeerNet::Weather PairSimulation::weather_of(const PairPlan& plan) {
-  return {plan.wire_lag_ms, plan.plan.config.replication.timeout_ms, plan.channels};
+  return {plan.wire_lag, plan.plan.config.replication.timeout, plan.channels};
 }
 
 PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream* story,
@@ -35,7 +35,7 @@ PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream
       world_{luck_, plan_, fault, judge_},
       nodes_{PairNode(0, world_), PairNode(1, world_)},
       net_(luck_, weather_of(plan_), {nodes_[0].handlers(), nodes_[1].handlers()}),
-      beats_(more_, plan_.wire_lag_ms,
+      beats_(more_, plan_.wire_lag,
              {[this](const std::string& bytes) { nodes_[0].take_beat(bytes); },
               [this](const std::string& bytes) { nodes_[1].take_beat(bytes); }}) {
   if (seed % 4 == 3) freezes_.emplace(seed ^ kFreezes);
@@ -76,7 +76,7 @@ PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream
 void PairSimulation::begin() {
   if (story_ != nullptr)
     *story_ << "-- " << name_of(plan_.plan.config.replication.mode) << ", timeout "
-            << plan_.plan.config.replication.timeout_ms << " ms, failover by "
+            << plan_.plan.config.replication.timeout.count() << " ms, failover by "
             << failover::name_of(plan_.plan.config.failover.policy)
             << (plan_.witness ? " with a witness" : "")
             << (plan_.forces ? ", the operator forces\n" : "\n");
@@ -116,8 +116,8 @@ bool PairSimulation::found() const {
 void PairSimulation::step() {
   if (story_ != nullptr)
     *story_ << "-- step " << outcome_.step << ", at " << world_.now.ms << " ms\n";
-  const std::uint32_t pause_ms = luck_.below(luck_.once_in(40) ? 5'000 : plan_.plan.step_ms);
-  advance(world_.now.plus_ms(pause_ms));
+  const Milliseconds pause = luck_.below(luck_.once_in(40) ? 5'000ms : plan_.plan.step_max);
+  advance(world_.now + pause);
   if (found()) return;
   let_clients_act(false);
   make_trouble();
@@ -132,7 +132,7 @@ void PairSimulation::step() {
 
 void PairSimulation::pass(Instant until) {
   while (!found() && world_.now < until) {
-    advance(std::min(until, world_.now.plus_ms(1 + luck_.below(plan_.plan.step_ms))));
+    advance(std::min(until, world_.now + (1ms + luck_.below(plan_.plan.step_max))));
     if (found() || (watch_ && watch_())) return;
     let_clients_act(false);
     let_clients_take();
@@ -250,7 +250,7 @@ void PairSimulation::fail(NodeIndex node, bool power) {
 void PairSimulation::make_trouble() {
   const std::uint32_t often = plan_.trouble;
   const NodeIndex node = luck_.below(2);
-  const std::uint32_t long_ms = 3 * plan_.plan.config.replication.timeout_ms;
+  const Milliseconds long_time = 3 * plan_.plan.config.replication.timeout;
   if (luck_.once_in(often)) fail(node, false);
   if (luck_.once_in(often)) fail(node, true);
   if (luck_.once_in(3 * often)) {
@@ -265,12 +265,12 @@ void PairSimulation::make_trouble() {
     if (story_ != nullptr)
       *story_ << "-- silence towards node "
               << "ab"[node] << '\n';
-    net_.stall(node, world_.now.plus_ms(luck_.below(long_ms)));
+    net_.stall(node, world_.now + luck_.below(long_time));
   }
   if (plan_.witness) trouble_witness();
   if (luck_.once_in(2 * often)) {
     if (story_ != nullptr) *story_ << "-- a partition\n";
-    const Instant until = world_.now.plus_ms(luck_.below(2 * long_ms));
+    const Instant until = world_.now + luck_.below(2 * long_time);
     net_.stall(0, until);
     net_.stall(1, until);
     if (luck_.once_in(3)) net_.cut(world_.now);
@@ -303,13 +303,13 @@ void PairSimulation::trouble_witness() {
 void PairSimulation::trouble_paths() {
   if (!plan_.second_path) return;
   const bool by_gateway = plan_.plan.config.failover.policy == FailoverPolicy::gateway;
-  const std::uint32_t long_ms = 3 * plan_.plan.config.replication.timeout_ms;
+  const Milliseconds long_time = 3 * plan_.plan.config.replication.timeout;
   const NodeIndex node = more_.below(2);
   if (!by_gateway && more_.once_in(plan_.trouble))
-    beats_.cut(node, world_.now.plus_ms(more_.below(long_ms)));
+    beats_.cut(node, world_.now + more_.below(long_time));
   if (!by_gateway || !more_.once_in(plan_.trouble)) return;
   const bool both = more_.once_in(4);
-  const Instant until = world_.now.plus_ms(more_.below(more_.once_in(2) ? long_ms : long_ms / 3));
+  const Instant until = world_.now + more_.below(more_.once_in(2) ? long_time : long_time / 3);
   if (story_ != nullptr)
     *story_ << "-- no network at "
             << (both        ? "both nodes"
@@ -380,7 +380,7 @@ void PairSimulation::switch_over(NodeIndex node) {
   if (story_ != nullptr) *story_ << "-- switchover\n";
   nodes_[node].switch_over();
   if (apart_.once_in(2)) return;
-  advance(world_.now.plus_ms(apart_.below(4 * plan_.wire_lag_ms + plan_.plan.writer_lag_ms)));
+  advance(world_.now + apart_.below(4 * plan_.wire_lag + plan_.plan.writer_lag));
   if (!found()) trouble_a_move(node);
 }
 
@@ -400,8 +400,8 @@ void PairSimulation::trouble_a_move(NodeIndex node) {
     case 6:
       return witness_.set_stalled(true);
     default:
-      const std::uint32_t long_ms = 3 * plan_.plan.config.replication.timeout_ms;
-      return net_.stall(apart_.below(2), world_.now.plus_ms(apart_.below(long_ms)));
+      const Milliseconds long_time = 3 * plan_.plan.config.replication.timeout;
+      return net_.stall(apart_.below(2), world_.now + apart_.below(long_time));
   }
 }
 

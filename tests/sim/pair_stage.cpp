@@ -14,8 +14,8 @@ constexpr std::array<std::string_view, 5> kSettings = {"witness", "heartbeat", "
 constexpr std::array kPolicies = {FailoverPolicy::heartbeat, FailoverPolicy::heartbeat,
                                   FailoverPolicy::gateway, FailoverPolicy::fence,
                                   FailoverPolicy::manual};
-constexpr std::int64_t kLong_ms = 3'600'000;
-constexpr std::uint32_t kTogether_ms = 30'000;  // Whoever was lost often is admitted late.
+constexpr Milliseconds kLongTime = 1h;
+constexpr Milliseconds kTogetherTime = 30s;  // Whoever was lost often is admitted late.
 // What a witness loses by the way is a matter of the random runs: it may end a term.
 constexpr std::uint32_t kWitnessLostOnceIn = UINT32_MAX;
 
@@ -30,9 +30,9 @@ PairPlan plan_under(Setting setting, const PairScenario& scenario, Luck& luck) {
   roles.back().number = 2;
   roles.back().expiry_s = kNeverExpires;
   roles.back().filters = {"#"};
-  pair.plan.step_ms = 100;
-  pair.plan.writer_lag_ms = 1 + luck.below(5);
-  pair.wire_lag_ms = 1 + luck.below(10);
+  pair.plan.step_max = 100ms;
+  pair.plan.writer_lag = 1ms + luck.below(5ms);
+  pair.wire_lag = 1ms + luck.below(10ms);
   pair.restart_steps = 1;
   pair.second_path = pair.reports = true;
   pair.fence_fails_again = false;
@@ -90,24 +90,24 @@ void PairStage::tell(const std::string& what) const {
 void PairStage::set_out() {
   simulation_.begin();
   parts_.net.heal(parts_.world.now);  // No bit flips by itself.
-  pass(50);
+  pass(50ms);
   if (!is(Setting::witness)) promote(kA);
-  leads_within(kA, 2'000);
-  in_sync_within(5'000);
-  acknowledges_within(3'000);
-  pass(50 + below(400));
+  leads_within(kA, 2'000ms);
+  in_sync_within(5'000ms);
+  acknowledges_within(3'000ms);
+  pass(50ms + below(400ms));
 }
 
 void PairStage::come_together() {
   tell("all is well again");
   heal();
   for (const NodeIndex node : {kA, kB}) {
-    slow_disk(node, parts_.world.plan.plan.writer_lag_ms);
+    slow_disk(node, parts_.world.plan.plan.writer_lag);
     thaw_disk(node);
     if (parts_.nodes[node].hangs()) go_on(node);
     if (has_ended(node)) start(node);
   }
-  in_sync_within(kTogether_ms);
+  in_sync_within(kTogetherTime);
 }
 
 bool PairStage::watch() {
@@ -117,7 +117,7 @@ bool PairStage::watch() {
     if (!std::exchange(both_led_, true)) parts_.judge.permit_loss("both lead");
   } else {
     both_since_ = std::min(both_since_, parts_.world.now);
-    if (ms_between(both_since_, parts_.world.now) >= overlap_max_ms_)
+    if (parts_.world.now - both_since_ >= overlap_max_)
       parts_.judge.find("two nodes serve at once");
   }
   for (const Ban& ban : bans_)
@@ -163,18 +163,18 @@ void PairStage::end_connections() {
 
 void PairStage::cut_link() {
   tell("the link is cut");
-  for (const NodeIndex node : {kA, kB}) parts_.net.stall(node, parts_.world.now.plus_ms(kLong_ms));
+  for (const NodeIndex node : {kA, kB}) parts_.net.stall(node, parts_.world.now + kLongTime);
 }
 
 void PairStage::cut_beats() {
   tell("the second path is cut");
-  for (const NodeIndex node : {kA, kB}) parts_.beats.cut(node, parts_.world.now.plus_ms(kLong_ms));
+  for (const NodeIndex node : {kA, kB}) parts_.beats.cut(node, parts_.world.now + kLongTime);
 }
 
 void PairStage::cut_towards(NodeIndex node, bool beats_too) {
   tell(std::string(beats_too ? "both paths are" : "the link is") + " cut towards " + named(node));
-  parts_.net.stall(node, parts_.world.now.plus_ms(kLong_ms));
-  if (beats_too) parts_.beats.cut(node, parts_.world.now.plus_ms(kLong_ms));
+  parts_.net.stall(node, parts_.world.now + kLongTime);
+  if (beats_too) parts_.beats.cut(node, parts_.world.now + kLongTime);
 }
 
 void PairStage::cut_witness(NodeIndex node) {
@@ -189,7 +189,7 @@ void PairStage::stall_witness(bool stalls) {
 
 void PairStage::cut_gateways(NodeIndex node) {
   tell("no gateway answers " + named(node));
-  parts_.world.off_until[node] = parts_.world.now.plus_ms(kLong_ms);
+  parts_.world.off_until[node] = parts_.world.now + kLongTime;
 }
 
 void PairStage::cut_clients(NodeIndex node) {
@@ -247,54 +247,55 @@ void PairStage::check(bool holds, const std::string& what) {
   if (!holds && !simulation_.found()) parts_.judge.find("it does not hold that " + what);
 }
 
-void PairStage::pass(std::uint32_t ms) {
-  simulation_.pass(parts_.world.now.plus_ms(ms));
+void PairStage::pass(Milliseconds time) {
+  simulation_.pass(parts_.world.now + time);
 }
 
-void PairStage::within(std::uint32_t ms, const std::string& what, const Condition& condition) {
+void PairStage::within(Milliseconds time, const std::string& what, const Condition& condition) {
   if (simulation_.found()) return;
   const Instant from = parts_.world.now;
   goal_ = condition;
-  pass(ms);
+  pass(time);
   goal_ = nullptr;
   if (simulation_.found()) return;
-  if (!condition()) return parts_.judge.find("not within " + std::to_string(ms) + " ms: " + what);
-  tell("after " + std::to_string(ms_between(from, parts_.world.now)) + " ms: " + what);
+  if (!condition())
+    return parts_.judge.find("not within " + std::to_string(time.count()) + " ms: " + what);
+  tell("after " + std::to_string((parts_.world.now - from).count()) + " ms: " + what);
 }
 
-void PairStage::throughout(std::uint32_t ms, const std::string& what, const Condition& condition) {
+void PairStage::throughout(Milliseconds time, const std::string& what, const Condition& condition) {
   if (simulation_.found()) return;
   goal_ = [&condition] { return !condition(); };
-  pass(ms);
+  pass(time);
   goal_ = nullptr;
   check(simulation_.found() || condition(), what);
 }
 
-void PairStage::leads_within(NodeIndex node, std::uint32_t ms) {
-  within(ms, named(node) + " leads", [&] { return leads(node); });
+void PairStage::leads_within(NodeIndex node, Milliseconds time) {
+  within(time, named(node) + " leads", [&] { return leads(node); });
 }
 
-void PairStage::one_leads_within(std::uint32_t ms) {
-  within(ms, "one of them leads", [&] { return leads(kA) || leads(kB); });
+void PairStage::one_leads_within(Milliseconds time) {
+  within(time, "one of them leads", [&] { return leads(kA) || leads(kB); });
   leads_in_the_end(leads(kA) ? kA : kB);
 }
 
-void PairStage::keeps_leading(NodeIndex node, std::uint32_t ms) {
-  throughout(ms, named(node) + " goes on leading", [&] { return leads(node); });
+void PairStage::keeps_leading(NodeIndex node, Milliseconds time) {
+  throughout(time, named(node) + " goes on leading", [&] { return leads(node); });
 }
 
-void PairStage::nobody_leads_for(std::uint32_t ms) {
-  throughout(ms, "nobody leads", [&] { return !leads(kA) && !leads(kB); });
+void PairStage::nobody_leads_for(Milliseconds time) {
+  throughout(time, "nobody leads", [&] { return !leads(kA) && !leads(kB); });
 }
 
-void PairStage::acknowledges_within(std::uint32_t ms) {
+void PairStage::acknowledges_within(Milliseconds time) {
   const Position before = parts_.judge.last_released();
-  within(ms, "something new is acknowledged",
+  within(time, "something new is acknowledged",
          [&] { return parts_.judge.last_released() != before; });
 }
 
-void PairStage::in_sync_within(std::uint32_t ms) {
-  within(ms, "both are in sync", [&] { return are_in_sync(); });
+void PairStage::in_sync_within(Milliseconds time) {
+  within(time, "both are in sync", [&] { return are_in_sync(); });
 }
 
 void PairStage::never(std::string what, Condition condition) {

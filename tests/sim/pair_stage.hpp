@@ -6,6 +6,7 @@
 // One play each.
 #pragma once
 
+#include "base/time.hpp"
 #include "tests/sim/pair_simulation.hpp"
 
 #include <cstdint>
@@ -47,6 +48,7 @@ class PairStage {
   [[nodiscard]] bool is(Setting setting) const { return setting_ == setting; }
   [[nodiscard]] bool once_in(std::uint32_t n) { return parts_.luck.once_in(n); }
   [[nodiscard]] std::uint32_t below(std::uint32_t n) { return parts_.luck.below(n); }
+  [[nodiscard]] Milliseconds below(Milliseconds limit) { return parts_.luck.below(limit); }
 
   // ---- What fails. A cut lasts until heal().
   void crash(NodeIndex node);
@@ -54,7 +56,7 @@ class PairStage {
   void start(NodeIndex node);
   void hang(NodeIndex node);
   void go_on(NodeIndex node);
-  void slow_disk(NodeIndex node, std::uint32_t ms) { parts_.nodes[node].set_disk_lag(ms); }
+  void slow_disk(NodeIndex node, Milliseconds time) { parts_.nodes[node].set_disk_lag(time); }
   void freeze_disk(NodeIndex node) { parts_.nodes[node].set_disk_frozen(true); }
   void thaw_disk(NodeIndex node) { parts_.nodes[node].set_disk_frozen(false); }
   void end_connections();  // Of the link.
@@ -78,22 +80,22 @@ class PairStage {
   void repair_witness();
 
   // ---- What is promised.
-  void pass(std::uint32_t ms);
-  void within(std::uint32_t ms, const std::string& what, const Condition& condition);
-  void throughout(std::uint32_t ms, const std::string& what, const Condition& condition);
-  void leads_within(NodeIndex node, std::uint32_t ms);
-  void one_leads_within(std::uint32_t ms);  // And in the end, too.
-  void keeps_leading(NodeIndex node, std::uint32_t ms);
-  void nobody_leads_for(std::uint32_t ms);
-  void acknowledges_within(std::uint32_t ms);  // Something that is new.
-  void in_sync_within(std::uint32_t ms);
+  void pass(Milliseconds time);
+  void within(Milliseconds time, const std::string& what, const Condition& condition);
+  void throughout(Milliseconds time, const std::string& what, const Condition& condition);
+  void leads_within(NodeIndex node, Milliseconds time);
+  void one_leads_within(Milliseconds time);  // And in the end, too.
+  void keeps_leading(NodeIndex node, Milliseconds time);
+  void nobody_leads_for(Milliseconds time);
+  void acknowledges_within(Milliseconds time);  // Something that is new.
+  void in_sync_within(Milliseconds time);
   void never(std::string what, Condition condition);  // From here to the end.
   void never_leads(NodeIndex node);
   void leads_in_the_end(NodeIndex node) { last_ = node; }
   void may_both_lead() { both_may_lead_ = true; }
   // So long one may take connections when the other one does already; neither acknowledges what the
   // other one has not.
-  void may_overlap(std::int64_t ms) { overlap_max_ms_ = ms; }
+  void may_overlap(Milliseconds time) { overlap_max_ = time; }
   void check(bool holds, const std::string& what);
 
   // ---- What there is to see.
@@ -125,7 +127,7 @@ class PairStage {
   bool both_may_lead_ = false;
   bool both_led_ = false;
   Instant both_since_ = Instant::never();
-  std::int64_t overlap_max_ms_ = 0;
+  Milliseconds overlap_max_{};
   NodeIndex last_ = kA;
 };
 

@@ -30,7 +30,7 @@ PeerNet::Wire* PeerNet::find(WireId id) {
 
 void PeerNet::dial(NodeIndex from, Instant now) {
   dial_fails_[from] = is_stalled(now) || closed_ || frozen_[other(from)];
-  dials_[from] = now.plus_ms(dial_fails_[from] ? weather_.timeout_ms : luck_.below(5));
+  dials_[from] = now + (dial_fails_[from] ? weather_.timeout : luck_.below(5ms));
 }
 
 void PeerNet::connect(NodeIndex from, Instant now) {
@@ -62,7 +62,7 @@ void PeerNet::begin_channels(Wire& wire, Instant now) {
 void PeerNet::put(Wire& wire, NodeIndex towards, std::string bytes, bool is_end, Instant now) {
   if (!wire.attached[towards]) return;
   auto& flow = wire.towards[towards];
-  Instant due = now.plus_ms(luck_.below(weather_.lag_ms));
+  Instant due = now + luck_.below(weather_.lag);
   if (!flow.empty()) due = std::max(due, flow.back().due);
   flow.push_back({due, std::move(bytes), is_end});
 }

@@ -40,8 +40,8 @@ class PeerNet {
     std::function<void(WireId)> closed;
   };
   struct Weather {
-    std::uint32_t lag_ms = 0;  // Of a frame, at the most.
-    std::uint32_t timeout_ms = 0;
+    Milliseconds lag{};  // Of a frame, at the most.
+    Milliseconds timeout{};
     bool channels = false;
   };
 

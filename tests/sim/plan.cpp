@@ -12,8 +12,8 @@ namespace {
 
 Config config_for(Luck& luck) {
   Config config;
-  config.mqtt.sys_interval_s = 0;
-  config.mqtt.will_grace_s = 0;  // The ledger asks for each will that fell due.
+  config.mqtt.sys_interval = 0s;
+  config.mqtt.will_grace = 0s;  // The ledger asks for each will that fell due.
   config.mqtt.queue_qos0 = luck.once_in(3);
   config.limits.max_inflight = static_cast<std::uint16_t>(1 + luck.below(8));
   config.limits.receive_maximum = static_cast<std::uint16_t>(1 + luck.below(8));
@@ -76,8 +76,8 @@ Plan plan_for(Luck& luck) {
   Plan plan;
   plan.config = config_for(luck);
   plan.steps = 60 + static_cast<int>(luck.below(200));
-  plan.writer_lag_ms = 1 + luck.below(luck.once_in(4) ? 400 : 40);
-  plan.step_ms = 1 + luck.below(150);
+  plan.writer_lag = 1ms + luck.below(luck.once_in(4) ? 400ms : 40ms);
+  plan.step_max = 1ms + luck.below(150ms);
   std::size_t number = 0;
   for (std::uint32_t i = luck.below(2) + 1; i > 0; --i)
     plan.roles.push_back(publisher(number++, luck));

@@ -4,6 +4,7 @@
 // Plain values.
 #pragma once
 
+#include "base/time.hpp"
 #include "config/config.hpp"
 #include "mqtt/packet.hpp"
 #include "tests/sim/luck.hpp"
@@ -36,8 +37,8 @@ struct Plan {
   Config config;
   std::vector<Role> roles;
   int steps = 0;
-  std::uint32_t writer_lag_ms = 0;  // Between two things that the writer does, at the most.
-  std::uint32_t step_ms = 0;        // Between two steps, at the most.
+  Milliseconds writer_lag{};  // Between two things that the writer does, at the most.
+  Milliseconds step_max{};    // Between two steps, at the most.
 };
 
 Plan plan_for(Luck& luck);

@@ -47,8 +47,8 @@ Outcome Simulation::run() {
 
 void Simulation::step() {
   if (story_ != nullptr) *story_ << "-- step " << outcome_.step << ", at " << now_.ms << " ms\n";
-  const std::uint32_t pause_ms = luck_.below(luck_.once_in(40) ? 20'000 : plan_.step_ms);
-  advance(now_.plus_ms(pause_ms));
+  const Milliseconds pause = luck_.below(luck_.once_in(40) ? 20'000ms : plan_.step_max);
+  advance(now_ + pause);
   if (broken_) return;
   for (SimClient& client : clients_)
     if (luck_.below(3) != 0) client.act(now_, false);
@@ -159,7 +159,7 @@ void Simulation::lose_power() {
     *story_ << "-- the power fails: " << survivors << " of " << unsynced
             << " writes survive, the log ends at " << store_.last_lsn() << ", committed was "
             << told_ << ", sealed " << records_.size() << '\n';
-  now_ = now_.plus_ms(luck_.below(luck_.once_in(5) ? 10'000 : 200));
+  now_ = now_ + luck_.below(luck_.once_in(5) ? 10'000ms : 200ms);
   start();
 }
 
@@ -214,7 +214,7 @@ void Simulation::adopt(const Recovery& recovery) {
   store_.sync();
   told_ = record->position.lsn;
   primary_->committed(told_);
-  writer_.emplace(store_, luck_, fault_, plan_.config.store.log_bytes_max, plan_.writer_lag_ms);
+  writer_.emplace(store_, luck_, fault_, plan_.config.store.log_bytes_max, plan_.writer_lag);
   reader_.emplace(store_, luck_);
   front_.emplace();
   draw_next_loss();
@@ -239,7 +239,7 @@ void Simulation::settle() {
   power_is_sure_ = true;
   for (int i = 0; i < kSettlingMax && !found(); ++i) {
     if (is_quiet()) return;
-    advance(now_.plus_ms(plan_.writer_lag_ms));
+    advance(now_ + plan_.writer_lag);
     for (SimClient& client : clients_) client.act(now_, true);
     for (const auto& link : front_->links()) Front::feed(*primary_, *link, Front::kAll, now_);
     finish_batch();

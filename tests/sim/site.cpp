@@ -13,7 +13,7 @@ Site::Site(std::uint8_t number, Luck& luck, bool hasty)
       hasty_(hasty),
       access_(std::make_shared<const Access>(Policy{Anonymous::everywhere, {}, {}})),
       term_{0, number} {
-  config_.mqtt.sys_interval_s = 0;
+  config_.mqtt.sys_interval = 0s;
   config_.trust_rules = {*parse_trust_rule("bridge address 192.0.2.1")};
   config_.limits.max_inflight = static_cast<std::uint16_t>(1 + luck.below(8));
 }

@@ -34,13 +34,13 @@ void SlowWriter::finish() {
   sync();
 }
 
-void SlowWriter::set_lag(std::uint32_t lag_ms, Instant now) {
-  lag_ms_ = lag_ms;
+void SlowWriter::set_lag(Milliseconds lag, Instant now) {
+  lag_ = lag;
   if (!due_.is_never()) wake(now);
 }
 
 void SlowWriter::wake(Instant now) {
-  due_ = now.plus_ms(luck_.below(luck_.once_in(30) ? 20ULL * lag_ms_ : lag_ms_));
+  due_ = now + luck_.below(luck_.once_in(30) ? 20 * lag_ : lag_);
 }
 
 SlowWriter::Report SlowWriter::act(Instant now) {

@@ -38,12 +38,12 @@ class SlowWriter {
   };
 
   SlowWriter(MemoryStore& store, Luck& luck, Fault fault, std::uint64_t log_bytes_max,
-             std::uint32_t lag_ms)
+             Milliseconds lag)
       : store_(store),
         luck_(luck),
         fault_(fault),
         log_bytes_max_(log_bytes_max),
-        lag_ms_(lag_ms),
+        lag_(lag),
         written_(store.last_lsn()),
         flushed_(written_),
         told_{written_, written_} {}
@@ -54,7 +54,7 @@ class SlowWriter {
   void set_flush(bool each_group, Instant now);
   // The log keeps this record and those behind it for a standby, as far as `log_bytes_max` allows.
   void set_followed(std::function<Lsn()> followed, std::function<std::uint64_t()> log_bytes_max);
-  void set_lag(std::uint32_t lag_ms, Instant now);
+  void set_lag(Milliseconds lag, Instant now);
   [[nodiscard]] Instant next_due() const { return due_; }
   Report act(Instant now);
   [[nodiscard]] Lsn flushed() const { return flushed_; }
@@ -88,7 +88,7 @@ class SlowWriter {
   Luck& luck_;
   const Fault fault_;
   const std::uint64_t log_bytes_max_;
-  std::uint32_t lag_ms_;
+  Milliseconds lag_;
   std::deque<Work> queue_;
   std::deque<Work> group_;
   Stage stage_ = Stage::gather;

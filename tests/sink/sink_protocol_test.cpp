@@ -89,7 +89,7 @@ TEST_CASE("messages of QoS 0 get rising ids that no other message has") {
   const SinkSettings settings = settings_of({"#"});
   SinkProtocol protocol(settings, {}, kStart);
   for (int i = 0; i < 2; ++i) protocol.take(message(0, "0"), kStart);
-  protocol.take(message(0, "0"), kStart.plus_ms(1));
+  protocol.take(message(0, "0"), kStart + 1ms);
   const auto rows = protocol.take_rows();
   REQUIRE(rows.size() == 3);
   CHECK(rows[0].id < rows[1].id);
@@ -127,7 +127,7 @@ TEST_CASE("it ends with a reason that says what to do") {
     part = "the broker ends the connection";
   }
   SUBCASE("no answer") {
-    protocol.tick(kStart.plus_s(31), true);
+    protocol.tick(kStart + 31s, true);
     part = "does not answer";
   }
   CAPTURE(protocol.end());
@@ -142,14 +142,14 @@ TEST_CASE("it sends pings, and silence ends it only while it reads") {
   protocol.take(welcome(), kStart);
   protocol.take(suback({ReasonCode::granted_qos1}), kStart);
   protocol.take_packets();
-  protocol.tick(kStart.plus_s(29), true);
+  protocol.tick(kStart + 29s, true);
   CHECK(protocol.take_packets().empty());
-  protocol.tick(kStart.plus_s(30), true);
+  protocol.tick(kStart + 30s, true);
   CHECK(sole<mqtt::Ping>(protocol) == mqtt::Ping{PacketType::pingreq});
-  protocol.tick(kStart.plus_s(89), false);
-  protocol.tick(kStart.plus_s(178), true);
+  protocol.tick(kStart + 89s, false);
+  protocol.tick(kStart + 178s, true);
   CHECK(protocol.serves());
-  protocol.tick(kStart.plus_s(180), true);
+  protocol.tick(kStart + 180s, true);
   CHECK(protocol.end() == "the broker has sent nothing for 90 s");
 }
 

@@ -6,6 +6,7 @@
 #include "admin/commands/admin_call.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 
 #include <functional>
 #include <map>
@@ -18,12 +19,12 @@ namespace tandemq {
 // The arguments are those that check_arguments() has let through.
 using RecordHandler = std::function<Result<Json>(const Json& arguments)>;
 
-// Appends the next rows; waits for them, but not longer than kRowsWait_ms. False: these were the
+// Appends the next rows; waits for them, but not longer than kRowsWait. False: these were the
 // last. A row {"error": ...} says that the stream ended before its time. It is destroyed when the
 // stream ends, from either side.
 using RowSource = std::function<bool(std::vector<Json>& rows)>;
 using RowsHandler = std::function<Result<RowSource>(const Json& arguments)>;
-inline constexpr int kRowsWait_ms = 200;
+inline constexpr Milliseconds kRowsWait = 200ms;
 
 // Takes the place of the handlers for commands that need the primary, while this node is a standby.
 struct CommandForwarding {

@@ -44,7 +44,7 @@ std::string show_number(const Json& value, Show show, Instant now) {
     case Show::time:
       return format_time(Instant{number});
     case Show::age:
-      return format_duration(std::chrono::milliseconds(ms_between(Instant{number}, now)));
+      return format_duration(now - Instant{number});
     case Show::duration:
       return format_duration(std::chrono::milliseconds(number));
     case Show::seconds:

@@ -4,10 +4,10 @@
 
 #include "admin/handlers/admin_streams.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "broker/step.hpp"
 #include "core/runner.hpp"
 
-#include <chrono>
 #include <future>
 #include <memory>
 #include <type_traits>
@@ -24,13 +24,14 @@ inline constexpr const char* kNotPrimary =
     "This node is not the primary, or no longer. Run the command on the primary: "
     "'tandemqctl status' names it.";
 
-inline constexpr std::chrono::milliseconds kGlance{100};  // Now and then, for the core's end.
+inline constexpr Milliseconds kCoreTimeout = 5s;
+inline constexpr Milliseconds kCorePollInterval = 100ms;  // To notice that the core has stopped.
 
 template <class Answer>
 Result<Answer> await(const asio::io_context& core, std::future<Result<Answer>> answer,
-                     int glances = 50) {
-  for (int i = 0; i < glances; ++i) {
-    if (answer.wait_for(kGlance) == std::future_status::ready) return answer.get();
+                     Milliseconds timeout = kCoreTimeout) {
+  for (Milliseconds waited{}; waited < timeout; waited += kCorePollInterval) {
+    if (answer.wait_for(kCorePollInterval) == std::future_status::ready) return answer.get();
     if (core.stopped()) return failure("The broker is stopping, or restarting with a new role.");
   }
   return failure(kNoAnswer);
@@ -38,12 +39,12 @@ Result<Answer> await(const asio::io_context& core, std::future<Result<Answer>> a
 
 // To the core thread and back, whatever the role of the node is.
 template <class Question>
-auto ask_core(asio::io_context& core, Question question, int glances = 50) {
+auto ask_core(asio::io_context& core, Question question, Milliseconds timeout = kCoreTimeout) {
   using Answer = std::invoke_result_t<Question>;
   const auto promise = std::make_shared<std::promise<Result<Answer>>>();
   std::future<Result<Answer>> answer = promise->get_future();
   asio::post(core, [promise, question = std::move(question)] { promise->set_value(question()); });
-  return await(core, std::move(answer), glances);
+  return await(core, std::move(answer), timeout);
 }
 
 // `question` is called with the Primary and the time.

@@ -94,12 +94,12 @@ class BridgeTest {
   bool take(std::vector<Json>& rows) {
     if (!trial_.done()) {
       io_.restart();
-      io_.run_for(std::chrono::milliseconds(kRowsWait_ms));
+      io_.run_for(kRowsWait);
     }
     for (const BridgeStep& one : trial_.take_steps())
       add(rows, node_, one.address, one.step, one.passed, one.found);
     if (!trial_.done()) return true;
-    const auto waited = standby_.wait_for(std::chrono::milliseconds(kRowsWait_ms));
+    const auto waited = standby_.wait_for(kRowsWait);
     if (waited != std::future_status::ready && std::chrono::steady_clock::now() < until_)
       return true;
     take_standby(rows, waited == std::future_status::ready
@@ -262,7 +262,7 @@ std::string end_session_there(BridgeSettings settings) {
   BridgeTrial farewell(io, std::move(settings), BridgeTrial::Depth::ends_session, steady_now);
   std::string failed;
   while (!farewell.done()) {
-    io.run_for(std::chrono::milliseconds(kRowsWait_ms));
+    io.run_for(kRowsWait);
     io.restart();
     for (const BridgeStep& step : farewell.take_steps())
       if (!step.passed) failed = step.step + ": " + step.found;

@@ -50,9 +50,9 @@ Result<ClientFilter> ClientFilter::from(const Json& arguments) {
     filter.network = *network;
   }
   if (!arguments.contains("idle")) return filter;
-  const auto idle_ms = parse_age(arguments.value("idle", std::string()));
-  if (!idle_ms) return tl::unexpected(idle_ms.error());
-  filter.idle_ms = *idle_ms;
+  const auto idle = parse_age(arguments.value("idle", std::string()));
+  if (!idle) return tl::unexpected(idle.error());
+  filter.idle = *idle;
   return filter;
 }
 
@@ -62,7 +62,7 @@ bool ClientFilter::takes(const BrokerContext& context, const ClientReport& clien
          (address.empty() || is_at(client.address, *this)) &&
          (!without_will || client.will_topic.empty()) &&
          // A busy client has sent something after `now`, which is when the list was begun.
-         std::max<std::int64_t>(0, ms_between(client.received_at, now)) >= idle_ms &&
+         std::max(0ms, now - client.received_at) >= idle &&
          (topic.empty() || subscribes(context, client.client_id, topic));
 }
 

@@ -4,11 +4,11 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "config/ip_network.hpp"
 #include "diagnostics/inspect.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,7 +21,7 @@ struct ClientFilter {
   std::string address;               // Without a port; "192.0.2." is the beginning of many.
   std::string topic;                 // That one of its subscriptions matches.
   std::optional<IpNetwork> network;  // Of `address`, if that is one or a network.
-  std::int64_t idle_ms = 0;
+  Milliseconds idle{};
   bool without_will = false;
 
   // Of the arguments of the command. The error names a wrong value.

@@ -1,5 +1,6 @@
 // `explain`: the core is asked for where the client stands and, page by page, for its events; the
 // log is read and decoded here, on the thread of the admin server.
+#include "diagnostics/explain.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/meant_client.hpp"
@@ -8,7 +9,6 @@
 #include "broker/telemetry/problem_notes.hpp"
 #include "config/ip_network.hpp"
 #include "core/clock.hpp"
-#include "diagnostics/explain.hpp"
 #include "diagnostics/problem_watch.hpp"
 #include "topic/name.hpp"
 
@@ -56,8 +56,8 @@ Result<Question> question_of(const Json& arguments) {
     return failure("Name a client, or a topic with --topic, or both.");
   if (!arguments.contains("since")) return question;
   const std::string text = text_of(arguments, "since");
-  const auto age_ms = parse_age(text);
-  const auto since = age_ms ? Clock().now().plus_ms(-*age_ms) : parse_time(text);
+  const auto age = parse_age(text);
+  const auto since = age ? Clock().now() - *age : parse_time(text);
   if (!since) return failure(since.error().text + " An age such as 1h works, too.");
   question.since = log_time(*since);
   return question;

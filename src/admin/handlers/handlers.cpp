@@ -185,7 +185,7 @@ Result<Json> publish(const CommandCallbacks& callbacks, const Json& arguments) {
   const std::int64_t expiry_s = expiry == arguments.end() ? -1 : expiry->get<std::int64_t>();
   const auto routed = change(callbacks.runner, callbacks.streams, [message, expiry_s](Step& step) {
     Message own = message;
-    if (expiry_s >= 0) own.expires_at = step.now.plus_s(expiry_s);
+    if (expiry_s >= 0) own.expires_at = step.now + Seconds(expiry_s);
     return publish_message(step, std::move(own));
   });
   if (!routed) return tl::unexpected(routed.error());

@@ -7,6 +7,7 @@
 #include "admin/http/http_server.hpp"
 #include "admin/http/server.hpp"
 #include "admin/monitoring/metrics.hpp"
+#include "base/time.hpp"
 #include "config/config.hpp"
 #include "core/runner.hpp"
 #include "diagnostics/inspect.hpp"
@@ -45,8 +46,8 @@ struct CommandCallbacks {
   std::function<Result<Result<void>>()> begin_comparison = nullptr;
   std::function<Result<Comparison>()> comparison = nullptr;
   std::function<Result<std::vector<Problem>>()> problems = nullptr;  // Of either role.
-  std::function<Result<std::vector<Samples::Sample>>(std::int64_t minutes, std::size_t rows)>
-      samples = nullptr;  // Of either role.
+  std::function<Result<std::vector<Samples::Sample>>(Minutes period, std::size_t rows)> samples =
+      nullptr;  // Of either role.
   std::function<Result<std::vector<BridgeReport>>()> bridges = nullptr;
   std::function<Result<std::vector<BridgeSettings>>()> bridge_settings = nullptr;  // In force.
   std::function<void()> bridges_set = nullptr;  // Core thread: new settings are committed.

@@ -121,13 +121,13 @@ Result<RowSource> list_sessions(const CommandCallbacks& callbacks, const Json& a
                                 [](const BrokerContext& context, SessionCursor& cursor) {
                                   return tandemq::list_sessions(context, cursor);
                                 });
-  const auto idle_ms = parse_age(arguments.value("idle", std::string()));
-  if (!idle_ms) return tl::unexpected(idle_ms.error());
+  const auto idle = parse_age(arguments.value("idle", std::string()));
+  if (!idle) return tl::unexpected(idle.error());
   const auto now = ask(callbacks.runner, [](Primary&, Instant at) { return at; });
   if (!now) return tl::unexpected(now.error());
   return pages<SessionCursor>(
       callbacks.runner, limit_of(arguments),
-      [before = now->plus_ms(-*idle_ms)](const BrokerContext& context, SessionCursor& cursor) {
+      [before = *now - *idle](const BrokerContext& context, SessionCursor& cursor) {
         auto sessions = tandemq::list_sessions(context, cursor);
         std::erase_if(sessions,
                       [&](const SessionReport& one) { return one.suspended_at > before; });
@@ -361,7 +361,7 @@ Result<RowSource> list_drops(const CommandCallbacks& callbacks, const Json& argu
       [&runner = callbacks.runner, client_id = arguments.value("client", std::string()),
        follow = arguments.value("follow", false), left = limit_of(arguments),
        since = std::uint64_t{0}, wait = false, none = true](std::vector<Json>& rows) mutable {
-        if (wait) std::this_thread::sleep_for(std::chrono::milliseconds(kRowsWait_ms));
+        if (wait) std::this_thread::sleep_for(kRowsWait);
         const auto seen = ask(runner, [client_id, since](Primary& primary, Instant) {
           const BrokerContext& context = primary.broker().context();
           Seen page{{}, since, false, context.telemetry.started_at};

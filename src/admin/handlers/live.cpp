@@ -19,7 +19,7 @@ class LiveStream {
   LiveStream(const LiveStream&) = delete;
   LiveStream& operator=(const LiveStream&) = delete;
 
-  StreamBuffer::Taken take() { return buffer_->take(kRowsWait_ms); }
+  StreamBuffer::Taken take() { return buffer_->take(kRowsWait); }
   void post(Runner::Closure closure) { runner_.post(std::move(closure)); }
 
  private:

@@ -16,7 +16,6 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::milliseconds kWait{kRowsWait_ms};
 constexpr std::chrono::milliseconds kMeasuredFor{1'000};
 constexpr std::uint64_t kTopUsual = 10;
 constexpr std::uint64_t kProblemsMax = 10'000;
@@ -76,7 +75,7 @@ Result<RowSource> list_problems(const CommandCallbacks& callbacks, const Json& a
   using Shown = std::map<std::pair<ProblemKind, std::string>, std::pair<Instant, bool>>;
   return RowSource([callbacks, wanted, follow, each, left = arguments.value("limit", kProblemsMax),
                     shown = Shown(), first = true](std::vector<Json>& rows) mutable {
-    if (!std::exchange(first, false)) std::this_thread::sleep_for(kWait);
+    if (!std::exchange(first, false)) std::this_thread::sleep_for(kRowsWait);
     const auto all = callbacks.problems();
     if (!all) {
       rows.push_back(Json{{"error", all.error().text}});
@@ -177,7 +176,7 @@ Result<RowSource> show_top(const CommandCallbacks& callbacks, const Json& argume
                     limit = arguments.value("limit", kTopUsual),
                     follow = arguments.value("follow", false),
                     at = std::chrono::steady_clock::now()](std::vector<Json>& rows) mutable {
-    std::this_thread::sleep_for(kWait);
+    std::this_thread::sleep_for(kRowsWait);
     const auto now = std::chrono::steady_clock::now();
     if (now - at < kMeasuredFor) return true;
     auto after = look();
@@ -187,7 +186,7 @@ Result<RowSource> show_top(const CommandCallbacks& callbacks, const Json& argume
     }
     const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(now - at);
     const Instant measured_at = log_time(Clock().now());
-    for (const TrafficRate& rate : rates_of(before, *after, took.count())) {
+    for (const TrafficRate& rate : rates_of(before, *after, took)) {
       if (rows.size() >= limit) break;
       rows.push_back(to_json(rate, topics ? "topic" : "client"));
       rows.back()["at"] = measured_at.ms;
@@ -220,7 +219,7 @@ Result<RowSource> list_topics(const CommandCallbacks& callbacks, const Json& arg
   if (arguments.value("limit", kBranchesUsual) == 0) return at_once({});
   return RowSource([look, before = std::move(*before),
                     at = std::chrono::steady_clock::now()](std::vector<Json>& rows) {
-    std::this_thread::sleep_for(kWait);
+    std::this_thread::sleep_for(kRowsWait);
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - at;
     if (took < kMeasuredFor) return true;
     const auto after = look();

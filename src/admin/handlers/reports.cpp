@@ -53,7 +53,7 @@ Json traffic(const std::array<std::uint64_t, 3>& messages, std::uint64_t bytes) 
 Json logins_json(const StatusReport& report) {
   const Counters& counters = report.counters;
   Json logins{{"waiting", report.logins_waiting},
-              {"wait_ms", report.login_wait_ms},
+              {"wait_ms", report.login_wait.count()},
               {"known", report.logins_known},
               {"checked", counters.logins_checked},
               {"remembered", counters.logins_remembered},
@@ -96,7 +96,7 @@ Json to_json(const StatusReport& report) {
                                  {"percent", queue.percent},
                                  {"finding", sentence_of(queue, show_log_time)}});
   return {{"node", report.node_id},
-          {"uptime_ms", report.uptime_ms},
+          {"uptime_ms", report.uptime.count()},
           {"connections", report.connections},
           {"connections_max", report.connections_max},
           {"sessions", report.sessions},
@@ -151,7 +151,7 @@ Json to_json(const ClientReport& report) {
           {"received", report.received_count},
           {"sent", report.sent_count},
           {"held", report.held},
-          {"throttled", {{"count", report.throttled_count}, {"ms", report.throttled_ms}}},
+          {"throttled", {{"count", report.throttled_count}, {"ms", report.throttled_for.count()}}},
           {"will", report.will_topic.empty() ? "none" : "to " + report.will_topic}};
 }
 

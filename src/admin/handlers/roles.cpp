@@ -13,13 +13,13 @@ namespace {
 
 constexpr std::uint64_t kEventsShown = 20;
 constexpr std::chrono::seconds kVerifyTimeout{25};  // tandemqctl has 30.
-constexpr std::chrono::milliseconds kVerifyGlance{10};
+constexpr std::chrono::milliseconds kVerifyPollInterval{10};
 constexpr std::chrono::seconds kWatchEvery{1};
 
 Json to_json(const failover::RoleEvent& event) {
   Json json{{"at", event.at.ms},    {"term", event.term}, {"from", event.from},
             {"event", event.event}, {"to", event.to},     {"why", event.why}};
-  if (event.unserved_ms) json["unserved_ms"] = *event.unserved_ms;
+  if (event.unserved_for) json["unserved_ms"] = event.unserved_for->count();
   return json;
 }
 
@@ -33,8 +33,8 @@ Json number_of(float value) {
 Result<RowSource> list_samples(const CommandCallbacks& callbacks, const Json& arguments) {
   constexpr std::uint32_t kMinutes = 60;
   constexpr std::uint32_t kRows = 30;
-  const auto samples =
-      callbacks.samples(arguments.value("minutes", kMinutes), arguments.value("rows", kRows));
+  const auto samples = callbacks.samples(Minutes(arguments.value("minutes", kMinutes)),
+                                         arguments.value("rows", kRows));
   if (!samples) return tl::unexpected(samples.error());
   std::vector<Json> rows;
   for (const Samples::Sample& sample : *samples) {
@@ -63,8 +63,7 @@ Result<RowSource> watch_pair(const CommandCallbacks& callbacks) {
                     next = Clock::time_point()](std::vector<Json>& rows) mutable {
     const Clock::time_point now = Clock::now();
     if (now < next) {
-      std::this_thread::sleep_for(
-          std::min<Clock::duration>(next - now, std::chrono::milliseconds(kRowsWait_ms)));
+      std::this_thread::sleep_for(std::min<Clock::duration>(next - now, kRowsWait));
       return true;
     }
     next = now + kWatchEvery;
@@ -111,7 +110,7 @@ Result<Json> verify(const CommandCallbacks& callbacks) {
     if (seen->phase() == Comparison::Phase::broken)
       return failure("The comparison came to no end: " + seen->why() + ".");
     if (seen->phase() != Comparison::Phase::under_way) return to_json(*seen);
-    std::this_thread::sleep_for(kVerifyGlance);
+    std::this_thread::sleep_for(kVerifyPollInterval);
   }
   return failure("The comparison takes longer than 25 s; it goes on. Ask again later.");
 }

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -92,7 +91,7 @@ class BackupStream {
   }
 
   bool await_copy(std::vector<Json>& rows) {
-    static_cast<void>(wake_.try_acquire_for(std::chrono::milliseconds(kRowsWait_ms)));
+    static_cast<void>(wake_.try_acquire_for(kRowsWait));
     news_.drain(rows);
     if (rows.empty()) rows.push_back(Json::object());
     is_copied_ = rows.back().contains("copied");

@@ -1,6 +1,5 @@
 #include "admin/handlers/stream_buffer.hpp"
 
-#include <chrono>
 #include <utility>
 
 namespace tandemq {
@@ -34,9 +33,9 @@ void StreamBuffer::put_or_leave_out(StreamItem item) {
   }
 }
 
-StreamBuffer::Taken StreamBuffer::take(int wait_ms) {
+StreamBuffer::Taken StreamBuffer::take(Milliseconds timeout) {
   Taken taken;
-  if (!wake_.try_acquire_for(std::chrono::milliseconds(wait_ms))) return taken;
+  if (!wake_.try_acquire_for(timeout)) return taken;
   items_.drain(taken.items);
   for (const StreamItem& item : taken.items) waiting_bytes_ -= size_of(item);
   waiting_count_ -= taken.items.size();

@@ -50,7 +50,7 @@ class StreamBuffer {
     std::vector<StreamItem> items;
     std::uint64_t left_out = 0;  // Since the last time.
   };
-  Taken take(int wait_ms);  // Waits until there is an item, or for the timeout.
+  Taken take(Milliseconds timeout);  // Waits until there is an item, or for the timeout.
 
  private:
   Semaphore wake_;

@@ -79,7 +79,7 @@ Result<RowSource> export_lines(const CommandCallbacks& callbacks, const Json& ar
 
 Result<Json> import_lines(const CommandCallbacks& callbacks,
                           const std::shared_ptr<ImportDesk>& desk, const Json& arguments) {
-  auto read = read_import_page(arguments, -wall_ms(0));
+  auto read = read_import_page(arguments, Milliseconds(-wall_ms(0)));
   if (!read) return tl::unexpected(std::move(read.error()));
   const auto page = std::make_shared<const ImportPage>(std::move(*read));
   auto answer = change(callbacks.runner, callbacks.streams,

@@ -1,5 +1,6 @@
 #include "admin/http/http_connection.hpp"
 
+#include "base/time.hpp"
 #include "outbound/http_message.hpp"
 
 #include <algorithm>
@@ -20,7 +21,8 @@
 namespace tandemq {
 namespace {
 
-constexpr int kStopPoll_ms = 50;  // How often a blocked worker checks whether the server stops.
+constexpr Milliseconds kStopPoll =
+    50ms;                         // How often a blocked worker checks whether the server stops.
 constexpr int kUnreadReads = 16;  // Each read fills one buffer.
 constexpr std::size_t kReadSize = 4'096;
 constexpr char kHandshake = 0x16;  // The type of the first record (RFC 8446, section 5.1).
@@ -253,7 +255,7 @@ bool HttpConnection::complete(Progress (HttpConnection::*step)()) {
     pollfd ready{socket_, awaited_, 0};
     do {
       if (stopping_ || std::chrono::steady_clock::now() >= deadline) return false;
-    } while (poll(&ready, 1, kStopPoll_ms) <= 0);
+    } while (poll(&ready, 1, kStopPoll.count()) <= 0);
   }
   return progress == Progress::done;
 }

@@ -32,7 +32,7 @@ std::string about_standby(const PairStatus& pair) {
 HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
   if (!status) return {false, false, false, "unknown", status.error().text};
   HealthReport health{true, false, false, status->leads ? "primary" : "standby", {}};
-  if (status->disk_stalled_ms > 0) {
+  if (status->disk_stalled_for > 0ms) {
     health.why = "Its disk is stalled, so it cannot store messages.";
   } else if (stopping) {
     health.why = "It is stopping.";

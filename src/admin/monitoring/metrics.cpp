@@ -21,7 +21,6 @@ using prometheus::MetricType;
 using Label = ClientMetric::Label;
 
 constexpr double kNs = 1e-9;  // In seconds.
-constexpr double kMs = 1e-3;
 constexpr const char* kPrefix = "tandemq_";
 
 // The families in the order in which they are added.
@@ -96,7 +95,7 @@ void add_role(MetricsPage& page, const CoreStats& core) {
   page.gauge("log_position", "The number of the last record of this node's log.",
              static_cast<double>(core.lsn));
   page.gauge("disk_stalled_seconds", "How long the disk has been stalled; 0 while it responds.",
-             static_cast<double>(core.disk_stalled_ms) / 1'000);
+             to_seconds(core.disk_stalled_for));
   page.counter("role_changes_total", "Changes of this node's role since its process has started.",
                core.role_changes);
   page.counter("failovers_total", "Times that this node has begun to lead since then.",
@@ -110,9 +109,9 @@ void add_role(MetricsPage& page, const CoreStats& core) {
 void add_store(MetricsPage& page, const CoreStats& core) {
   page.gauge("store_damaged", "1 while stored data of this node are known to be damaged.",
              core.store_damaged ? 1 : 0);
-  page.gauge("scrub_age_seconds", "Time since a scrub last read all stored data without an error.",
-             core.scrubbed_ms_before ? static_cast<double>(*core.scrubbed_ms_before) * kMs
-                                     : std::numeric_limits<double>::infinity());
+  page.gauge(
+      "scrub_age_seconds", "Time since a scrub last read all stored data without an error.",
+      core.scrubbed_ago ? to_seconds(*core.scrubbed_ago) : std::numeric_limits<double>::infinity());
 }
 
 void add_peer(MetricsPage& page, const PeerStats& peer) {
@@ -134,17 +133,17 @@ void add_peer(MetricsPage& page, const PeerStats& peer) {
   if (peer.lag_bytes)
     page.gauge("replication_lag_bytes", "Bytes of the records that the standby lacks.",
                static_cast<double>(*peer.lag_bytes));
-  if (peer.lag_ms)
+  if (peer.lag_time)
     page.gauge("replication_lag_seconds",
                "How long the oldest record that the standby has not acknowledged has waited.",
-               static_cast<double>(*peer.lag_ms) * kMs);
-  if (peer.heard_ms_before)
+               to_seconds(*peer.lag_time));
+  if (peer.heard_ago)
     page.gauge("primary_silence_seconds", "Time since the last message from the primary.",
-               static_cast<double>(*peer.heard_ms_before) * kMs);
+               to_seconds(*peer.heard_ago));
   if (peer.has_second_path)
     page.gauge("second_path_silence_seconds", "Time since the last heartbeat on the second path.",
-               peer.second_path_ms_before ? static_cast<double>(*peer.second_path_ms_before) * kMs
-                                          : std::numeric_limits<double>::infinity());
+               peer.second_path_age ? to_seconds(*peer.second_path_age)
+                                    : std::numeric_limits<double>::infinity());
   if (peer.gateway_answers)
     page.gauge("gateway_answers", "1 while one of failover.gateway answers.",
                *peer.gateway_answers ? 1 : 0);
@@ -154,9 +153,9 @@ void add_peer(MetricsPage& page, const PeerStats& peer) {
   if (peer.witness_takes_writes)
     page.gauge("witness_takes_writes", "1 as long as the witness has not refused a write.",
                *peer.witness_takes_writes ? 1 : 0);
-  if (peer.witness_ms_before)
+  if (peer.witness_age)
     page.gauge("witness_age_seconds", "How long ago the witness has answered.",
-               static_cast<double>(*peer.witness_ms_before) * kMs);
+               to_seconds(*peer.witness_age));
 }
 
 void add_net(MetricsPage& page, const NetStats& net) {
@@ -171,15 +170,14 @@ void add_net(MetricsPage& page, const NetStats& net) {
   for (const CertificateStats& certificate : net.certificates)
     page.gauge("tls_certificate_expires_seconds",
                "How long the certificate of a listener is still valid; less than 0: it is not.",
-               static_cast<double>(certificate.expires_in_s), {"listener", certificate.listener});
+               to_seconds(certificate.expires_in), {"listener", certificate.listener});
 }
 
 void add_state(MetricsPage& page, const StatusReport& broker) {
   const auto gauge = [&](const char* name, const char* help, auto value) {
     page.gauge(name, help, static_cast<double>(value));
   };
-  page.gauge("uptime_seconds", "How long this node has been serving.",
-             static_cast<double>(broker.uptime_ms) * kMs);
+  page.gauge("uptime_seconds", "How long this node has been serving.", to_seconds(broker.uptime));
   gauge("connections", "Connections of clients.", broker.connections);
   gauge("connections_max", "Clients that can be connected at the same time.",
         broker.connections_max);
@@ -278,7 +276,7 @@ void add_limits(MetricsPage& page, const StatusReport& broker) {
   page.gauge("logins_waiting", "Logins that wait for a check.",
              static_cast<double>(broker.logins_waiting));
   page.gauge("login_wait_seconds", "How long the first of them has waited.",
-             static_cast<double>(broker.login_wait_ms) / 1'000);
+             to_seconds(broker.login_wait));
   for (std::size_t i = 0; i < kLimits; ++i)
     page.counter("limit_hits_total", "Times that a limit was reached, by the limit.",
                  broker.limit_hits[i], {"limit", std::string(name(static_cast<Limit>(i)))});
@@ -307,7 +305,7 @@ void add_followers(MetricsPage& page, const FollowersStats& followers) {
              static_cast<double>(followers.lag_records));
   page.gauge("follower_lag_bytes", "About their bytes.", static_cast<double>(followers.lag_bytes));
   page.gauge("follower_lag_seconds", "The age of the oldest of them.",
-             static_cast<double>(followers.lag_ms) * kMs);
+             to_seconds(followers.lag_time));
 }
 
 }  // namespace
@@ -318,8 +316,8 @@ CoreStats core_stats(const NodeStatus& status) {
   stats.term = status.term;
   stats.lsn = status.lsn;
   stats.store_damaged = !status.store_damage.empty();
-  stats.scrubbed_ms_before = status.scrubbed_ms;
-  stats.disk_stalled_ms = status.disk_stalled_ms;
+  stats.scrubbed_ago = status.scrubbed_ago;
+  stats.disk_stalled_for = status.disk_stalled_for;
   if (!status.pair) return stats;
   const PairStatus& pair = *status.pair;
   if (status.leads && !pair.followers_at.empty()) {
@@ -328,7 +326,7 @@ CoreStats core_stats(const NodeStatus& status) {
       followers.connected += one.connected ? 1U : 0U;
       followers.lag_records = std::max(followers.lag_records, one.lag_records);
       followers.lag_bytes = std::max(followers.lag_bytes, one.lag_bytes);
-      followers.lag_ms = std::max(followers.lag_ms, one.lag_ms);
+      followers.lag_time = std::max(followers.lag_time, one.lag_time);
     }
   }
   PeerStats& known = stats.peer.emplace();
@@ -337,19 +335,19 @@ CoreStats core_stats(const NodeStatus& status) {
   known.lag_records = pair.replication.lag_records;
   if (pair.replication.leading) {
     known.lag_bytes = pair.replication.leading->lag_bytes;
-    known.lag_ms = pair.replication.leading->lag_ms;
+    known.lag_time = pair.replication.leading->lag_time;
   }
-  known.heard_ms_before = pair.peer.heard_ms;
+  known.heard_ago = pair.peer.heard_ago;
   known.different_settings = pair.peer.different_settings.size();
   known.would_serve = pair.failover.serves_if_peer_dies;
   known.standby_ready = pair.failover.verdict.is_standby_fit();
   known.has_second_path = pair.failover.has_second_path;
-  known.second_path_ms_before = pair.failover.second_path_ms;
+  known.second_path_age = pair.failover.second_path_age;
   known.gateway_answers = pair.failover.gateway_answers;
   if (pair.witness) {
     known.witness_answers = pair.witness->answers;
     known.witness_takes_writes = pair.witness->takes_writes;
-    known.witness_ms_before = pair.witness->age_ms;
+    known.witness_age = pair.witness->age;
   }
   return stats;
 }

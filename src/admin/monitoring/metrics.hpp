@@ -2,6 +2,7 @@
 // each of them means. Pure: plain values in, text out; any thread.
 #pragma once
 
+#include "base/time.hpp"
 #include "bridge/bridge_link.hpp"
 #include "core/commit_timings.hpp"
 #include "diagnostics/inspect.hpp"
@@ -19,15 +20,15 @@ struct PeerStats {
   bool connected = false;
   bool in_sync = false;
   std::uint64_t lag_records = 0;
-  std::optional<std::uint64_t> lag_bytes{};             // Only on a primary.
-  std::optional<std::int64_t> lag_ms{};                 // Only on a primary.
-  std::optional<std::int64_t> heard_ms_before{};        // Only on a standby that has had a primary.
-  std::optional<std::int64_t> second_path_ms_before{};  // None: nothing has come on it.
-  std::optional<bool> witness_answers{};                // None: there is no witness.
-  std::optional<bool> witness_takes_writes{};           // The same.
-  std::optional<std::int64_t> witness_ms_before{};      // None: it has never answered.
-  std::optional<bool> gateway_answers{};                // None: no policy asks for gateways.
-  bool would_serve = false;                             // If the other node died now.
+  std::optional<std::uint64_t> lag_bytes{};       // Only on a primary.
+  std::optional<Milliseconds> lag_time{};         // Only on a primary.
+  std::optional<Milliseconds> heard_ago{};        // Only on a standby that has had a primary.
+  std::optional<Milliseconds> second_path_age{};  // None: nothing has come on it.
+  std::optional<bool> witness_answers{};          // None: there is no witness.
+  std::optional<bool> witness_takes_writes{};     // The same.
+  std::optional<Milliseconds> witness_age{};      // None: it has never answered.
+  std::optional<bool> gateway_answers{};          // None: no policy asks for gateways.
+  bool would_serve = false;                       // If the other node died now.
   std::uint64_t different_settings = 0;
   bool has_second_path = false;
   bool standby_ready = false;  // See failover::Verdict::is_standby_fit().
@@ -38,7 +39,7 @@ struct FollowersStats {
   std::uint64_t connected = 0;
   std::uint64_t lag_records = 0;
   std::uint64_t lag_bytes = 0;
-  std::int64_t lag_ms = 0;
+  Milliseconds lag_time{};
 };
 
 // A bridge, and what waits for its other site.
@@ -63,8 +64,8 @@ struct CoreStats {
   NetStats net{};
   std::uint64_t near_misses = 0;  // See failover::RoleCounts.
   bool store_damaged = false;
-  std::optional<std::int64_t> scrubbed_ms_before{};  // None: no scrub has completed yet.
-  std::int64_t disk_stalled_ms = 0;
+  std::optional<Milliseconds> scrubbed_ago{};  // None: no scrub has completed yet.
+  Milliseconds disk_stalled_for{};
 };
 
 struct NodeStats {

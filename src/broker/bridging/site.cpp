@@ -17,7 +17,7 @@ namespace {
 
 // Messages of QoS 0 that are not in the log pass by at once, or are lost with their path.
 constexpr std::size_t kPassingMax = 65'536;
-constexpr std::int64_t kPassingMax_ms = 600'000;
+constexpr Milliseconds kPassingAgeMax = 10min;
 constexpr std::size_t kDigestedBytes = 65'536;  // Of a payload: a large one must not stop the core.
 
 constexpr std::string_view kNoWait =
@@ -249,10 +249,10 @@ void take_site_message(Step& step, const SiteDigest& digest, const Message& mess
   const bool logged = message.id != MessageId::none;
   if (!logged && message.qos == mqtt::QoS::at_most_once) {
     sites.order.take(*message.via, message.topic, publisher, step.now);
-    sites.passing.forget(sites.passing.surplus(kPassingMax, step.now.plus_ms(-kPassingMax_ms)));
+    sites.passing.forget(sites.passing.surplus(kPassingMax, step.now - kPassingAgeMax));
     return sites.passing.add(digest, step.now);
   }
-  const Instant since = step.now.plus_ms(-kSiteMessageMax_ms);
+  const Instant since = step.now - kSiteMessageAgeMax;
   if (!logged) {
     sites.unstored.forget(sites.unstored.surplus(kSiteMessagesMax, since));
     return sites.unstored.add(digest, step.now);

@@ -12,6 +12,7 @@
 // to both: its window is small, and SiteOrder drops what another path has overtaken on its topic.
 #pragma once
 
+#include "base/time.hpp"
 #include "broker/bridging/site_loops.hpp"
 #include "broker/bridging/site_order.hpp"
 #include "journal/message.hpp"
@@ -35,7 +36,7 @@ struct Connection;
 struct Session;
 
 inline constexpr std::size_t kSiteMessagesMax = 1'000'000;
-inline constexpr std::int64_t kSiteMessageMax_ms = 7LL * 24 * 3'600 * 1'000;
+inline constexpr Milliseconds kSiteMessageAgeMax = Days(7);
 
 // What is remembered between steps. Owned by BrokerContext; core thread.
 struct Sites {

@@ -4,11 +4,11 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kPlaces = 8'192;
-constexpr std::int64_t kRoundMax_ms = 10'000;  // Of a ring of slow links.
-constexpr std::int64_t kUsualRound_ms = 1'000;
+constexpr Milliseconds kRingRoundMax = 10s;  // Of a ring of slow links.
+constexpr Milliseconds kUsualRound = 1s;
 constexpr std::uint32_t kJudged = 200;      // Arrivals.
 constexpr std::uint32_t kChanceRounds = 2;  // Two devices with one value do not keep in step.
-constexpr std::int64_t kRemembered_ms = 600'000;
+constexpr Milliseconds kRingRemembered = 10min;
 
 void judge_arrival(RingEvidence& evidence, std::uint64_t content, bool goes_round, Instant now) {
   if (goes_round) {
@@ -16,7 +16,7 @@ void judge_arrival(RingEvidence& evidence, std::uint64_t content, bool goes_roun
     evidence.witness = content;
   }
   if (++evidence.arrivals < kJudged) return;
-  if (evidence.returns >= kJudged / 4) evidence.drops_until = now.plus_ms(kRemembered_ms);
+  if (evidence.returns >= kJudged / 4) evidence.drops_until = now + kRingRemembered;
   evidence.arrivals = evidence.returns = 0;
 }
 
@@ -25,7 +25,7 @@ void judge_arrival(RingEvidence& evidence, std::uint64_t content, bool goes_roun
 SiteLoops::Departure* SiteLoops::find(std::uint64_t content, Instant now) {
   if (departures_.empty()) return nullptr;
   Departure& left = departures_[content % kPlaces];
-  return left.content == content && ms_between(left.at, now) <= kRoundMax_ms ? &left : nullptr;
+  return left.content == content && now - left.at <= kRingRoundMax ? &left : nullptr;
 }
 
 void SiteLoops::leaves(std::uint64_t content, SessionId from, SessionId to, Instant now) {
@@ -58,9 +58,9 @@ bool SiteLoops::comes_back(std::uint64_t content, SessionId from, Instant now,
   judge_arrival(evidence, content, returns && left->back == from && ++left->rounds > kChanceRounds,
                 now);
   // Once there is a ring, what was published at the other side goes round, too.
-  const bool again = returns || (may_be_ours && ms_between(left->at, now) <= kUsualRound_ms);
+  const bool again = returns || (may_be_ours && now - left->at <= kUsualRound);
   if (now >= evidence.drops_until || !again) return false;
-  evidence.drops_until = now.plus_ms(kRemembered_ms);
+  evidence.drops_until = now + kRingRemembered;
   return true;
 }
 

@@ -10,7 +10,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kOrderPlaces = 65'536;
-constexpr std::int64_t kOrderKept_ms = 600'000;  // The clock of that site may have been set back.
+constexpr Milliseconds kOrderKept = 10min;  // The clock of that site may have been set back.
 
 }  // namespace
 
@@ -29,8 +29,7 @@ bool SiteOrder::is_late(std::string_view via, std::string_view topic, SessionId 
   if (!read || latest_.empty()) return false;
   const std::uint64_t key = checksum(topic, checksum(read->origin));
   const Latest& latest = latest_[key % kOrderPlaces];
-  return latest.key == key && latest.path != path &&
-         ms_between(latest.taken_at, now) <= kOrderKept_ms &&
+  return latest.key == key && latest.path != path && now - latest.taken_at <= kOrderKept &&
          std::tie(read->published_ms, read->id) <= std::tie(latest.published_ms, latest.id);
 }
 

@@ -9,7 +9,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kClockAheadMax_ms = 10'000;
+constexpr Milliseconds kClockAheadMax = 10s;
 
 // When and where a message was published. Both sites order these alike.
 using RetainedStamp = std::pair<std::int64_t, std::string_view>;
@@ -25,7 +25,7 @@ RetainedStamp stamp_of(const Sites& sites, const Message& message) {
 RetainedStamp clamped_stamp_of(const Sites& sites, const Message& message) {
   RetainedStamp stamp = stamp_of(sites, message);
   const Instant arrived_at = message.published_at;
-  if (stamp.first > arrived_at.plus_ms(kClockAheadMax_ms).ms) stamp.first = arrived_at.ms;
+  if (stamp.first > (arrived_at + kClockAheadMax).ms) stamp.first = arrived_at.ms;
   return stamp;
 }
 

@@ -15,7 +15,7 @@ namespace {
 
 using mqtt::ReasonCode;
 
-constexpr std::int64_t kKeptMs = 1'000;  // In which a budget is full again.
+constexpr Milliseconds kBudgetKept = 1s;  // In which a budget is full again.
 constexpr std::size_t kNetworkBytes = 8;
 constexpr AddressKey kMapped = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xFF, 0xFF};  // Of IPv4 in IPv6.
 
@@ -106,8 +106,7 @@ void Admission::replace(std::string_view address) {
 }
 
 void Admission::forget(Instant now) {
-  while (!idle_.empty() &&
-         (idle_.size() > kIdleMax || ms_between(idle_.front().second, now) >= kKeptMs)) {
+  while (!idle_.empty() && (idle_.size() > kIdleMax || now - idle_.front().second >= kBudgetKept)) {
     const bool too_many = idle_.size() > kIdleMax;
     const AddressKey key = idle_.front().first;
     idle_.pop_front();

@@ -304,7 +304,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   ++step.context.telemetry.counters.connections_accepted;
   if (!connection.origin->admin) audit_connected(step, connection);
   if (connection.keep_alive_s > 0)
-    step.context.deadlines.timers.set(step.now.plus_ms(connection.keep_alive_s * 1500LL),
+    step.context.deadlines.timers.set(step.now + connection.keep_alive_s * 1'500ms,
                                       {Due::Kind::keep_alive, number(connection.id), {}});
   watch_login(step, connection);
 

@@ -28,9 +28,8 @@ void serve(Step& step, Connection& connection) {
     return close(step, connection, std::string(kGone));
   const std::unique_ptr<mqtt::Connect> packet = std::move(connection.connect);
   // The broker has caused the wait, so the client's time begins now.
-  step.context.deadlines.timers.set(
-      step.now.plus_ms(step.context.policy.config.limits.connect_timeout_ms),
-      {Due::Kind::connect_timeout, number(connection.id), {}});
+  step.context.deadlines.timers.set(step.now + step.context.policy.config.limits.connect_timeout,
+                                    {Due::Kind::connect_timeout, number(connection.id), {}});
   connect(step, connection, std::move(*packet));
 }
 
@@ -69,7 +68,7 @@ void serve_connects(Step& step) {
     if (step.must_yield()) break;
   }
   if (!queue.empty())
-    step.context.deadlines.timers.set(step.now.plus_ms(1), {Due::Kind::connects, 0, {}});
+    step.context.deadlines.timers.set(step.now + 1ms, {Due::Kind::connects, 0, {}});
 }
 
 void hang_up(Step& step, Connection& connection) {

@@ -23,26 +23,26 @@ using mqtt::ReasonCode;
 
 // A timer outlives its connection. So the timer of a token that is valid for a year fires earlier,
 // and is set again.
-constexpr std::int64_t kLoginLookS = 3'600;
-constexpr std::int64_t kKeepAliveRetry_ms = 50;
+constexpr Seconds kLoginCheckInterval = 1h;
+constexpr Milliseconds kKeepAliveRetry = 50ms;
 
 // [MQTT-3.1.2-22]: one and a half times the Keep Alive without a packet.
 void check_keep_alive(Step& step, Connection& connection, const Due& due) {
   if (connection.phase != ConnectionPhase::ready) return;
   check_bridge_claim(step, connection);
-  const std::int64_t allowed_ms = connection.keep_alive_s * 1500LL;
+  const Milliseconds allowed = connection.keep_alive_s * 1'500ms;
   // Silence means nothing while the broker does not read from the connection.
   const bool waits = connection.unread || connection.held;
   Instant active_at = waits ? step.now : connection.received_at;
   active_at = std::max(active_at, connection.habits().pauses.until);
-  const Instant until = active_at.plus_ms(allowed_ms);
+  const Instant until = active_at + allowed;
   if (until > step.now) return step.context.deadlines.timers.set(until, due);
   if (until > step.context.ongoing.events_until)  // A packet of the client may wait for its step.
-    return step.context.deadlines.timers.set(step.now.plus_ms(kKeepAliveRetry_ms), due);
-  const std::int64_t silent_ms = ms_between(active_at, step.now);
-  note_silence(step, connection, silent_ms);
+    return step.context.deadlines.timers.set(step.now + kKeepAliveRetry, due);
+  const Milliseconds silence = step.now - active_at;
+  note_silence(step, connection, silence);
   refuse(step, connection, ReasonCode::keep_alive_timeout,
-         "nothing came for " + std::to_string(silent_ms / 1'000) + " s, and its Keep Alive is " +
+         "nothing came for " + std::to_string(silence / 1s) + " s, and its Keep Alive is " +
              std::to_string(connection.keep_alive_s) + " s");
 }
 
@@ -56,8 +56,7 @@ void check_login(Step& step, Connection& connection) {
 void check_blocked(Step& step, Connection& connection, const Due& due) {
   connection.block_timer = connection.blocked;
   if (!connection.blocked) return;
-  const Instant until =
-      connection.waits_since.plus_ms(step.context.policy.config.limits.block_max_ms);
+  const Instant until = connection.waits_since + step.context.policy.config.limits.block_max;
   if (until > step.now) return step.context.deadlines.timers.set(until, due);
   refuse(step, connection, ReasonCode::quota_exceeded,
          "the queue of a receiver has been full for longer than limits.block_max_ms");
@@ -129,7 +128,7 @@ void sweep_timers(BrokerContext& context) {
 void watch_login(Step& step, const Connection& connection) {
   const Instant ends_at = connection.login_details().ends_at;
   if (ends_at.is_never()) return;
-  step.context.deadlines.timers.set(std::min(ends_at, step.now.plus_s(kLoginLookS)),
+  step.context.deadlines.timers.set(std::min(ends_at, step.now + kLoginCheckInterval),
                                     {Due::Kind::login, number(connection.id), {}});
 }
 

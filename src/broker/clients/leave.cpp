@@ -124,7 +124,7 @@ void detach(Step& step, Connection& connection, WillFate will_fate) {
   if (had_will && will_fate == WillFate::publish) {
     const auto will = step.state.wills().find(connection.client_id);
     const std::uint32_t delay_s = std::min(will->second.will.delay_s, expiry_s);
-    schedule_will(step, connection.client_id, step.now.plus_s(delay_s));
+    schedule_will(step, connection.client_id, step.now + Seconds(delay_s));
   }
   if (expiry_s == 0) {
     end_session(step, id, DropReason::session_ended);

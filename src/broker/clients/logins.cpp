@@ -6,6 +6,7 @@
 #include "broker/telemetry/problem_notes.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -46,8 +47,7 @@ std::uint64_t RepeatedLogins::add(RepeatedLogin&& login) {
 const RepeatedLogin* RepeatedLogins::worst(Instant now) const {
   const RepeatedLogin* worst = nullptr;
   for (const RepeatedLogin& one : logins_)
-    if (one.last.plus_s(kRecentS) > now && (worst == nullptr || one.count > worst->count))
-      worst = &one;
+    if (one.last + kRecent > now && (worst == nullptr || one.count > worst->count)) worst = &one;
   return worst;
 }
 
@@ -66,25 +66,25 @@ std::size_t Logins::waiting() const {
   return count;
 }
 
-std::int64_t Logins::wait_ms(Instant now) const {
+Milliseconds Logins::longest_wait(Instant now) const {
   const Instant oldest =
       std::min({hashes.waiting.oldest(), remote.waiting.oldest(), held.oldest()});
-  return oldest.is_never() ? 0 : ms_between(oldest, now);
+  return oldest.is_never() ? 0ms : now - oldest;
 }
 
 namespace {
 
 using mqtt::ReasonCode;
 
-constexpr std::int64_t kWaitMaxS = 25;  // Less than the patience of most clients, 30 s.
-constexpr std::int64_t kHoldMaxS = 20;  // Leaves time for the last attempt to end before that.
-constexpr std::int64_t kRetryMinMs = 1'000;
-constexpr std::int64_t kRetryMaxMs = 4'000;
+constexpr Seconds kLoginWaitMax = 25s;  // Less than the patience of most clients, 30 s.
+constexpr Seconds kHoldMax = 20s;       // Leaves time for the last attempt to end before that.
+constexpr Milliseconds kRetryMin = 1s;
+constexpr Milliseconds kRetryMax = 4s;
 constexpr std::string_view kLoginsBusy = "too many logins wait to be checked";
 
 LoginBrake::Rules brake_rules(const Step& step) {
   const AuthConfig& auth = step.context.policy.config.auth;
-  return {auth.failures_max, auth.failure_pause_max_s};
+  return {auth.failures_max, auth.failure_pause_max};
 }
 
 Login decide(const Step& step, const Connection& connection) {
@@ -96,7 +96,7 @@ Login decide(const Step& step, const Connection& connection) {
   if (const auto& certified = connection.origin->certificate_user)
     request.certificate_user = *certified;
   request.listener_is_loopback = connection.origin->loopback;
-  request.now = step.now.plus_ms(-step.context.logins.clock_ahead_ms);
+  request.now = step.now - step.context.logins.clock_ahead;
   request.address = connection.origin->address;
   request.listener = connection.origin->listener.text();
   request.foreign_page = connection.origin->foreign_page;
@@ -180,9 +180,9 @@ void refuse_busy(Step& step, Connection& connection) {
 // retries.
 bool hold_login(Step& step, Connection& connection, ReasonCode reason, std::string_view why) {
   if (always_retries(connection)) return false;
-  const std::int64_t waited_ms = ms_between(connection.waits_since, step.now);
-  const Instant retry_at = step.now.plus_ms(std::clamp(waited_ms / 2, kRetryMinMs, kRetryMaxMs));
-  if (retry_at > connection.waits_since.plus_s(kHoldMaxS) ||
+  const Milliseconds waited = step.now - connection.waits_since;
+  const Instant retry_at = step.now + std::clamp(waited / 2, kRetryMin, kRetryMax);
+  if (retry_at > connection.waits_since + kHoldMax ||
       !step.context.logins.held.put({connection.id, connection.waits_since},
                                     network_of(connection.origin->address), false))
     return false;
@@ -259,25 +259,26 @@ void begin_checks(Step& step) {
   }
 }
 
-// Returns how long the answer has to wait, in milliseconds. `connection` is null if it was closed.
-std::int64_t count_wrong_guess(Step& step, const LoginBrake::Pass& pass,
+// Returns how long the answer has to wait. `connection` is null if it was closed.
+Milliseconds count_wrong_guess(Step& step, const LoginBrake::Pass& pass,
                                const Connection* connection) {
-  const std::int64_t pause_ms = step.context.logins.brake.wrong(pass, brake_rules(step), step.now);
-  if (pause_ms == 0) return 0;
+  const Milliseconds pause =
+      Milliseconds(step.context.logins.brake.wrong(pass, brake_rules(step), step.now));
+  if (pause == 0ms) return 0ms;
   AuditEvent event;
   if (connection != nullptr) event = audit_event(step, *connection, AuditEvent::What::login_paused);
   event.what = AuditEvent::What::login_paused;
   event.at = step.now;
   if (connection == nullptr) event.address = pass.network;
   event.why = "too many different wrong logins from " + pass.network +
-              ": the answer to this one waits for " + std::to_string((pause_ms + 999) / 1'000) +
-              " s";
+              ": the answer to this one waits for " +
+              std::to_string(std::chrono::ceil<Seconds>(pause).count()) + " s";
   step.context.telemetry.audit.report(std::move(event));
-  return pause_ms;
+  return pause;
 }
 
 // Remembers the result. Returns how long a refusal has to wait.
-std::int64_t settle(Step& step, const LoginCheck& check, const CheckResult& result,
+Milliseconds settle(Step& step, const LoginCheck& check, const CheckResult& result,
                     const Connection* connection) {
   BrokerContext& context = step.context;
   const bool is_new = !result.unavailable && context.logins.known.put(check.digest, result.granted);
@@ -290,7 +291,7 @@ std::int64_t settle(Step& step, const LoginCheck& check, const CheckResult& resu
   }
   if (!result.granted && !result.unavailable && connection != nullptr)
     note_repeated(step, *connection, check.digest);
-  return 0;
+  return 0ms;
 }
 
 ReasonCode wrong_code(const Connection& connection) {
@@ -301,30 +302,27 @@ ReasonCode wrong_code(const Connection& connection) {
 
 // Refuses after a pause. So a client that guesses one password after the other takes one place at a
 // time, and leaves the others to its neighbours.
-void refuse_in(Step& step, Connection& connection, std::int64_t pause_ms, const std::string& why) {
-  if (pause_ms == 0 || connection.phase == ConnectionPhase::ready)
+void refuse_in(Step& step, Connection& connection, Milliseconds pause, const std::string& why) {
+  if (pause == 0ms || connection.phase == ConnectionPhase::ready)
     return refuse(step, connection, wrong_code(connection), why);
   connection.phase = ConnectionPhase::verifying;
   connection.waits_since = Instant::never();
   connection.refused = true;
-  step.context.deadlines.timers.set(step.now.plus_ms(pause_ms),
+  step.context.deadlines.timers.set(step.now + pause,
                                     {Due::Kind::refusal, number(connection.id), why});
 }
 
-void answer_checked(Step& step, Connection& connection, CheckResult&& result,
-                    std::int64_t pause_ms) {
+void answer_checked(Step& step, Connection& connection, CheckResult&& result, Milliseconds pause) {
   if (result.unavailable) {
     if (!hold_login(step, connection, ReasonCode::server_unavailable, result.reason))
       refuse(step, connection, ReasonCode::server_unavailable, result.reason, Refusal::temporary);
     return;
   }
-  if (!result.granted) return refuse_in(step, connection, pause_ms, result.reason);
+  if (!result.granted) return refuse_in(step, connection, pause, result.reason);
   connection.user_name = std::move(result.user);
   if (!result.roles.empty() || !result.expires_at.is_never())
-    connection.login = std::make_unique<LoginDetails>(
-        LoginDetails{std::move(result.roles),
-                     {},
-                     result.expires_at.plus_ms(step.context.logins.clock_ahead_ms)});
+    connection.login = std::make_unique<LoginDetails>(LoginDetails{
+        std::move(result.roles), {}, result.expires_at + step.context.logins.clock_ahead});
   audit_unknown_roles(step, connection);
   accept(step, connection, {});
 }
@@ -344,12 +342,12 @@ void login_checked(Step& step, PasswordChecked&& checked) {
   if (!check) check = logins.remote.take(checked.connection);
   if (!check) return;
   Connection* connection = waiting_connection(step, checked.connection);
-  const std::int64_t pause_ms = settle(step, *check, checked.result, connection);
+  const Milliseconds pause = Milliseconds(settle(step, *check, checked.result, connection));
   // After a reload the result may be wrong by now.
   if (connection != nullptr && check->access != step.context.policy.access) {
     log_in(step, *connection);
   } else if (connection != nullptr) {
-    answer_checked(step, *connection, std::move(checked.result), pause_ms);
+    answer_checked(step, *connection, std::move(checked.result), pause);
   }
   for (const ConnectionId id : check->behind)
     step.run_or_defer([id](Step& later) {
@@ -365,7 +363,7 @@ void retry_login(Step& step, Connection& connection) {
 
 void check_login_wait(Step& step, Connection& connection, const Due& due) {
   if (connection.waits_since.is_never()) return;
-  const Instant until = connection.waits_since.plus_s(kWaitMaxS);
+  const Instant until = connection.waits_since + kLoginWaitMax;
   if (until > step.now) return step.context.deadlines.timers.set(until, due);
   refuse_busy(step, connection);
 }

@@ -60,7 +60,7 @@ struct RepeatedLogin {
 class RepeatedLogins {
  public:
   static constexpr std::size_t kKept = 32;
-  static constexpr std::int64_t kRecentS = 60;
+  static constexpr Seconds kRecent = 60s;
 
   // How often it was tried, with this time.
   std::uint64_t add(RepeatedLogin&& login);
@@ -79,11 +79,11 @@ struct Logins {
   LoginQueue held;    // Logins that could not be checked, until their next attempt.
   LoginBrake brake;
   RepeatedLogins repeated;
-  std::int64_t clock_ahead_ms = 0;  // Step::now before the wall clock, by which tokens expire.
+  Milliseconds clock_ahead{};  // Step::now before the wall clock, by which tokens expire.
 
   void remove(ConnectionId connection);  // It was closed.
   [[nodiscard]] std::size_t waiting() const;
-  [[nodiscard]] std::int64_t wait_ms(Instant now) const;  // Of the one that waits longest.
+  [[nodiscard]] Milliseconds longest_wait(Instant now) const;  // Of the one that waits longest.
 };
 
 // The CONNECT waits in connection.connect.

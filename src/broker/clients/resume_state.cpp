@@ -61,7 +61,7 @@ void resume_will(Step& step, const std::string& client_id) {
   const StoredWill& stored = found->second;
   // A session that was not durable has ended with the process, and the delay with it.
   const bool goes_on = step.state.find_session(client_id) != nullptr;
-  const Instant delayed = goes_on ? step.now.plus_s(stored.will.delay_s) : step.now;
+  const Instant delayed = goes_on ? step.now + Seconds(stored.will.delay_s) : step.now;
   schedule_will(step, client_id,
                 std::max(stored.at.is_never() ? delayed : stored.at,
                          step.context.deadlines.wills_wait_until));
@@ -77,8 +77,7 @@ void resume_wills(Step& step, StateResumption& resumption, std::size_t& budget) 
   if (!resumption.wills_done) resumption.will_from = will->first;
   // From each page on, so that the wills of many clients do not fall due at the same moment.
   if (!clients.empty())
-    step.context.deadlines.wills_wait_until =
-        step.now.plus_s(step.context.policy.config.mqtt.will_grace_s);
+    step.context.deadlines.wills_wait_until = step.now + step.context.policy.config.mqtt.will_grace;
   for (const std::string& client_id : clients)
     step.run_or_defer([client_id](Step& later) { resume_will(later, client_id); });
 }
@@ -122,7 +121,7 @@ void resume_page(Step& step) {
   if (resumption.wills_done) resume_sessions(step, resumption, budget);
   if (budget > 0) resume_retained(step, resumption, budget);
   if (resumption.retained.done) return step.context.ongoing.resumption.reset();
-  step.context.deadlines.timers.set(step.now.plus_ms(1), {Due::Kind::resumption, 0, {}});
+  step.context.deadlines.timers.set(step.now + 1ms, {Due::Kind::resumption, 0, {}});
 }
 
 void resume_client(Step& step, std::string_view client_id) {

@@ -84,9 +84,8 @@ void block(Step& step, Connection& connection, mqtt::Packet packet) {
   ++step.context.telemetry.counters.publishers_blocked;
   if (connection.block_timer) return;
   connection.block_timer = true;
-  step.context.deadlines.timers.set(
-      step.now.plus_ms(step.context.policy.config.limits.block_max_ms),
-      {Due::Kind::blocked, number(connection.id), {}});
+  step.context.deadlines.timers.set(step.now + step.context.policy.config.limits.block_max,
+                                    {Due::Kind::blocked, number(connection.id), {}});
 }
 
 void unblock(Step& step, Connection& connection) {

@@ -8,6 +8,7 @@
 #include "mqtt/identity.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <deque>
 #include <span>
 #include <utility>
@@ -43,8 +44,8 @@ struct Page {
 // [MQTT-3.3.2-6] the interval sent is what is left of it.
 std::uint32_t expiry_left_s(const Message& message, Instant now) {
   if (message.expires_at.is_never()) return Deliver::kNoExpiry;
-  const std::int64_t left_ms = std::max<std::int64_t>(ms_between(now, message.expires_at), 0);
-  return static_cast<std::uint32_t>((left_ms + 999) / 1000);
+  const Milliseconds left = std::max(message.expires_at - now, 0ms);
+  return static_cast<std::uint32_t>(std::chrono::ceil<Seconds>(left).count());
 }
 
 Deliver delivery_of(const Delivery& delivery, Instant now, bool dup) {

@@ -98,7 +98,7 @@ void grant_route(Step& step, Connection& publisher, const Message& message, bool
   if (!is_possible) return revoke_routes(context, publisher);
 
   if (routes.publishers.empty())
-    step.watch(step.now.plus_ms(FastRoutes::kLeaseMs), {Due::Kind::routes, 0, {}});
+    step.watch(step.now + FastRoutes::kLease, {Due::Kind::routes, 0, {}});
   FastRoutes::Publisher& own = routes.publishers[publisher.id];
   if (own.topics.contains(message.topic)) return;
   if (own.topics.size() >= FastRoutes::kOfPublisherMax ||

@@ -29,7 +29,7 @@ struct FastRoutes {
   // cost little, and keep a row for each message in `explain`.
   static constexpr std::uint8_t kBusyMessages = 128;
   // All routes are revoked after this time, and with them those that are no longer used.
-  static constexpr std::int64_t kLeaseMs = 10'000;
+  static constexpr Milliseconds kLease = 10s;
   // The memory of all routes stays below 10 MB.
   static constexpr std::size_t kTopicBytesMax = 256;
   static constexpr std::size_t kOfPublisherMax = 1'024;

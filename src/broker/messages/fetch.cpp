@@ -15,8 +15,8 @@ namespace {
 constexpr std::size_t kAhead = 64;              // Deliveries that should be in memory.
 constexpr std::size_t kLookedAtMax = 256;       // Deliveries looked at for one request.
 constexpr std::uint64_t kAskedBytes = 512'000;  // Of one connection's request.
-constexpr std::int64_t kFetchRetryMin_ms = 100;
-constexpr std::int64_t kFetchRetryMax_ms = 2'000;
+constexpr Milliseconds kFetchRetryMin = 100ms;
+constexpr Milliseconds kFetchRetryMax = 2s;
 
 std::uint64_t bodies_bytes_max(const Step& step) {
   return buffer_sizes(step.context.policy.config.memory).bodies_bytes;
@@ -38,10 +38,10 @@ bool back_off(Step& step, const Connection& connection, const std::set<MessageId
   if (!needs_any(outgoing, connection.resent, failed)) return false;
   OngoingWork::FetchRetry& retry = step.context.ongoing.fetch_retry;
   if (retry.connections.empty()) {
-    const bool failed_recently = step.now <= retry.at.plus_ms(kFetchRetryMax_ms);
-    retry.delay_ms =
-        std::clamp(failed_recently ? 2 * retry.delay_ms : 0, kFetchRetryMin_ms, kFetchRetryMax_ms);
-    retry.at = step.now.plus_ms(retry.delay_ms);
+    const bool failed_recently = step.now <= retry.at + kFetchRetryMax;
+    retry.delay =
+        std::clamp(failed_recently ? 2 * retry.delay : 0ms, kFetchRetryMin, kFetchRetryMax);
+    retry.at = step.now + retry.delay;
   }
   retry.connections.push_back(connection.id);
   const std::string waiting = std::to_string(outgoing.size() - connection.resent);

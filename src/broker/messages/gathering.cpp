@@ -8,8 +8,8 @@ namespace {
 // The pause of a waiting publisher is our commit window plus its round trip. One very short pause
 // shows such a publisher. A device that publishes at random has a longer one now and then, so that
 // takes two in a row. With a still longer round trip the window costs a few percent at most.
-constexpr std::int64_t kNearPauseMs = 10;
-constexpr std::int64_t kFarPauseMs = 140;
+constexpr Milliseconds kNearPause = 10ms;
+constexpr Milliseconds kFarPause = 140ms;
 constexpr int kWaitingFollows = 2;
 
 // The low bits may match by chance. The publisher is then judged by its next message.
@@ -23,12 +23,12 @@ bool has_unsent_answer(const Connection& publisher, const Effects& effects, Comm
 // few at once and then pause, or a client may keep its window full.
 void judge_publisher(const Step& step, Connection& publisher) {
   const BrokerPolicy& policy = step.context.policy;
-  const std::int64_t pause_ms = step.pause_ms - policy.window.with_sync_ms;
+  const Milliseconds pause = step.pause - policy.window.with_sync;
   int follows = publisher.close_follows;
-  if (pause_ms > kFarPauseMs) {
+  if (pause > kFarPause) {
     follows = 0;
   } else if (!has_unsent_answer(publisher, step.effects, policy.level)) {
-    follows = pause_ms <= kNearPauseMs ? kWaitingFollows : std::min(follows + 1, kWaitingFollows);
+    follows = pause <= kNearPause ? kWaitingFollows : std::min(follows + 1, kWaitingFollows);
   }
   publisher.close_follows = static_cast<std::uint8_t>(follows) & 3U;
   publisher.answer_lsn = static_cast<std::uint8_t>(step.effects.next_lsn);

@@ -191,7 +191,7 @@ std::shared_ptr<Message> message_from(const Step& step, const Connection& connec
   if (packet.retain) message.publisher = connection.client_id;
   if (packet.properties.empty()) return made;
   if (const auto expiry_s = packet.properties.number(PropertyId::message_expiry_interval))
-    message.expires_at = step.now.plus_s(*expiry_s);
+    message.expires_at = step.now + Seconds(*expiry_s);
   message.forwarded = forwarded_without_via(packet.properties);
   return made;
 }

@@ -23,7 +23,7 @@ constexpr std::size_t kAskedInWork = 8;      // and of this number of members th
 constexpr std::size_t kMoveWorkMax = 1'000;  // A page is enough for one message.
 constexpr std::size_t kSkippedInWork = 16;   // Deliveries that are looked at and stay.
 // Members that return within this time, as after a switchover, keep their own messages.
-constexpr std::int64_t kReclaimDelay_ms = 1'000;
+constexpr Milliseconds kReclaimDelay = 1s;
 // Reclaimed messages that may wait in a session that is not durable, which a crash loses.
 constexpr std::size_t kReclaimedVolatileMax = 1'000;
 
@@ -258,7 +258,7 @@ void continue_hand_overs(Step& step) {
 void schedule_reclaim(Step& step, std::string_view filter) {
   const auto* members = step.state.subscriptions().shared_members(filter);
   if (members == nullptr || members->size() < 2) return;
-  step.watch(step.now.plus_ms(kReclaimDelay_ms), {Due::Kind::share, 0, std::string(filter)});
+  step.watch(step.now + kReclaimDelay, {Due::Kind::share, 0, std::string(filter)});
 }
 
 void schedule_reclaims(Step& step, SessionId session) {

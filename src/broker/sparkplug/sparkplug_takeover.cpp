@@ -16,16 +16,16 @@ namespace {
 
 using NoteKind = SparkplugNoted::Kind;
 
-constexpr std::int64_t kCatchUpTick_ms = 100;
+constexpr Milliseconds kCatchUpTick = 100ms;
 // A host subscribes before it says online. One that does not say so gets this time to subscribe.
-constexpr std::int64_t kSubscribing_ms = 1'000;
+constexpr Milliseconds kSubscribingTime = 1s;
 // News for which a host has no subscription waits this long for a further SUBSCRIBE.
-constexpr std::int64_t kFurtherSubscribe_s = 60;
+constexpr Seconds kFurtherSubscribe = 60s;
 constexpr std::size_t kNotesOfTick = 500;
 constexpr std::size_t kRebirthsOfTick = 20;  // So 2,000 nodes take 10 s.
 constexpr std::uint8_t kPlacesOfHost = 4;
 constexpr std::size_t kDeathBytesMax = 256;  // An NDEATH has one metric, in about 30 bytes.
-constexpr std::int64_t kNoteKept_s = 86'400;
+constexpr Seconds kNoteKept = 24h;
 
 void put_note(Step& step, SparkplugNoted note) {
   const auto& notes = step.state.sparkplug_notes();
@@ -35,7 +35,7 @@ void put_note(Step& step, SparkplugNoted note) {
     return;
   note.at = step.now;
   step.apply(std::move(note));
-  step.watch(step.now.plus_s(kNoteKept_s), {Due::Kind::sparkplug, 0, {}});
+  step.watch(step.now + kNoteKept, {Due::Kind::sparkplug, 0, {}});
 }
 
 SparkplugNoted note_of(const State& state, const std::string& topic) {
@@ -125,7 +125,7 @@ bool has_subscribed(const Step& step, const Connection& connection,
     return false;
   }
   return !connection.subscribing && subscribes_to_nodes(*step.state.session(connection.session)) &&
-         (progress.has_said_online || progress.subscribed_at.plus_ms(kSubscribing_ms) <= step.now);
+         (progress.has_said_online || progress.subscribed_at + kSubscribingTime <= step.now);
 }
 
 // Returns true when the host has caught up.
@@ -135,8 +135,7 @@ bool catch_up_page(Step& step, const Connection& host, SparkplugHost::CatchUp& p
   for (std::size_t count = 0; count < kNotesOfTick && rebirths < kRebirthsOfTick; ++count) {
     const auto next = notes.upper_bound(progress.after);
     if (next == notes.end())
-      return !progress.has_skipped ||
-             progress.subscribed_at.plus_s(kFurtherSubscribe_s) <= step.now;
+      return !progress.has_skipped || progress.subscribed_at + kFurtherSubscribe <= step.now;
     const SparkplugNoted note = next->second;
     progress.after = note.topic;
     const bool is_dead = note.kind == NoteKind::node_dead;
@@ -167,14 +166,14 @@ Instant remove_old_notes(Step& step, bool has_host_away) {
   Instant next = Instant::never();
   for (const auto& [topic, note] : step.state.sparkplug_notes()) {
     const bool is_done = note.kind == NoteKind::node_dead && !has_host_away;
-    const Instant ends_at = is_done ? step.now : note.at.plus_s(kNoteKept_s);
+    const Instant ends_at = is_done ? step.now : note.at + kNoteKept;
     if (ends_at > step.now) {
-      next = std::min(next, std::max(ends_at, step.now.plus_s(60)));
+      next = std::min(next, std::max(ends_at, step.now + 60s));
       continue;
     }
     old.push_back(topic);
     if (old.size() < kNotesOfTick) continue;
-    next = step.now.plus_ms(kCatchUpTick_ms);
+    next = step.now + kCatchUpTick;
     break;
   }
   for (std::string& topic : old) step.apply(SparkplugNoted{std::move(topic), NoteKind::none, {}});
@@ -223,7 +222,7 @@ void resume_sparkplug(Step& step) {
     view.inherited_until = std::max(view.inherited_until, note.at);
   }
   if (!step.state.sparkplug_notes().empty())
-    step.watch(step.now.plus_ms(kCatchUpTick_ms), {Due::Kind::sparkplug, 0, {}});
+    step.watch(step.now + kCatchUpTick, {Due::Kind::sparkplug, 0, {}});
 }
 
 bool takes_place_of_host(BrokerContext& context, const mqtt::Connect& packet) {
@@ -303,7 +302,7 @@ void catch_up_hosts(Step& step) {
     has_host_away = true;
     goes_on |= connection != nullptr;
   }
-  step.watch(goes_on ? step.now.plus_ms(kCatchUpTick_ms) : remove_old_notes(step, has_host_away),
+  step.watch(goes_on ? step.now + kCatchUpTick : remove_old_notes(step, has_host_away),
              {Due::Kind::sparkplug, 0, {}});
 }
 

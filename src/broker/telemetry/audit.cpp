@@ -42,7 +42,7 @@ bool Audit::is_due(AuditEvent::What what, const std::string& client_id, Instant 
   ++quiet.count;
   if (now < quiet.until) return false;
   count = std::exchange(quiet.count, 0);
-  quiet.until = now.plus_s(AuditEvent::kQuietS);
+  quiet.until = now + AuditEvent::kQuietTime;
   return true;
 }
 

@@ -38,7 +38,7 @@ struct AuditEvent {
     login_repeated,    // The same wrong login was repeated 10, 100, 1,000, ... times.
     publish_refused,   // MQTT 3: it was acknowledged and dropped. At most one a client and minute.
   };
-  static constexpr std::int64_t kQuietS = 60;  // Of receive_denied and publish_refused.
+  static constexpr Seconds kQuietTime = 60s;  // Of receive_denied and publish_refused.
 
   What what{};
   Instant at;

@@ -10,8 +10,7 @@ namespace {
 
 using mqtt::ReasonCode;
 
-constexpr std::int64_t kShortLifeMs = 10'000;  // Of a connection that another one takes over.
-constexpr std::int64_t kSecondMs = 1'000;
+constexpr Milliseconds kShortLife = 10s;     // Of a connection that another one takes over.
 constexpr std::size_t kComparedBytes = 256;  // Of a payload.
 
 std::string_view client_or_host(const Connection& connection) {
@@ -114,7 +113,7 @@ void note_loss(Step& step, const Connection& connection, std::string_view why) {
 bool note_takeover(Step& step, const Connection& earlier, const Connection& next) {
   const std::string_view was = host_of(earlier.origin->address);
   const std::string_view is = host_of(next.origin->address);
-  const bool fights = ms_between(earlier.origin->opened_at, step.now) < kShortLifeMs;
+  const bool fights = step.now - earlier.origin->opened_at < kShortLife;
   Problems& problems = step.context.telemetry.notes.problems;
   if (was != is || fights) {
     problems.see({ProblemKind::shared_client_id,
@@ -129,10 +128,10 @@ bool note_takeover(Step& step, const Connection& earlier, const Connection& next
   return true;
 }
 
-void note_silence(Step& step, const Connection& connection, std::int64_t silent_ms) {
+void note_silence(Step& step, const Connection& connection, Milliseconds silence) {
   const std::string promised = std::to_string(connection.keep_alive_s);
   const std::string silent =
-      std::to_string(silent_ms / kSecondMs) + " s" +
+      std::to_string(silence / 1s) + " s" +
       (connection.will_set ? "" : "; it has no will, so no other client was notified");
   step.context.telemetry.notes.problems.see(
       {ProblemKind::silent, connection.client_id, connection.origin->address, promised, silent},
@@ -184,9 +183,9 @@ void note_echo(Step& step, Connection& connection, const Message& message) {
   } else {
     echo.digests[echo.next++ % echo.digests.size()] = digest;
   }
-  const std::int64_t ms = ms_between(echo.since, step.now);
-  if (ms < kSecondMs) return;
-  const std::uint64_t rate = echo.count * kSecondMs / static_cast<std::uint64_t>(ms);
+  const Milliseconds elapsed = step.now - echo.since;
+  if (elapsed < 1s) return;
+  const std::uint64_t rate = echo.count * 1'000 / static_cast<std::uint64_t>(elapsed.count());
   if (rate >= Echo::kLoopRate) {
     const std::string text = std::to_string(rate);
     step.context.telemetry.notes.problems.see(

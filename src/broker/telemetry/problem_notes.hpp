@@ -3,6 +3,7 @@
 // messages back, and for a topic without subscribers.
 #pragma once
 
+#include "base/time.hpp"
 #include "broker/step.hpp"
 
 #include <string_view>
@@ -16,7 +17,7 @@ void note_refusal(Step& step, const Connection& connection, mqtt::ReasonCode rea
 void note_loss(Step& step, const Connection& connection, std::string_view why);
 // Another connection takes the client id over. True: the client itself is back.
 bool note_takeover(Step& step, const Connection& earlier, const Connection& next);
-void note_silence(Step& step, const Connection& connection, std::int64_t silent_ms);
+void note_silence(Step& step, const Connection& connection, Milliseconds silence);
 // An action without a right.
 inline constexpr std::string_view kSubscribeTo = "subscribe to";
 void note_denied(Step& step, std::string_view client_id, std::string_view action,

@@ -9,7 +9,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::int64_t kReportS = 60;
+constexpr Seconds kProblemReportInterval = 60s;
 
 // The details of these problems may name files, and may end with advice.
 std::string_view cut_detail(ProblemKind kind, std::string_view text) {
@@ -120,7 +120,7 @@ void Problems::see(const Sighting& seen, Instant now) {
   Row& row = found->second;
   Problem& problem = row.problem;
   if (!problem.begun || problem.over) {
-    if (ms_between(row.window, now) > rule.within_s * 1'000) {
+    if (now - row.window > rule.within) {
       row.window = now;
       row.window_count = 0;
     }
@@ -199,8 +199,7 @@ std::vector<Problems::News> Problems::look(Instant now) {
       Problem& problem = row.problem;
       if (!problem.begun || problem.over) continue;
       const bool hides = rule_of(problem.kind).hides_connections;
-      if (row.solved ||
-          ms_between(problem.last, now) >= rule_of(problem.kind).over_after_s * 1'000) {
+      if (row.solved || now - problem.last >= rule_of(problem.kind).over_after) {
         problem.over = true;
         row.window = now;
         touch(row);
@@ -210,7 +209,7 @@ std::vector<Problems::News> Problems::look(Instant now) {
       } else if (row.reported.ms == 0) {
         news.push_back({Change::began, problem});
         row.reported = now;
-      } else if (hides && ms_between(row.reported, now) >= kReportS * 1'000 &&
+      } else if (hides && now - row.reported >= kProblemReportInterval &&
                  problem.last > row.reported) {
         news.push_back({Change::goes_on, problem});
         row.reported = now;

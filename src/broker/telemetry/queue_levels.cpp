@@ -14,9 +14,8 @@ namespace {
 constexpr std::size_t kVisits = 10'000;   // Sessions that are looked at in one go.
 constexpr std::size_t kFillingLevel = 2;  // 80 %.
 constexpr unsigned kFallen = 5;           // Percent below a level, so that a queue does not flap.
-constexpr std::int64_t kIdleMs =
-    10'000;  // Without a new message, a queue may have stopped growing.
-constexpr std::int64_t kHourMs = 3'600'000;
+constexpr Milliseconds kQueueIdleTime =
+    10s;  // Without a new message, a queue may have stopped growing.
 
 unsigned percent_of(std::uint64_t part, std::uint64_t whole) {
   return static_cast<unsigned>(std::min<std::uint64_t>(100, part * 100 / whole));
@@ -41,15 +40,15 @@ std::size_t level_of(unsigned percent) {
 }
 
 // "40 seconds", "3 hours": the unit of which there are two or more.
-std::string about(std::int64_t ms) {
+std::string about(Milliseconds time) {
   struct Unit {
-    std::int64_t ms;
+    Seconds length;
     const char* name;
   };
-  constexpr Unit kUnits[] = {{24 * kHourMs, " days"}, {kHourMs, " hours"}, {60'000, " minutes"}};
+  constexpr Unit kUnits[] = {{24h, " days"}, {1h, " hours"}, {1min, " minutes"}};
   for (const Unit& unit : kUnits)
-    if (ms >= 2 * unit.ms) return std::to_string(ms / unit.ms) + unit.name;
-  return std::to_string(ms / 1'000) + " seconds";
+    if (time >= 2 * unit.length) return std::to_string(time / unit.length) + unit.name;
+  return std::to_string(time / 1s) + " seconds";
 }
 
 std::string_view what_follows(QueueFull policy) {
@@ -135,13 +134,13 @@ QueueReport inspect_queue(const BrokerContext& context, const Session& session, 
   // The queue has grown since its oldest message was published.
   const MessageRef& oldest = queue[queue.inflight_count()].message();
   const Instant since = oldest ? oldest->published_at : session.suspended_at;
-  const std::int64_t took_ms = since.is_never() ? 0 : ms_between(since, now);
-  if (took_ms <= 0 || report.percent >= QueueReport::kFullPercent) return report;
-  const std::int64_t idle_ms = newest ? ms_between(newest->published_at, now) : 0;
-  if (idle_ms > kIdleMs && 2 * idle_ms > took_ms) return report;
+  const Milliseconds took = since.is_never() ? 0ms : now - since;
+  if (took <= 0ms || report.percent >= QueueReport::kFullPercent) return report;
+  const Milliseconds idle = newest ? now - newest->published_at : 0ms;
+  if (idle > kQueueIdleTime && 2 * idle > took) return report;
   report.per_hour =
-      report.messages * static_cast<std::uint64_t>(kHourMs) / static_cast<std::uint64_t>(took_ms);
-  if (report.percent > 0) report.full_in_ms = took_ms * (100 - report.percent) / report.percent;
+      report.messages * std::uint64_t{1h / 1ms} / static_cast<std::uint64_t>(took.count());
+  if (report.percent > 0) report.full_in = took * (100 - report.percent) / report.percent;
   return report;
 }
 
@@ -177,7 +176,7 @@ std::string sentence_of(const QueueReport& report, std::string (*show)(std::int6
   } else if (report.per_hour > 0) {
     text += "; it grows by " + std::to_string(report.per_hour) + " messages an hour";
   }
-  if (report.full_in_ms > 0) text += " and is full in about " + about(report.full_in_ms);
+  if (report.full_in > 0ms) text += " and is full in about " + about(report.full_in);
   if (report.bridge) return text.append("; ").append(what_follows(report.policy));
   if (report.topic_policy != report.policy)
     return text.append("; ").append(what_follows(report.topic_policy)) +

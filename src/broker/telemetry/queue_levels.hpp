@@ -75,7 +75,7 @@ struct QueueReport {
   std::uint64_t bytes = 0;
   Instant away_since = Instant::never();  // Never: the client is connected.
   std::uint64_t per_hour = 0;             // Messages by which it grows; 0: not known, full or idle.
-  std::int64_t full_in_ms = 0;            // At this rate; 0: not known, or full.
+  Milliseconds full_in{};                 // At this rate; 0: not known, or full.
   QueueFull policy{};                     // limits.queue_full
   bool has_rules = false;                 // Some topics have another one (queue_full).
   std::string topic;         // Of its newest message, if there are such rules; empty: not known.

@@ -8,7 +8,6 @@ namespace tandemq {
 namespace {
 
 constexpr double kNsPerMs = 1e6;
-constexpr double kMsPerSecond = 1'000;
 constexpr std::size_t kSampleBytes = 8 + 4 * Samples::kNames.size();
 // The highest of several counts, of the others the average.
 constexpr std::array<bool, Samples::kNames.size()> kTakesHighest = {
@@ -42,11 +41,11 @@ Samples::Sample merged_of(std::deque<Samples::Sample>::const_iterator begin, std
 }  // namespace
 
 bool Samples::is_due(Instant now) const {
-  return ms_between(taken_at_, now) >= kEvery_ms;
+  return now - taken_at_ >= kInterval;
 }
 
 void Samples::take(Stats stats, Instant now) {
-  const double seconds = static_cast<double>(ms_between(taken_at_, now)) / kMsPerSecond;
+  const double seconds = to_seconds(now - taken_at_);
   taken_at_ = now;
   const std::optional<Stats> before = std::exchange(before_, std::move(stats));
   if (!before || seconds <= 0) return;

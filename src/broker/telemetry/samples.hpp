@@ -21,7 +21,7 @@ namespace tandemq {
 
 class Samples {
  public:
-  static constexpr std::int64_t kEvery_ms = 10'000;
+  static constexpr Milliseconds kInterval = 10s;
   static constexpr std::size_t kKept = 8'640;  // Of 24 hours.
 
   // What each figure is called in an answer; their order is that of the values.

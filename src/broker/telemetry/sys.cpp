@@ -139,8 +139,8 @@ std::vector<std::pair<std::string, std::string>> values(const Step& step) {
     } else if (topic.name == "version") {
       values.emplace_back(name, "tandemq " + std::string(kVersion));
     } else {
-      const std::int64_t uptime_s = ms_between(context.telemetry.started_at, step.now) / 1'000;
-      values.emplace_back(name, std::to_string(uptime_s) + " seconds");
+      const Milliseconds uptime = step.now - context.telemetry.started_at;
+      values.emplace_back(name, std::to_string(uptime / 1s) + " seconds");
     }
   }
   return values;
@@ -151,7 +151,7 @@ void measure(Step& step) {
   SysState& sys = step.context.telemetry.sys;
   sys.clients_max = std::max(sys.clients_max, step.context.clients.admission.clients());
   const Instant before = sys.loads_at.ms == 0 ? step.context.telemetry.started_at : sys.loads_at;
-  const double minutes = static_cast<double>(ms_between(before, step.now)) / 60'000;
+  const double minutes = to_seconds(step.now - before) / 60;
   if (minutes <= 0) return;
   sys.loads_at = step.now;
   sys.loads.resize(std::size(kSysTopics));
@@ -182,12 +182,12 @@ std::span<const SysTopic> sys_topics() {
 }
 
 void schedule_sys(Step& step) {
-  const std::uint32_t interval_s = step.context.policy.config.mqtt.sys_interval_s;
-  if (interval_s > 0) step.watch(step.now.plus_s(interval_s), {Due::Kind::sys, 0, {}});
+  const Seconds interval = step.context.policy.config.mqtt.sys_interval;
+  if (interval > 0s) step.watch(step.now + interval, {Due::Kind::sys, 0, {}});
 }
 
 void publish_sys(Step& step) {
-  if (step.context.policy.config.mqtt.sys_interval_s == 0) return;  // Switched off while it ran.
+  if (step.context.policy.config.mqtt.sys_interval == 0s) return;  // Switched off while it ran.
   schedule_sys(step);
   measure(step);
   auto current = values(step);
@@ -205,7 +205,7 @@ void publish_sys(Step& step) {
 
 void send_sys(Step& step, Connection& connection, std::string_view filter,
               const Subscription& subscription) {
-  if (!filter.starts_with("$SYS") || step.context.policy.config.mqtt.sys_interval_s == 0) return;
+  if (!filter.starts_with("$SYS") || step.context.policy.config.mqtt.sys_interval == 0s) return;
   for (const auto& value : values(step)) {
     if (!matches(filter, value.first) ||
         !step.context.policy.access->may_receive(connection.identity(), value.first))

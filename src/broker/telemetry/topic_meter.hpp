@@ -32,7 +32,7 @@ class TopicMeter {
 
   void begin() { ++viewers_; }
   void end(Instant now) {
-    if (--viewers_ == 0) until_ = now.plus_s(kKept_s);
+    if (--viewers_ == 0) until_ = now + kKeptFor;
   }
   // Forgets all when the time is over.
   [[nodiscard]] bool active(Instant now) {
@@ -53,7 +53,7 @@ class TopicMeter {
   [[nodiscard]] const Counts& counts() const { return counts_; }
 
  private:
-  static constexpr std::int64_t kKept_s = 60;
+  static constexpr Seconds kKeptFor = 60s;
 
   Count& count_of(const std::string& topic) {
     if (const auto found = counts_.find(topic); found != counts_.end()) return found->second;

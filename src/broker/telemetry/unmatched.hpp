@@ -22,9 +22,9 @@ class Unmatched {
   static constexpr std::size_t kPendingMax = 16;
   static constexpr std::size_t kMatchedMax = 8;  // The rest is for topics without a subscriber.
   static constexpr std::size_t kTopicBytesMax = 256;  // Longer topics are not noted.
-  static constexpr std::int64_t kRoundMs = 60'000;
+  static constexpr Milliseconds kRoundTime = 60s;
   // A round goes on while topics wait for their turn, but ends before a problem would be over.
-  static constexpr std::int64_t kRoundMaxMs = 300'000;
+  static constexpr Milliseconds kRoundMax = 5min;
 
   void note(std::string_view topic, bool matched) {
     if (pending_.size() >= (matched ? kMatchedMax : kPendingMax) || topic.size() > kTopicBytesMax)
@@ -36,9 +36,9 @@ class Unmatched {
   }
   [[nodiscard]] std::vector<std::string> take(Instant now) {
     if (pending_.size() >= kMatchedMax) crowded_ = now;
-    const bool is_through = ms_between(crowded_, now) >= kRoundMs / 2;
+    const bool is_through = now - crowded_ >= kRoundTime / 2;
     if (began_ == Instant()) began_ = now;
-    if (ms_between(began_, now) >= (is_through ? kRoundMs : kRoundMaxMs)) {
+    if (now - began_ >= (is_through ? kRoundTime : kRoundMax)) {
       began_ = now;
       seen_.reset();
       factor_ *= kFactor;

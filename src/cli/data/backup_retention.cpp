@@ -61,7 +61,6 @@ std::string backup_name(const std::string& node, Instant at) {
 
 std::vector<std::string> expired_backups(std::vector<std::string> names, const std::string& node,
                                          const std::string& newest, const Retention& retention) {
-  constexpr std::int64_t kDayLength_ms = 86'400'000;
   constexpr std::int64_t kFirstWeekday = 3;  // 1970 began on a Thursday.
   std::sort(names.begin(), names.end(), std::greater<>());
   std::set<std::int64_t> days;
@@ -74,7 +73,7 @@ std::vector<std::string> expired_backups(std::vector<std::string> names, const s
     if (!at) continue;
     bool is_kept = name == newest;
     if (unfinished == std::string::npos) {
-      const std::int64_t day = at->ms / kDayLength_ms;
+      const std::int64_t day = Milliseconds(at->ms) / Days(1);
       is_kept |= days.contains(day) || add_period(days, day, retention.days);
       is_kept |= add_period(weeks, (day + kFirstWeekday) / 7, retention.weeks);
       is_kept |= add_period(months, format_rfc3339(*at).substr(0, 7), retention.months);

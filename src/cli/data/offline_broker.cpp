@@ -63,7 +63,7 @@ Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config)
   const auto node = lone_node_state(config.data_dir);
   if (!node) return tl::unexpected(node.error());
   std::unique_ptr<OfflineBroker> broker(new OfflineBroker(config));
-  broker->ahead_ms_ = node->log_ahead_ms;
+  broker->ahead_ = node->log_ahead;
   Result<void> done = broker->copy_store();
   if (done) done = broker->recover_copy(node->term_seen);
   if (!done) return tl::unexpected(std::move(done.error()));
@@ -109,7 +109,7 @@ Result<void> OfflineBroker::recover_copy(Term term_seen) {
 
 Instant OfflineBroker::now() const {
   const auto since = std::chrono::system_clock::now().time_since_epoch();
-  return Instant{std::chrono::duration_cast<std::chrono::milliseconds>(since).count() + ahead_ms_};
+  return Instant{std::chrono::duration_cast<std::chrono::milliseconds>(since).count()} + ahead_;
 }
 
 void OfflineBroker::commit() {
@@ -124,7 +124,7 @@ void OfflineBroker::commit() {
 
 Result<Json> OfflineBroker::import_lines(const Json& arguments) {
   const ActingAs acting(owner_);
-  const auto page = read_import_page(arguments, ahead_ms_);
+  const auto page = read_import_page(arguments, ahead_);
   if (!page) return tl::unexpected(page.error());
   std::error_code error;
   const auto space = fs::space(config_.data_dir, error);

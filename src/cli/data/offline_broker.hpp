@@ -6,13 +6,13 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "config/config.hpp"
 #include "core/primary.hpp"
 #include "migrate/import_desk.hpp"
 #include "os/path_owner.hpp"
 #include "store/rocks_store.hpp"
 
-#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -41,7 +41,7 @@ class OfflineBroker {
   const UnixUser owner_;
   const std::string store_directory_;
   const std::string copy_directory_;
-  std::int64_t ahead_ms_ = 0;  // The time of the log before the wall clock.
+  Milliseconds ahead_{};  // The time of the log before the wall clock.
   std::unique_ptr<RocksStore> store_;
   State state_;
   std::unique_ptr<Primary> primary_;

@@ -5,6 +5,7 @@
 #include "failover/machine.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <utility>
 
@@ -12,8 +13,8 @@ namespace tandemq::doctor {
 namespace {
 
 constexpr std::uint64_t kFullPercent = 85;  // Of the connections that are possible.
-constexpr std::int64_t kClocksApart_ms = 1'000;
-constexpr std::int64_t kClocksFarApart_ms = 60'000;
+constexpr Milliseconds kClocksApart = 1s;
+constexpr Milliseconds kClocksFarApart = 60s;
 constexpr std::string_view kNobodyLeads = "nobody leads";  // As status has it.
 
 std::string megabytes(std::uint64_t bytes) {
@@ -165,19 +166,18 @@ void check_secrets(const Facts& facts, Report& report) {
   check_secret_file("replication.tls.key", replication.tls_key, facts.key, report);
 }
 
-constexpr std::int64_t kDayS = 86'400;
 constexpr std::int64_t kSoonDays = 14;  // Before a certificate ends.
 
 void check_certificate(const CertificateFacts& facts, Report& report) {
   constexpr const char* kRenew = ": renew it, then 'tandemqctl tls reload'";
   const std::string named = "the certificate of " + facts.listener;
-  const std::int64_t days = facts.expires_in_s / kDayS;
+  const std::int64_t days = facts.expires_in / Days(1);
   if (!facts.problem.empty())
     return report.error(facts.problem + "; tandemqd does not start with it");
   if (facts.key_readable_by_all)
     report.warning(facts.key + " can be read by every user of this machine: run 'chmod 640' on it");
   for (const std::string& note : facts.notes) report.warning(note);
-  if (facts.expires_in_s <= 0)
+  if (facts.expires_in <= 0s)
     return report.error(named + " has expired, so clients refuse it" + kRenew);
   if (days < kSoonDays)
     return report.warning(named + " expires in " + std::to_string(days) + " days" + kRenew);
@@ -191,11 +191,11 @@ void check_certificates(const Facts& facts, Report& report) {
 
 void check_bridge(const BridgeFacts& facts, Report& report) {
   const std::string named = "bridge '" + facts.name + "' to " + facts.address;
-  const std::int64_t days = facts.expires_in_s / kDayS;
+  const std::int64_t days = facts.expires_in / Days(1);
   if (!facts.problem.empty())
     return report.error(named + " could not connect from this node: " + facts.problem);
-  if (facts.expires_in_s == 0) return report.ok(named + " has the files that it needs");
-  if (facts.expires_in_s < 0)
+  if (facts.expires_in == 0s) return report.ok(named + " has the files that it needs");
+  if (facts.expires_in < 0s)
     return report.error(named +
                         ": our certificate has expired: renew it. The bridge reads it again "
                         "when it connects");
@@ -262,16 +262,16 @@ void check_versions(const Facts& facts, Report& report) {
 }
 
 void check_clocks(const Facts& facts, Report& report) {
-  if (!facts.clock_offset_ms) return;
-  const std::int64_t apart_ms = std::abs(*facts.clock_offset_ms);
-  if (apart_ms < kClocksApart_ms)
+  if (!facts.clock_offset) return;
+  const Milliseconds apart = std::chrono::abs(*facts.clock_offset);
+  if (apart < kClocksApart)
     return report.ok("the clocks of both nodes are within a second of each other");
   const std::string text =
-      "the clock of the other node is " + std::to_string(apart_ms) + " ms " +
-      (*facts.clock_offset_ms > 0 ? "ahead of" : "behind") +
+      "the clock of the other node is " + std::to_string(apart.count()) + " ms " +
+      (*facts.clock_offset > 0ms ? "ahead of" : "behind") +
       " the one here, so messages and sessions would expire at the wrong time after a failover: "
       "set both with NTP (chrony), then restart tandemqd on the node whose clock was wrong";
-  if (apart_ms < kClocksFarApart_ms) return report.warning(text);
+  if (apart < kClocksFarApart) return report.warning(text);
   report.error(text);
 }
 
@@ -364,34 +364,33 @@ void check_problems(const Facts& facts, Report& report) {
 }
 
 void check_logins(const Facts& facts, Report& report) {
-  constexpr std::int64_t kLongWaitMs = 1'000;
+  constexpr Milliseconds kLongWait = 1s;
   constexpr std::uint64_t kOften = 10;
-  if (!facts.login_wait_ms) return;
+  if (!facts.login_wait) return;
   if (facts.repeated_logins >= kOften)
     report.warning("client '" + facts.repeated_client + "' from " + facts.repeated_address +
                    " keeps trying the same wrong password of user '" + facts.repeated_user + "', " +
                    std::to_string(facts.repeated_logins) +
                    " times so far: give the device its new password, or set the old one again "
                    "with 'tandemqctl passwd set'");
-  if (*facts.login_wait_ms >= kLongWaitMs)
+  if (*facts.login_wait >= kLongWait)
     return report.warning(
-        "logins wait " + std::to_string(*facts.login_wait_ms) +
+        "logins wait " + std::to_string(facts.login_wait->count()) +
         " ms for a password check: after a reboot of both nodes this is normal for a while; "
         "otherwise look for wrong logins in the log, or add processors");
   report.ok("logins are checked without delay");
 }
 
 void check_cold_start(const Facts& facts, Report& report) {
-  constexpr std::uint64_t kLoginWaitS = 25;  // Then a waiting client is disconnected.
+  constexpr Seconds kLoginWaitMax = 25s;  // Then a waiting client is disconnected.
   const ColdStartFacts& cold = facts.cold_start;
   if (cold.users == 0) return;
-  const std::uint64_t threads = std::max<std::uint64_t>(cold.threads, 1);
-  const std::uint64_t seconds = cold.cpu_ms / threads / 1'000;
+  const auto threads = static_cast<std::int64_t>(std::max<std::uint64_t>(cold.threads, 1));
+  const Milliseconds time = cold.cpu_time / threads;
   const std::string takes =
       "after a power cut, checking the passwords of all users (" + std::to_string(cold.users) +
-      ") takes " +
-      (seconds == 0 ? "less than a second" : "about " + std::to_string(seconds) + " s");
-  if (seconds < kLoginWaitS) return report.ok(takes);
+      ") takes " + (time < 1s ? "less than a second" : "about " + std::to_string(time / 1s) + " s");
+  if (time < kLoginWaitMax) return report.ok(takes);
   report.warning(takes +
                  ", so some clients have to try again: give devices passwords that need no "
                  "slow hash, with 'tandemqctl passwd generate --replace'");

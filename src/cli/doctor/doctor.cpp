@@ -137,7 +137,8 @@ doctor::ColdStartFacts estimate_cold_start(const Json& work) {
     hash();  // The first hash also loads OpenSSL's algorithms.
     ms += cpu_ms_of(hash) * iterations / kIterations;
   }
-  return {users, static_cast<std::uint64_t>(ms), work.value("threads", std::uint64_t{1})};
+  return {users, Milliseconds(static_cast<std::int64_t>(ms)),
+          work.value("threads", std::uint64_t{1})};
 }
 
 void take_status(const Json& status, doctor::Facts& facts) {
@@ -169,7 +170,7 @@ void take_status(const Json& status, doctor::Facts& facts) {
   for (const Json& queue : part_of(status, "queues").value("fullest", Json::array()))
     facts.full_queues.push_back(text_of(queue, "finding"));
   const Json logins = part_of(status, "logins");
-  facts.login_wait_ms = maybe<std::int64_t>(logins, "wait_ms");
+  facts.login_wait = Milliseconds(maybe < std::int64_t), Milliseconds > (logins, "wait_ms");
   facts.cold_start = estimate_cold_start(part_of(logins, "cold_start"));
   const Json repeated = part_of(logins, "wrong_again");
   facts.repeated_logins = repeated.value("count", std::uint64_t{0});
@@ -185,7 +186,7 @@ void take_status(const Json& status, doctor::Facts& facts) {
   facts.unreached_sites = status.value("unreached_sites", std::vector<std::string>());
   if (!facts.peer_connected) return;  // What it said before may be true no more.
   facts.peer_version = text_of(peer, "version");
-  facts.clock_offset_ms = maybe<std::int64_t>(peer, "clock_offset_ms");
+  facts.clock_offset = Milliseconds(maybe < std::int64_t), Milliseconds > (peer, "clock_offset_ms");
   facts.peer_vip_here = maybe<bool>(peer, "vip_here");
   facts.different_settings = peer.value("different_settings", std::vector<std::string>());
 }
@@ -221,7 +222,7 @@ void take_certificates(const AdminClient& client, const UnixUser& user, Instant 
   for (const Json& row : *rows) {
     doctor::CertificateFacts& one = facts.certificates.emplace_back();
     one.listener = text_of(row, "listener");
-    one.expires_in_s = (row.value("expires_at", std::int64_t{0}) - now.ms) / kMsPerSecond;
+    one.expires_in = Seconds((row.value("expires_at", std::int64_t{0}) - now.ms) / kMsPerSecond);
     one.key = text_of(row, "key");
     one.key_readable_by_all = may_all_read(one.key);
   }
@@ -274,7 +275,7 @@ std::vector<doctor::CertificateFacts> look_at_certificates(const Config& config,
     facts.key_readable_by_all = may_all_read(facts.key);
     const auto made = make_listener_context(listener);
     if (!made) facts.problem = made.error().text;
-    if (made) facts.expires_in_s = made->expires_at_s - now.ms / kMsPerSecond;
+    if (made) facts.expires_in = Seconds(made->expires_at_s - now.ms / kMsPerSecond);
     if (made) facts.notes = made->notes;
     if (made && made->certificate.empty()) all.pop_back();  // It has shared keys only.
   }
@@ -314,7 +315,7 @@ std::vector<doctor::BridgeFacts> look_at_bridges(const std::optional<std::string
       const auto files = read_bridge_files(bridge, address);
       if (!files) facts.problem = files.error().text;
       if (files && files->own_expires_at_s != 0)
-        facts.expires_in_s = files->own_expires_at_s - now.ms / kMsPerSecond;
+        facts.expires_in = Seconds(files->own_expires_at_s - now.ms / kMsPerSecond);
     }
   }
   return all;

@@ -3,6 +3,7 @@
 // checks.hpp.
 #pragma once
 
+#include "base/time.hpp"
 #include "config/config.hpp"
 #include "config/finding.hpp"
 #include "failover/vip/keepalived_file.hpp"
@@ -26,7 +27,7 @@ struct FileFacts {
 struct CertificateFacts {
   std::string listener;  // "mqtts://0.0.0.0:8883"
   std::string problem;   // Why tandemqd would not take it; empty: it would.
-  std::int64_t expires_in_s = 0;
+  Seconds expires_in{};
   std::string key;  // Its file.
   bool key_readable_by_all = false;
   std::vector<std::string> notes{};  // Warnings of other things, such as a chain with a gap.
@@ -36,8 +37,8 @@ struct CertificateFacts {
 struct BridgeFacts {
   std::string name;
   std::string address;
-  std::string problem;            // Why a file of it cannot be used; empty: all can.
-  std::int64_t expires_in_s = 0;  // Of our certificate; 0: there is none.
+  std::string problem;   // Why a file of it cannot be used; empty: all can.
+  Seconds expires_in{};  // Of our certificate; 0: there is none.
 };
 
 // Settings of the kernel that decide how soon clients are back after a failover. None: it does not
@@ -60,7 +61,7 @@ struct TakeoverFacts {
 // The time for checking each password of the files in force once, on this machine.
 struct ColdStartFacts {
   std::uint64_t users = 0;
-  std::uint64_t cpu_ms = 0;
+  Milliseconds cpu_time{};
   std::uint64_t threads = 1;
 };
 
@@ -92,12 +93,12 @@ struct Facts {
   std::uint64_t idle_messages = 0;       // the messages queued in them,
   std::string idle_client;               // most of them for this one.
   std::optional<std::vector<std::string>>
-      problems;                               // That go on, with what to do; none: not known.
-  std::optional<std::int64_t> login_wait_ms;  // Of the login that waits longest for its check.
-  std::uint64_t repeated_logins = 0;          // So often the same wrong password has come from
-  std::string repeated_client;                // this client,
-  std::string repeated_user;                  // with this user name
-  std::string repeated_address;               // and address.
+      problems;                            // That go on, with what to do; none: not known.
+  std::optional<Milliseconds> login_wait;  // Of the login that waits longest for its check.
+  std::uint64_t repeated_logins = 0;       // So often the same wrong password has come from
+  std::string repeated_client;             // this client,
+  std::string repeated_user;               // with this user name
+  std::string repeated_address;            // and address.
   ColdStartFacts cold_start;
 
   // The witness, if there is one.
@@ -109,7 +110,7 @@ struct Facts {
   bool peer_is_self = false;  // replication.peer is where this node listens.
   std::string peer_problem;   // Why there is no connection to it.
   std::string peer_version;
-  std::optional<std::int64_t> clock_offset_ms;  // So much is its clock ahead.
+  std::optional<Milliseconds> clock_offset;  // So much is its clock ahead.
   std::optional<bool> peer_vip_here;
   std::vector<std::string> different_settings;  // Their keys.
 
@@ -118,7 +119,7 @@ struct Facts {
     std::string node;
     bool connected = false;
     std::uint64_t lag_records = 0;
-    std::int64_t lag_ms = 0;
+    Milliseconds lag_time{};
     bool leads = false;  // An operator has promoted it.
   };
   std::vector<Follower> followers;

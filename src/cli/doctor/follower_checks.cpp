@@ -4,7 +4,7 @@
 namespace tandemq::doctor {
 namespace {
 
-constexpr std::int64_t kFollowerBehind_ms = 60'000;
+constexpr Milliseconds kFollowerBehind = 60s;
 
 // Of a follower at another site.
 void check_followed(const Facts& facts, Report& report) {
@@ -35,14 +35,14 @@ void check_followers(const Facts& facts, Report& report) {
         " since this node leads: is it running, and does the firewall let it through?");
   for (const Facts::Follower& one : facts.followers) {
     const std::string lacks = "it lacks " + std::to_string(one.lag_records) + " records, " +
-                              std::to_string(one.lag_ms / 1'000) + " s";
+                              std::to_string(one.lag_time / 1s) + " s";
     if (one.leads) {
       report.error("the follower " + one.node +
                    " was promoted and leads, too: stop one of the two sites, see "
                    "docs/guides/going-home.md");
     } else if (!one.connected) {
       report.warning("the follower " + one.node + " is away: " + lacks);
-    } else if (one.lag_ms >= kFollowerBehind_ms) {
+    } else if (one.lag_time >= kFollowerBehind) {
       report.warning("the follower " + one.node + " is behind: " + lacks);
     } else {
       report.ok("the follower " + one.node + " is connected: " + lacks);

@@ -150,12 +150,12 @@ MachineFacts look_at_machine(const AdminClient& client, const std::string& node,
 // The kernel asks the network for the machine that has an address before it sends there.
 bool answers_ping(const std::string& address) {
   asio::io_context io;
-  constexpr std::uint32_t kEvery_ms = 100;
+  constexpr Milliseconds kInterval = 100ms;
   const auto now = [] {
     const auto since = Clock::now().time_since_epoch();
     return Instant{std::chrono::duration_cast<milliseconds>(since).count()};
   };
-  GatewayProbe probe(io, {{address}, kEvery_ms, kEvery_ms, 0}, {now, [](const std::string&) {}});
+  GatewayProbe probe(io, {{address}, kInterval, kInterval, 0}, {now, [](const std::string&) {}});
   if (!probe.start()) return false;
   io.run_for(kNeighbourTimeout);
   probe.stop();

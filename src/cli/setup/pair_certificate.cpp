@@ -1,5 +1,6 @@
 #include "cli/setup/pair_certificate.hpp"
 
+#include "base/time.hpp"
 #include "config/ip_network.hpp"
 
 #include <algorithm>
@@ -24,8 +25,8 @@
 namespace tandemq {
 namespace {
 
-constexpr long kDay_s = 24L * 3'600;
-constexpr long kValid_s = 20 * 365 * kDay_s;  // As long as a plant; a device may have no other way.
+constexpr Seconds kValidity =
+    Days(20 * 365);  // As long as a plant; a device may have no other way.
 constexpr int kSerialBits = 127;
 constexpr std::size_t kCommonNameSizeMax = 64;
 constexpr std::size_t kHostNameSizeMax = 253;
@@ -77,7 +78,7 @@ bool fill(X509* certificate, X509* issuer, EVP_PKEY* key, const std::string& com
   const auto* const common = reinterpret_cast<const unsigned char*>(common_name.c_str());
   // The clocks of clients may be behind, so the certificate is valid since yesterday.
   return X509_set_version(certificate, X509_VERSION_3) == 1 && set_serial(certificate) &&
-         X509_gmtime_adj(X509_getm_notBefore(certificate), -kDay_s) != nullptr &&
+         X509_gmtime_adj(X509_getm_notBefore(certificate), -24h / 1s) != nullptr &&
          X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, common, -1, -1, 0) == 1 &&
          X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
          X509_set_pubkey(certificate, key) == 1 &&
@@ -175,7 +176,7 @@ Result<CertificatePair> make_pair_ca() {
   const bool done = key != nullptr && made != nullptr && pem != nullptr &&
                     RAND_bytes(reinterpret_cast<unsigned char*>(&number), sizeof number) == 1 &&
                     fill(made, made, key.get(), "tandemq CA " + std::to_string(number)) &&
-                    X509_gmtime_adj(X509_getm_notAfter(made), kValid_s) != nullptr &&
+                    X509_gmtime_adj(X509_getm_notAfter(made), kValidity.count()) != nullptr &&
                     add(made, made, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
                     add(made, made, NID_key_usage, "critical,keyCertSign,cRLSign") &&
                     X509_sign(made, key.get(), EVP_sha256()) > 0 &&

@@ -22,7 +22,7 @@ namespace {
 constexpr std::uint16_t kClients = 1883;
 constexpr std::uint16_t kSecureClients = 8883;
 constexpr std::uint16_t kMetrics = 9883;  // And the web console.
-constexpr std::int64_t kClocksApartMax_ms = 1'000;
+constexpr Milliseconds kClocksApartMax = 1s;
 constexpr const char* kDirectory = "/etc/tandemq/";
 
 unsigned prefix_of(const std::string& vip) {
@@ -247,9 +247,9 @@ std::vector<std::string> joining_objections(const MachineFacts& first, const Mac
   if (first.version != second.version)
     all.push_back(first.node + " has tandemq " + first.version + ", " + second.node + " has " +
                   second.version + ": install the same version on both.");
-  const std::int64_t apart_ms = std::abs(first.clock_ms - second.clock_ms);
-  if (apart_ms > kClocksApartMax_ms)
-    all.push_back("The clocks of the two machines are " + std::to_string(apart_ms / 1'000) +
+  const Milliseconds apart = Milliseconds(std::abs(first.clock_ms - second.clock_ms));
+  if (apart > kClocksApartMax)
+    all.push_back("The clocks of the two machines are " + std::to_string(apart / 1s) +
                   " s apart: set them with NTP, such as with 'apt install chrony'.");
   if (!second.peer.empty())
     all.push_back(second.node + " is a node of a pair already, with " + second.peer +

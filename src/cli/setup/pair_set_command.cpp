@@ -20,7 +20,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint32_t kPeerConnect_ms = 3'000;
+constexpr Milliseconds kPeerConnectTimeout = 3s;
 constexpr std::chrono::seconds kLeaveTimeout{10};
 // The options of `witness add`, and their settings.
 constexpr std::array<std::pair<const char*, const char*>, 5> kWitnessOptions = {
@@ -55,7 +55,7 @@ Result<void> check_connects(const std::string& address, const std::string& node)
   asio::io_context io;
   PeerDialler dialler(io);
   Result<void> outcome;
-  dialler.dial(address, kPeerConnect_ms, [&](const Result<asio::ip::tcp::socket>& socket) {
+  dialler.dial(address, kPeerConnectTimeout, [&](const Result<asio::ip::tcp::socket>& socket) {
     if (!socket)
       outcome = failure(socket.error().text + ". Run this command on " + node + " first.");
     io.stop();

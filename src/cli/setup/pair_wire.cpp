@@ -1,5 +1,6 @@
 #include "cli/setup/pair_wire.hpp"
 
+#include "base/time.hpp"
 #include "replication/secret_tls.hpp"
 
 #include <algorithm>
@@ -182,8 +183,8 @@ Result<PairWire> PairWire::accept(const Descriptor& listener, const std::string&
       polled.push_back({one.socket.number(), one.events, 0});
     polled.push_back({listener.number(), POLLIN, 0});
     // A signal that comes just before poll() is noticed within a second.
-    const auto timeout_ms = static_cast<int>(std::min(left, milliseconds{1'000}).count());
-    if (::poll(polled.data(), polled.size(), timeout_ms) <= 0) continue;
+    const Milliseconds timeout = std::min(left, 1'000ms);
+    if (::poll(polled.data(), polled.size(), static_cast<int>(timeout.count())) <= 0) continue;
     for (std::size_t i = handshakes.size(); i-- > 0;) {
       JoinHandshake& one = handshakes[i];
       const Outcome progress = polled[i].revents == 0 ? Outcome::waiting : one.advance();

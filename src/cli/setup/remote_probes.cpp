@@ -16,7 +16,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint32_t kRemoteProbe_ms = 3'000;
+constexpr Milliseconds kRemoteProbeTimeout = 3s;
 constexpr std::chrono::seconds kSiteProbeTimeout{10};
 
 // A node refuses a caller that says it is a primary, and names its own term in the refusal.
@@ -46,7 +46,7 @@ Result<Term> ask_term(asio::io_context& io, PeerLink& link) {
 Result<asio::ip::tcp::socket> dial_once(asio::io_context& io, PeerDialler& dialler,
                                         const std::string& address) {
   Result<asio::ip::tcp::socket> outcome = failure("'" + address + "' does not respond");
-  dialler.dial(address, kRemoteProbe_ms, [&](Result<asio::ip::tcp::socket> socket) {
+  dialler.dial(address, kRemoteProbeTimeout, [&](Result<asio::ip::tcp::socket> socket) {
     outcome = std::move(socket);
     io.stop();
   });
@@ -57,7 +57,7 @@ Result<asio::ip::tcp::socket> dial_once(asio::io_context& io, PeerDialler& diall
 Result<WitnessOutcome> swap_record(const Config& config, std::uint64_t revision, Term term) {
   const ActingAs broker(owner_of(config.data_dir));
   asio::io_context io;
-  const auto witness = make_witness(io, config, kRemoteProbe_ms);
+  const auto witness = make_witness(io, config, kRemoteProbeTimeout);
   if (!witness) return tl::unexpected(witness.error());
   WitnessOutcome outcome = WitnessUnknown{"it does not answer"};
   const WitnessRecord record = first_record({config.node_id, 0, {}}, term, config.replication.mode);
@@ -86,7 +86,7 @@ Result<Term> probe_term(const Config& config, const std::string& address,
     auto socket = dial_once(io, dialler, address);
     if (!socket) return tl::unexpected(socket.error());
     PeerLink link(std::move(*socket), *tls, Channel::Side::dialler,
-                  {config.cluster_id, config.node_id, key, nonce}, kRemoteProbe_ms);
+                  {config.cluster_id, config.node_id, key, nonce}, kRemoteProbeTimeout);
     term = ask_term(io, link);
     if (term) break;
   }

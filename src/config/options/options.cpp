@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <numeric>
 #include <optional>
 #include <type_traits>
@@ -127,6 +128,10 @@ struct Getter {
   template <class Number>
   std::vector<std::string> operator()(Number* field) const {
     return {number_text(*field, range.is_size)};
+  }
+  template <class Rep, class Unit>
+  std::vector<std::string> operator()(std::chrono::duration<Rep, Unit>* field) const {
+    return {std::to_string(field->count())};
   }
   std::vector<std::string> operator()(std::string* field) const { return {*field}; }
   template <Words Enum>

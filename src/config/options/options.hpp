@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "config/config.hpp"
 
 #include <cstdint>
@@ -18,14 +19,14 @@ namespace tandemq {
 
 // The member of a Config that a row is about. Its type is the kind of the option.
 using ConfigField =
-    std::variant<bool*, std::uint8_t*, std::uint16_t*, std::uint32_t*, std::uint64_t*, std::string*,
-                 QueueFull*, ReplicationMode*, FailoverPolicy*, std::vector<ListenerConfig>*,
-                 std::vector<AckRule>*, std::vector<QueueFullRule>*, std::vector<TrustRule>*,
-                 std::vector<std::string>*>;
+    std::variant<bool*, std::uint8_t*, std::uint16_t*, std::uint32_t*, std::uint64_t*,
+                 Milliseconds*, Seconds*, std::string*, QueueFull*, ReplicationMode*,
+                 FailoverPolicy*, std::vector<ListenerConfig>*, std::vector<AckRule>*,
+                 std::vector<QueueFullRule>*, std::vector<TrustRule>*, std::vector<std::string>*>;
 
 // What is allowed. A text without words may be any MQTT UTF-8.
 struct ConfigRange {
-  std::uint64_t min = 0;  // Of a number.
+  std::uint64_t min = 0;  // The bounds of a number, in the unit of its field.
   std::uint64_t max = 0;
   bool is_size = false;                     // A number of bytes, may be written as 64K, 1M, 2G.
   std::span<const std::string_view> words;  // Of an enum: in the order of its values.

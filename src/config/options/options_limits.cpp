@@ -72,7 +72,7 @@ constexpr ConfigOption kLimitOptions[] = {
      "Bytes of PUBLISH packets a second from one client. If a client sends more, the broker reads "
      "from it more slowly. 0: no limit."},
     {"limits.connect_timeout_ms",
-     [](Config& c) -> ConfigField { return &c.limits.connect_timeout_ms; }, number(100, 600'000),
+     [](Config& c) -> ConfigField { return &c.limits.connect_timeout; }, number(100, 600'000),
      kLive, "Milliseconds in which a new connection must send its CONNECT."},
     {"limits.max_packet_size", [](Config& c) -> ConfigField { return &c.limits.max_packet_size; },
      size(128, kPacketSizeMax), kLive,
@@ -119,7 +119,7 @@ constexpr ConfigOption kLimitOptions[] = {
      "What happens to messages of some topics when a queue is full: 'POLICY topic FILTER', with a "
      "policy of limits.queue_full. Repeat the key for more; "
      "the first filter that matches counts. Example: 'block topic orders/#'."},
-    {"limits.block_max_ms", [](Config& c) -> ConfigField { return &c.limits.block_max_ms; },
+    {"limits.block_max_ms", [](Config& c) -> ConfigField { return &c.limits.block_max; },
      number(1, 3'600'000), kLive,
      "Milliseconds after which a publisher that waits for a full queue is disconnected."},
     {"limits.outbox_bytes", [](Config& c) -> ConfigField { return &c.limits.outbox_bytes; },
@@ -204,7 +204,7 @@ constexpr ConfigOption kLimitOptions[] = {
     {"mqtt.check_payload_format",
      [](Config& c) -> ConfigField { return &c.mqtt.check_payload_format; }, any(), kLive,
      "Whether a message is refused (0x99) if it declares its payload as UTF-8 and it is not."},
-    {"mqtt.will_grace_s", [](Config& c) -> ConfigField { return &c.mqtt.will_grace_s; },
+    {"mqtt.will_grace_s", [](Config& c) -> ConfigField { return &c.mqtt.will_grace; },
      number(0, 86'400), kLive,
      "Seconds after a takeover or a restart in which wills are not published. If a client that "
      "lost its connection with the node has reconnected by then, its will is not published. A "
@@ -213,7 +213,7 @@ constexpr ConfigOption kLimitOptions[] = {
      [](Config& c) -> ConfigField { return &c.mqtt.sparkplug_certificates; }, any(), kLive,
      "Whether the latest birth of each Sparkplug node and device is kept as a retained message "
      "under $sparkplug/certificates."},
-    {"mqtt.sys_interval_s", [](Config& c) -> ConfigField { return &c.mqtt.sys_interval_s; },
+    {"mqtt.sys_interval_s", [](Config& c) -> ConfigField { return &c.mqtt.sys_interval; },
      number(0, 86'400), kLive, "Seconds between two updates of the $SYS topics. 0: off."},
     {"mqtt.dead_letter_topic", [](Config& c) -> ConfigField { return &c.mqtt.dead_letter_topic; },
      any(), kLive,

@@ -111,9 +111,8 @@ constexpr ConfigOption kNodeOptions[] = {
      "most this many are checked at the same time; others are refused (0x9F, MQTT 3: code 3). "
      "Clients with the right password are not delayed. The same wrong password again does not "
      "count. An address is forgotten an hour after its last wrong password. 0: off."},
-    {"auth.failure_pause_max_s",
-     [](Config& c) -> ConfigField { return &c.auth.failure_pause_max_s; }, number(1, 3'600), kLive,
-     "The longest delay after a wrong password, in seconds."},
+    {"auth.failure_pause_max_s", [](Config& c) -> ConfigField { return &c.auth.failure_pause_max; },
+     number(1, 3'600), kLive, "The longest delay after a wrong password, in seconds."},
     {"auth.http_url", [](Config& c) -> ConfigField { return &c.auth.http_url; }, any(),
      kAfterRestart,
      "A service that checks users that are not in auth.password_file: http://HOST:PORT/PATH or "
@@ -123,7 +122,7 @@ constexpr ConfigOption kNodeOptions[] = {
     {"auth.http_ca", [](Config& c) -> ConfigField { return &c.auth.http_ca; }, any(), kAfterRestart,
      "The file of authorities, in PEM, that may sign the certificate of auth.http_url. Empty: "
      "the authorities that this machine trusts."},
-    {"auth.http_timeout_ms", [](Config& c) -> ConfigField { return &c.auth.http_timeout_ms; },
+    {"auth.http_timeout_ms", [](Config& c) -> ConfigField { return &c.auth.http_timeout; },
      number(100, 60'000), kAfterRestart,
      "Milliseconds after which a request to auth.http_url fails."},
 

@@ -67,7 +67,7 @@ constexpr ConfigOption kPairOptions[] = {
      kAfterRestart,
      "The authority that signed the certificate of the other node, in PEM. Use an authority "
      "that signs no other certificates."},
-    {"replication.timeout_ms", [](Config& c) -> ConfigField { return &c.replication.timeout_ms; },
+    {"replication.timeout_ms", [](Config& c) -> ConfigField { return &c.replication.timeout; },
      number(100, 60'000), kAfterRestart,
      "Milliseconds without an answer after which the other node counts as lost. "
      "Acknowledgements may wait for it this long. A node's own disk counts as stalled when a write "
@@ -122,9 +122,10 @@ constexpr ConfigOption kPairOptions[] = {
      "The program that switches the other node off, or cuts it off from its clients and disks, "
      "and then ends with exit code 0: its path and arguments, separated by blanks. It is not "
      "run by a shell. It may take 30 seconds."},
-    {"heartbeat.interval_ms", [](Config& c) -> ConfigField { return &c.replication.heartbeat_ms; },
-     number(10, 10'000), kAfterRestart, "Milliseconds between two heartbeats of the primary."},
-    {"heartbeat.timeout_ms", [](Config& c) -> ConfigField { return &c.failover.silent_ms; },
+    {"heartbeat.interval_ms",
+     [](Config& c) -> ConfigField { return &c.replication.heartbeat_interval; }, number(10, 10'000),
+     kAfterRestart, "Milliseconds between two heartbeats of the primary."},
+    {"heartbeat.timeout_ms", [](Config& c) -> ConfigField { return &c.failover.silent_after; },
      number(50, 60'000), kAfterRestart,
      "Milliseconds without a heartbeat after which the primary counts as lost. Must be less "
      "than replication.timeout_ms, after which a primary may go on without its standby. If "

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "config/tls/ocsp_staple.hpp"
 #include "config/tls/psk_keys.hpp"
 
@@ -24,7 +25,7 @@ struct ListenerContext {
   std::string certificate;        // Its file; empty: it has shared keys only,
   std::string key;                // and that of its key.
   std::int64_t expires_at_s = 0;  // As Unix time.
-  std::int64_t validity_s = 0;    // From its first to its last moment.
+  Seconds validity{};             // From its first to its last moment.
   std::string warning;            // The certificate is not valid now; empty: it is.
   std::optional<OcspStaple> staple{};
   PskKeys psk{};

@@ -142,13 +142,12 @@ std::int64_t expiry_s(const X509* certificate) {
   return ::timegm(&time);
 }
 
-std::int64_t validity_s(const X509* certificate) {
-  constexpr std::int64_t kDayS = 86'400;
+Seconds validity_of(const X509* certificate) {
   int days = 0;
   int seconds = 0;
   const ASN1_TIME* begin = X509_get0_notBefore(certificate);
-  if (ASN1_TIME_diff(&days, &seconds, begin, X509_get0_notAfter(certificate)) != 1) return 0;
-  return days * kDayS + seconds;
+  if (ASN1_TIME_diff(&days, &seconds, begin, X509_get0_notAfter(certificate)) != 1) return 0s;
+  return Days(days) + Seconds(seconds);
 }
 
 }  // namespace tandemq

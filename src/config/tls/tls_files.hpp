@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "config/file_contents.hpp"
 
 #include <cstdint>
@@ -44,6 +45,6 @@ ssl_session_st* make_psk_session(SSL* connection, std::string_view key);
 std::string objection_to_dates(const X509* certificate);
 std::int64_t expiry_s(const X509* certificate);  // As Unix time.
 // From its first to its last moment.
-std::int64_t validity_s(const X509* certificate);
+Seconds validity_of(const X509* certificate);
 
 }  // namespace tandemq

@@ -22,7 +22,7 @@ constexpr std::string_view kMessageGone = "its message has expired or is not in 
 constexpr std::string_view kSessionGone = "its client has no session in the file";
 
 Instant instant_of(std::int64_t seconds) {
-  return seconds > 0 ? Instant{0}.plus_s(seconds) : Instant::never();
+  return seconds > 0 ? Instant{0} + Seconds(seconds) : Instant::never();
 }
 
 std::optional<mqtt::Properties> properties_of(ByteView bytes) {
@@ -148,11 +148,10 @@ void MosquittoLines::add(const MosquittoClient& chunk) {
   line.expiry_s = chunk.expiry_s;
   line.suspended_at = file_.now;
   if (!expires_at.is_never() && chunk.expiry_s == kNeverExpires) {  // persistent_client_expiration
-    const std::int64_t left_s = ms_between(file_.now, expires_at) / 1000;
+    const std::int64_t left_s = (expires_at - file_.now) / 1s;
     line.expiry_s = static_cast<std::uint32_t>(std::min<std::int64_t>(left_s, kNeverExpires));
   } else if (!expires_at.is_never()) {
-    line.suspended_at =
-        Instant{std::max<std::int64_t>(expires_at.ms - std::int64_t{chunk.expiry_s} * 1000, 0)};
+    line.suspended_at = std::max(expires_at - Seconds(chunk.expiry_s), Instant{0});
   }
   line.opened_at = file_.written_at;  // See Importer: this is how a second import is noticed.
   // Mosquitto 2.0.11 writes for a client without a user name the one of the client before, every
@@ -410,7 +409,7 @@ std::vector<std::string> MosquittoLines::finish(const MosquittoSinks& sinks) {
     }
   }
   for (auto& [name, will] : wills_) {  // Of clients without a session in the lines.
-    if (will.at.is_never()) will.at = file_.now.plus_s(will.will.delay_s);
+    if (will.at.is_never()) will.at = file_.now + Seconds(will.will.delay_s);
     sinks.broker(std::move(will));
   }
   return report();

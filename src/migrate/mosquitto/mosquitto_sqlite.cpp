@@ -272,7 +272,7 @@ class SqliteReader {
       line.will.user_name = is_any_text(rows.bytes(1)) ? rows.bytes(1) : ByteView();
       line.will.delay_s = rows.number<std::uint32_t>(2);
       line.will.message = std::move(message);
-      if (due_s > 0) line.at = Instant{0}.plus_s(due_s);
+      if (due_s > 0) line.at = Instant{0} + Seconds(due_s);
       lines_.add(std::move(line));
     }
     return rows.end();

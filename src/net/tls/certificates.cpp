@@ -88,7 +88,7 @@ std::vector<CertificateStats> Certificates::stats(Instant now) const {
     if (has_certificate(contexts_[i])) {
       const ListenerContext& files = contexts_[i]->files();
       stats.push_back(
-          {addresses_[i], files.expires_at_s - now.ms / kMsPerSecond, files.validity_s});
+          {addresses_[i], Seconds(files.expires_at_s - now.ms / kMsPerSecond), files.validity});
     }
   return stats;
 }

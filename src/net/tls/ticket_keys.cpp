@@ -49,7 +49,7 @@ TicketKey TicketKeys::key_of(std::int64_t period) const {
 }
 
 std::shared_ptr<const TicketKeys::Accepted> TicketKeys::accepted_at(std::int64_t now_s) const {
-  const std::int64_t period = now_s / kPeriodS;
+  const std::int64_t period = Seconds(now_s) / kPeriod;
   const std::lock_guard lock(mutex_);
   if (!accepted_ || accepted_->period != period) {
     Accepted accepted{period, {key_of(period), key_of(period - 1), key_of(period + 1)}};

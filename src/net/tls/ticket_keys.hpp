@@ -5,6 +5,8 @@
 // What follows from the time is worked out once a period. Any thread.
 #pragma once
 
+#include "base/time.hpp"
+
 #include <array>
 #include <cstdint>
 #include <memory>
@@ -25,7 +27,7 @@ struct TicketKey {
 
 class TicketKeys {
  public:
-  static constexpr std::int64_t kPeriodS = 6 * 3'600;
+  static constexpr Seconds kPeriod = 6h;
 
   explicit TicketKeys(std::string_view secret);
   static std::shared_ptr<const TicketKeys> random();  // Of this process alone.

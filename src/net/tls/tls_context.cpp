@@ -91,7 +91,7 @@ void TlsContext::prepare(const std::string_view& protocol) {
   SSL_CTX_set_session_id_context(context,
                                  reinterpret_cast<const unsigned char*>(kSessionIdContext.data()),
                                  kSessionIdContext.size());
-  SSL_CTX_set_timeout(context, TicketKeys::kPeriodS);
+  SSL_CTX_set_timeout(context, TicketKeys::kPeriod.count());
   SSL_CTX_set_num_tickets(context, 1);
   SSL_CTX_set_app_data(context, this);
   if (!files_.psk.empty()) {

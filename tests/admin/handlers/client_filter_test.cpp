@@ -29,7 +29,7 @@ TEST_CASE("clients are chosen by address, topic, will and silence") {
     origin.address = address;
     lab.open(std::move(origin)).send(v5(client_id));
   }
-  lab.advance_s(60);
+  lab.advance(60s);
   Client& talker = lab.join(v5("c"));
   talker.subscribe("hall/#", 1);
   CHECK(chosen(lab, Json::object()) == "a b c ");
@@ -48,7 +48,7 @@ TEST_CASE("a client that sends something while the list is made is in it") {
   Lab lab;
   Client& busy = lab.join(v5("busy"));
   const Instant begun = lab.now;
-  lab.advance_ms(1);
+  lab.advance(1ms);
   busy.publish("t", "x");
   CHECK(ClientFilter().takes(lab.context(), *inspect_client(lab.context(), "busy"), begun));
 }

@@ -34,7 +34,7 @@ NodeStatus primary(bool connected, bool in_sync) {
 
 TEST_CASE("a node whose disk is stalled is live, but neither ready nor the primary") {
   for (NodeStatus status : {alone(), primary(true, true), standby("following", true)}) {
-    status.disk_stalled_ms = 2'000;
+    status.disk_stalled_for = 2'000ms;
     const HealthReport health = health_of(status, false);
     CHECK(health.live);
     CHECK_FALSE(health.ready);

@@ -20,7 +20,7 @@ namespace {
 
 StatusReport busy() {
   StatusReport report;
-  report.uptime_ms = 90'500;
+  report.uptime = 90'500ms;
   report.connections = 3;
   report.sessions = 4;
   report.subscriptions = 6;
@@ -239,7 +239,7 @@ TEST_CASE("every family has a sentence, a type and a name in the style of Promet
 
 TEST_CASE("a standby tells of its role, log, link and machine, and not of clients") {
   CoreStats core{false, 3, 70, 0, 0, PeerStats{true, true, 7}, std::nullopt};
-  core.peer->heard_ms_before = 250;
+  core.peer->heard_ago = 250ms;
   const auto seen = samples(node_with(core));
   CHECK(seen.at("tandemq_role{role=\"primary\"}") == 0);
   CHECK(seen.at("tandemq_role{role=\"standby\"}") == 1);
@@ -316,18 +316,18 @@ TEST_CASE("the figures of the core are those of the status") {
   CHECK(two.peer->lag_records == 1);
   CHECK(two.peer->lag_bytes == std::optional<std::uint64_t>(250));
   CHECK(samples(node_with(two)).at("tandemq_replication_lag_seconds") == doctest::Approx(1.25));
-  CHECK_FALSE(two.peer->heard_ms_before.has_value());
+  CHECK_FALSE(two.peer->heard_ago.has_value());
 }
 
 TEST_CASE("a standby has the time since it has heard its primary") {
   NodeStatus status;
-  status.pair.emplace().peer.heard_ms = 1'500;
+  status.pair.emplace().peer.heard_ago = 1'500ms;
   const CoreStats stats = core_stats(status);
   CHECK_FALSE(stats.leads);
   REQUIRE(stats.peer.has_value());
   CHECK_FALSE(stats.peer->connected);
-  CHECK(stats.peer->heard_ms_before == std::optional<std::int64_t>(1'500));
-  CHECK_FALSE(stats.peer->second_path_ms_before.has_value());
+  CHECK(stats.peer->heard_ago == 1'500ms);
+  CHECK_FALSE(stats.peer->second_path_age.has_value());
   CHECK_FALSE(stats.peer->gateway_answers.has_value());
 }
 
@@ -335,12 +335,12 @@ TEST_CASE("the second path and the gateways have figures where they are used") {
   NodeStatus status;
   FailoverStatus& failover = status.pair.emplace().failover;
   failover.has_second_path = true;
-  failover.second_path_ms = 40;
+  failover.second_path_age = 40ms;
   failover.gateway_answers = true;
   const auto seen = samples(node_with(core_stats(status)));
   CHECK(seen.at("tandemq_second_path_silence_seconds") == doctest::Approx(0.04));
   CHECK(seen.at("tandemq_gateway_answers") == 1);
-  failover.second_path_ms.reset();
+  failover.second_path_age.reset();
   failover.gateway_answers = false;
   const auto later = samples(node_with(core_stats(status)));
   CHECK(std::isinf(later.at("tandemq_second_path_silence_seconds")));
@@ -352,7 +352,7 @@ TEST_CASE("a witness has figures where there is one, and an age once it has answ
   PairStatus& pair = status.pair.emplace();
   CHECK_FALSE(core_stats(status).peer->witness_answers.has_value());
   pair.witness.emplace();
-  CHECK_FALSE(core_stats(status).peer->witness_ms_before.has_value());
+  CHECK_FALSE(core_stats(status).peer->witness_age.has_value());
   pair.witness = WitnessStatus{true, false, 250, "", {}};
   const auto seen = samples(node_with(core_stats(status)));
   CHECK(seen.at("tandemq_witness_answers") == 1);

@@ -19,18 +19,18 @@ TEST_CASE("one message that goes round is found, and ends") {
   int rounds = 0;
   while (rounds < 1'000 && !loops.comes_back(7, kEdge, now, ring)) {
     loops.leaves(7, kEdge, kNext, now);
-    now = now.plus_ms(300);
+    now = now + 300ms;
     ++rounds;
   }
   CHECK(rounds == 199);
   // From now on each one goes round once.
   loops.leaves(8, kHere, kNext, now);
-  CHECK(loops.comes_back(8, kEdge, now.plus_ms(100), ring));
+  CHECK(loops.comes_back(8, kEdge, now + 100ms, ring));
   CHECK_FALSE(loops.comes_back(9, kEdge, now, ring));  // Of the other side.
   loops.leaves(9, kEdge, kNext, now);
-  CHECK(loops.comes_back(9, kEdge, now.plus_ms(100), ring));
+  CHECK(loops.comes_back(9, kEdge, now + 100ms, ring));
   // Somebody has taken a bridge out of the ring.
-  now = now.plus_s(700);
+  now = now + 700s;
   loops.leaves(8, kHere, kNext, now);
   CHECK_FALSE(loops.comes_back(8, kEdge, now, ring));
 }
@@ -43,7 +43,7 @@ TEST_CASE("a device that repeats its value for hours is no ring") {
     REQUIRE_FALSE(loops.comes_back(7, kEdge, now, ring));
     loops.leaves(7, kEdge, kNext, now);
     if (i % 3 == 0) loops.leaves(8, kHere, kNext, now);
-    now = now.plus_ms(1);
+    now = now + 1ms;
   }
 }
 
@@ -51,7 +51,7 @@ TEST_CASE("devices at several sites that repeat one value are no ring") {
   SiteLoops loops;
   RingEvidence ring;
   Instant now{1'000'000};
-  for (int i = 0; i < 2'000; ++i, now = now.plus_ms(30)) {
+  for (int i = 0; i < 2'000; ++i, now = now + 30ms) {
     if (i >= 1'000) loops.leaves(8, kHere, SessionId::none, now);
     for (const SessionId from : {kEdge, kNext}) {
       REQUIRE_FALSE(loops.comes_back(6, from, now, ring));  // It never leaves.
@@ -69,7 +69,7 @@ TEST_CASE("a device that looks like a ring loses messages for ten seconds, and o
   Instant now{1'000'000};
   loops.leaves(7, kHere, kNext, now);
   int dropped = 0;
-  for (int i = 0; i < 10'000; ++i, now = now.plus_s(1)) {
+  for (int i = 0; i < 10'000; ++i, now = now + 1s) {
     if (loops.comes_back(7, kEdge, now, ring)) {
       ++dropped;
     } else {

@@ -15,7 +15,7 @@ TEST_CASE("a message is late if another path has brought a later one of its site
   CHECK_FALSE(order.is_late("400 1 far", "t", kFast, now));  // Its clock was set back.
   CHECK_FALSE(order.is_late("400 1 far", "u", kSlow, now));
   CHECK_FALSE(order.is_late("400 1 near", "t", kSlow, now));
-  CHECK_FALSE(order.is_late("400 1 far", "t", kSlow, now.plus_s(601)));
+  CHECK_FALSE(order.is_late("400 1 far", "t", kSlow, now + 601s));
   order.take("9000 1 far", "t", kFast, now);  // Forged.
   CHECK_FALSE(order.is_late("1001 9 far", "t", kSlow, now));
 }

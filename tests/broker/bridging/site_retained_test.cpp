@@ -16,10 +16,9 @@ struct TwoWays {
     connect.properties.add_user(mqtt::kBridgeProperty, "1");
     return connect;
   }
-  void from_there(std::string_view payload, std::int64_t later_ms) {
+  void from_there(std::string_view payload, Milliseconds later) {
     mqtt::Publish packet = retained("t", payload, 1);
-    packet.properties.add_user(mqtt::kViaProperty,
-                               mqtt::first_via(lab.now.ms + later_ms, 1, "far"));
+    packet.properties.add_user(mqtt::kViaProperty, mqtt::first_via((lab.now + later).ms, 1, "far"));
     CHECK_FALSE(is_error(bridge.publish(std::move(packet))));
   }
   [[nodiscard]] std::string value() const { return lab.state().find_retained("t")->payload; }
@@ -36,21 +35,21 @@ TEST_CASE("of two retained messages that cross, the later one stays and both are
   sites.bridge.subscribe("t", 1);
   sites.device.publish(retained("t", "here", 1));
   sites.bridge.next_acknowledged();
-  sites.from_there("earlier", -5);
-  sites.from_there("", -4);
+  sites.from_there("earlier", -5ms);
+  sites.from_there("", -4ms);
   CHECK(sites.value() == "here");
   sites.device.subscribe("t", 1);
   sites.device.next_acknowledged();
-  sites.from_there("delivered", -3);
+  sites.from_there("delivered", -3ms);
   CHECK(sites.device.next_acknowledged().starts_with("t delivered"));
-  sites.from_there("later", 5);
+  sites.from_there("later", 5ms);
   CHECK(sites.value() == "later");
 }
 
 TEST_CASE("a retained message is later than the one that it replaces, whatever the clocks say") {
   TwoWays sites;
   sites.bridge.subscribe("t", 1);
-  sites.from_there("open", 60'000);
+  sites.from_there("open", 60'000ms);
   sites.device.publish(retained("t", "closed", 1));
   CHECK(sites.value() == "closed");
   const auto sent = sites.bridge.take<mqtt::Publish>();
@@ -64,18 +63,18 @@ TEST_CASE("a time far in the future does not keep later retained messages out") 
   mqtt::Publish forged = retained("t", "forged", 1);
   forged.properties.add_user(mqtt::kViaProperty, mqtt::first_via(INT64_MAX, 1, "other"));
   sites.bridge.publish(std::move(forged));
-  sites.from_there("real", 1);
+  sites.from_there("real", 1ms);
   CHECK(sites.value() == "real");
-  sites.from_there("an hour ahead", 3'600'000);
+  sites.from_there("an hour ahead", 3'600'000ms);
   sites.device.publish(retained("t", "here", 1));  // Gets a time after that one.
-  sites.from_there("clock corrected", 1);
+  sites.from_there("clock corrected", 1ms);
   CHECK(sites.value() == "clock corrected");
 }
 
 TEST_CASE("the clock of a site that only sends does not matter") {
   TwoWays sites;
   sites.device.publish(retained("t", "here", 1));
-  sites.from_there("slow clock", -60'000);
+  sites.from_there("slow clock", -60'000ms);
   CHECK(sites.value() == "slow clock");
 }
 
@@ -94,7 +93,7 @@ TEST_CASE("a retained message of QoS 0 that misses a bridge is a problem") {
 TEST_CASE("a retained message is later than the one that it replaces before a bridge is back") {
   TwoWays sites;
   sites.bridge.subscribe("t", 1);
-  sites.from_there("open", 60'000);
+  sites.from_there("open", 60'000ms);
   sites.lab.restart();
   sites.lab.join(v5("device")).publish(retained("t", "closed", 1));
   const auto sent = sites.lab.join_trusted(TwoWays::hello()).take<mqtt::Publish>();

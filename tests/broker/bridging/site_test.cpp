@@ -220,7 +220,7 @@ TEST_CASE("a ring without MQTT 5 is cut, and a problem names the bridge") {
   for (; rounds < 1'000; ++rounds) {
     if (next.next_acknowledged().empty()) break;
     edge.publish("t", "x", 1);
-    lab.advance_ms(5);
+    lab.advance(5ms);
   }
   CHECK(rounds < 500);
   CHECK(lab.drops(DropReason::ring) == 1);

@@ -207,7 +207,7 @@ TEST_CASE("an address that connects too often is refused before its password is 
   CHECK(is_put_off(lab.open(from("192.0.2.1")), v311("b")));
   CHECK(hits(lab, Limit::connect_rate_per_address) == 2);
   enter(lab, "192.0.2.2", v5("c"));
-  lab.advance_ms(500);
+  lab.advance(500ms);
   enter(lab, "192.0.2.1", v5("a"));
 }
 
@@ -316,9 +316,9 @@ TEST_CASE("who is throttled is not taken for dead") {
   packet.keep_alive_s = 10;
   Client& client = lab.join(std::move(packet));
   lab.step(Throttled{client.id(), 100'000, true});
-  lab.advance_s(110);
+  lab.advance(110s);
   CHECK_FALSE(client.closed());
-  lab.advance_s(10);
+  lab.advance(10s);
   CHECK(client.closed());
   CHECK(hits(lab, Limit::byte_rate) == 1);
 }

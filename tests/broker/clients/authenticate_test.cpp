@@ -200,6 +200,6 @@ TEST_CASE("what comes while the answer to a wrong proof waits is ignored") {
   client->send(message("t", "x", 0));
   client->send(mqtt::Subscribe{});
   CHECK(client->next().empty());
-  lab.advance_s(2);
+  lab.advance(2s);
   CHECK(client->next() == "CONNACK 0x87");
 }

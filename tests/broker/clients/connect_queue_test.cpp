@@ -25,7 +25,7 @@ Client& hung_up(Lab& lab, std::vector<mqtt::Packet> packets) {
     lab.step(HungUp{client.id()});
     for (mqtt::Packet& packet : packets) client.send(std::move(packet));
   });
-  lab.advance_ms(1);
+  lab.advance(1ms);
   return client;
 }
 
@@ -64,10 +64,10 @@ TEST_CASE("of many clients that come at once, those with subscriptions are serve
   });
   CHECK(connected(lab) == kAtOnce);
   CHECK(back->next().empty());
-  lab.advance_ms(0);
+  lab.advance(0ms);
   CHECK(connected(lab) == 2 * kAtOnce);
   CHECK_FALSE(back->next().empty());
-  lab.advance_ms(10);
+  lab.advance(10ms);
   CHECK(connected(lab) == 3 * kAtOnce + 1);
 }
 
@@ -82,7 +82,7 @@ TEST_CASE("the packets of a client that waits for others wait with it") {
     last->send(message("t", "x"));
   });
   CHECK(watch.next().empty());
-  lab.advance_ms(10);
+  lab.advance(10ms);
   CHECK(watch.next() == "t x");
 }
 

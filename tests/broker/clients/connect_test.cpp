@@ -61,10 +61,10 @@ TEST_CASE("the session of an MQTT 3 client ends after limits.session_expiry_v3_s
     config.limits.session_expiry_v3_s = expiry_s;
     Lab lab(config);
     lab.join(v311("c", false)).lose();
-    lab.advance_s(99);
+    lab.advance(99s);
     CHECK(lab.join(v311("c", false)).connack.session_present);
     lab.join(v311("c", false)).disconnect();
-    lab.advance_s(100);
+    lab.advance(100s);
     CHECK((lab.state().find_session("c") == nullptr) == (expiry_s > 0));
   }
 }
@@ -103,7 +103,7 @@ TEST_CASE("[MQTT311-3.1.2-4] Clean Session 0 keeps subscriptions and messages") 
   CHECK(first.subscribe("a", 1) == ReasonCode::granted_qos1);
   first.disconnect();
   lab.join(v311("p")).publish("a", "x", 1);
-  lab.advance_s(2'000'000);
+  lab.advance(2'000'000s);
   Client& second = lab.join(v311("c", false));
   CHECK(second.connack.session_present);
   CHECK(second.next() == "a x q1 #1");
@@ -214,9 +214,9 @@ TEST_CASE("the session expiry is capped, and the client is told") {
   CHECK(number(capped, PropertyId::session_expiry_interval) == 50);
   CHECK(number(lab.join(v5("b", 40)), PropertyId::session_expiry_interval) == 0xDEAD);
   capped.disconnect();
-  lab.advance_s(49);
+  lab.advance(49s);
   CHECK(lab.state().find_session("a") != nullptr);
-  lab.advance_s(2);
+  lab.advance(2s);
   CHECK(lab.state().find_session("a") == nullptr);
 }
 
@@ -341,18 +341,18 @@ TEST_CASE("a client is the user of its certificate, whatever user name it sends"
 }
 
 TEST_CASE("what a handshake took before counts to the time for CONNECT") {
-  const auto config = config_with([](Config& one) { one.limits.connect_timeout_ms = 1'000; });
-  for (const std::uint32_t waited_ms : {0U, 400U, 5'000U}) {
+  const auto config = config_with([](Config& one) { one.limits.connect_timeout = 1'000ms; });
+  for (const Milliseconds waited : {0ms, 400ms, 5'000ms}) {
     Lab lab(config);
     Origin origin;
-    origin.waited_ms = waited_ms;
+    origin.waited = waited;
     Client& client = lab.open(std::move(origin));
-    const std::int64_t left_ms = waited_ms > 1'000 ? 0 : 1'000 - waited_ms;
-    if (left_ms > 0) {
-      lab.advance_ms(left_ms - 1);
+    const Milliseconds left = waited > 1'000ms ? 0ms : 1'000ms - waited;
+    if (left > 0ms) {
+      lab.advance(left - 1ms);
       CHECK_FALSE(client.closed());
     }
-    lab.advance_ms(1);
+    lab.advance(1ms);
     CHECK(client.closed());
   }
 }

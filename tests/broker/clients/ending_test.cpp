@@ -44,7 +44,7 @@ TEST_CASE("[MQTT-3.1.2-4] a long queue ends in pages, and the CONNECT that ends 
   CHECK(again.next().empty());
   crowded.check_others();
   CHECK(lab.state().find_session("c")->outgoing.size() > kMany / 2);
-  lab.advance_ms(0);
+  lab.advance(0ms);
   CHECK(again.all() == Lines{"CONNACK", "SUBACK #1 0x01"});
   CHECK(lab.drops(DropReason::session_ended) == kMany);
   CHECK(lab.state().message_count() == 0);
@@ -59,7 +59,7 @@ TEST_CASE("clients that wait for the end of one session get it in their order") 
   Client& gone = lab.connect(v5("c", 100, true));
   Client& last = lab.connect(v5("c", 100));
   gone.lose();
-  lab.advance_ms(0);
+  lab.advance(0ms);
   CHECK(first.all() == Lines{"CONNACK", "DISCONNECT 0x8E"});
   CHECK(first.closed());
   CHECK(last.next() == "CONNACK present");
@@ -68,25 +68,25 @@ TEST_CASE("clients that wait for the end of one session get it in their order") 
 TEST_CASE("a session with a long queue expires in pages") {
   Crowded crowded(5);
   Lab& lab = crowded.lab;
-  lab.now = lab.now.plus_s(6);
+  lab.now = lab.now + 6s;
   lab.batch([&lab] { lab.primary().tick(lab.now); });
   REQUIRE(lab.state().find_session("c") != nullptr);
   CHECK(lab.state().find_session("c")->filters.empty());
   crowded.check_others();
   SUBCASE("and is gone at the end") {
-    lab.advance_ms(0);
+    lab.advance(0ms);
   }
   SUBCASE("and its client does not get the rest of it") {
     Client& late = lab.connect(v5("c", 5));
     CHECK(late.next().empty());
-    lab.advance_ms(0);
+    lab.advance(0ms);
     CHECK(late.all() == Lines{"CONNACK"});
     late.disconnect();
-    lab.advance_s(6);
+    lab.advance(6s);
   }
   SUBCASE("and ends also if the process does") {
     lab.restart();
-    lab.advance_ms(1);
+    lab.advance(1ms);
   }
   CHECK(lab.state().find_session("c") == nullptr);
   CHECK(lab.state().message_count() == 0);
@@ -100,10 +100,10 @@ TEST_CASE("a session with many subscriptions ends in pages") {
       owner.send(mqtt::Subscribe{1, {}, {entry("t/" + std::to_string(i))}});
   });
   owner.disconnect();
-  lab.now = lab.now.plus_s(6);
+  lab.now = lab.now + 6s;
   lab.batch([&lab] { lab.primary().tick(lab.now); });
   CHECK(lab.state().subscriptions().size() > kMany / 2);
-  lab.advance_ms(0);
+  lab.advance(0ms);
   CHECK(lab.state().subscriptions().size() == 0);
   CHECK(lab.state().find_session("c") == nullptr);
 }
@@ -123,9 +123,9 @@ TEST_CASE("a session that is partly deleted is not resumed on a node whose clock
   Crowded crowded;
   Lab& lab = crowded.lab;
   lab.connect(v5("c", 100, true));
-  lab.now = lab.now.plus_ms(-5'000);
+  lab.now = lab.now - 5'000ms;
   lab.restart();
   Client& again = lab.connect(v5("c", 100));
-  lab.advance_ms(0);
+  lab.advance(0ms);
   CHECK_FALSE(again.take<mqtt::Connack>().session_present);
 }

@@ -13,8 +13,8 @@ Policy with_tokens() {
   auto keys = parse_jwt_keys(kSigningSecret);
   REQUIRE(keys);
   Policy policy{Anonymous::nowhere, {}, {}};
-  policy.tokens =
-      std::make_shared<const TokenRules>(TokenRules{*std::move(keys), JwtPolicy{{}, {}, "sub", 0}});
+  policy.tokens = std::make_shared<const TokenRules>(
+      TokenRules{*std::move(keys), JwtPolicy{{}, {}, "sub", 0s}});
   return policy;
 }
 
@@ -37,12 +37,12 @@ TEST_CASE(
   mqtt::Connect packet = v5("c");
   packet.keep_alive_s = 10;
   Client& client = lab.join(std::move(packet));
-  lab.advance_s(14);
+  lab.advance(14s);
   client.send(mqtt::Ping{});
   CHECK(client.next() == "PINGRESP");
-  lab.advance_ms(14'999);
+  lab.advance(14'999ms);
   CHECK_FALSE(client.closed());
-  lab.advance_ms(1);
+  lab.advance(1ms);
   CHECK(client.next() == "closed");
 }
 
@@ -51,9 +51,9 @@ TEST_CASE("a connection ends when its token expires, its session does not") {
   Client& client = join_with_token(lab, 10'000);
   CHECK(client.next() == "CONNACK");
   CHECK(lab.state().find_session("c")->user_name == "ann");
-  lab.advance_s(9'999);
+  lab.advance(9'999s);
   CHECK_FALSE(client.closed());
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(client.next() == "DISCONNECT 0x87");
   CHECK(client.closed());
   CHECK(lab.state().session_count() == 1);
@@ -68,25 +68,25 @@ TEST_CASE("a connection with a token that ends late leaves no timer for so long"
   for (int i = 0; i < 100; ++i) join_with_token(lab, 100'000'000).lose();
   Client& client = join_with_token(lab, 100'000'000);
   CHECK(client.next() == "CONNACK present");
-  lab.advance_s(3'600);
+  lab.advance(3'600s);
   CHECK(lab.context().deadlines.timers.size() < 10);
-  lab.advance_s(100'000);
+  lab.advance(100'000s);
   CHECK_FALSE(client.closed());
 }
 
 TEST_CASE("keep alive 0 is for ever") {
   Lab lab;
   Client& client = lab.join(v311("c"));
-  lab.advance_s(1'000'000);
+  lab.advance(1'000'000s);
   CHECK_FALSE(client.closed());
 }
 
 TEST_CASE("a connection that sends no CONNECT in time is closed") {
   Lab lab;
   Client& client = lab.open();
-  lab.advance_ms(9'999);
+  lab.advance(9'999ms);
   CHECK_FALSE(client.closed());
-  lab.advance_ms(1);
+  lab.advance(1ms);
   CHECK(client.next() == "closed");
 }
 
@@ -94,13 +94,13 @@ TEST_CASE("an expiry that was cut short ends the session in time, a longer one l
   Lab lab;
   lab.join(v5("c", 100)).lose();
   lab.join(v5("c", 5)).lose();
-  lab.advance_s(6);
+  lab.advance(6s);
   CHECK(lab.state().session_count() == 0);
   lab.join(v5("c", 5)).lose();
   lab.join(v5("c", 100)).lose();
-  lab.advance_s(50);
+  lab.advance(50s);
   CHECK(lab.state().session_count() == 1);
-  lab.advance_s(50);
+  lab.advance(50s);
   CHECK(lab.state().session_count() == 0);
 }
 
@@ -112,6 +112,6 @@ TEST_CASE(
     lab.join(v5("p")).publish(with(retained("t", std::to_string(i)),
                                    mqtt::PropertyId::message_expiry_interval, 1'000'000U));
   }
-  lab.advance_s(60);  // The connect time-outs.
+  lab.advance(60s);  // The connect time-outs.
   CHECK(lab.context().deadlines.timers.size() < 10);
 }

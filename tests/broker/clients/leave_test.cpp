@@ -17,11 +17,11 @@ mqtt::Disconnect leaving(std::uint32_t expiry_s) {
 TEST_CASE("[MQTT-3.1.2-23] a session lasts as long as its expiry interval after the connection") {
   Lab lab;
   Client& client = lab.join(v5("c", 5));
-  lab.advance_s(100);
+  lab.advance(100s);
   client.lose();
-  lab.advance_ms(4'999);
+  lab.advance(4'999ms);
   CHECK(lab.state().session_count() == 1);
-  lab.advance_ms(1);
+  lab.advance(1ms);
   CHECK(lab.state().session_count() == 0);
   CHECK(lab.context().telemetry.counters.sessions_expired == 1);
 }
@@ -35,7 +35,7 @@ TEST_CASE("a session without an expiry interval ends with its connection") {
 TEST_CASE("a session of 0xFFFFFFFF never expires") {
   Lab lab;
   lab.join(v5("c", kNeverExpires)).lose();
-  lab.advance_s(5'000'000'000);
+  lab.advance(5'000'000'000s);
   CHECK(lab.state().session_count() == 1);
 }
 
@@ -44,18 +44,18 @@ TEST_CASE("DISCONNECT changes the expiry interval, up and down") {
   lab.join(v5("longer", 1)).send(leaving(5));
   lab.join(v5("ends", 100)).send(leaving(0));
   CHECK(lab.state().find_session("ends") == nullptr);
-  lab.advance_s(3);
+  lab.advance(3s);
   CHECK(lab.state().find_session("longer") != nullptr);
-  lab.advance_s(3);
+  lab.advance(3s);
   CHECK(lab.state().find_session("longer") == nullptr);
 }
 
 TEST_CASE("the expiry interval of a new CONNECT counts anew") {
   Lab lab;
   lab.join(v5("c", 5)).disconnect();
-  lab.advance_s(3);
+  lab.advance(3s);
   lab.join(v5("c", 5)).disconnect();
-  lab.advance_s(3);
+  lab.advance(3s);
   CHECK(lab.join(v5("c", 5)).connack.session_present);
 }
 
@@ -161,7 +161,7 @@ TEST_CASE("what waited for a session that ends is counted as dropped") {
   publisher.publish("a", "1", 1);
   client.lose();
   publisher.publish("a", "2", 1);
-  lab.advance_s(11);
+  lab.advance(11s);
   CHECK(lab.drops(DropReason::session_ended) == 2);
   CHECK(lab.context().telemetry.drops.latest().back().client_id == "c");
   CHECK(lab.context().telemetry.drops.latest().back().topic == "a");

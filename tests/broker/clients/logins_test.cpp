@@ -68,18 +68,18 @@ TEST_CASE("the wrong login that is repeated most often is known, as long as it g
   CHECK(logins.worst(kNow) == nullptr);
   CHECK(logins.add(login('a', "once", kNow)) == 1);
   CHECK(logins.add(login('b', "twice", kNow)) == 1);
-  CHECK(logins.add(login('b', "twice", kNow.plus_s(1))) == 2);
+  CHECK(logins.add(login('b', "twice", kNow + 1s)) == 2);
   REQUIRE(logins.worst(kNow) != nullptr);
   CHECK(logins.worst(kNow)->client_id == "twice");
-  CHECK(logins.worst(kNow.plus_s(RepeatedLogins::kRecentS + 1)) == nullptr);
+  CHECK(logins.worst(kNow + (RepeatedLogins::kRecent + 1s)) == nullptr);
 }
 
 TEST_CASE("of many repeated logins the latest are kept") {
   RepeatedLogins logins;
   for (std::size_t i = 0; i <= RepeatedLogins::kKept; ++i)
-    logins.add(login(static_cast<char>(i), "c", kNow.plus_ms(static_cast<std::int64_t>(i))));
-  CHECK(logins.add(login(char{1}, "c", kNow.plus_s(1))) == 2);
-  CHECK(logins.add(login(char{0}, "c", kNow.plus_s(1))) == 1);
+    logins.add(login(static_cast<char>(i), "c", kNow + Milliseconds(i)));
+  CHECK(logins.add(login(char{1}, "c", kNow + 1s)) == 2);
+  CHECK(logins.add(login(char{0}, "c", kNow + 1s)) == 1);
 }
 
 TEST_CASE("a check is found by its login and taken by its connection") {
@@ -155,9 +155,9 @@ TEST_CASE("a guesser waits for each answer, and right passwords get in beside it
     CHECK(guesser.next() == (i < 4 ? "CONNACK 0x86" : ""));
     if (i < 7) continue;
     CHECK(answer(lab, "right", v5(user), kHere, user) == "CONNACK checked");
-    lab.advance_ms(999);
+    lab.advance(999ms);
     CHECK(guesser.next().empty());
-    lab.advance_s(60);
+    lab.advance(60s);
     CHECK(guesser.next() == "CONNACK 0x86");
   }
 }
@@ -271,9 +271,9 @@ TEST_CASE("a login that waits too long for its check is closed as busy, without 
   Lab lab(quiet(), with_bob());
   Client& client = begin(lab, "secret");
   Client& old = begin(lab, "secret", v311("old"));
-  lab.advance_s(24);  // Longer than limits.connect_timeout_ms.
+  lab.advance(24s);  // Longer than limits.connect_timeout_ms.
   CHECK_FALSE(client.closed());
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(client.next() == "closed");
   CHECK(old.next() == "closed");
   CHECK(lab.context().telemetry.counters.logins_busy == 2);
@@ -293,7 +293,7 @@ TEST_CASE("a login that cannot be checked is held and tried again, for a limited
   CHECK(client.next().empty());
   CHECK(logins.waiting() == 1);
   SUBCASE("the next attempt succeeds") {
-    lab.advance_s(1);
+    lab.advance(1s);
     client.verify_password();
     CHECK(client.next() == "CONNACK");
   }
@@ -302,7 +302,7 @@ TEST_CASE("a login that cannot be checked is held and tried again, for a limited
   }
   SUBCASE("every attempt fails") {
     for (int second = 0; second < 20; ++second) {
-      lab.advance_s(1);
+      lab.advance(1s);
       if (!logins.hashes.checks.empty()) fail_check(client);
     }
     CHECK(client.next() == "closed");

@@ -17,7 +17,7 @@ void join_many(Lab& lab) {
   lab.batch([&lab] {
     for (int i = 0; i < kMany; ++i) lab.connect(v5(name_of(i), 100));
   });
-  lab.advance_ms(kMany);  // They are served in portions.
+  lab.advance(Milliseconds(kMany));  // They are served in portions.
 }
 
 std::size_t connected(const Lab& lab) {
@@ -41,12 +41,12 @@ TEST_CASE("a State of many sessions is adopted in pages, all of it within a seco
   lab.restart();
   CHECK(lab.context().ongoing.resumption);
   CHECK(connected(lab) > 0);
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK_FALSE(lab.context().ongoing.resumption);
   CHECK(connected(lab) == 0);
-  lab.advance_s(98);
+  lab.advance(98s);
   CHECK(lab.state().session_count() == kMany);
-  lab.advance_s(2);
+  lab.advance(2s);
   CHECK(lab.state().session_count() == 0);
 }
 
@@ -57,10 +57,10 @@ TEST_CASE("a client that is back before its page stays connected, and its sessio
   REQUIRE(lab.context().ongoing.resumption);
   const Client& client = lab.join(v5(name_of(kMany - 1), 100));
   CHECK(client.connack.session_present);
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK_FALSE(client.closed());
   CHECK(connected(lab) == 1);
-  lab.advance_s(200);
+  lab.advance(200s);
   CHECK(lab.state().session_count() == 1);
 }
 
@@ -78,16 +78,16 @@ TEST_CASE("a client that comes back before its page has no will published") {
   lab.batch([&lab] {
     for (int i = 0; i < kMany; ++i) lab.connect(connect_of(name_of(i)));
   });
-  lab.advance_ms(kMany);
+  lab.advance(Milliseconds(kMany));
   lab.restart();
   REQUIRE(lab.context().ongoing.resumption);
   const std::string last = "client-999";  // In the order of the client ids.
   REQUIRE(lab.state().wills().contains(last));
   lab.join(v5(last, 100));
   CHECK_FALSE(lab.state().wills().contains(last));
-  lab.advance_s(34);
+  lab.advance(34s);
   CHECK(lab.state().wills().size() == kMany - 1);
-  lab.advance_s(2);
+  lab.advance(2s);
   CHECK(lab.state().wills().empty());
   CHECK(lab.state().find_session("reader")->outgoing.size() == kMany - 1);
 }
@@ -107,7 +107,7 @@ TEST_CASE("an overlong filter and a will to a reserved topic in older data are r
   lab.restart();
   CHECK(lab.state().find_session("device")->filters.size() == 1);
   CHECK(lab.context().telemetry.notes.problems.goes_on(ProblemKind::invalid_data, "device"));
-  lab.advance_s(lab.context().policy.config.mqtt.will_grace_s + 1);
+  lab.advance(lab.context().policy.config.mqtt.will_grace + 1s);
   CHECK(lab.drops(DropReason::reserved_topic) == 1);
   CHECK(lab.state().retained_topics().size() == 0);
 }

@@ -156,7 +156,7 @@ TEST_CASE("a claim without the right is a problem with the line to add, until a 
   CHECK(remedy_of(listed[0]).find("'auth.trust = bridge user plant7'") != std::string::npos);
   CHECK(remedy_of(listed[1]).find("'auth.trust = bridge address 127.0.0.1'") != std::string::npos);
   for (int i = 0; i < 8; ++i) {
-    lab.advance_s(600);
+    lab.advance(600s);
     east.send(mqtt::Ping{mqtt::PacketType::pingreq});
   }
   problems.look(lab.now);

@@ -36,7 +36,7 @@ TEST_CASE("a waiting retained will does not replace a newer retained message") {
     lab.restart();  // The drop is in the log.
     Client& watch = monitor(lab);
     watch.drain();
-    lab.advance_s(100);
+    lab.advance(100s);
     CHECK(watch.next().empty());
     CHECK(lab.state().wills().empty());
   }
@@ -48,7 +48,7 @@ TEST_CASE("a message that is not retained leaves a waiting will alone") {
   lab.restart();
   Client& watch = monitor(lab);
   lab.join(v5("other")).publish("status", "hello");
-  lab.advance_s(35);
+  lab.advance(35s);
   CHECK(watch.all() == Lines{"status hello", "status offline"});
   CHECK(explained(lab, {}, "status") ==
         Lines{"At noon the will of 'old' on 'status' was published, because the client had not "
@@ -63,7 +63,7 @@ TEST_CASE("one connection with the same will cancels one waiting will") {
   lab.join(device("c", false));  // Takes back its own will, and no other.
   lab.join(device("random", false));
   lab.join(with_will(v311("unlike"), will("status", "gone")));
-  lab.advance_s(35);
+  lab.advance(35s);
   CHECK(watch.all() == Lines{"status offline"});
   CHECK(explained(lab, "a", {}) ==
         Lines{"At noon the will of 'a' on 'status' was dropped, because its user had connected "
@@ -79,7 +79,7 @@ TEST_CASE("a client that returns with another id and is lost again has one will"
   Client& watch = monitor(lab);
   lab.join(device("second", true)).lose();
   CHECK(watch.all() == Lines{"status offline"});
-  lab.advance_s(100);
+  lab.advance(100s);
   CHECK(watch.next().empty());
 }
 
@@ -99,6 +99,6 @@ TEST_CASE("a retained message that a bridge sends back does not cancel a will") 
   mqtt::Connect bridge = v311("site");
   bridge.bridge = true;
   lab.join_trusted(std::move(bridge)).publish(retained("status", "online"));
-  lab.advance_s(35);
+  lab.advance(35s);
   CHECK(monitor(lab).next() == "status offline retain");
 }

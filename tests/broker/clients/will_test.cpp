@@ -69,7 +69,7 @@ TEST_CASE("a will of keep alive time-out is published") {
   mqtt::Connect packet = with_will(v311("c"), will("w/c", "silent"));
   packet.keep_alive_s = 2;
   lab.join(std::move(packet));
-  lab.advance_ms(3'000);
+  lab.advance(3'000ms);
   CHECK(watch.next() == "w/c silent");
 }
 
@@ -77,9 +77,9 @@ TEST_CASE("the will waits for its delay") {
   Lab lab;
   Client& watch = watcher(lab);
   lab.join(with_will(v5("c", 60), will("w/c", "dead", 3))).lose();
-  lab.advance_ms(2'999);
+  lab.advance(2'999ms);
   CHECK(watch.next().empty());
-  lab.advance_ms(1);
+  lab.advance(1ms);
   CHECK(watch.next() == "w/c dead");
 }
 
@@ -87,9 +87,9 @@ TEST_CASE("[MQTT-3.1.3-9] a client that is back within the delay takes its will 
   Lab lab;
   Client& watch = watcher(lab);
   lab.join(with_will(v5("c", 60), will("w/c", "dead", 3))).lose();
-  lab.advance_s(2);
+  lab.advance(2s);
   lab.join(v5("c", 60));
-  lab.advance_s(10);
+  lab.advance(10s);
   CHECK(watch.next().empty());
   CHECK(lab.state().wills().empty());
 }
@@ -100,9 +100,9 @@ TEST_CASE("the end of the session comes before the delay") {
   lab.join(with_will(v5("c"), will("w/c", "at once", 5))).lose();
   CHECK(watch.next() == "w/c at once");
   lab.join(with_will(v5("d", 2), will("w/d", "with it", 5))).lose();
-  lab.advance_ms(1'999);
+  lab.advance(1'999ms);
   CHECK(watch.next().empty());
-  lab.advance_ms(1);
+  lab.advance(1ms);
   CHECK(watch.next() == "w/d with it");
   CHECK(watch.next().empty());
 }
@@ -111,9 +111,9 @@ TEST_CASE("a will delay of 0xFFFFFFFF waits for the end of the session") {
   Lab lab;
   Client& watch = watcher(lab);
   lab.join(with_will(v5("c", 10), will("w/c", "dead", UINT32_MAX))).lose();
-  lab.advance_s(9);
+  lab.advance(9s);
   CHECK(watch.next().empty());
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(watch.next() == "w/c dead");
 }
 
@@ -132,7 +132,7 @@ TEST_CASE("a take-over publishes a will without delay and takes back one with de
   lab.join(with_will(v5("c", 60), will("w/c", "later", 30)));
   CHECK(watch.next() == "w/c now");
   lab.join(v5("c", 60));
-  lab.advance_s(100);
+  lab.advance(100s);
   CHECK(watch.next().empty());
 }
 
@@ -141,7 +141,7 @@ TEST_CASE("a will replaces the one of the connection before") {
   Client& watch = watcher(lab);
   lab.join(with_will(v5("c", 60), will("w/c", "first", 5))).lose();
   lab.join(with_will(v5("c", 60), will("w/c", "second"))).lose();
-  lab.advance_s(10);
+  lab.advance(10s);
   CHECK(watch.all() == std::vector<std::string>{"w/c second"});
 }
 
@@ -174,7 +174,7 @@ TEST_CASE("the expiry of a will counts from when it is published") {
   short_lived.qos = QoS::at_least_once;
   short_lived.properties.add(PropertyId::message_expiry_interval, 10U);
   lab.join(with_will(v5("c", 60), std::move(short_lived))).lose();
-  lab.advance_s(25);
+  lab.advance(25s);
   CHECK(lab.join(v5("sleeper", 1'000)).next() == "w/c dead q1 #1 expiry=5");
 }
 
@@ -231,7 +231,7 @@ TEST_CASE("a will without the right to publish is dropped and counted") {
 
 TEST_CASE("without a grace period a will is published by the next process when it is due") {
   Config config = quiet();
-  config.mqtt.will_grace_s = 0;
+  config.mqtt.will_grace = 0s;
   Lab lab(config);
   Client& sleeper = lab.join(v5("sleeper", 1'000));
   sleeper.subscribe("w/#", 1);
@@ -246,7 +246,7 @@ TEST_CASE("without a grace period a will is published by the next process when i
   Client& again = lab.join(v5("sleeper", 1'000));
   CHECK(again.next() == "w/volatile dead q1 #1");
   CHECK(again.next().empty());
-  lab.advance_s(30);
+  lab.advance(30s);
   CHECK(again.next() == "w/durable dead q1 #2");
 }
 
@@ -263,21 +263,21 @@ TEST_CASE("after a takeover the wills of clients that do not come back are publi
   lab.join(with_will(v5("brief", 1), last));  // Its session ends within the grace period.
   for (const char* back : {"x", "y", "z"}) lab.join(with_will(v5(back, 60), last));
   lab.restart();
-  lab.advance_s(5);
+  lab.advance(5s);
   lab.join(v5("x", 60));
   lab.join(v5("y", 60, true));
   lab.join(v5("z"));
   Client& dashboard = lab.join(v5("sleeper", 1'000));
-  lab.advance_ms(29'999);
+  lab.advance(29'999ms);
   CHECK(dashboard.next().empty());
-  lab.advance_ms(1);
+  lab.advance(1ms);
   std::vector<std::string> wills;
   for (std::string one = dashboard.next_acknowledged(); !one.empty();
        one = dashboard.next_acknowledged())
     wills.push_back(one.substr(0, one.find(' ')));
   std::sort(wills.begin(), wills.end());
   CHECK(wills == std::vector<std::string>{"w/brief", "w/lasting", "w/volatile"});
-  lab.advance_s(100);
+  lab.advance(100s);
   CHECK(dashboard.next().empty());
 }
 
@@ -286,9 +286,9 @@ TEST_CASE("a Will Delay that is longer than the grace period holds") {
   lab.join(with_will(v5("c", 60), will("w/c", "dead", 40)));
   lab.restart();
   Client& watch = watcher(lab);
-  lab.advance_ms(39'999);
+  lab.advance(39'999ms);
   CHECK(watch.next().empty());
-  lab.advance_ms(1);
+  lab.advance(1ms);
   CHECK(watch.next() == "w/c dead");
 }
 
@@ -297,14 +297,14 @@ TEST_CASE("a second takeover within the grace period begins a new one, and keeps
   lab.join(with_will(v5("soon", 60), will("w/soon", "dead")));
   lab.join(with_will(v5("late", 60), will("w/late", "dead", 50)));
   lab.restart();
-  lab.advance_s(10);
+  lab.advance(10s);
   lab.restart();
   Client& watch = watcher(lab);
-  lab.advance_ms(34'999);
+  lab.advance(34'999ms);
   CHECK(watch.next().empty());
-  lab.advance_ms(1);
+  lab.advance(1ms);
   CHECK(watch.next() == "w/soon dead");
-  lab.advance_s(5);
+  lab.advance(5s);
   CHECK(watch.next() == "w/late dead");
 }
 

@@ -110,9 +110,9 @@ TEST_CASE("block: a publisher that has waited limits.block_max_ms is closed") {
   Client& publisher = lab.join(v5("p"));
   publisher.publish("t", "1", 1);
   publisher.send(message("t", "2", 1, 2));
-  lab.advance_ms(29'999);
+  lab.advance(29'999ms);
   CHECK_FALSE(publisher.closed());
-  lab.advance_ms(1);
+  lab.advance(1ms);
   CHECK(publisher.next() == "closed");
 }
 
@@ -124,7 +124,7 @@ TEST_CASE("block: a publisher that gets on, however slowly, is not closed") {
   for (std::uint16_t id = 1; id <= 6; ++id) publisher.send(message("t", std::to_string(id), 1, id));
   CHECK(publisher.all() == Lines{"PUBACK #1", "PUBACK #2"});
   for (int i = 3; i <= 6; ++i) {
-    lab.advance_s(20);
+    lab.advance(20s);
     CHECK(slow.next_acknowledged().substr(0, 3) == "t " + std::to_string(i - 2));
     CHECK(publisher.next() == "PUBACK #" + std::to_string(i));
   }
@@ -179,7 +179,7 @@ TEST_CASE("[MQTT-3.14.4-3] block: the DISCONNECT of a waiting publisher forbids 
   publisher.send(message("t", "3"));
   publisher.disconnect();
   CHECK(publisher.closed());
-  lab.advance_s(60);
+  lab.advance(60s);
   CHECK(watcher.next().empty());
   // QoS 0 was not acknowledged by anything: the loss is counted here.
   CHECK(lab.drops(DropReason::queue_full) == 1);
@@ -212,12 +212,12 @@ TEST_CASE("block: a publisher is not read any more when much is parked, and then
   CHECK(publisher.is_read());
   publisher.send(message("t", std::string(70'000, 'x'), 1, 3));
   CHECK_FALSE(publisher.is_read());
-  lab.advance_s(20);
+  lab.advance(20s);
   CHECK_FALSE(publisher.closed());
   lab.join(v5("s", 1'000));
   CHECK(publisher.all() == Lines{"PUBACK #2", "PUBACK #3"});
   CHECK(publisher.is_read());
-  lab.advance_s(8);
+  lab.advance(8s);
   CHECK(publisher.closed());
 }
 
@@ -229,11 +229,11 @@ TEST_CASE("[MQTT-3.1.2-22] block: the keep alive of a publisher that is read goe
   Client& publisher = lab.join(std::move(packet));
   publisher.publish("t", "1", 1);
   publisher.send(message("t", "2", 1, 2));
-  lab.advance_s(7);
+  lab.advance(7s);
   publisher.send(mqtt::Ping{});
-  lab.advance_s(7);
+  lab.advance(7s);
   CHECK_FALSE(publisher.closed());
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(publisher.closed());
 }
 
@@ -288,7 +288,7 @@ TEST_CASE("a queue is full by bytes, too, and expired messages make room first")
       with(message("t", std::string(40, 'x'), 1), mqtt::PropertyId::message_expiry_interval, 5U);
   CHECK(publisher.publish(dies) == ReasonCode::success);
   CHECK(publisher.publish("t", std::string(40, 'y'), 1) == ReasonCode::quota_exceeded);
-  lab.advance_s(6);
+  lab.advance(6s);
   CHECK(publisher.publish("t", std::string(40, 'y'), 1) == ReasonCode::success);
   CHECK(lab.drops(DropReason::expired) == 1);
 }

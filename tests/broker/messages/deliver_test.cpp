@@ -143,7 +143,7 @@ TEST_CASE("[MQTT-3.3.2-5, MQTT-3.3.2-6] a message expires in the queue; its inte
   };
   publisher.publish(lasting("short", 1));
   publisher.publish(lasting("long", 6));
-  lab.advance_s(3);
+  lab.advance(3s);
   Client& again = lab.join(v5("c", 100));
   CHECK(again.next() == "t long q1 #1 expiry=3");
   CHECK(lab.drops(DropReason::expired) == 1);
@@ -234,7 +234,7 @@ TEST_CASE("half of the packet ids stay free, so that the next one is found at on
     for (int i = 0; i < 33'000; ++i) publisher.send(message("t", "x", 1, 1));
   });
   lab.join(v5("c", 100));
-  lab.advance_ms(0);
+  lab.advance(0ms);
   CHECK(lab.state().find_session("c")->outgoing.inflight_count() == 32'768);
 }
 
@@ -260,7 +260,7 @@ TEST_CASE("a large window is sent in pages, others' messages in between") {
     CHECK_FALSE(other.next_acknowledged().empty());
     goes_on();
     CHECK(client.drain().size() < 1'400);
-    lab.advance_ms(0);
+    lab.advance(0ms);
     const Outgoing& outgoing = lab.state().find_session("c")->outgoing;
     CHECK(outgoing.inflight_count() == 1'500);
     CHECK(describe(got.back()) == "t 99 q1 #100" + std::string(dup ? " dup" : ""));
@@ -289,7 +289,7 @@ TEST_CASE("a backlog is sent, and sent again, only as far as it fits into the ou
     });
     if (one.was_in_flight) first.lose();
     Client& client = lab.join(v5("c", 100));
-    lab.advance_ms(0);
+    lab.advance(0ms);
     const std::vector<mqtt::Packet> got = client.drain();
     REQUIRE(got.size() == one.sent);
     client.acknowledge(std::get<mqtt::Publish>(got.front()));
@@ -322,7 +322,7 @@ TEST_CASE("what comes while a large window is sent stays behind it, and acknowle
       CHECK(publish_packet.payload == std::to_string(next++));
       client.acknowledge(publish_packet);
     }
-    lab.advance_ms(0);
+    lab.advance(0ms);
   }
   CHECK(lab.state().find_session("c")->outgoing.size() == 0);
 }

@@ -85,7 +85,7 @@ TEST_CASE("a publisher of 100 messages a second gets no route") {
   Client& publisher = join_hub(lab, v5("publisher"));
   for (int i = 0; i < 500; ++i) {
     publisher.send(message("t", "x"));
-    lab.advance_ms(10);
+    lab.advance(10ms);
   }
   CHECK(publisher.routes.empty());
 }
@@ -122,7 +122,7 @@ TEST_CASE("each change that may concern a route revokes it") {
          one.lab.primary().broker().reload(quiet(), one.lab.context().policy.access, one.lab.now,
                                            one.lab.primary().effects());
        }},
-      {"the end of the lease", [](auto& one) { one.lab.advance_ms(FastRoutes::kLeaseMs); }},
+      {"the end of the lease", [](auto& one) { one.lab.advance(FastRoutes::kLease); }},
   };
   for (const auto& [what, change] : changes) {
     const std::string name = what;
@@ -201,7 +201,7 @@ TEST_CASE("a publisher with too many topics has no routes until the lease ends")
   flood(one.publisher);
   CHECK(one.publisher.routes.size() == FastRoutes::kOfPublisherMax);
   CHECK_FALSE(has_route(one.publisher));
-  one.lab.advance_ms(FastRoutes::kLeaseMs);
+  one.lab.advance(FastRoutes::kLease);
   CHECK(one.lab.context().routing.fast.topics.size() == 0);
   flood(one.publisher);
   CHECK(has_route(one.publisher));
@@ -213,7 +213,7 @@ TEST_CASE("forwarded messages are counted and explained like others") {
   const Counters before = context.telemetry.counters;
   const Connection& receiver = *context.clients.connections.find(one.receiver.id());
   const std::uint64_t sent_before = receiver.sent_count;
-  one.lab.advance_ms(100);
+  one.lab.advance(100ms);
   one.lab.step(Forwarded{one.publisher.id(), one.publisher.routes[0], 500, 2'000});
   const Counters& after = context.telemetry.counters;
   CHECK(after.messages_received[0] - before.messages_received[0] == 500);

@@ -4,7 +4,6 @@
 #include "store/bodies.hpp"
 #include "tests/broker/lab.hpp"
 
-#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,7 +27,7 @@ std::string line(int number) {
 // Everybody's bodies that may leave memory do so.
 void evict(Lab& lab) {
   for (int i = 0; i < 3; ++i) {
-    lab.advance_s(2);
+    lab.advance(2s);
     lab.settle();
   }
 }
@@ -188,7 +187,7 @@ TEST_CASE("what has expired on disk is dropped without being read") {
   for (int i = 1; i <= 5; ++i)
     publisher.publish(with(message("t", line(i), 1), PropertyId::message_expiry_interval, 10U));
   evict(lab);
-  lab.advance_s(10);
+  lab.advance(10s);
   lab.reads_bodies = false;
   Client& back = lab.join(v5("c", 100'000));
   CHECK_FALSE(lab.primary().take_body_request().has_value());
@@ -215,7 +214,7 @@ TEST_CASE("a session waits at a message that cannot be read, and gets all in ord
   CHECK_FALSE(lab.primary().take_body_request().has_value());
   CHECK(lab.context().telemetry.notes.problems.goes_on(ProblemKind::unreadable_message, "c"));
   lab.reads_bodies = true;
-  lab.advance_s(1);
+  lab.advance(1s);
   lab.settle();
   CHECK(payloads(client) == numbers(readable + 1, 5));
   CHECK(lab.context().telemetry.drops.total() == 0);
@@ -231,15 +230,15 @@ TEST_CASE("a read that keeps failing is retried less often, and other sessions c
   leave_queue(lab, 1, 1);
   lab.reads_bodies = false;
   lab.join(v5("c", 100'000));
-  for (const std::int64_t delay_ms : {100, 200, 400, 800, 1'600, 2'000, 2'000}) {
+  for (const Milliseconds delay : {100ms, 200ms, 400ms, 800ms, 1'600ms, 2'000ms, 2'000ms}) {
     answer_with_loss(lab, 0);
-    CHECK(ms_between(lab.now, next_fetch_retry(lab.context())) == delay_ms);
-    if (delay_ms == 800) {
+    CHECK(next_fetch_retry(lab.context()) - lab.now == delay);
+    if (delay == 800ms) {
       Client& other = lab.join(v5("other", 100'000));
       CHECK(answer_request(lab));
       CHECK(payloads(other) == numbers(1, 1));
     }
-    lab.advance_s(2);
+    lab.advance(2s);
   }
   CHECK(lab.state().find_session("c")->outgoing.size() == 1);
 }
@@ -257,7 +256,7 @@ TEST_CASE("a message in flight that cannot be read stays in flight") {
   Client& back = lab.join(v5("c", 100'000));
   answer_with_loss(lab, 1);
   CHECK(back.all() == Lines{"t 1 q1 #1 dup"});
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(answer_request(lab));
   CHECK(back.all() == Lines{"t 2 q1 #2 dup", "t 3 q1 #3 dup"});
 }
@@ -367,7 +366,7 @@ TEST_CASE("what has expired on disk makes room in a full queue") {
   publisher.publish(with(message("t", "old", 1), mqtt::PropertyId::message_expiry_interval, 10U));
   evict(lab);
   CHECK(publisher.publish("t", "new", 1) == mqtt::ReasonCode::quota_exceeded);
-  lab.advance_s(10);
+  lab.advance(10s);
   CHECK(publisher.publish("t", "new", 1) == mqtt::ReasonCode::success);
   CHECK(lab.drops(DropReason::expired) == 1);
 }

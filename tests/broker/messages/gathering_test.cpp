@@ -19,19 +19,19 @@ struct Plant {
       send(slot, v5("c" + std::to_string(slot), 1'000));
     }
     send(0, mqtt::Subscribe{1, {}, {entry("#", 2)}});
-    pass(500);
+    pass(500ms);
   }
 
   // Each returns the number of outputs that have left.
   std::size_t send(std::uint32_t slot, mqtt::Packet packet) {
     primary->step(Received{make_connection_id(0, 1, slot), std::move(packet)}, now);
-    return pass(0);
+    return pass(0ms);
   }
   std::size_t publish(std::uint32_t slot, const std::string& topic = "t", int qos = 1) {
     return send(slot, message(topic, "x", qos, ++packet_id));
   }
-  std::size_t pass(std::int64_t ms) {
-    now = now.plus_ms(ms);
+  std::size_t pass(Milliseconds time) {
+    now = now + time;
     if (primary->seal(now, false)) ++records;
     primary->committed(primary->position().lsn);
     std::size_t count = 0;
@@ -50,16 +50,16 @@ struct Plant {
 
 TEST_CASE("the first message after a pause is committed at once, and the next ones together") {
   Config config = quiet();
-  std::int64_t window_ms = 10;
+  Milliseconds window = 10ms;
   bool syncs = true;
   SUBCASE("where a commit syncs the disk") {}
   SUBCASE("where it does not") {
     syncs = false;
-    window_ms = 2;
+    window = 2ms;
   }
   SUBCASE("with a setting") {
     config.store.commit_window_ms = "30";
-    window_ms = 30;
+    window = 30ms;
   }
   Plant plant(config);
   plant.primary->set_syncing(syncs);
@@ -67,11 +67,11 @@ TEST_CASE("the first message after a pause is committed at once, and the next on
   const std::size_t before = plant.records;
   CHECK(plant.publish(2) == 0);
   CHECK(plant.send(0, ack(mqtt::PacketType::puback, 1)) == 0);
-  CHECK(plant.pass(window_ms) == 0);
+  CHECK(plant.pass(window) == 0);
   CHECK(plant.publish(3) == 0);
   CHECK(plant.publish(3) == 0);  // A burst is no sign of a publisher that waits.
-  CHECK(plant.primary->next_due() == plant.now.plus_ms(1));
-  CHECK(plant.pass(1) == 6);
+  CHECK(plant.primary->next_due() == plant.now + 1ms);
+  CHECK(plant.pass(1ms) == 6);
   CHECK(plant.records == before + 1);
 }
 
@@ -106,23 +106,23 @@ TEST_CASE("any other output that needs the record ends the gathering") {
 }
 
 TEST_CASE("a publisher that waits for each PUBACK is not gathered, until it pauses") {
-  std::int64_t round_trip_ms = 0;
+  Milliseconds round_trip{};
   SUBCASE("near") {}
   SUBCASE("far") {
-    round_trip_ms = 100;
+    round_trip = 100ms;
   }
   Plant plant;
-  const auto waits = [&plant](std::int64_t pause_ms) {
-    plant.pass(pause_ms);
+  const auto waits = [&plant](Milliseconds pause) {
+    plant.pass(pause);
     plant.send(0, mqtt::Subscribe{1, {}, {entry("u", 1)}});  // Opens a window.
     const bool waited = plant.publish(1) == 0;
-    if (waited) plant.pass(11);
+    if (waited) plant.pass(11ms);
     return waited;
   };
-  CHECK(waits(0));
-  CHECK(waits(round_trip_ms) == (round_trip_ms > 0));
-  for (int i = 0; i < 3; ++i) CHECK_FALSE(waits(round_trip_ms));
-  CHECK(waits(200));
+  CHECK(waits(0ms));
+  CHECK(waits(round_trip) == (round_trip > 0ms));
+  for (int i = 0; i < 3; ++i) CHECK_FALSE(waits(round_trip));
+  CHECK(waits(200ms));
 }
 
 TEST_CASE("a receiver that works off its queue is not gathered") {
@@ -130,7 +130,7 @@ TEST_CASE("a receiver that works off its queue is not gathered") {
   config.limits.max_inflight = 1;
   Plant plant(config);
   for (std::uint32_t slot = 1; slot <= 3; ++slot) plant.publish(slot);
-  plant.pass(11);
+  plant.pass(11ms);
   CHECK(plant.send(0, ack(mqtt::PacketType::puback, 1)) == 1);
   CHECK(plant.send(0, ack(mqtt::PacketType::puback, 2)) == 1);
 }
@@ -142,7 +142,7 @@ TEST_CASE("the second half of a QoS 2 handshake is gathered if the first one was
   REQUIRE(plant.publish(1, "t", 2) == 2);
   CHECK(plant.send(1, ack(mqtt::PacketType::pubrel, 1)) == 0);
   CHECK(plant.send(0, ack(mqtt::PacketType::pubrec, 1)) == 0);
-  CHECK(plant.pass(11) == 2);
+  CHECK(plant.pass(11ms) == 2);
   REQUIRE(plant.publish(2, "commands/stop", 2) == 2);
   CHECK(plant.send(2, ack(mqtt::PacketType::pubrel, 2)) == 1);
   CHECK(plant.send(0, ack(mqtt::PacketType::pubrec, 2)) == 1);
@@ -154,7 +154,7 @@ TEST_CASE("only a record that has outputs is awaited") {
   const Lsn published = plant.primary->position().lsn;
   CHECK(plant.primary->awaited().last == published);
   plant.send(0, ack(mqtt::PacketType::puback, 1));
-  plant.pass(10);
+  plant.pass(10ms);
   REQUIRE(plant.primary->position().lsn == published + 1);
   CHECK(plant.primary->awaited().last == published);
   plant.send(1, ack(mqtt::PacketType::pubrel, 9));  // Its answer depends on all earlier records.
@@ -165,7 +165,7 @@ TEST_CASE("the record of a DISCONNECT is awaited, although no client waits for i
   Plant plant;
   const Lsn before = plant.primary->position().lsn;
   plant.send(1, mqtt::Disconnect{});
-  plant.pass(10);
+  plant.pass(10ms);
   REQUIRE(plant.primary->position().lsn == before + 1);
   CHECK(plant.primary->awaited().last == before + 1);
 }

@@ -146,12 +146,12 @@ TEST_CASE("who is held does not lose its keep-alive, and one that goes is forgot
   CHECK(lab.context().backpressure.held.size() == 2);
   gone.lose();
   CHECK(lab.context().backpressure.held.size() == 1);
-  lab.advance_s(100);
+  lab.advance(100s);
   CHECK_FALSE(patient.closed());
   use_memory(lab, 50);
   CHECK(patient.is_read());
   CHECK(lab.context().backpressure.held.empty());
-  lab.advance_s(16);
+  lab.advance(16s);
   CHECK(patient.closed());
 }
 

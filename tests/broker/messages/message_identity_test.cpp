@@ -49,7 +49,7 @@ TEST_CASE("a client that asks for it gets the same identity of a message each ti
   CHECK(once.front() < once.back());
   CHECK(identities(other).empty());
 
-  lab.advance_s(5);
+  lab.advance(5s);
   lab.restart();
   Client& again = lab.join(asking(v5("c", 100)));
   CHECK(user_values(again.connack.properties, mqtt::kFilterProperty) ==
@@ -114,7 +114,7 @@ TEST_CASE("only a trusted bridge sets the time of publication, and only to the p
   publish_at(trusted, lab.now.ms + 1);
   publish_at(lab.join(bridge("guest")), 6'000);
   publish_at(lab.join(v5("device")), 7'000);
-  lab.advance_s(5);
+  lab.advance(5s);
   lab.restart();
   Client& client = lab.join(asking(v5("c", 100)));
   for (const std::vector<std::string>& expected : {std::vector<std::string>{"5000"}, {}, {}, {}}) {

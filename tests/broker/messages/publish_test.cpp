@@ -54,7 +54,7 @@ TEST_CASE("[MQTT-4.3.3-10] a QoS 2 PUBLISH that is repeated without DUP is not d
   client.send(with(message("", "y", 2, 8), PropertyId::topic_alias, 1U));
   SUBCASE("from the log") {}
   SUBCASE("from the tables") {
-    lab.advance_s(10);
+    lab.advance(10s);
   }
   lab.restart();
   Client& back = lab.join(v5("c", 100));
@@ -206,7 +206,7 @@ TEST_CASE(
   CHECK(lab.drops(DropReason::reserved_topic) == 1);
   REQUIRE(log.size() == 1);
   CHECK(log[0].find("published to 'no': no right to publish to this topic") != std::string::npos);
-  lab.advance_s(60);
+  lab.advance(60s);
   client.send(message("$SYS/broker/x", "x", 1, 5));
   REQUIRE(log.size() == 2);
   CHECK(log[1].find("clients cannot publish to $SYS") != std::string::npos);

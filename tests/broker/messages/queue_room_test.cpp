@@ -41,7 +41,7 @@ TEST_CASE("expired messages behind one that lives make room before anything else
     publisher.publish("t", "lives", 1);
     fill(publisher, 2, 5);
     publisher.publish("t", "lives, too", 1);
-    lab.advance_s(6);
+    lab.advance(6s);
     CHECK(publisher.publish("t", "new", 1) == ReasonCode::success);
     CHECK(queue.queued_count() == 3);
     CHECK(lab.drops(DropReason::expired) == 2);
@@ -59,7 +59,7 @@ TEST_CASE("a long queue is searched for expired messages in pages, and nothing t
   Client& publisher = lab.join(v5("p"));
   fill(publisher, kLiving);
   fill(publisher, kExpired, 5);
-  lab.advance_s(6);
+  lab.advance(6s);
   for (int i = 0; i < kExpired; ++i)
     REQUIRE(publisher.publish("t", "new", 1) == ReasonCode::success);
   CHECK(lab.drops(DropReason::expired) == kExpired);

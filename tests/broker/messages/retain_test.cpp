@@ -82,11 +82,11 @@ TEST_CASE(
 TEST_CASE("a retained message expires, and is sent with what is left of its interval") {
   Lab lab;
   lab.join(v5("p")).publish(with(retained("t", "x"), PropertyId::message_expiry_interval, 5U));
-  lab.advance_s(2);
+  lab.advance(2s);
   Client& client = lab.join(v5("c"));
   client.subscribe("t");
   CHECK(client.next() == "t x retain expiry=3");
-  lab.advance_s(4);
+  lab.advance(4s);
   CHECK(lab.state().retained_topics().size() == 0);
   CHECK(lab.state().message_count() == 0);
 }
@@ -96,7 +96,7 @@ TEST_CASE("a retained message that replaces an expiring one stays") {
   Client& publisher = lab.join(v5("p"));
   publisher.publish(with(retained("t", "1"), PropertyId::message_expiry_interval, 5U));
   publisher.publish(retained("t", "2"));
-  lab.advance_s(10);
+  lab.advance(10s);
   CHECK(lab.state().find_retained("t")->payload == "2");
 }
 
@@ -132,7 +132,7 @@ TEST_CASE("one SUBSCRIBE with many filters gets its retained messages in pages, 
   client.answers_asked = false;
   SUBCASE("of the same filter once") {
     client.send(mqtt::Subscribe{1, {}, std::vector(10'000, entry("t/#"))});
-    lab.advance_ms(0);
+    lab.advance(0ms);
     CHECK(client.drain().size() == 1 + 400);
     CHECK_FALSE(client.asked());
   }
@@ -183,7 +183,7 @@ TEST_CASE("retained messages that a connection did not get any more come with th
   first.lose();
   // One page waits in the queue, at the most. The rest of millions would hold up the broker.
   CHECK(lab.state().find_session("c")->outgoing.size() <= 500);
-  lab.advance_s(5);
+  lab.advance(5s);
   for (const std::string& topic : topics_of(lab.join(v5("c", 100)))) topics.push_back(topic);
   CHECK(topics.size() == 1'700);
   CHECK(distinct(topics) == 1'700);
@@ -264,13 +264,13 @@ TEST_CASE("the retained messages of a SUBACK continue after a restart, and QoS 2
   std::vector<std::string> topics = topics_of(first, 50);
   SUBCASE("from the log") {}
   SUBCASE("from the tables") {
-    lab.advance_s(30);
+    lab.advance(30s);
   }
   lab.restart();
   for (const std::string& topic : topics_of(lab.join(v5("c", 100)))) topics.push_back(topic);
   CHECK(topics.size() == 620);
   CHECK(distinct(topics) == 620);
-  lab.advance_s(30);
+  lab.advance(30s);
   lab.restart();
   CHECK(lab.join(v5("c", 100)).next().empty());
 }

@@ -105,7 +105,7 @@ TEST_CASE("what waits for a session that ends goes to a member who is away, too"
   member(lab, "b", 100).lose();
   a.lose();
   lab.join(v5("p")).publish("t", "1", 1);
-  lab.advance_s(20);
+  lab.advance(20s);
   CHECK(lab.join(v5("b", 100)).next() == "t 1 q1 #1");
   CHECK(lab.drops(DropReason::session_ended) == 0);
 }
@@ -238,7 +238,7 @@ TEST_CASE("a session that ends with many messages for groups asks their members 
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 5'000; ++i) publisher.publish("t", "x", 1);
   for (int i = 0; i < 300; ++i) member(lab, "away" + std::to_string(i), 100, 0).lose();
-  lab.advance_s(100);
+  lab.advance(100s);
   CHECK(lab.state().queued_count() == 0);
   CHECK(lab.drops(DropReason::session_ended) == 5'000);
 }
@@ -251,7 +251,7 @@ TEST_CASE("a session that ends with many messages shares them out among members 
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 5'000; ++i) publisher.publish("t", "x", 1);
   for (int i = 0; i < 200; ++i) member(lab, "away" + std::to_string(i), 1'000, 1).lose();
-  lab.advance_s(100);
+  lab.advance(100s);
   CHECK(lab.drops(DropReason::session_ended) == 0);
   for (int i = 0; i < 200; ++i) {
     const Session* session = lab.state().find_session("away" + std::to_string(i));
@@ -275,12 +275,12 @@ TEST_CASE("a member that leaves with a large window hands it over in pages") {
   CHECK(first > 0);
   CHECK(first < 1'000);
   SUBCASE("all of it, if it stays away") {
-    lab.advance_ms(0);
+    lab.advance(0ms);
     CHECK(first + heir.all().size() == 2'000);
   }
   SUBCASE("the rest is for itself, if it is back before") {
     Client& back = lab.join(v5("leaves", 100));
-    lab.advance_ms(0);
+    lab.advance(0ms);
     CHECK(heir.all().empty());
     CHECK(first + back.all().size() == 2'000);
   }
@@ -297,7 +297,7 @@ TEST_CASE("messages that a member must not get are passed on only as long as tha
   for (int i = 0; i < 5'000; ++i) publisher.publish("t", std::string(100, 'x'), 1);
   for (int i = 0; i < 300; ++i) member(lab, "away" + std::to_string(i), 100, 0).lose();
   lab.join(with(v5("owner", 100), PropertyId::maximum_packet_size, 60U));
-  lab.advance_ms(0);
+  lab.advance(0ms);
   CHECK(lab.state().queued_count() == 0);
   CHECK(lab.drops(DropReason::packet_too_large) == 5'000);
 }
@@ -318,9 +318,9 @@ TEST_CASE("the messages of a member that was lost with the primary go to one tha
   }
   for (int i = 0; i < 300; ++i) publisher.publish("t", "x", qos);
   lab.restart();
-  lab.advance_s(5);
+  lab.advance(5s);
   Client& heir = lab.join(v5("returns", 100));
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(acknowledge_all(heir) == 300 - stay);
   Client& late = lab.join(v5("dies", 100));
   CHECK(acknowledge_all(late) == stay);
@@ -335,9 +335,9 @@ TEST_CASE("members that return together after a restart keep their own messages"
   for (int i = 1; i <= 2; ++i) publisher.publish("t", std::to_string(i), 1);
   lab.restart();
   Client& a = lab.join(v5("a", 100));
-  lab.advance_ms(500);
+  lab.advance(500ms);
   Client& b = lab.join(v5("b", 100));
-  lab.advance_s(2);
+  lab.advance(2s);
   CHECK(a.all() == Lines{"t 1 q1 #1 dup"});
   CHECK(b.all() == Lines{"t 2 q1 #1 dup"});
 }
@@ -355,9 +355,9 @@ TEST_CASE("a new member takes the backlog of an absent one, half a queue at a ti
   for (int i = 0; i < 19; ++i) publisher.publish("t", "x", 1);
   Client& without_acknowledgements = member(lab, "qos0", 0, 0);
   Client& heir = member(lab, "heir");
-  lab.advance_s(5);
+  lab.advance(5s);
   CHECK(acknowledge_all(heir) == 2 + 10);
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(acknowledge_all(heir) == 7);
   CHECK(without_acknowledgements.next().empty());
   CHECK(lab.context().telemetry.drops.total() == 0);
@@ -371,10 +371,10 @@ TEST_CASE("a message that went to an absent member because the others were full 
   Lab lab(config);
   member(lab, "absent", 100).lose();
   Client& slow = member(lab, "slow", 100);
-  lab.advance_s(5);
+  lab.advance(5s);
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 4; ++i) publisher.publish("t", "x", 1);
   CHECK(acknowledge_all(slow) == 3);
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(acknowledge_all(slow) == 1);
 }

@@ -333,7 +333,7 @@ TEST_CASE("a packet with very many filters is worked through in pages, others ha
   client.send(message("t/1999", "behind it", 1, 2));
   CHECK(client.next().empty());
   check_others();
-  lab.advance_ms(0);
+  lab.advance(0ms);
   const auto suback = client.take<mqtt::SubscriptionAck>();
   CHECK(suback.packet_id == 1);
   CHECK(suback.reasons == std::vector(kFilters, static_cast<mqtt::ReasonCode>(1)));
@@ -343,13 +343,13 @@ TEST_CASE("a packet with very many filters is worked through in pages, others ha
   CHECK(client.next().empty());
   check_others();
   SUBCASE("to the end") {
-    lab.advance_ms(0);
+    lab.advance(0ms);
     CHECK(client.take<mqtt::SubscriptionAck>().reasons.size() == kFilters);
     CHECK(lab.state().subscriptions().size() == 1);
   }
   SUBCASE("and the rest is not done for a client that leaves") {
     client.lose();
-    lab.advance_ms(0);
+    lab.advance(0ms);
     CHECK(lab.state().subscriptions().size() > kFilters / 2);
   }
 }

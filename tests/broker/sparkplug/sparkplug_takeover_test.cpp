@@ -19,7 +19,7 @@ void lose_both(Lab& lab) {
 
 Client& caught_up_host(Lab& lab) {
   Client& host = join_host(lab);
-  lab.advance_s(1);
+  lab.advance(1s);
   return host;
 }
 
@@ -52,7 +52,7 @@ TEST_CASE("rule 2: an NDEATH is dropped when its node is back, by will topic or 
     } else {
       lab.join(v5("other")).publish(topic_of("NBIRTH", "n"), birth(2));
     }
-    lab.advance_s(100);
+    lab.advance(100s);
     CHECK(payloads_at(host, kDeath).empty());
   }
 }
@@ -81,7 +81,7 @@ TEST_CASE("a node that returns and leaves without an NDEATH is dead for the host
 TEST_CASE("a host gets the bdSeq that it knows if the node dies again just as the host returns") {
   Lab lab;
   lose_both(lab);
-  lab.advance_s(40);
+  lab.advance(40s);
   Client& node = join_node(lab, "n", 2);
   Client& host = join_host(lab);
   node.lose();
@@ -104,12 +104,12 @@ TEST_CASE("hosts that have seen different births each get their bdSeq") {
 TEST_CASE("rule 3: a host that subscribes in several packets gets the NDEATH") {
   Lab lab;
   lose_both(lab);
-  lab.advance_s(40);
+  lab.advance(40s);
   Client& host = lab.join(host_connect());
   host.subscribe("spBv1.0/+/NBIRTH/#");
-  lab.advance_s(5);
+  lab.advance(5s);
   host.subscribe("spBv1.0/+/NDEATH/#");
-  lab.advance_s(2);
+  lab.advance(2s);
   CHECK(payloads_at(host, kDeath) == Lines{death(1)});
 }
 
@@ -126,7 +126,7 @@ TEST_CASE("many wills on STATE/+ do not crowd out a host") {
 TEST_CASE("rule 3: a late host gets the NDEATH that it has missed, also after another takeover") {
   Lab lab;
   lose_both(lab);
-  lab.advance_s(40);
+  lab.advance(40s);
   lab.restart();
   CHECK(payloads_at(caught_up_host(lab), kDeath) == Lines{death(1)});
   CHECK(lab.state().sparkplug_notes().empty());
@@ -135,7 +135,7 @@ TEST_CASE("rule 3: a late host gets the NDEATH that it has missed, also after an
 TEST_CASE("rule 3: a node that was born again is not reported as dead") {
   Lab lab;
   lose_both(lab);
-  lab.advance_s(40);
+  lab.advance(40s);
   born_node(lab, "n", 2);
   CHECK(topics_at(caught_up_host(lab)) == Lines{kCommand});
 }
@@ -144,10 +144,10 @@ TEST_CASE("rule 4: a birth that the host has missed is requested once") {
   Lab lab;
   lose_both(lab);
   Client& node = born_node(lab, "n", 2);
-  lab.advance_s(10);
+  lab.advance(10s);
   CHECK(node.next().empty());
   caught_up_host(lab);
-  lab.advance_s(100);
+  lab.advance(100s);
   CHECK(topics_at(node) == Lines{kCommand});
   CHECK(lab.context().sparkplug.nodes.at("g/n").rebirths == 1);
 }
@@ -157,7 +157,7 @@ TEST_CASE("rule 4: a birth that the host has seen is not requested") {
   lose_both(lab);
   join_host(lab);
   Client& node = born_node(lab, "n", 2);
-  lab.advance_s(100);
+  lab.advance(100s);
   CHECK(node.next().empty());
   CHECK(lab.state().sparkplug_notes().empty());
 }
@@ -167,10 +167,10 @@ TEST_CASE("rule 4: requests are spread over time") {
   lose_both(lab);
   for (int i = 0; i < 50; ++i) born_node(lab, "m" + std::to_string(i), 1);
   Client& host = join_host(lab);
-  lab.advance_ms(150);
+  lab.advance(150ms);
   const std::size_t early = topics_at(host).size();
   CHECK(early == 20);
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(early + topics_at(host).size() == 50);
 }
 
@@ -203,7 +203,7 @@ TEST_CASE("rule 5: a host that was connected before is served ahead of a crowd")
     for (int i = 0; i < 500; ++i) last = &lab.connect(v5("crowd-" + std::to_string(i)));
     host = &lab.connect(host_connect("random"));
   });
-  lab.advance_ms(0);
+  lab.advance(0ms);
   CHECK(host->next() == "CONNACK");
   CHECK(last->next().empty());
 }
@@ -211,8 +211,8 @@ TEST_CASE("rule 5: a host that was connected before is served ahead of a crowd")
 TEST_CASE("the notes for a host that never returns end after a day") {
   Lab lab;
   lose_both(lab);
-  lab.advance_s(86'000);
+  lab.advance(86'000s);
   CHECK(lab.state().sparkplug_notes().size() == 2);
-  lab.advance_s(1'000);
+  lab.advance(1'000s);
   CHECK(lab.state().sparkplug_notes().empty());
 }

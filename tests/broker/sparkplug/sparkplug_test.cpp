@@ -77,7 +77,7 @@ TEST_CASE("conformance-mqtt-aware-ndeath-timestamp: an NDEATH is delivered uncha
   Client& host = join_host(lab);
   const std::string stamped = "\x08\x05" + death(1);
   Client& node = lab.join(with_will(v5("n"), will(topic_of("NDEATH", "n"), stamped)));
-  lab.advance_s(5);
+  lab.advance(5s);
   node.lose();
   CHECK(payloads_at(host, topic_of("NDEATH", "n")) == Lines{stamped});
 }

@@ -74,9 +74,9 @@ TEST_CASE("denied deliveries to a client are told once a minute, with their numb
   CHECK(audit.is_due(What::receive_denied, "c", kBegin, count));
   CHECK(count == 1);
   for (int i = 0; i < 9; ++i)
-    CHECK_FALSE(audit.is_due(What::receive_denied, "c", kBegin.plus_s(59), count));
-  CHECK(audit.is_due(What::receive_denied, "another", kBegin.plus_s(59), count));
-  CHECK(audit.is_due(What::receive_denied, "c", kBegin.plus_s(60), count));
+    CHECK_FALSE(audit.is_due(What::receive_denied, "c", kBegin + 59s, count));
+  CHECK(audit.is_due(What::receive_denied, "another", kBegin + 59s, count));
+  CHECK(audit.is_due(What::receive_denied, "c", kBegin + 60s, count));
   CHECK(count == 10);
 }
 

@@ -46,7 +46,7 @@ TEST_CASE("a client that comes back before its old connection was missed is no s
   Lab lab;
   for (int i = 1; i <= 3; ++i) {
     join_from(lab, "192.0.2.7:" + std::to_string(i), v5("press-7"));
-    lab.advance_s(60);
+    lab.advance(60s);
   }
   CHECK(only_problem(lab, "press-7").starts_with("Comes back from 192.0.2.7 while its old"));
 }
@@ -56,7 +56,7 @@ TEST_CASE("silence is reported with what was promised") {
   mqtt::Connect packet = v5("press-7");
   packet.keep_alive_s = 4;
   join_from(lab, "192.0.2.7:1", std::move(packet));
-  lab.advance_s(7);
+  lab.advance(7s);
   CHECK(
       only_problem(lab, "press-7") ==
       "Was disconnected: it must send something every 4 s (Keep Alive) and was silent for 6 s; it "
@@ -70,7 +70,7 @@ TEST_CASE("a client whose will is published needs no hint about it") {
   packet.will = std::make_unique<mqtt::Will>();
   packet.will->topic = "state/press-7";
   join_from(lab, "192.0.2.7:1", std::move(packet));
-  lab.advance_s(7);
+  lab.advance(7s);
   CHECK(only_problem(lab, "press-7").ends_with("was silent for 6 s."));
 }
 
@@ -109,7 +109,7 @@ TEST_CASE("a program that publishes what it receives is a loop, one that measure
     client.subscribe("line/#");
     for (int i = 0; i < 300; ++i) {
       client.publish("line/echo", same ? "on" : std::to_string(i));
-      lab.advance_ms(10);
+      lab.advance(10ms);
     }
     client.lose();
   };

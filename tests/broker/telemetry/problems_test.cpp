@@ -17,28 +17,28 @@ void see_shared(Problems& problems, Instant now) {
 TEST_CASE("a problem begins when it was seen often enough in its time, and ends in silence") {
   Problems problems;
   see_shared(problems, kStart);
-  see_shared(problems, kStart.plus_s(61));  // Another minute.
-  see_shared(problems, kStart.plus_s(62));
+  see_shared(problems, kStart + 61s);  // Another minute.
+  see_shared(problems, kStart + 62s);
   CHECK(problems.list().empty());
-  CHECK(problems.look(kStart.plus_s(62)).empty());
-  see_shared(problems, kStart.plus_s(63));
-  auto news = problems.look(kStart.plus_s(63));
+  CHECK(problems.look(kStart + 62s).empty());
+  see_shared(problems, kStart + 63s);
+  auto news = problems.look(kStart + 63s);
   REQUIRE(news.size() == 1);
   CHECK(news[0].change == Change::began);
   CHECK(finding_of(news[0].problem) ==
         "Two devices use this client id: 192.0.2.7 and 192.0.2.9. Each disconnects the other one.");
   CHECK(news[0].problem.count == 3);
-  CHECK(problems.look(kStart.plus_s(64)).empty());
+  CHECK(problems.look(kStart + 64s).empty());
   // One line a minute as long as it goes on.
-  see_shared(problems, kStart.plus_s(123));
-  news = problems.look(kStart.plus_s(123));
+  see_shared(problems, kStart + 123s);
+  news = problems.look(kStart + 123s);
   REQUIRE(news.size() == 1);
   CHECK(news[0].change == Change::goes_on);
   CHECK(problems.open_counts()[static_cast<std::size_t>(ProblemKind::shared_client_id)] == 1);
-  news = problems.look(kStart.plus_s(123 + 300));
+  news = problems.look(kStart + Seconds(123 + 300));
   REQUIRE(news.size() == 1);
   CHECK(news[0].change == Change::ended);
-  CHECK(problems.look(kStart.plus_s(10'000)).empty());
+  CHECK(problems.look(kStart + 10'000s).empty());
   REQUIRE(problems.list().size() == 1);
   CHECK(problems.list()[0].over);
 }
@@ -57,8 +57,8 @@ TEST_CASE("a storm of one kind pushes out the quietest row of this kind and no o
   problems.see({ProblemKind::denied, "old", {}, "t", "publish to"}, kStart);
   for (int i = 0; i < 100'000; ++i) {
     const std::string client = "c" + std::to_string(i);
-    problems.see({ProblemKind::refused, client}, kStart.plus_ms(i));
-    problems.see({ProblemKind::reconnects, client}, kStart.plus_ms(i));  // Never ten times.
+    problems.see({ProblemKind::refused, client}, kStart + Milliseconds(i));
+    problems.see({ProblemKind::reconnects, client}, kStart + Milliseconds(i));  // Never ten times.
   }
   const std::vector<Problem> all = problems.list();
   CHECK(all.size() == Problems::kRowsMax + 1);
@@ -70,9 +70,9 @@ TEST_CASE("a storm of one kind pushes out the quietest row of this kind and no o
 TEST_CASE("the worst problem that goes on is first, and those that are over are last") {
   Problems problems;
   problems.see({ProblemKind::queue_full, "over"}, kStart);
-  static_cast<void>(problems.look(kStart.plus_s(100)));
-  problems.see({ProblemKind::denied, "mild"}, kStart.plus_s(101));
-  problems.see({ProblemKind::loop, "bad", {}, "t", "500", 500}, kStart.plus_s(100));
+  static_cast<void>(problems.look(kStart + 100s));
+  problems.see({ProblemKind::denied, "mild"}, kStart + 101s);
+  problems.see({ProblemKind::loop, "bad", {}, "t", "500", 500}, kStart + 100s);
   const std::vector<Problem> all = problems.list();
   REQUIRE(all.size() == 3);
   CHECK(all[0].subject == "bad");
@@ -83,7 +83,7 @@ TEST_CASE("the worst problem that goes on is first, and those that are over are 
 TEST_CASE("a kind with many culprits leaves room for the others") {
   Problems problems;
   for (int i = 0; i < 50; ++i)
-    problems.see({ProblemKind::distrusted, "192.0.2." + std::to_string(i)}, kStart.plus_s(i));
+    problems.see({ProblemKind::distrusted, "192.0.2." + std::to_string(i)}, kStart + Seconds(i));
   problems.see({ProblemKind::denied, "press-7", {}, "hall/1", "publish to"}, kStart);
   const std::vector<Problem> first = first_of_each_kind(problems.list());
   REQUIRE(first.size() == 4);
@@ -98,7 +98,7 @@ TEST_CASE("a standby learns what has changed, in pieces, and bytes that are cut 
   Problems primary;
   for (int i = 0; i < 50; ++i) {
     const std::string client = "c" + std::to_string(i);
-    primary.see({ProblemKind::refused, client, "192.0.2.7:1", "why"}, kStart.plus_s(i));
+    primary.see({ProblemKind::refused, client, "192.0.2.7:1", "why"}, kStart + Seconds(i));
   }
   Problems standby;
   std::size_t pieces = 0;
@@ -119,10 +119,10 @@ TEST_CASE("a standby learns what has changed, in pieces, and bytes that are cut 
     CHECK(finding_of(ours[i]) == finding_of(theirs[i]));
   }
   CHECK(primary.take_unshared(500).empty());
-  primary.see({ProblemKind::refused, "c7"}, kStart.plus_s(100));
+  primary.see({ProblemKind::refused, "c7"}, kStart + 100s);
   standby.learn(primary.take_unshared(500));
   CHECK(standby.list()[0].count == 2);
-  CHECK(standby.look(kStart.plus_s(100)).empty());  // The primary has logged them.
+  CHECK(standby.look(kStart + 100s).empty());  // The primary has logged them.
 }
 
 TEST_CASE("no remedy has an unquoted name in a command, or a name that was cut") {

@@ -72,10 +72,10 @@ TEST_CASE("the sentence names the session, how full it is, since when, and when 
   sleeper(lab, "meter");
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 5; ++i) {
-    lab.advance_s(2);
+    lab.advance(2s);
     publisher.publish("t", "x", 1);
   }
-  lab.advance_s(2);
+  lab.advance(2s);
   const Session& session = *lab.state().find_session("meter");
   CHECK(
       sentence_of(inspect_queue(lab.context(), session, lab.now), show) ==
@@ -119,9 +119,9 @@ TEST_CASE("a queue that is full or idle does not grow") {
     return inspect_queue(lab.context(), *lab.state().find_session("meter"), lab.now).per_hour;
   };
   for (int i = 0; i < 5; ++i) publisher.publish("t", "x", 1);
-  lab.advance_s(1);
+  lab.advance(1s);
   CHECK(per_hour() > 0);
-  lab.advance_s(20);
+  lab.advance(20s);
   CHECK(per_hour() == 0);
   for (int i = 0; i < 5; ++i) publisher.publish("t", "x", 1);
   CHECK(per_hour() == 0);

@@ -18,7 +18,7 @@ float value_of(const Samples::Sample& sample, std::string_view name) {
 }
 
 Instant at(std::int64_t number) {
-  return kMorning.plus_ms(number * Samples::kEvery_ms);
+  return kMorning + number * Samples::kInterval;
 }
 
 // So many samples, the n-th with n messages waiting and 10 n received in all.
@@ -37,7 +37,7 @@ Samples samples_of(std::uint64_t count) {
 
 TEST_CASE("a sample has rates of what is counted, levels of the rest, and is due every 10 s") {
   Samples samples = samples_of(1);
-  CHECK_FALSE(samples.is_due(at(2).plus_ms(-1)));
+  CHECK_FALSE(samples.is_due(at(2) - 1ms));
   CHECK(samples.is_due(at(2)));
   const auto rows = samples.since(Instant{}, 100);
   REQUIRE(rows.size() == 1);

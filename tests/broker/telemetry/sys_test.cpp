@@ -17,9 +17,9 @@ TEST_CASE("$SYS topics come at once as retained, then when they change, and neve
   client.subscribe("$SYS/broker/clients/connected");
   CHECK(client.next() == "$SYS/broker/clients/connected 1 retain");
   lab.join(v5("d"));
-  lab.advance_s(10);
+  lab.advance(10s);
   CHECK(client.next() == "$SYS/broker/clients/connected 2");
-  lab.advance_s(10);
+  lab.advance(10s);
   CHECK(client.next().empty());
 }
 
@@ -30,7 +30,7 @@ TEST_CASE("$SYS has the topics that dashboards for Mosquitto read, each with a n
   watch.subscribe("t", 1);
   lab.join(v311("away", false)).disconnect();
   lab.join(v5("c")).publish(retained("t", "hello", 1));
-  lab.advance_s(30);
+  lab.advance(30s);
   watch.drain();
   watch.subscribe("$SYS/#");
   std::map<std::string, std::string> values;
@@ -66,7 +66,7 @@ TEST_CASE("a load is the number a minute") {
   lab.context().telemetry.sys.traffic = [&] { return Traffic{total, 0, 0}; };
   for (int i = 0; i < 360; ++i) {  // An hour.
     total += 100;
-    lab.advance_s(10);
+    lab.advance(10s);
   }
   Client& client = lab.join(v5("c"));
   client.subscribe("$SYS/broker/load/bytes/received/1min");

@@ -16,8 +16,8 @@ TEST_CASE("a client's last visits are known, and those of another one cannot pus
   visits.add("press-7", kStart, HistoryKind::refused, 0x86, "user name or password is wrong");
   for (int i = 0; i < 5'000; ++i) {
     const std::string other = "c" + std::to_string(i % 100);
-    visits.add(other, kStart.plus_s(i), HistoryKind::opened, 0, "192.0.2.7:50123");
-    visits.add(other, kStart.plus_s(i), HistoryKind::suspended, 0, "closed by the client");
+    visits.add(other, kStart + Seconds(i), HistoryKind::opened, 0, "192.0.2.7:50123");
+    visits.add(other, kStart + Seconds(i), HistoryKind::suspended, 0, "closed by the client");
   }
   const auto rows = visits.of("press-7");
   REQUIRE(rows.size() == 1);
@@ -27,7 +27,7 @@ TEST_CASE("a client's last visits are known, and those of another one cannot pus
   const auto busy = visits.of("c7");
   CHECK(busy.size() >= 12);
   CHECK(busy.back().what == HistoryKind::suspended);
-  CHECK(busy.back().at == kStart.plus_s(4'907));
+  CHECK(busy.back().at == kStart + 4'907s);
   CHECK(visits.of("nobody").empty());
 }
 

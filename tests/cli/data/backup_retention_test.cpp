@@ -34,7 +34,7 @@ TEST_CASE("nightly pruning keeps the last days, and the last backup of weeks and
   const Instant first = *parse_time("2026-08-01T01:00:00Z");
   Names names;
   for (int night = 0; night <= 116; ++night) {  // Until Wednesday, 25 November.
-    names.push_back(backup_name("a", first.plus_s(night * 86'400)));
+    names.push_back(backup_name("a", first + Days(night)));
     for (const std::string& name : expired_backups(names, "a", names.back(), {2, 3, 3}))
       std::erase(names, name);
   }

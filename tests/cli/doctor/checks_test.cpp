@@ -49,9 +49,9 @@ TEST_CASE("a bridge that would fail, here or on the standby, is named before it 
   facts.bridges = {{"west", "mqtts://w", "", 14 * kDay}, {"east", "mqtt://e", "", 0}};
   CHECK(found(facts, "bridges", Verdict::Level::ok, "'west' to mqtts://w: our certificate is"));
   CHECK(found(facts, "bridges", Verdict::Level::ok, "'east' to mqtt://e has the files"));
-  facts.bridges[0].expires_in_s = 13 * kDay;
+  facts.bridges[0].expires_in = Days(13);
   CHECK(found(facts, "bridges", Verdict::Level::warning, "expires in 13 days"));
-  facts.bridges[0].expires_in_s = -1;
+  facts.bridges[0].expires_in = -1s;
   CHECK(found(facts, "bridges", Verdict::Level::error, "has expired"));
   facts.bridges[1].problem = "ca = 'x' cannot be read";
   CHECK(found(facts, "bridges", Verdict::Level::error, "could not connect from this node: ca"));
@@ -61,10 +61,10 @@ TEST_CASE("a bridge that would fail, here or on the standby, is named before it 
 
 TEST_CASE("logins that wait, and a device with an old password, are named") {
   Facts facts = sound_facts();
-  facts.login_wait_ms = 999;
+  facts.login_wait = 999ms;
   facts.repeated_logins = 9;
   CHECK(found(facts, "logins", Verdict::Level::ok, "without delay"));
-  facts.login_wait_ms = 1'000;
+  facts.login_wait = 1'000ms;
   CHECK(found(facts, "logins", Verdict::Level::warning, "logins wait 1000 ms"));
   facts.repeated_logins = 10;
   facts.repeated_client = "pump";
@@ -184,9 +184,9 @@ TEST_CASE("a certificate of a listener that is bad, or will soon be, is told wit
   one.key_readable_by_all = true;
   CHECK(
       found(facts, "certificates", Verdict::Level::warning, "/etc/key can be read by every user"));
-  one.expires_in_s = 14 * 86'400 - 1;
+  one.expires_in = Days(14) - 1s;
   CHECK(found(facts, "certificates", Verdict::Level::warning, "expires in 13 days"));
-  one.expires_in_s = -1;
+  one.expires_in = -1s;
   CHECK(found(facts, "certificates", Verdict::Level::error, "tandemqctl tls reload"));
   one.problem = "cert = '/a': cannot be read";
   CHECK(found(facts, "certificates", Verdict::Level::error, "cannot be read; tandemqd does not"));
@@ -241,11 +241,11 @@ TEST_CASE("two versions are a warning, and one that is not known is nothing") {
 
 TEST_CASE("clocks a second apart are a warning, a minute apart an error") {
   Facts facts = sound_facts();
-  facts.clock_offset_ms = -1'000;
+  facts.clock_offset = -1'000ms;
   CHECK(found(facts, "clocks", Verdict::Level::warning, "1000 ms behind"));
-  facts.clock_offset_ms = 60'000;
+  facts.clock_offset = 60'000ms;
   CHECK(found(facts, "clocks", Verdict::Level::error, "60000 ms ahead of"));
-  facts.clock_offset_ms.reset();
+  facts.clock_offset.reset();
   CHECK_FALSE(found(facts, "clocks", Verdict::Level::ok, ""));
 }
 

@@ -28,10 +28,10 @@ Facts sound_facts() {
   facts.memory_pressure = "none";
   facts.memory_max_bytes = 1'073'741'824;
   facts.net_raw = true;
-  facts.login_wait_ms = 0;
+  facts.login_wait = 0ms;
   facts.vip_here = true;
   facts.peer_connected = true;
-  facts.clock_offset_ms = 3;
+  facts.clock_offset = 3ms;
   facts.peer_vip_here = false;
   facts.data_dir_exists = true;
   facts.disk_free_bytes = 100ULL << 30U;

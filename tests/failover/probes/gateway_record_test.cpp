@@ -5,7 +5,7 @@
 using namespace tandemq;
 
 TEST_CASE("answers without a gap make one time in which there was a network") {
-  GatewayRecord record(100);
+  GatewayRecord record(100ms);
   CHECK(record.since().is_never());
   record.answered(Instant{1'000});
   CHECK(record.since() == Instant{1'000});
@@ -19,7 +19,7 @@ TEST_CASE("answers without a gap make one time in which there was a network") {
 }
 
 TEST_CASE("several gateways are one, and a late answer fills no gap") {
-  GatewayRecord record(100);
+  GatewayRecord record(100ms);
   record.answered(Instant{1'000});
   record.answered(Instant{1'000});
   record.answered(Instant{1'150});

@@ -20,10 +20,10 @@ constexpr std::chrono::seconds kTimeout{10};
 
 struct Side {
   Side(asio::io_context& io, std::uint64_t node, std::uint16_t listen, std::uint16_t peer,
-       std::uint32_t interval_ms) {
+       Milliseconds interval) {
     const auto address = [](std::uint16_t number) { return "127.0.0.1:" + std::to_string(number); };
     port = std::make_unique<HeartbeatSocket>(
-        io, HeartbeatSocket::Config{address(listen), address(peer), interval_ms},
+        io, HeartbeatSocket::Config{address(listen), address(peer), interval},
         Heartbeat("secret", {7, node, 100 + node}),
         HeartbeatSocket::Callbacks{[this] { return Instant{++ms}; }, [this] { return about_us; },
                                    [this] { ++heard; },

@@ -43,14 +43,14 @@ TEST_CASE("an address that an earlier run held is kept until it is gone, or for 
   VipBid bid;
   bid.begin(true, kStart);
   bid.take(Role::reconciling);
-  bid.look(true, kStart.plus_ms(VipBid::kYield_ms - 1));
+  bid.look(true, kStart + (VipBid::kYieldTime - 1ms));
   CHECK(bid.may_hold());
   VipBid other = bid;
-  bid.look(false, kStart.plus_ms(10));
+  bid.look(false, kStart + 10ms);
   CHECK_FALSE(bid.may_hold());
-  other.look(std::nullopt, kStart.plus_ms(10));
+  other.look(std::nullopt, kStart + 10ms);
   CHECK(other.may_hold());
-  other.look(true, kStart.plus_ms(VipBid::kYield_ms));
+  other.look(true, kStart + VipBid::kYieldTime);
   CHECK_FALSE(other.may_hold());
 }
 
@@ -58,7 +58,7 @@ TEST_CASE("a node that restarts and leads again never lets the address go") {
   VipBid bid;
   bid.begin(true, kStart);
   bid.take(Role::promoting);
-  bid.look(true, kStart.plus_ms(10 * VipBid::kYield_ms));
+  bid.look(true, kStart + 10 * VipBid::kYieldTime);
   CHECK((bid.may_hold() && bid.claim() == 50));
   bid.take(Role::solo);
   CHECK((bid.may_hold() && !bid.yields()));

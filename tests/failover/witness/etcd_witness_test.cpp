@@ -36,15 +36,15 @@ EtcdWitnessConfig config_of(const Urls& urls) {
   EtcdWitnessConfig config;
   config.urls = urls;
   config.cluster = "east";
-  config.timeout_ms = 5'000;  // Of a test that waits for an answer.
-  config.endpoint_timeout_ms = 4'000;
+  config.timeout = 5'000ms;  // Of a test that waits for an answer.
+  config.endpoint_timeout = 4'000ms;
   return config;
 }
 
 EtcdWitnessConfig hasty(const Urls& urls) {
   EtcdWitnessConfig config = config_of(urls);
-  config.timeout_ms = 300;
-  config.endpoint_timeout_ms = 200;
+  config.timeout = 300ms;
+  config.endpoint_timeout = 200ms;
   return config;
 }
 
@@ -221,7 +221,7 @@ TEST_CASE("of several endpoints the one that answers is used, and remembered") {
   Lab lab;
   FakeHttpServer silent(lab.io, silence);
   EtcdWitnessConfig config = config_of({nobody(), silent.url(), etcd.url()});
-  config.endpoint_timeout_ms = 200;
+  config.endpoint_timeout = 200ms;
   CHECK(done(lab.read(*lab.connect(config))) == WitnessEntry{});
   CHECK(silent.connections() == 1);
 

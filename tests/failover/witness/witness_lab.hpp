@@ -1,6 +1,7 @@
 // Two nodes that speak with a witness in memory.
 #pragma once
 
+#include "base/time.hpp"
 #include "failover/witness/witness_protocol.hpp"
 #include "tests/failover/witness/memory_witness.hpp"
 
@@ -40,7 +41,7 @@ struct WitnessLab {
   void talk(Speaker& speaker) {
     for (int i = 0; i < 10 && speaker.ask(now); ++i) witness.deliver();
   }
-  void pass(std::int64_t ms) { now = now.plus_ms(ms); }
+  void pass(Milliseconds time) { now = now + time; }
   // The node `a` leads in term 1, with `b` in sync.
   void make_pair() {
     a.protocol.establish(first_record(a.protocol.us(), Term{}, ReplicationMode::written));
@@ -51,7 +52,7 @@ struct WitnessLab {
     a.protocol.admit(b.protocol.us(), now);
     talk(a);
     REQUIRE(a.protocol.verdict() == WitnessProtocol::Verdict::done);
-    pass(1'000);
+    pass(1'000ms);
     talk(b);
   }
   [[nodiscard]] const WitnessRecord& record() const { return *witness.entry().record; }

@@ -47,11 +47,11 @@ TEST_CASE("nobody claims at a witness without a record; the first one names who 
 TEST_CASE("a leader that hears its standby looks at the record, and writes nothing") {
   Lab lab;
   lab.make_pair();
-  lab.pass(250);
+  lab.pass(250ms);
   lab.talk(lab.a);
   const std::uint64_t revision = lab.witness.entry().revision;
   for (int i = 0; i < 100; ++i) {
-    lab.pass(250);
+    lab.pass(250ms);
     REQUIRE(lab.a.ask(lab.now));
     lab.witness.deliver();
   }
@@ -63,7 +63,7 @@ TEST_CASE("a leader writes anew what a witness that was restored from a backup h
   Lab lab;
   lab.make_pair();
   const WitnessEntry paired = lab.witness.entry();
-  lab.pass(250);
+  lab.pass(250ms);
   lab.a.protocol.alone();
   lab.talk(lab.a);
   const WitnessEntry alone = lab.witness.entry();
@@ -82,9 +82,9 @@ TEST_CASE("a leader writes anew what a witness that was restored from a backup h
     lab.witness.restore(paired);
   }
   const std::size_t listed = lab.a.protocol.entry().record->insync.size();
-  lab.pass(250);
+  lab.pass(250ms);
   lab.talk(lab.a);
-  lab.pass(250);
+  lab.pass(250ms);
   lab.talk(lab.a);
   CHECK(lab.record().insync.size() == listed);
   CHECK(lab.record().term == lab.a.protocol.ours());
@@ -95,7 +95,7 @@ TEST_CASE("by a record that is older than what a node knows only the operator ha
   Lab lab;
   lab.make_pair();
   lab.b.protocol.set_seen(Term{2, 1});
-  lab.pass(1'000);
+  lab.pass(1'000ms);
   lab.talk(lab.b);
   CHECK(lab.b.protocol.trouble().find("backup") != std::string::npos);
   WitnessProtocol::Claim claim{Term{3, 2}};
@@ -138,7 +138,7 @@ TEST_CASE("of a witness that is full the standby can be struck out, or take over
   WitnessProtocol::Claim again{Term{3, term_number_of("b")}};
   again.peer_dead = true;
   lab.b.protocol.claim(again);
-  lab.pass(1'000);
+  lab.pass(1'000ms);
   lab.talk(lab.b);
   CHECK(lab.b.protocol.verdict() == Verdict::refused);
 }
@@ -149,17 +149,17 @@ TEST_CASE("a primary that cannot renew is known as alive by what it reads, and b
   lab.witness.set_full(true);
   lab.a.protocol.set_urgent(true);
   for (int i = 0; i < 4; ++i) {
-    lab.pass(250);
+    lab.pass(250ms);
     lab.talk(lab.a);
   }
   CHECK(lab.a.protocol.full());
-  CHECK(ms_between(lab.a.protocol.renewed_at(), lab.now) <= 250);
+  CHECK(lab.now - lab.a.protocol.renewed_at() <= 250ms);
   lab.b.protocol.claim({Term{2, term_number_of("b")}});  // It has only heard nothing.
   lab.talk(lab.b);
   CHECK(lab.b.protocol.verdict() == Verdict::refused);
   CHECK(lab.b.protocol.full());
   lab.witness.set_full(false);
-  lab.pass(250);
+  lab.pass(250ms);
   lab.talk(lab.a);
   CHECK_FALSE(lab.a.protocol.full());
 }
@@ -171,13 +171,13 @@ TEST_CASE("whether the witness takes writes is known before any is needed, and c
   for (const bool full : {true, false}) {
     lab.witness.set_full(full);
     for (int i = 0; i < 11; ++i) {
-      lab.pass(1'000);
+      lab.pass(1'000ms);
       lab.talk(lab.a);
       lab.talk(lab.b);
     }
     CHECK(lab.a.protocol.full() == full);
     CHECK(lab.b.protocol.full() == full);
-    CHECK(ms_between(lab.b.protocol.answered_at(), lab.now) <= 1'000);
+    CHECK(lab.now - lab.b.protocol.answered_at() <= 1'000ms);
   }
   CHECK(lab.witness.entry().revision == revision);
 }
@@ -189,12 +189,12 @@ TEST_CASE("a renewal counts from its sending, and comes every 250 ms while nobod
   lab.talk(lab.a);
   const Instant renewed = lab.a.protocol.renewed_at();
   CHECK(renewed == lab.now);
-  lab.pass(249);
+  lab.pass(249ms);
   CHECK_FALSE(lab.a.ask(lab.now));
-  lab.pass(1);
+  lab.pass(1ms);
   CHECK(lab.a.ask(lab.now));
   const Instant sent = lab.now;
-  lab.pass(400);
+  lab.pass(400ms);
   lab.witness.deliver();
   CHECK(lab.a.protocol.renewed_at() == sent);
 }
@@ -208,7 +208,7 @@ TEST_CASE("a claim is refused as long as renewals come, unless their sender is d
   lab.talk(lab.b);
   CHECK(lab.b.protocol.verdict() == Verdict::refused);
   CHECK(lab.record().primary == "a");
-  lab.pass(300);
+  lab.pass(300ms);
   lab.talk(lab.a);
   WitnessProtocol::Claim claim{Term{2, 2}};
   claim.peer_dead = true;
@@ -217,7 +217,7 @@ TEST_CASE("a claim is refused as long as renewals come, unless their sender is d
   CHECK(lab.b.protocol.verdict() == Verdict::done);
   CHECK(lab.record().primary == "b");
   CHECK(lab.record().insync.size() == 1);
-  lab.pass(300);
+  lab.pass(300ms);
   lab.talk(lab.a);
   CHECK(lab.a.protocol.superseded());
 }
@@ -246,7 +246,7 @@ TEST_CASE("a swap whose outcome is unknown is asked again until one is done, als
   for (const bool arrives : {false, true}) {
     Lab lab;
     lab.make_pair();
-    lab.pass(300);
+    lab.pass(300ms);
     lab.a.protocol.alone();
     REQUIRE(lab.a.ask(lab.now));
     if (arrives) lab.witness.arrive("a");
@@ -254,7 +254,7 @@ TEST_CASE("a swap whose outcome is unknown is asked again until one is done, als
     CHECK(lab.a.protocol.verdict() == Verdict::pending);
     CHECK_FALSE(lab.a.protocol.trouble().empty());
     CHECK_FALSE(lab.a.ask(lab.now));  // Not at once.
-    lab.pass(100);
+    lab.pass(100ms);
     lab.talk(lab.a);
     CHECK(lab.a.protocol.verdict() == Verdict::done);
     CHECK(lab.record().insync.size() == 1);
@@ -264,14 +264,14 @@ TEST_CASE("a swap whose outcome is unknown is asked again until one is done, als
 TEST_CASE("a claim that was done and whose answer was lost is known by its term") {
   Lab lab;
   lab.make_pair();
-  lab.pass(2'000);
+  lab.pass(2'000ms);
   lab.talk(lab.b);
   const Instant sent = lab.now;
   lab.b.protocol.claim({Term{2, 2}});
   REQUIRE(lab.b.ask(lab.now));
   lab.witness.arrive("b");
   lab.witness.time_out("b");
-  lab.pass(100);
+  lab.pass(100ms);
   lab.talk(lab.b);
   CHECK(lab.b.protocol.verdict() == Verdict::done);
   CHECK(lab.b.protocol.renewed_at() == sent);
@@ -280,10 +280,10 @@ TEST_CASE("a claim that was done and whose answer was lost is known by its term"
 TEST_CASE("a wish that was asked before does not answer the next one") {
   Lab lab;
   lab.make_pair();
-  lab.pass(300);
+  lab.pass(300ms);
   lab.a.protocol.alone();
   lab.talk(lab.a);
-  lab.pass(300);
+  lab.pass(300ms);
   lab.a.protocol.admit(lab.b.protocol.us(), lab.now);
   REQUIRE(lab.a.ask(lab.now));
   lab.a.protocol.alone();  // The standby is lost while it is being admitted.
@@ -301,20 +301,20 @@ TEST_CASE("a leader that has been alone for long is not cut off while its standb
   lab.a.protocol.alone();
   lab.talk(lab.a);
   lab.a.protocol.hold();
-  lab.pass(60'000);
+  lab.pass(60'000ms);
   lab.talk(lab.a);
-  CHECK(ms_between(lab.a.protocol.renewed_at(), lab.now) >= 60'000);
+  CHECK(lab.now - lab.a.protocol.renewed_at() >= 60'000ms);
   lab.a.protocol.admit(lab.b.protocol.us(), lab.now);
   CHECK(lab.a.protocol.renewed_at() == lab.now);
-  lab.pass(500);  // The witness does not answer: to ask again proves nothing.
+  lab.pass(500ms);  // The witness does not answer: to ask again proves nothing.
   lab.a.protocol.admit(lab.b.protocol.us(), lab.now);
-  CHECK(ms_between(lab.a.protocol.renewed_at(), lab.now) == 500);
+  CHECK(lab.now - lab.a.protocol.renewed_at() == 500ms);
 }
 
 TEST_CASE("an operator may lead with whom the witness does not list, in a newer term only") {
   Lab lab;
   lab.make_pair();
-  lab.pass(300);
+  lab.pass(300ms);
   lab.a.protocol.alone();
   lab.talk(lab.a);
   WitnessProtocol::Claim claim{Term{1, 2}};
@@ -333,7 +333,7 @@ TEST_CASE("a witness that has lost its data is told anew by the leader, and only
   Lab lab;
   lab.make_pair();
   lab.witness.lose_data();
-  lab.pass(300);
+  lab.pass(300ms);
   lab.talk(lab.a);
   CHECK_FALSE(lab.witness.entry().record);
   CHECK(lab.a.protocol.trouble().find("witness repair") != std::string::npos);
@@ -343,7 +343,7 @@ TEST_CASE("a witness that has lost its data is told anew by the leader, and only
   CHECK(lab.a.protocol.verdict() == Verdict::done);
   CHECK(lab.a.protocol.trouble().empty());
   lab.a.protocol.set_urgent(true);
-  lab.pass(300);
+  lab.pass(300ms);
   lab.talk(lab.a);
   CHECK(lab.a.protocol.renewed_at() == lab.now);
 }
@@ -352,7 +352,7 @@ TEST_CASE("a standby looks now and then, and often when the primary is silent") 
   Lab lab;
   lab.make_pair();
   CHECK_FALSE(lab.b.ask(lab.now));
-  lab.pass(999);
+  lab.pass(999ms);
   CHECK_FALSE(lab.b.ask(lab.now));
   lab.b.protocol.set_urgent(true);
   CHECK(lab.b.ask(lab.now));
@@ -366,7 +366,7 @@ TEST_CASE("what is offered is claimed by what stands there now, and past renewal
   REQUIRE(lab.b.ask(lab.now));
   CHECK_FALSE(lab.b.swapped);  // It may have been listed since it looked last.
   lab.witness.deliver();
-  lab.pass(300);
+  lab.pass(300ms);
   lab.a.protocol.set_urgent(true);
   REQUIRE(lab.a.ask(lab.now));
   REQUIRE(lab.b.ask(lab.now));
@@ -407,7 +407,7 @@ TEST_CASE("what is offered is refused when the witness does not answer, unless i
     REQUIRE(lab.b.swapped);
     lab.witness.time_out("b");
     CHECK(lab.b.protocol.verdict() == Verdict::pending);
-    lab.pass(100);
+    lab.pass(100ms);
     lab.talk(lab.b);
     CHECK(lab.b.protocol.verdict() == Verdict::done);
   }
@@ -420,7 +420,7 @@ TEST_CASE("a primary adopts the witness over an old record of its pair, but over
   protocol.set_needs_record(false);
   const auto adopts = [&](Term term, const std::string& standby) {
     protocol.adopt(first_record(protocol.us(), term, kMode), standby);
-    lab.pass(1'000);
+    lab.pass(1'000ms);
     lab.talk(lab.b);
     return protocol.verdict() == Verdict::done;
   };

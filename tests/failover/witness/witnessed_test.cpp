@@ -27,7 +27,7 @@ TEST_CASE("what the record means: who may claim, who is left out, since when it 
   CHECK_FALSE(seen.left_out);
   CHECK_FALSE(seen.own);
   const Instant since = seen.unmoved_since;
-  lab.pass(2'000);
+  lab.pass(2'000ms);
   lab.talk(lab.b);
   seen = witnessed(lab.b.protocol, kept, 2, lab.now);
   CHECK(seen.unmoved_since == since);
@@ -38,7 +38,7 @@ TEST_CASE("what the record means: who may claim, who is left out, since when it 
   CHECK_FALSE(witnessed(lab.b.protocol, part, 2, lab.now).may_claim);
   lab.a.protocol.alone();
   lab.talk(lab.a);
-  lab.pass(1'000);
+  lab.pass(1'000ms);
   lab.talk(lab.b);
   seen = witnessed(lab.b.protocol, kept, 2, lab.now);
   CHECK(seen.left_out);
@@ -58,7 +58,7 @@ TEST_CASE("a primary that has released waits for its standby, and not if it has 
   lab.make_pair();
   lab.a.protocol.release();
   lab.talk(lab.a);
-  lab.pass(1'000);
+  lab.pass(1'000ms);
   lab.talk(lab.b);
   const Standing kept = in_sync(Term{1, 1});
   CHECK(witnessed(lab.b.protocol, kept, 2, lab.now).released);
@@ -84,7 +84,7 @@ TEST_CASE("the record lets no damaged node claim, and need not list the node tha
   lab.make_pair();
   lab.a.protocol.alone();
   lab.talk(lab.a);
-  lab.pass(1'000);
+  lab.pass(1'000ms);
   lab.talk(lab.b);
   Standing a = in_sync(Term{1, 1});
   a.damaged = true;

@@ -81,7 +81,7 @@ TEST_CASE("numbers, flags and paths reach their keys") {
   CHECK(config.limits.max_packet_size == 5'000);
   CHECK(config.mqtt.queue_qos0);
   CHECK_FALSE(config.mqtt.retain_available);
-  CHECK(config.mqtt.sys_interval_s == 0);
+  CHECK(config.mqtt.sys_interval == 0s);
   CHECK_FALSE(config.mqtt.allow_empty_client_id);
   CHECK(config.auth.acl_file == "/a/acl");
   CHECK(config.limits.session_expiry_max_s == 172'800);

@@ -163,9 +163,8 @@ TEST_CASE("each session of a real Mosquitto 2.0.11 comes over with its expiry") 
   CHECK(reports(db, "User name of a session"));
   CHECK(all_of<SessionLine>(db).size() == 4);
 
-  CHECK(read(read_sample(), kNow.plus_s(3600)).lines.size() < db.lines.size());
-  CHECK(
-      reports(read(read_sample(), kNow.plus_s(3600)), "it has expired: 1, the first is 'worker'"));
+  CHECK(read(read_sample(), kNow + 3600s).lines.size() < db.lines.size());
+  CHECK(reports(read(read_sample(), kNow + 3600s), "it has expired: 1, the first is 'worker'"));
 }
 
 TEST_CASE("the deliveries of a real Mosquitto keep their order, packet ids and handshakes") {
@@ -276,8 +275,8 @@ TEST_CASE("format 5, which has no user names, and the other byte order are read"
                     .bytes());
   };
   for (const MosquittoDb& db : {fill(DbBuilder(5)), fill(DbBuilder(6)), fill(DbBuilder(6, true))}) {
-    CHECK(session_of(db, "c").suspended_at == kNow.plus_s(-60));
-    CHECK(all_of<MessageLine>(db).at(0).message->expires_at == kNow.plus_s(60));
+    CHECK(session_of(db, "c").suspended_at == kNow - 60s);
+    CHECK(all_of<MessageLine>(db).at(0).message->expires_at == kNow + 60s);
     CHECK(deliveries_of(db, "c") == Words{"a@1 sent 9"});
     CHECK(all_of<QueuedLine>(db).at(0).retain);
   }
@@ -409,7 +408,7 @@ TEST_CASE("the byte order is the one in which no message id is above the last on
                                     .retained(kLast)
                                     .bytes());
     REQUIRE(all_of<MessageLine>(db).size() == 1);
-    CHECK(all_of<MessageLine>(db)[0].message->expires_at == kNow.plus_s(60));
+    CHECK(all_of<MessageLine>(db)[0].message->expires_at == kNow + 60s);
   }
 }
 
@@ -421,12 +420,12 @@ TEST_CASE("message ids of 2.1 hold the time of publication, for others it is tha
                                   .retained(kTimeId)
                                   .retained(5)
                                   .bytes(),
-                              kNow.plus_s(100'000'000));
+                              kNow + 100'000'000s);
   const auto messages = all_of<MessageLine>(db);
   REQUIRE(messages.size() == 2);
   CHECK(messages[0].message->topic == "new");
   CHECK(messages[0].message->published_at.ms / 1000 == 1'797'562'742);  // 2026-12-18 02:59:02 UTC
-  CHECK(messages[1].message->published_at == kNow.plus_s(100'000'000));
+  CHECK(messages[1].message->published_at == kNow + 100'000'000s);
 }
 
 TEST_CASE("an empty session is left out, and one that misses a shared subscription is named") {

@@ -98,7 +98,7 @@ TEST_CASE("messages of 2.1 keep payload, properties, expiry and their time of pu
   CHECK(message_of(sqlite, "state/rich").forwarded.size() > 60);
   const Message expiring = message_of(sqlite, "sensors/expiring");
   CHECK(expiring.expires_at == Instant{1'798'089'008'000});
-  CHECK(ms_between(expiring.published_at, expiring.expires_at) / 1000 == 2'999);
+  CHECK((expiring.expires_at - expiring.published_at) / 1s == 2'999);
 }
 
 TEST_CASE("shared subscriptions, sessions with a clean start and wills are in SQLite alone") {
@@ -114,7 +114,7 @@ TEST_CASE("shared subscriptions, sessions with a clean start and wills are in SQ
   CHECK(wills[0].will.delay_s == 5);
   CHECK(wills[0].will.message->topic == "present/gone");
   CHECK(wills[0].will.message->retain);
-  CHECK(wills[0].at == kNow.plus_s(5));
+  CHECK(wills[0].at == kNow + 5s);
 }
 
 TEST_CASE("a topic that SQLite has made a number is named") {

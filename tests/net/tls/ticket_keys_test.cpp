@@ -9,7 +9,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::int64_t kNow = 1'800'000'000;
-constexpr std::int64_t kPeriod = TicketKeys::kPeriodS;
+constexpr std::int64_t kPeriod = TicketKeys::kPeriod.count();
 
 }  // namespace
 
