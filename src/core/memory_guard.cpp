@@ -4,11 +4,9 @@
 
 #include <algorithm>
 #include <charconv>
-#include <chrono>
 #include <fstream>
 #include <sstream>
 #include <string>
-#include <utility>
 
 #include <unistd.h>
 
@@ -19,7 +17,6 @@ extern "C" int mallctl(const char* name, void* old, std::size_t* old_size, void*
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::milliseconds kMemoryLookInterval{500};
 constexpr const char* kCgroups = "/sys/fs/cgroup";
 
 std::string text_of_file(const std::string& path) {
@@ -82,29 +79,16 @@ Config with_memory_limit(Config config) {
   return config;
 }
 
-MemoryGuard::MemoryGuard(asio::io_context& io, std::uint64_t max_bytes, Tell tell)
-    : tell_(std::move(tell)), timer_(io) {
-  set_max(max_bytes);
-}
-
-void MemoryGuard::start() {
-  look();
-}
-
 void MemoryGuard::set_max(std::uint64_t max_bytes) {
   max_bytes_ = max_bytes > 0 ? max_bytes : memory_available();
   set_allocator_decay(max_bytes_);
 }
 
-void MemoryGuard::look() {
+std::uint64_t MemoryGuard::measure() const {
   // 4096 is MALLCTL_ARENAS_ALL.
   if (mallctl != nullptr && max_bytes_ > 0 && resident_bytes() > max_bytes_ / 2)
     mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
-  tell_(resident_bytes(), max_bytes_);
-  timer_.expires_after(kMemoryLookInterval);
-  timer_.async_wait([this](const asio::error_code& error) {
-    if (!error) look();
-  });
+  return resident_bytes();
 }
 
 }  // namespace tandemq

@@ -1,16 +1,11 @@
-// MemoryGuard: measures the memory of the process and its limit twice a second, and reports both.
-// Above half of the limit it first makes the allocator return free memory to the system. The rules
-// for clients are in broker/memory_pressure. Owned by node; core thread.
+// MemoryGuard: measures the memory of the process, and keeps its limit. The rules for clients are
+// in broker/memory_pressure. Owned by node; core thread.
 #pragma once
 
 #include "config/config.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <string>
-
-#include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
 
 namespace tandemq {
 
@@ -24,20 +19,17 @@ std::uint64_t cgroup_memory_max(const std::string& directory, const std::string&
 
 class MemoryGuard {
  public:
-  using Tell = std::function<void(std::uint64_t resident_bytes, std::uint64_t max_bytes)>;
+  explicit MemoryGuard(std::uint64_t max_bytes) { set_max(max_bytes); }
 
-  MemoryGuard(asio::io_context& io, std::uint64_t max_bytes, Tell tell);
-
-  void start();
-  // memory.max_bytes; 0: what is available.
+  // Sets the limit to memory.max_bytes, or to memory_available() if that is 0.
   void set_max(std::uint64_t max_bytes);
+  [[nodiscard]] std::uint64_t max_bytes() const { return max_bytes_; }
+  // Returns the resident memory in bytes. Above half of the limit, first makes the allocator return
+  // free memory to the system.
+  [[nodiscard]] std::uint64_t measure() const;
 
  private:
-  void look();
-
   std::uint64_t max_bytes_ = 0;
-  Tell tell_;
-  asio::steady_timer timer_;
 };
 
 }  // namespace tandemq

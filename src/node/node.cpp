@@ -20,6 +20,7 @@ constexpr Milliseconds kAddressKept = 300ms;        // Of that, at the most.
 constexpr Milliseconds kWitnessReleaseMax = 300ms;  // The same.
 constexpr std::chrono::milliseconds kGoodbyePoll{20};
 constexpr std::chrono::milliseconds kProbePoll{2};
+constexpr auto kPeriodicCheckInterval = 500ms;
 constexpr Milliseconds kClockSet = 1s;
 constexpr Milliseconds kFirstClientTimeout =
     30s;  // Clients that were there before are back by then.
@@ -72,9 +73,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
                    [this] {
                      if (pair_) pair_->look();
                    }}),
-      memory_guard_(
-          io_, config_.memory.max_bytes,
-          [this](std::uint64_t resident, std::uint64_t most) { take_memory(resident, most); }),
+      memory_guard_(config_.memory.max_bytes),
       scrubber_(*data_.on_disk, config_, *log_, clock_.now()),
       problem_log_([this](const std::string& text) { log_->warn("{}", text); },
                    [this](const std::string& text) { log_->info("{}", text); }),
@@ -110,7 +109,7 @@ Result<void> Node::start() {
   // Before clients come, and before systemd is notified: tandemqctl works from then on.
   if (auto started = control_->start(); !started) return started;
   disk_guard_.start();
-  memory_guard_.start();
+  run_periodic_checks();
   config_service_.start();
   return begin_role();
 }
@@ -128,7 +127,7 @@ bool Node::run() {
   return restarts;
 }
 
-// ---------------------------------------------------------------- clock, disk, memory
+// ---------------------------------------------------------------- clock and disk
 
 void Node::watch_clock() {
   set_log_ahead(clock_.ahead());
@@ -181,6 +180,77 @@ void Node::take_disk_low(bool low) {
   });
 }
 
+// ---------------------------------------------------------------- periodic checks
+
+void Node::run_periodic_checks() {
+  const std::uint64_t resident_bytes = memory_guard_.measure();
+  watch_clock();
+  scrubber_.poll(clock_.now());
+  problem_log_.backups().poll(disk_guard_, config_.data_dir, clock_.wall());
+  const auto as_primary = [this, resident_bytes](Primary& primary, Instant now) {
+    check_as_primary(primary, resident_bytes, now);
+  };
+  runner_.post(as_primary, [this] { check_as_standby(); });
+  check_timer_.expires_after(kPeriodicCheckInterval);
+  check_timer_.async_wait([this](const asio::error_code& error) {
+    if (!error) run_periodic_checks();
+  });
+}
+
+void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Instant now) {
+  BrokerContext& context = primary.broker().context();
+  context.logins.clock_ahead = clock_.ahead();
+  const bool changed = primary.broker().check_memory(resident_bytes, memory_guard_.max_bytes(), now,
+                                                     primary.effects());
+  const Pressure pressure = context.backpressure.memory.pressure();
+  Problems& problems = context.telemetry.notes.problems;
+  problems.end(ProblemKind::no_primary, config_.node_id);
+  if (const std::string missing = std::exchange(data_.missing, {}); !missing.empty())
+    problems.see({ProblemKind::repaired, config_.node_id, {}, missing, {}, 0}, now);
+  if (disk_guard_.is_low()) note_disk(problems, config_, now);
+  note_storage(problems, now);
+  note_certificates(problems, certificates_.stats(clock_.wall()), now);
+  if (pair_) note_nodes(problems, config_.node_id, pair_->status(), now);
+  note_bridge_file(problems, config_, bridge_file_differs(), now);
+  note_invalid_bridges(context, now);
+  problem_log_.look(context, runner_.timings(), now);
+  take_sample(context, resident_bytes, now);
+  note_served(context, now);
+  if (changed) log_memory_pressure(pressure, resident_bytes);
+}
+
+void Node::check_as_standby() {
+  Problems& problems = data_.notes.problems;
+  const Instant now = clock_.now();
+  if (disk_guard_.is_low()) {
+    note_disk(problems, config_, now);
+  } else {
+    problems.end(ProblemKind::disk_full, config_.node_id);
+  }
+  if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
+  note_storage(problems, now);
+  expire_http_problems(problems, now);
+  pass_bridge_file_over();
+}
+
+void Node::log_memory_pressure(Pressure pressure, std::uint64_t resident_bytes) const {
+  const std::string has = std::to_string(resident_bytes >> 20U) + " MB of " +
+                          std::to_string(memory_guard_.max_bytes() >> 20U) +
+                          " MB (memory.max_bytes)";
+  switch (pressure) {
+    case Pressure::none:
+      return log_->info("memory use is {}: the broker reads from all publishers again", has);
+    case Pressure::publishers:
+      return log_->warn(
+          "memory use is {}: the broker does not read from the clients that publish most", has);
+    case Pressure::connections:
+      return log_->error(
+          "memory use is {}: new clients are refused, and the broker does not read from "
+          "publishers",
+          has);
+  }
+}
+
 void Node::note_storage(Problems& problems, Instant now) const {
   const auto note = [&](ProblemKind kind, const std::string& detail) {
     note_condition(problems, kind, config_.node_id, detail, now);
@@ -191,59 +261,6 @@ void Node::note_storage(Problems& problems, Instant now) const {
   note(ProblemKind::config_refused, config_service_.problem());
   note(ProblemKind::archive_stalled, archiver_ ? archiver_->error() : "");
   note(ProblemKind::no_backup, problem_log_.backups().problem());
-}
-
-void Node::take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
-  watch_clock();
-  scrubber_.poll(clock_.now());
-  problem_log_.backups().poll(disk_guard_, config_.data_dir, clock_.wall());
-  const auto take = [this, resident_bytes, max_bytes](Primary& primary, Instant now) {
-    Broker& broker = primary.broker();
-    broker.context().logins.clock_ahead = clock_.ahead();
-    const bool changed = broker.check_memory(resident_bytes, max_bytes, now, primary.effects());
-    const Pressure pressure = broker.context().backpressure.memory.pressure();
-    Problems& problems = broker.context().telemetry.notes.problems;
-    problems.end(ProblemKind::no_primary, config_.node_id);
-    if (const std::string missing = std::exchange(data_.missing, {}); !missing.empty())
-      problems.see({ProblemKind::repaired, config_.node_id, {}, missing, {}, 0}, now);
-    if (disk_guard_.is_low()) note_disk(problems, config_, now);
-    note_storage(problems, now);
-    note_certificates(problems, certificates_.stats(clock_.wall()), now);
-    if (pair_) note_nodes(problems, config_.node_id, pair_->status(), now);
-    note_bridge_file(problems, config_, bridge_file_differs(), now);
-    note_invalid_bridges(broker.context(), now);
-    problem_log_.look(broker.context(), runner_.timings(), now);
-    take_sample(broker.context(), resident_bytes, now);
-    note_served(broker.context(), now);
-    if (!changed) return;
-    const std::string has = std::to_string(resident_bytes >> 20U) + " MB of " +
-                            std::to_string(max_bytes >> 20U) + " MB (memory.max_bytes)";
-    switch (pressure) {
-      case Pressure::none:
-        return log_->info("memory use is {}: the broker reads from all publishers again", has);
-      case Pressure::publishers:
-        return log_->warn(
-            "memory use is {}: the broker does not read from the clients that publish most", has);
-      case Pressure::connections:
-        return log_->error(
-            "memory use is {}: new clients are refused, and the broker does not read from "
-            "publishers",
-            has);
-    }
-  };
-  runner_.post(take, [this] {
-    Problems& problems = data_.notes.problems;
-    const Instant now = clock_.now();
-    if (disk_guard_.is_low()) {
-      note_disk(problems, config_, now);
-    } else {
-      problems.end(ProblemKind::disk_full, config_.node_id);
-    }
-    if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
-    note_storage(problems, now);
-    expire_http_problems(problems, now);
-    pass_bridge_file_over();
-  });
 }
 
 void Node::take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now) {

@@ -84,7 +84,11 @@ class Node {
   void take_disk_low(bool low);
   void on_disk_stalled(bool stalled);
   void note_storage(Problems& problems, Instant now) const;
-  void take_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes);
+  // Runs all periodic checks now, and then twice a second until the node is destroyed.
+  void run_periodic_checks();
+  void check_as_primary(Primary& primary, std::uint64_t resident_bytes, Instant now);
+  void check_as_standby();
+  void log_memory_pressure(Pressure pressure, std::uint64_t resident_bytes) const;
   void take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now);
   void note_served(const BrokerContext& context, Instant now);
   void wait_for_signal();
@@ -121,6 +125,7 @@ class Node {
   ProblemLog problem_log_;
   Supervisor supervisor_;
   asio::signal_set signals_;
+  asio::steady_timer check_timer_{io_};  // See run_periodic_checks().
   asio::steady_timer stop_timer_;
   Instant stop_at_ = Instant::never();  // When the clients are waited for no more.
   // What follows run(). A signal ends the process, even if a restart is requested too.

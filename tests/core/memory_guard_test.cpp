@@ -43,19 +43,11 @@ TEST_CASE("the least limit on the way to the root counts") {
 
 TEST_CASE("this machine has memory, and the guard tells of it and of what is used") {
   CHECK(memory_available() > 1'000'000);
-  asio::io_context io;
-  std::uint64_t resident = 0;
-  std::uint64_t most = 0;
-  MemoryGuard guard(io, 5'000'000, [&](std::uint64_t now, std::uint64_t max) {
-    resident = now;
-    most = max;
-  });
-  guard.start();
-  CHECK(resident > 100'000);
-  CHECK(most == 5'000'000);
+  MemoryGuard guard(5'000'000);
+  CHECK(guard.measure() > 100'000);
+  CHECK(guard.max_bytes() == 5'000'000);
   guard.set_max(0);
-  guard.start();
-  CHECK(most == memory_available());
+  CHECK(guard.max_bytes() == memory_available());
 }
 
 }  // namespace tandemq
