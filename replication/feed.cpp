@@ -274,7 +274,6 @@ Feed::Status Feed::status(Instant now) const {
     const SnapshotSender::Sent& sent = stream_.snapshot().progress();
     status.snapshot = sent.snapshot;
     status.snapshot_rows = sent.rows;
-    status.snapshot_bytes = sent.bytes;
     status.snapshot_time = now - sent.began_at;
   }
   return status;

@@ -103,7 +103,6 @@ class Feed {
     Milliseconds lag_time{};
     SnapshotBegin snapshot;  // Of Phase::snapshot.
     std::uint64_t snapshot_rows = 0;
-    std::uint64_t snapshot_bytes = 0;
     Milliseconds snapshot_time{};  // Since it began.
     Instant silent_since;          // Of a standby that is lost: it has not answered since.
     Instant last_frame_at;         // From a standby.

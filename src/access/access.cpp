@@ -193,10 +193,6 @@ bool Access::may_publish(const PrincipalView& client, std::string_view topic) co
   return check(client, Action::publish, topic).allowed;
 }
 
-bool Access::may_subscribe(const PrincipalView& client, std::string_view filter) const {
-  return check(client, Action::subscribe, filter).allowed;
-}
-
 bool Access::may_receive(const PrincipalView& client, std::string_view topic) const {
   return check(client, Action::receive, topic).allowed;
 }

@@ -169,7 +169,6 @@ class Access {
   // original message.
   Verdict check(const PrincipalView& client, Action action, std::string_view topic) const;
   bool may_publish(const PrincipalView& client, std::string_view topic) const;
-  bool may_subscribe(const PrincipalView& client, std::string_view filter) const;
   bool may_receive(const PrincipalView& client, std::string_view topic) const;
   // Checks an offline client. It may reconnect to any listener, so one listener that allows the
   // action is enough. If logins supply roles, only a deny rule refuses. Messages that pass are

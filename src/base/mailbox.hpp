@@ -7,7 +7,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <iterator>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -32,27 +31,6 @@ class Mailbox {
       values_.push_back(std::move(value));
       room = values_.size() < count_max_;
     }
-    if (first) wake_();
-    return room;
-  }
-
-  // Moves a whole batch in under one lock; `values` comes back empty and keeps its capacity.
-  bool put_all(std::vector<T>& values) {
-    if (values.empty()) return true;
-    bool first = false;
-    bool room = false;
-    {
-      const std::lock_guard lock(mutex_);
-      first = values_.empty();
-      if (first) {
-        values_.swap(values);
-      } else {
-        values_.insert(values_.end(), std::make_move_iterator(values.begin()),
-                       std::make_move_iterator(values.end()));
-      }
-      room = values_.size() < count_max_;
-    }
-    values.clear();
     if (first) wake_();
     return room;
   }

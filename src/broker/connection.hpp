@@ -39,7 +39,6 @@ enum class ConnectionPhase : std::uint8_t {
 
 // An exchange of AUTH packets (4.12), for a CONNECT or a re-authentication.
 struct Authentication {
-  std::string method;
   ScramServer scram;
 };
 

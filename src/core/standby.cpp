@@ -99,7 +99,6 @@ void Standby::on(Welcome&& welcome) {
     case Welcome::Way::stream:
       if (welcome.lsn != replay_.end().lsn + 1)
         return hang_up("it would go on at another position than this log");
-      leader_ = welcome.term;
       replay_.begin(welcome.term);
       phase_ = Phase::following;
       answers_ = true;

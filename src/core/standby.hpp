@@ -130,7 +130,6 @@ class Standby {
   Lsn tables_at_;
   Phase phase_ = Phase::absent;
   Term term_seen_;
-  Term leader_;
   Position primary_end_;
   Lsn snapshot_fork_ = 0;
   Instant heard_at_;

@@ -162,8 +162,6 @@ Present present_of(const BrokerContext& context, const std::string& client_id,
   present.queue_qos0 = context.policy.config.mqtt.queue_qos0;
   present.disk_low = context.backpressure.disk_low;
   const Session* session = context.state.find_session(client_id);
-  present.queued_max = session == nullptr ? context.policy.config.limits.max_queued_messages
-                                          : queue_limits(context, *session).messages;
   present.session_id = session == nullptr ? SessionId::none : session->id;
   present.cursor = context.telemetry.history.walk(client_id, present.session_id);
   present.visits = context.telemetry.notes.visits.of(client_id);

@@ -43,7 +43,6 @@ struct Present {
   std::uint32_t receive_maximum = 0;  // Of the connection.
   std::uint32_t inflight_max = 0;     // limits.max_inflight
   std::uint32_t outstanding = 0;      // In flight on this connection.
-  std::uint64_t queued_max = 0;
   std::optional<QueueReport> queue;   // Nothing: it is less than half full.
   std::vector<Problem> problems;      // With this client.
   std::vector<std::string> held_by;   // Clients whose full queues keep it from publishing.

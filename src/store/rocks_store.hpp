@@ -5,7 +5,7 @@
 // The database has no write-ahead log, because the store's log contains everything in the tables.
 // The tables are flushed periodically, all in one atomic step. Before a row is written, the log is
 // synced up to that row's position. A crash therefore takes the tables back to an earlier position,
-// and recovery replays the log from there: at most kReplayBytes or kReplayRecords, plus one round.
+// and recovery replays the log from there: at most two log files or kReplayRecords, plus one round.
 // Owned by node. store.hpp has the threading rules. Any thread may call the methods added here.
 #pragma once
 
@@ -63,7 +63,6 @@ struct StoreInfo {
 class RocksStore final : public Store {
  public:
   // Of the log since the tables were last written to files. Replaying it takes half a second.
-  static constexpr std::uint64_t kReplayBytes = 2 * LogFiles::kFileBytes;
   static constexpr std::uint64_t kReplayRecords = 150'000;
 
   static Result<std::unique_ptr<RocksStore>> open(RocksOptions options);

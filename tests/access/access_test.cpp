@@ -221,7 +221,7 @@ TEST_CASE("without an ACL everything is allowed, with one what it says") {
   const PrincipalView bob{"client", "bob"};
   const Access open(policy_with(Anonymous::nowhere, false));
   CHECK(open.may_publish(bob, "a"));
-  CHECK(open.may_subscribe(bob, "#"));
+  CHECK(open.check(bob, Action::subscribe, "#").allowed);
   CHECK(open.may_receive(bob, "a"));
 
   Policy policy;
@@ -232,8 +232,8 @@ TEST_CASE("without an ACL everything is allowed, with one what it says") {
   CHECK_FALSE(access.may_publish(bob, "in/a"));
   CHECK(access.may_receive(bob, "in/a"));
   CHECK_FALSE(access.may_receive(bob, "out/a"));
-  CHECK(access.may_subscribe(bob, "#"));
-  CHECK_FALSE(access.may_subscribe(bob, "out/#"));
+  CHECK(access.check(bob, Action::subscribe, "#").allowed);
+  CHECK_FALSE(access.check(bob, Action::subscribe, "out/#").allowed);
   CHECK(access.check(bob, Action::publish, "out/a").line == 3);
   CHECK(access.may_receive({.client_id = "client", .user = {}, .operates = true}, "secret"));
 }

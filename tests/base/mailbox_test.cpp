@@ -46,30 +46,10 @@ TEST_CASE("a full mailbox says so and still takes the value") {
   CHECK(mailbox.put(4));
 }
 
-TEST_CASE("a batch put at once keeps its order behind what waits, and comes back empty") {
-  int wakes = 0;
-  Mailbox<int> mailbox(4, [&] { ++wakes; });
-  std::vector<int> none;
-  CHECK(mailbox.put_all(none));
-  CHECK(wakes == 0);
-  std::vector<int> first = {1, 2};
-  CHECK(mailbox.put_all(first));
-  CHECK(first.empty());
-  std::vector<int> second = {3, 4};
-  CHECK_FALSE(mailbox.put_all(second));
-  CHECK(second.empty());
-  CHECK(wakes == 1);
-  std::vector<int> batch;
-  mailbox.drain(batch);
-  CHECK(batch == std::vector<int>{1, 2, 3, 4});
-}
-
 TEST_CASE("a mailbox carries values that can only be moved") {
   Mailbox<std::unique_ptr<int>> mailbox(4, [] {});
   mailbox.put(std::make_unique<int>(1));
-  std::vector<std::unique_ptr<int>> more;
-  more.push_back(std::make_unique<int>(2));
-  mailbox.put_all(more);
+  mailbox.put(std::make_unique<int>(2));
   std::vector<std::unique_ptr<int>> batch;
   mailbox.drain(batch);
   REQUIRE(batch.size() == 2);
@@ -98,15 +78,7 @@ TEST_CASE("many threads lose nothing, keep each one's order and never miss a wak
   std::vector<std::thread> senders;
   for (int sender = 0; sender < kSenders; ++sender) {
     senders.emplace_back([&mailbox, sender] {
-      std::vector<Letter> pair;
-      for (int number = 0; number < kEach; number += 2) {
-        pair = {{sender, number}, {sender, number + 1}};
-        if (number % 4 == 0) {
-          mailbox.put_all(pair);
-        } else {
-          for (const Letter& letter : pair) mailbox.put(letter);
-        }
-      }
+      for (int number = 0; number < kEach; ++number) mailbox.put({sender, number});
     });
   }
   std::vector<int> next(kSenders, 0);

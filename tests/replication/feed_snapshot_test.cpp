@@ -278,7 +278,6 @@ TEST_CASE("what the status says of a snapshot") {
   CHECK(status.phase == Phase::snapshot);
   CHECK(status.snapshot == lab.begin);
   CHECK(status.snapshot_rows == 10);
-  CHECK(status.snapshot_bytes == 1'040);
   CHECK(status.snapshot_time == 700ms);
   CHECK(status.lag_records == 4);
 }

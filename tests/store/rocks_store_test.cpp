@@ -402,7 +402,7 @@ TEST_CASE("a crash takes the tables back to where tables_kept() stood, and the l
   CHECK(crashed()->tables_kept() == 10);
 
   // Without settle() they get there when so much of the log would have to be replayed.
-  const std::string bytes(RocksStore::kReplayBytes / 8, 'x');
+  const std::string bytes(2 * LogFiles::kFileBytes / 8, 'x');
   for (int i = 0; i < 8; ++i) append(*store, lsn++, bytes);
   store->write_tables(tables_at(lsn - 1));
   while (store->tables_kept() == 10) std::this_thread::yield();

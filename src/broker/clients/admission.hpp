@@ -54,8 +54,6 @@ class Admission {
   explicit Admission(const ListenerLimits& limits) { set_limits(limits); }
   // Resets all counts. The caller counts its connections and clients again.
   void set_limits(const ListenerLimits& limits);
-  [[nodiscard]] bool counts_addresses() const { return counts_addresses_; }
-  [[nodiscard]] bool counts_users() const { return counts_users_; }
 
   struct Opened {
     Admittance welcome{};

@@ -26,8 +26,8 @@ std::string nonce_of(Connection& connection) {
 }
 
 void begin_exchange(Connection& connection) {
-  connection.login->authentication = std::make_unique<Authentication>(
-      Authentication{connection.login->auth_method, ScramServer(nonce_of(connection))});
+  connection.login->authentication =
+      std::make_unique<Authentication>(Authentication{ScramServer(nonce_of(connection))});
 }
 
 // Continues the exchange with the data of the client.
