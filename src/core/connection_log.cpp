@@ -11,18 +11,6 @@ namespace {
 constexpr std::uint32_t kLinesMax = 100;  // A second.
 constexpr Milliseconds kWarningInterval = 1s;
 
-std::string_view name_of(mqtt::Version version) {
-  switch (version) {
-    case mqtt::Version::v31:
-      return "3.1";
-    case mqtt::Version::v311:
-      return "3.1.1";
-    case mqtt::Version::v5:
-      return "5.0";
-  }
-  return "?";
-}
-
 std::string_view address_of(const Connection& connection) {
   return connection.origin ? std::string_view(connection.origin->address) : "?";
 }
@@ -32,8 +20,9 @@ std::string_view address_of(const Connection& connection) {
 void ConnectionLog::connected(const Connection& connection, Instant now) {
   if (!log_->should_log(spdlog::level::info) || !may_write(now)) return;
   log_->info("client '{}' connected from {} (MQTT {}, user '{}', keep alive {} s)",
-             excerpt(connection.client_id), address_of(connection), name_of(connection.version),
-             excerpt(connection.user_name), connection.keep_alive_s);
+             excerpt(connection.client_id), address_of(connection),
+             mqtt::version_name(connection.version), excerpt(connection.user_name),
+             connection.keep_alive_s);
 }
 
 void ConnectionLog::closed(const Connection& connection, const std::string& why, Instant now) {

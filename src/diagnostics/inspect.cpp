@@ -10,18 +10,6 @@ namespace {
 
 constexpr std::size_t kFullestQueues = 5;
 
-std::string_view protocol_of(mqtt::Version version) {
-  switch (version) {
-    case mqtt::Version::v31:
-      return "3.1";
-    case mqtt::Version::v311:
-      return "3.1.1";
-    case mqtt::Version::v5:
-      break;
-  }
-  return "5.0";
-}
-
 ClientReport report_client(const BrokerContext& context, const Session& session,
                            const Connection& connection) {
   ClientReport report;
@@ -29,7 +17,7 @@ ClientReport report_client(const BrokerContext& context, const Session& session,
   report.user_name = session.user_name;
   report.address = connection.origin->address;
   report.listener = connection.origin->listener.text();
-  report.protocol = protocol_of(connection.version);
+  report.protocol = mqtt::version_name(connection.version);
   report.connected_at = connection.origin->opened_at;
   report.received_at = connection.received_at;
   report.keep_alive_s = connection.keep_alive_s;

@@ -9,12 +9,19 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
 namespace tandemq::mqtt {
 
 enum class Version : std::uint8_t { v31 = 3, v311 = 4, v5 = 5 };
+
+// Returns the version as the specifications write it: "3.1", "3.1.1" or "5.0".
+constexpr std::string_view version_name(Version version) {
+  if (version == Version::v31) return "3.1";
+  return version == Version::v311 ? "3.1.1" : "5.0";
+}
 
 enum class QoS : std::uint8_t { at_most_once = 0, at_least_once = 1, exactly_once = 2 };
 

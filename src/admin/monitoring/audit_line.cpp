@@ -14,11 +14,6 @@ namespace {
 constexpr std::string_view kDenied = "denied";
 constexpr std::string_view kRefused = "refused";
 
-std::string_view audit_version(mqtt::Version version) {
-  if (version == mqtt::Version::v31) return "3.1";
-  return version == mqtt::Version::v311 ? "3.1.1" : "5.0";
-}
-
 Json begin_fields(std::string_view event, Instant at, std::string_view node_id) {
   Json fields;
   fields["time"] = format_rfc3339({wall_ms(at.ms)});
@@ -61,7 +56,7 @@ Json audit_fields(const AuditEvent& event, std::string_view node_id) {
   put_text(fields, "user", event.user_name);
   put_text(fields, "address", event.address);
   put_text(fields, "listener", event.listener);
-  if (event.version) fields["mqtt"] = audit_version(*event.version);
+  if (event.version) fields["mqtt"] = mqtt::version_name(*event.version);
   if (!event.roles.empty()) fields["roles"] = event.roles;
   put_text(fields, "topic", event.topic);
   if (event.rule > 0) fields["rule"] = event.rule;
