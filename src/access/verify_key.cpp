@@ -2,6 +2,7 @@
 
 #include "access/digest.hpp"
 #include "base/base64.hpp"
+#include "base/c_ptr.hpp"
 #include "base/ensure.hpp"
 
 #include <algorithm>
@@ -27,21 +28,13 @@ constexpr std::string_view kP256 = "prime256v1";  // OpenSSL's name for the curv
 constexpr std::size_t kCoordinateSize = 32;       // Of P-256, and of r and s.
 constexpr std::string_view kPemBegin = "-----BEGIN ";
 
-// Objects of OpenSSL that must be freed.
-template <auto kFree>
-struct FreeBy {
-  template <class T>
-  void operator()(T* object) const {
-    kFree(object);
-  }
-};
-using Bio = std::unique_ptr<BIO, FreeBy<BIO_free>>;
-using BigNumber = std::unique_ptr<BIGNUM, FreeBy<BN_free>>;
-using EcdsaSignature = std::unique_ptr<ECDSA_SIG, FreeBy<ECDSA_SIG_free>>;
-using KeyContext = std::unique_ptr<EVP_PKEY_CTX, FreeBy<EVP_PKEY_CTX_free>>;
-using DigestContext = std::unique_ptr<EVP_MD_CTX, FreeBy<EVP_MD_CTX_free>>;
-using ParamBuilder = std::unique_ptr<OSSL_PARAM_BLD, FreeBy<OSSL_PARAM_BLD_free>>;
-using Params = std::unique_ptr<OSSL_PARAM, FreeBy<OSSL_PARAM_free>>;
+using Bio = CPtr<BIO, BIO_free>;
+using BigNumber = CPtr<BIGNUM, BN_free>;
+using EcdsaSignature = CPtr<ECDSA_SIG, ECDSA_SIG_free>;
+using KeyContext = CPtr<EVP_PKEY_CTX, EVP_PKEY_CTX_free>;
+using DigestContext = CPtr<EVP_MD_CTX, EVP_MD_CTX_free>;
+using ParamBuilder = CPtr<OSSL_PARAM_BLD, OSSL_PARAM_BLD_free>;
+using Params = CPtr<OSSL_PARAM, OSSL_PARAM_free>;
 
 const unsigned char* octets_of(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());

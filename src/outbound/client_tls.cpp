@@ -1,5 +1,6 @@
 #include "outbound/client_tls.hpp"
 
+#include "base/c_ptr.hpp"
 #include "base/ensure.hpp"
 #include "config/tls/tls_files.hpp"
 
@@ -66,8 +67,7 @@ std::string client_tls_failure(SSL* connection, const asio::error_code& error) {
 }
 
 std::string client_tls_finding(const SSL* connection) {
-  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
-      SSL_get1_peer_certificate(connection), X509_free);
+  const CPtr<X509, X509_free> certificate(SSL_get1_peer_certificate(connection));
   std::string found = SSL_get_version(connection);
   if (certificate)
     found += ", its certificate is valid for " +

@@ -1,5 +1,6 @@
 #include "cli/setup/pair_certificate.hpp"
 
+#include "base/c_ptr.hpp"
 #include "base/time.hpp"
 #include "config/ip_network.hpp"
 
@@ -7,7 +8,6 @@
 #include <array>
 #include <cctype>
 #include <cstdint>
-#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -31,16 +31,9 @@ constexpr int kSerialBits = 127;
 constexpr std::size_t kCommonNameSizeMax = 64;
 constexpr std::size_t kHostNameSizeMax = 253;
 
-template <auto Free>
-struct Freer {
-  template <class Value>
-  void operator()(Value* value) const {
-    Free(value);
-  }
-};
-using Key = std::unique_ptr<EVP_PKEY, Freer<EVP_PKEY_free>>;
-using Certificate = std::unique_ptr<X509, Freer<X509_free>>;
-using Buffer = std::unique_ptr<BIO, Freer<BIO_free_all>>;
+using Key = CPtr<EVP_PKEY, EVP_PKEY_free>;
+using Certificate = CPtr<X509, X509_free>;
+using Buffer = CPtr<BIO, BIO_free_all>;
 
 Buffer buffer_of(const std::string& pem) {
   return Buffer(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
@@ -60,13 +53,13 @@ Key parse_key(const std::string& pem) {
 bool add(X509* certificate, X509* issuer, int kind, const std::string& value) {
   X509V3_CTX context{};
   X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
-  const std::unique_ptr<X509_EXTENSION, Freer<X509_EXTENSION_free>> extension(
+  const CPtr<X509_EXTENSION, X509_EXTENSION_free> extension(
       X509V3_EXT_conf_nid(nullptr, &context, kind, value.c_str()));
   return extension != nullptr && X509_add_ext(certificate, extension.get(), -1) == 1;
 }
 
 bool set_serial(X509* certificate) {
-  const std::unique_ptr<BIGNUM, Freer<BN_free>> number(BN_new());
+  const CPtr<BIGNUM, BN_free> number(BN_new());
   return number != nullptr &&
          BN_rand(number.get(), kSerialBits, BN_RAND_TOP_ANY, BN_RAND_BOTTOM_ANY) == 1 &&
          BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr;
@@ -208,7 +201,7 @@ Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,
                          X509_verify(server.get(), X509_get0_pubkey(issuer.get())) == 1;
   ERR_clear_error();
   if (!is_signed) return failure("it is not a server certificate of this CA");
-  const std::unique_ptr<GENERAL_NAMES, Freer<GENERAL_NAMES_free>> list(static_cast<GENERAL_NAMES*>(
+  const CPtr<GENERAL_NAMES, GENERAL_NAMES_free> list(static_cast<GENERAL_NAMES*>(
       X509_get_ext_d2i(server.get(), NID_subject_alt_name, nullptr, nullptr)));
   std::vector<std::string> names;
   for (int i = 0; i < sk_GENERAL_NAME_num(list.get()); ++i) {

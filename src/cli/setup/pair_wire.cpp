@@ -1,5 +1,6 @@
 #include "cli/setup/pair_wire.hpp"
 
+#include "base/c_ptr.hpp"
 #include "base/time.hpp"
 #include "replication/secret_tls.hpp"
 
@@ -71,11 +72,11 @@ Error no_answer() {
   return {is_interrupted() ? "Interrupted." : "The other machine does not answer any more."};
 }
 
-using TlsSettings = std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)>;
+using TlsSettings = CPtr<SSL_CTX, SSL_CTX_free>;
 
 // Returns null if OpenSSL has no memory, as does begin_tls().
 TlsSettings make_tls_settings() {
-  TlsSettings context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+  TlsSettings context(SSL_CTX_new(TLS_method()));
   if (context != nullptr) use_secrets(context.get());
   return context;
 }

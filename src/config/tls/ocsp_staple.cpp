@@ -1,9 +1,10 @@
 #include "config/tls/ocsp_staple.hpp"
 
+#include "base/c_ptr.hpp"
+
 #include <array>
 #include <ctime>
 #include <limits>
-#include <memory>
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -13,8 +14,8 @@
 namespace tandemq {
 namespace {
 
-using Response = std::unique_ptr<OCSP_RESPONSE, void (*)(OCSP_RESPONSE*)>;
-using Basic = std::unique_ptr<OCSP_BASICRESP, void (*)(OCSP_BASICRESP*)>;
+using Response = CPtr<OCSP_RESPONSE, OCSP_RESPONSE_free>;
+using Basic = CPtr<OCSP_BASICRESP, OCSP_BASICRESP_free>;
 
 bool is_about(const OCSP_SINGLERESP* single, const X509* certificate) {
   ASN1_OCTET_STRING* issuer = nullptr;
@@ -54,8 +55,7 @@ Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate
   if (!der) return tl::unexpected(der.error());
   const auto* bytes = reinterpret_cast<const unsigned char*>(der->data());
   const unsigned char* const end = bytes + der->size();
-  const Response response(d2i_OCSP_RESPONSE(nullptr, &bytes, static_cast<long>(der->size())),
-                          OCSP_RESPONSE_free);
+  const Response response(d2i_OCSP_RESPONSE(nullptr, &bytes, static_cast<long>(der->size())));
   if (!response || bytes != end) {
     ERR_clear_error();
     return refused("holds no OCSP response in DER; 'openssl ocsp ... -respout FILE' writes one");
@@ -64,7 +64,7 @@ Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate
       status != OCSP_RESPONSE_STATUS_SUCCESSFUL)
     return refused(std::string("the responder has refused to answer: ") +
                    OCSP_response_status_str(status));
-  const Basic basic(OCSP_response_get1_basic(response.get()), OCSP_BASICRESP_free);
+  const Basic basic(OCSP_response_get1_basic(response.get()));
   ERR_clear_error();
   OCSP_SINGLERESP* const answer = basic ? find_answer(basic.get(), certificate) : nullptr;
   if (answer == nullptr) return refused("is not a response for the certificate of the listener");

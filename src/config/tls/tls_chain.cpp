@@ -1,11 +1,11 @@
 #include "config/tls/tls_chain.hpp"
 
+#include "base/c_ptr.hpp"
 #include "config/text_files.hpp"
 
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <memory>
 #include <system_error>
 #include <vector>
 
@@ -19,7 +19,7 @@
 namespace tandemq {
 namespace {
 
-using ChainCertificate = std::unique_ptr<X509, decltype(&X509_free)>;
+using ChainCertificate = CPtr<X509, X509_free>;
 
 constexpr std::size_t kChainMax = 10;        // More is a circle.
 constexpr std::size_t kNeighboursMax = 100;  // Files of a directory that are looked at.
@@ -27,10 +27,8 @@ constexpr std::uintmax_t kNeighbourBytesMax = 1'048'576;
 
 std::vector<ChainCertificate> certificates_in(std::string_view pem) {
   std::vector<ChainCertificate> all;
-  const std::unique_ptr<BIO, decltype(&BIO_free)> bio(
-      BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
-  while (X509* one = PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr))
-    all.emplace_back(one, X509_free);
+  const CPtr<BIO, BIO_free> bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  while (X509* one = PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr)) all.emplace_back(one);
   ERR_clear_error();  // The end of the text is one.
   return all;
 }
@@ -50,7 +48,7 @@ X509* find_authority(const std::vector<ChainCertificate>& among, X509* certifica
 }
 
 std::string pem_of(X509* certificate) {
-  const std::unique_ptr<BIO, decltype(&BIO_free)> bio(BIO_new(BIO_s_mem()), BIO_free);
+  const CPtr<BIO, BIO_free> bio(BIO_new(BIO_s_mem()));
   PEM_write_bio_X509(bio.get(), certificate);
   char* text = nullptr;
   const long size = BIO_get_mem_data(bio.get(), &text);
@@ -70,11 +68,9 @@ X509* end_of_chain(const std::vector<ChainCertificate>& chain) {
 
 // Is the issuer of the certificate a root of this machine?
 bool is_trusted_here(X509* certificate) {
-  const std::unique_ptr<X509_STORE, decltype(&X509_STORE_free)> store(X509_STORE_new(),
-                                                                      X509_STORE_free);
+  const CPtr<X509_STORE, X509_STORE_free> store(X509_STORE_new());
   X509_STORE_set_default_paths(store.get());
-  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> context(
-      X509_STORE_CTX_new(), X509_STORE_CTX_free);
+  const CPtr<X509_STORE_CTX, X509_STORE_CTX_free> context(X509_STORE_CTX_new());
   X509* issuer = nullptr;
   const bool found = X509_STORE_CTX_init(context.get(), store.get(), certificate, nullptr) == 1 &&
                      X509_STORE_CTX_get1_issuer(&issuer, context.get(), certificate) == 1;
@@ -85,10 +81,9 @@ bool is_trusted_here(X509* certificate) {
 
 // Public authorities say where their certificate can be had; roots of a plant do not.
 bool says_where_authority_is(X509* certificate) {
-  const std::unique_ptr<AUTHORITY_INFO_ACCESS, decltype(&AUTHORITY_INFO_ACCESS_free)> places(
+  const CPtr<AUTHORITY_INFO_ACCESS, AUTHORITY_INFO_ACCESS_free> places(
       static_cast<AUTHORITY_INFO_ACCESS*>(
-          X509_get_ext_d2i(certificate, NID_info_access, nullptr, nullptr)),
-      AUTHORITY_INFO_ACCESS_free);
+          X509_get_ext_d2i(certificate, NID_info_access, nullptr, nullptr)));
   for (int i = 0; places && i < sk_ACCESS_DESCRIPTION_num(places.get()); ++i)
     if (OBJ_obj2nid(sk_ACCESS_DESCRIPTION_value(places.get(), i)->method) == NID_ad_ca_issuers)
       return true;
@@ -140,10 +135,8 @@ std::string only_certificates(std::string_view pem) {
 std::vector<std::string> certificate_names(std::string_view pem) {
   const std::vector<ChainCertificate> chain = certificates_in(pem);
   if (chain.empty()) return {};
-  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> all(
-      static_cast<GENERAL_NAMES*>(
-          X509_get_ext_d2i(chain.front().get(), NID_subject_alt_name, nullptr, nullptr)),
-      GENERAL_NAMES_free);
+  const CPtr<GENERAL_NAMES, GENERAL_NAMES_free> all(static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(chain.front().get(), NID_subject_alt_name, nullptr, nullptr)));
   std::vector<std::string> names;
   std::array<char, 256> text{};
   for (int i = 0; all && i < sk_GENERAL_NAME_num(all.get()); ++i) {

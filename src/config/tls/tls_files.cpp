@@ -1,5 +1,7 @@
 #include "config/tls/tls_files.hpp"
 
+#include "base/c_ptr.hpp"
+
 #include <array>
 #include <ctime>
 #include <memory>
@@ -26,12 +28,12 @@ std::string openssl_text() {
   return text.data();
 }
 
-using PemReader = std::unique_ptr<BIO, decltype(&BIO_free)>;
+using PemReader = CPtr<BIO, BIO_free>;
 
 // `text` outlives the reader.
 PemReader pem_reader(const std::string& text) {
   ERR_clear_error();
-  return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free};
+  return PemReader(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
 void free_pem_objects(STACK_OF(X509_INFO) * all) {
@@ -59,7 +61,7 @@ Result<void> use_each(const TlsFile& file, Object* X509_INFO::*kind, const char*
 }
 
 std::string text_of(const ASN1_TIME* time) {
-  const std::unique_ptr<BIO, int (*)(BIO*)> memory(BIO_new(BIO_s_mem()), BIO_free);
+  const CPtr<BIO, BIO_free> memory(BIO_new(BIO_s_mem()));
   ASN1_TIME_print(memory.get(), time);
   char* text = nullptr;
   const long size = BIO_get_mem_data(memory.get(), &text);
@@ -88,9 +90,8 @@ Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFil
   if (!used) return used;
   const auto text = key.read();
   if (!text) return tl::unexpected(text.error());
-  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> secret(
-      PEM_read_bio_PrivateKey(pem_reader(*text).get(), nullptr, no_pass_phrase, nullptr),
-      EVP_PKEY_free);
+  const CPtr<EVP_PKEY, EVP_PKEY_free> secret(
+      PEM_read_bio_PrivateKey(pem_reader(*text).get(), nullptr, no_pass_phrase, nullptr));
   if (!secret)
     return failure(key.name + ": holds no key in PEM without a pass phrase: " + openssl_text());
   // The first call compares the two, but not if their algorithms differ.

@@ -1,9 +1,9 @@
 #include "net/tls/certificate_user.hpp"
 
+#include "base/c_ptr.hpp"
 #include "base/utf8.hpp"
 
 #include <array>
-#include <memory>
 
 #include <openssl/evp.h>
 #include <openssl/x509.h>
@@ -30,10 +30,8 @@ std::string common_name(const X509* certificate) {
 }
 
 std::string alternative_name(const X509* certificate) {
-  const std::unique_ptr<GENERAL_NAMES, void (*)(GENERAL_NAMES*)> names(
-      static_cast<GENERAL_NAMES*>(
-          X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
-      GENERAL_NAMES_free);
+  const CPtr<GENERAL_NAMES, GENERAL_NAMES_free> names(static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
   for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
     int type = 0;
     const void* value = GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &type);
@@ -44,7 +42,7 @@ std::string alternative_name(const X509* certificate) {
 }
 
 std::string whole_subject(const X509* certificate) {
-  const std::unique_ptr<BIO, decltype(&BIO_free)> bio(BIO_new(BIO_s_mem()), BIO_free);
+  const CPtr<BIO, BIO_free> bio(BIO_new(BIO_s_mem()));
   if (X509_NAME_print_ex(bio.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253) < 0)
     return {};
   char* text = nullptr;

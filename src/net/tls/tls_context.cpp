@@ -1,5 +1,6 @@
 #include "net/tls/tls_context.hpp"
 
+#include "base/c_ptr.hpp"
 #include "config/tls/tls_files.hpp"
 #include "net/tls/certificate_user.hpp"
 
@@ -221,8 +222,7 @@ int TlsContext::Callbacks::judge_ticket(SSL* connection, SSL_SESSION* session, c
 
 bool TlsContext::still_trusts(X509* certificate) const {
   if (client_certificate_ == ClientCertificate::none) return false;
-  const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> check(X509_STORE_CTX_new(),
-                                                                         X509_STORE_CTX_free);
+  const CPtr<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
   const bool good = X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(native()), certificate,
                                         nullptr) == 1 &&
                     X509_STORE_CTX_set_default(check.get(), "ssl_client") == 1 &&
