@@ -7,7 +7,6 @@
 #include "config/ip_network.hpp"
 #include "config/options/options.hpp"
 #include "failover/witness/witness_protocol.hpp"
-#include "replication/peer_link.hpp"
 
 #include <algorithm>
 #include <array>
@@ -15,12 +14,9 @@
 #include <functional>
 #include <utility>
 
-#include <asio/io_context.hpp>
-
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kPeerConnectTimeout = 3s;
 constexpr std::chrono::seconds kLeaveTimeout{10};
 // The options of `witness add`, and their settings.
 constexpr std::array<std::pair<const char*, const char*>, 5> kWitnessOptions = {
@@ -52,16 +48,9 @@ Result<std::vector<std::string>> words_at(const Json& arguments, const char* nam
 }
 
 Result<void> check_connects(const std::string& address, const std::string& node) {
-  asio::io_context io;
-  PeerDialler dialler(io);
-  Result<void> outcome;
-  dialler.dial(address, kPeerConnectTimeout, [&](const Result<asio::ip::tcp::socket>& socket) {
-    if (!socket)
-      outcome = failure(socket.error().text + ". Run this command on " + node + " first.");
-    io.stop();
-  });
-  io.run();
-  return outcome;
+  const auto connected = probe_connect(address);
+  if (connected) return {};
+  return failure(connected.error().text + ". Run this command on " + node + " first.");
 }
 
 Result<void> check_pings(const std::string& address) {

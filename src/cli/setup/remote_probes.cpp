@@ -113,6 +113,12 @@ Result<void> reset_witness(const Config& config, Term term) {
   return failure("Another node is writing the witness's record: stop the broker of that node.");
 }
 
+Result<void> probe_connect(const std::string& address) {
+  asio::io_context io;
+  PeerDialler dialler(io);
+  return dial_once(io, dialler, address).map([](const asio::ip::tcp::socket&) {});
+}
+
 Result<bool> probe_port(const std::string& address) {
   asio::io_context io;
   PeerDialler dialler(io);

@@ -15,6 +15,8 @@ namespace tandemq {
 Result<WitnessEntry> probe_witness(const Config& config);
 // Replaces the record, if there is one, by a record of `term` that lists only this node.
 Result<void> reset_witness(const Config& config, Term term);
+// Opens a TCP connection to HOST:PORT, and closes it. Fails also if it is refused.
+Result<void> probe_connect(const std::string& address);
 // Returns whether a process listens at HOST:PORT. Fails if the machine does not respond.
 Result<bool> probe_port(const std::string& address);
 // Returns the term of the node that accepts followers at HOST:PORT. It proves the follower key of
