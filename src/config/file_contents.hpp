@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "config/text_files.hpp"
 
 #include <map>
 #include <memory>
@@ -17,7 +18,8 @@ class FileContents {
     by_path_.insert_or_assign(path, std::move(content));
   }
   // A path that was not put is read from the disk, by read_service_file().
-  [[nodiscard]] Result<std::string> read(const std::string& path) const;
+  [[nodiscard]] Result<std::string> read(const std::string& path,
+                                         const ServiceUser& user = {}) const;
 
  private:
   std::map<std::string, std::shared_ptr<const std::string>> by_path_;

@@ -19,7 +19,7 @@ namespace {
 
 Result<void> load(SSL_CTX* context, const ClientTlsFiles& files) {
   const auto file = [&](const char* key, const std::string& path) {
-    return TlsFile{files.keys + key + " = '" + path + "'", path};
+    return TlsFile{files.keys + key + " = '" + path + "'", path, {}, files.user};
   };
   if (files.ca.empty()) {
     SSL_CTX_set_default_verify_paths(context);

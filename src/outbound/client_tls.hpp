@@ -1,10 +1,11 @@
-// client_tls: TLS of connections that this node opens, to etcd, to auth.http_url and to the other
-// site of a bridge: which authority must have signed the certificate of the server, and our own
-// certificate if the server asks for one; and what went wrong, in words for an operator.
+// client_tls: TLS of connections to etcd, to auth.http_url and to MQTT brokers: which authority
+// must have signed the certificate of the server, and our own certificate if the server asks for
+// one; and what went wrong, in words for an operator.
 // Plain functions; any thread.
 #pragma once
 
 #include "base/result.hpp"
+#include "config/text_files.hpp"
 
 #include <memory>
 #include <string>
@@ -20,6 +21,7 @@ struct ClientTlsFiles {
   std::string ca;    // PEM; empty: the authorities that this machine trusts.
   std::string cert;  // PEM, both or none.
   std::string key;
+  ServiceUser user{};  // The user that must be able to read the files.
 };
 
 // The error names the key of the configuration and its file.

@@ -2,6 +2,7 @@
 
 #include "config/text_files.hpp"
 #include "mqtt/frame.hpp"
+#include "outbound/client_tls.hpp"
 
 #include <chrono>
 #include <optional>
@@ -14,6 +15,8 @@ constexpr std::size_t kInputBytes = 262'144;
 constexpr std::chrono::milliseconds kRetryPause{500};
 // The broker makes addresses wait that send wrong passwords, and other programs share ours.
 constexpr std::chrono::milliseconds kRefusedPause{30'000};
+// The system's authorities are too slow to load for each try on a standby.
+constexpr std::chrono::seconds kTlsReloadInterval{30};
 
 Instant wall_clock() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
@@ -45,9 +48,22 @@ void SinkLink::report(mqtt::SinkReport kind, const std::string& text) {
   advance();
 }
 
+// Reads the files again if they were read a while ago, so that a new certificate needs no restart.
+Result<void> SinkLink::load_tls_files() {
+  const auto now = std::chrono::steady_clock::now();
+  if (!settings_.broker_tls || (tls_ && now - tls_loaded_at_ < kTlsReloadInterval)) return {};
+  auto context = make_client_context(
+      {"broker.", settings_.ca, settings_.cert, settings_.key, kSinkServiceUser});
+  if (!context) return tl::unexpected(std::move(context.error()));
+  tls_ = std::move(*context);
+  tls_loaded_at_ = now;
+  return {};
+}
+
 void SinkLink::dial() {
+  if (const auto loaded = load_tls_files(); !loaded) return ended(loaded.error().text, true);
   connection_ = std::make_shared<MqttConnection>(io_);
-  connection_->dial({settings_.broker_host, settings_.broker_port},
+  connection_->dial({settings_.broker_host, settings_.broker_port, tls_},
                     [this](const Result<void>& dialed) {
                       if (!dialed) return ended(dialed.error().text, false);
                       begin();

@@ -10,6 +10,7 @@
 #include "sink/sink_protocol.hpp"
 #include "sink/sink_settings.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -19,6 +20,7 @@
 #include <vector>
 
 #include <asio/io_context.hpp>
+#include <asio/ssl/context.hpp>
 #include <asio/steady_timer.hpp>
 
 namespace tandemq {
@@ -49,6 +51,7 @@ class SinkLink {
   [[nodiscard]] const std::string& why() const { return why_; }  // It is not connected.
 
  private:
+  Result<void> load_tls_files();
   void dial();
   void begin();
   void advance();
@@ -62,6 +65,8 @@ class SinkLink {
   std::optional<SinkProtocol> protocol_;        // Empty until the dial has succeeded.
   bool served_ = false;                         // Whether this connection has begun to serve.
   std::string unsubscribed_;
+  std::shared_ptr<asio::ssl::context> tls_;  // Null without TLS.
+  std::chrono::steady_clock::time_point tls_loaded_at_;
   std::string why_;
   std::map<mqtt::SinkReport, std::string> reports_;
 };

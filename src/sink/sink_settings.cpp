@@ -34,19 +34,22 @@ Result<void> take_topic(SinkSettings& settings, std::string_view value) {
 }
 
 Result<void> take_broker(SinkSettings& settings, std::string_view value) {
-  constexpr std::string_view kScheme = "mqtt://";
+  const bool tls = value.starts_with("mqtts://");
+  const std::string_view scheme = tls ? "mqtts://" : "mqtt://";
   const auto refused = [&] {
     return failure(in_marks(value) +
-                   ": expected mqtt://HOST:PORT, a listener of the broker on this machine");
+                   ": expected mqtt://HOST:PORT or mqtts://HOST:PORT, a listener of the broker");
   };
-  if (!value.starts_with(kScheme)) return refused();
-  std::string place(value.substr(kScheme.size()));
-  if (place.rfind(':') == std::string::npos || place.ends_with(']')) place += ":1883";
+  if (!value.starts_with(scheme)) return refused();
+  std::string place(value.substr(scheme.size()));
+  if (place.rfind(':') == std::string::npos || place.ends_with(']'))
+    place += tls ? ":8883" : ":1883";
   const auto parsed = parse_host_port(place);
   if (!parsed || parsed->host.empty() || parsed->port == 0) return refused();
   settings.broker = value;
   settings.broker_host = parsed->host;
   settings.broker_port = parsed->port;
+  settings.broker_tls = tls;
   return {};
 }
 
@@ -92,6 +95,9 @@ constexpr std::array kKeys = {
     Key{"database.table", take_table},
     Key{"database.batch", take_batch},
     Key{"broker", take_broker},
+    Key{"broker.ca", take_words<&SinkSettings::ca>},
+    Key{"broker.cert", take_words<&SinkSettings::cert>},
+    Key{"broker.key", take_words<&SinkSettings::key>},
     Key{"broker.user", take_words<&SinkSettings::user>},
     Key{"broker.password_file", take_words<&SinkSettings::password_file>},
     Key{"broker.client_id", take_words<&SinkSettings::client_id>},
@@ -134,6 +140,10 @@ Result<SinkSettings> parse_sink_settings(std::string_view text, const std::strin
     if (const auto taken = take_line(settings, line); !taken)
       errors += path + ":" + std::to_string(number) + ": " + taken.error().text + "\n";
   }
+  if (!settings.broker_tls && !(settings.ca + settings.cert + settings.key).empty())
+    errors += path + ": broker.ca, broker.cert and broker.key need broker = mqtts://HOST:PORT\n";
+  if (settings.cert.empty() != settings.key.empty())
+    errors += path + ": broker.cert and broker.key: one needs the other\n";
   if (!errors.empty()) return failure(errors);
   if (settings.topics.empty()) settings.topics.emplace_back("#");
   return settings;

@@ -22,6 +22,10 @@ struct SinkSettings {
   std::string broker = "mqtt://127.0.0.1:1883";
   std::string broker_host = "127.0.0.1";  // Of that address,
   std::uint16_t broker_port = 1883;       // and its port.
+  bool broker_tls = false;                // Whether the scheme is mqtts://.
+  std::string ca;    // The path of a PEM file; empty: the authorities that this machine trusts.
+  std::string cert;  // The path of the client certificate, PEM; empty: none.
+  std::string key;   // The path of its key, PEM.
   std::string user;
   std::string password_file;                   // Its first line.
   std::string client_id = "$sink/postgresql";  // The same on both nodes.

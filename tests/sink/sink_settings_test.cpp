@@ -23,7 +23,8 @@ TEST_CASE("the sample shows every key with its default, and example values that 
       text += sample->substr(begin + 1, end - begin);
     begin = end + 1;
   }
-  const auto shown = parse_sink_settings(text, "sample");
+  CHECK(text.find("broker = " + plain.broker + "\n") != std::string::npos);
+  const auto shown = parse_sink_settings(text + "broker = mqtts://127.0.0.1:1883\n", "sample");
   REQUIRE_MESSAGE(shown, shown.error().text);
   CHECK(shown->user == "sink");
   CHECK_FALSE(shown->password_file.empty());
@@ -31,6 +32,11 @@ TEST_CASE("the sample shows every key with its default, and example values that 
   plain.user = shown->user;
   plain.password_file = shown->password_file;
   plain.database_password_file = shown->database_password_file;
+  plain.broker = "mqtts://127.0.0.1:1883";  // The example files of TLS need this scheme.
+  plain.broker_tls = true;
+  plain.ca = "/etc/tandemq/sink-ca.pem";
+  plain.cert = "/etc/tandemq/sink.pem";
+  plain.key = "/etc/tandemq/sink.key";
   CHECK(*shown == plain);
 }
 
@@ -47,6 +53,32 @@ TEST_CASE("the settings are read as they are written") {
   CHECK(settings->broker_host == "::1");
   CHECK(settings->broker_port == 2883);
   CHECK(parse_sink_settings("broker = mqtt://localhost", "f")->broker_port == 1883);
+}
+
+TEST_CASE("mqtts:// turns on TLS, with the default port 8883 and optional files") {
+  const auto settings = parse_sink_settings(
+      "broker.ca = a.pem\nbroker = mqtts://hub\nbroker.cert = c.pem\nbroker.key = c.key\n", "f");
+  REQUIRE_MESSAGE(settings, settings.error().text);
+  CHECK(settings->broker_tls);
+  CHECK(settings->broker_host == "hub");
+  CHECK(settings->broker_port == 8883);
+  CHECK(settings->ca == "a.pem");
+  CHECK(settings->cert == "c.pem");
+  CHECK(settings->key == "c.key");
+  CHECK(parse_sink_settings("broker = mqtts://[::1]:2883", "f").value().broker_port == 2883);
+  CHECK_FALSE(parse_sink_settings("broker = mqtt://hub:8883", "f").value().broker_tls);
+}
+
+TEST_CASE("the files of TLS need mqtts://, and a client certificate needs its key") {
+  const auto error_of = [](const char* text) {
+    const auto settings = parse_sink_settings(text, "f");
+    return settings ? std::string() : settings.error().text;
+  };
+  CHECK(error_of("broker.ca = a.pem") ==
+        "f: broker.ca, broker.cert and broker.key need broker = mqtts://HOST:PORT\n");
+  for (const char* text :
+       {"broker = mqtts://hub\nbroker.cert = c", "broker = mqtts://hub\nbroker.key = k"})
+    CHECK(error_of(text) == "f: broker.cert and broker.key: one needs the other\n");
 }
 
 TEST_CASE("all that is wrong is named, each with its line, its key and what is allowed") {

@@ -75,7 +75,7 @@ void refuse_pass_phrases(SSL_CTX* context) {
 }
 
 Result<std::string> TlsFile::read() const {
-  auto text = contents.read(path);
+  auto text = contents.read(path, user);
   if (text) return text;
   const std::string named = "'" + path + "' ";
   const std::string& why = text.error().text;

@@ -6,6 +6,7 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "config/file_contents.hpp"
+#include "config/text_files.hpp"
 
 #include <cstdint>
 #include <string>
@@ -22,6 +23,7 @@ struct TlsFile {
   std::string name;
   std::string path;
   FileContents contents{};
+  ServiceUser user{};  // The user that an error advises to give the file to.
 
   // The error begins with `name`.
   [[nodiscard]] Result<std::string> read() const;

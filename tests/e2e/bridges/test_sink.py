@@ -11,10 +11,11 @@ import time
 import pytest
 
 from support import profile, wire
+from support.certificates import Authority
 from support.client import Client
 from support.logins import reload
 from support.paths import ROOT
-from support.ports import is_listening
+from support.ports import free_port, is_listening
 from support.postgres import SINK, Postgres, Sink
 from support.scale import scaled
 from support.wait import wait_until
@@ -460,6 +461,24 @@ def test_the_login_of_the_broker_is_said_to_be_wrong(daemon, postgres, sink, tmp
     secret.write_text("right\n")
     program.start()
     wait_until(lambda: subscribed(one), "the subscription", program.text)
+
+
+def test_the_sink_connects_with_tls_and_verifies_the_broker(daemon, postgres, sink, tmp_path):
+    authority, port = Authority(tmp_path / "authority"), free_port()
+    served, own = authority.issue("broker"), authority.issue(profile.USER)
+    one = daemon(f"--listener=mqtts://127.0.0.1:{port}?cert={served.cert}&key={served.key}"
+                 f"&ca={authority.pem}&client_cert=required")
+    lines = (f"broker = mqtts://127.0.0.1:{port}", f"broker.cert = {own.cert}",
+             f"broker.key = {own.key}")
+    program = sink(one, *lines, f"broker.ca = {authority.pem}")
+    wait_until(lambda: subscribed(one), "the subscription", program.text)
+    with one.connected() as client:
+        client.publish("hall", b"1", 1)
+    wait_until(lambda: postgres.count() == 1, "the row", program.text)
+    await_empty_queues(one)
+
+    other = Authority(tmp_path / "other")
+    sink(one, *lines, f"broker.ca = {other.pem}").await_text("its certificate is refused")
 
 
 def test_a_wrong_file_is_named(tmp_path):
