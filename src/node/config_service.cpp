@@ -4,6 +4,7 @@
 #include "admin/handlers/ask.hpp"
 #include "broker/operate.hpp"
 #include "config/reload.hpp"
+#include "node/node.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 
@@ -37,13 +38,23 @@ Result<void> request_pull(const std::string& admin_socket) {
   return write_file(path, "");
 }
 
+// Returns true if a standby can judge edits by its own log.
+bool has_caught_up(const PairService* pair, const Config& config) {
+  return pair != nullptr && (!config.follower.of.empty() || pair->status().peer.in_sync);
+}
+
+// Names the nodes that have a committed version: " on a and b".
+std::string holders(const PairService* pair, const Config& config) {
+  if (config.replication.peer.empty()) return {};
+  const PeerStatus peer = pair->status().peer;
+  return " on " + config.node_id +
+         (peer.in_sync ? " and " + peer.node : "; the other node gets it when it is back");
+}
+
 }  // namespace
 
-ConfigService::ConfigService(Parts parts, Callbacks callbacks)
-    : parts_(std::move(parts)),
-      callbacks_(std::move(callbacks)),
-      configuration_(parts_.configuration),
-      timer_(parts_.io) {
+ConfigService::ConfigService(Parts parts)
+    : parts_(std::move(parts)), configuration_(parts_.configuration), timer_(parts_.io) {
   worker_.start("configuration");
 }
 
@@ -90,7 +101,8 @@ void ConfigService::watch() {
     const bool is_current = stamp_of(parts_.entries) == configuration_.in_force.stamp;
     if (is_current) blocker_.clear();
     if (is_current && parts_.runner.leads()) return;
-    if (configuration_.has_start_edits && callbacks_.has_caught_up()) {
+    if (configuration_.has_start_edits &&
+        has_caught_up(parts_.node.pair(), configuration_.in_force.settings.config)) {
       configuration_.has_start_edits = false;
       reload(false, [log = parts_.log](const Result<Lines>& lines) {
         if (!lines) return log->error("the edits were not applied: {}", lines.error().text);
@@ -133,7 +145,7 @@ Result<std::vector<ConfigPut>> ConfigService::prepare_lead() {
   const ConfigHistory history(parts_.entries.snapshot());
   const auto take = [&](BuiltConfig& built) {
     std::swap(in_force, built);
-    callbacks_.changed(nullptr);
+    parts_.node.use_new_config(nullptr);
     worker_.post([old = std::move(built)] {});
   };
   if (proposes) {
@@ -275,15 +287,15 @@ Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigPro
   });
 }
 
-// Only the core thread may call these callbacks: their objects end before this worker does.
+// Only the core thread may use the node's streams: they end before this worker does.
 Result<void> ConfigService::record_block(const ConfigPut& block) {
   const auto promise = std::make_shared<std::promise<Result<void>>>();
   const auto refuse = [promise] { promise->set_value(failure(kRoleChanged)); };
   parts_.runner.post(
       [=, this](Primary& primary, Instant now) {
-        if (callbacks_.switches_over()) return refuse();
+        if (parts_.node.switches_over()) return refuse();
         Step(primary.broker().context(), now, primary.effects()).apply(block);
-        callbacks_.streams().when_committed(primary, [promise] { promise->set_value({}); });
+        parts_.node.streams().when_committed(primary, [promise] { promise->set_value({}); });
       },
       refuse);
   return await(parts_.io, promise->get_future(), kFlushTimeout);
@@ -293,10 +305,10 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
                                                               const std::vector<ItemEdit>& edits) {
   Json arguments{{"author", "reload on " + view.in_force.settings.config.node_id}};
   put_payload(arguments, "payload", encode_edits(edits));
-  CommandForwarder* const forwarder = callbacks_.forwarder();
-  const Result<Rows> rows = forwarder != nullptr
-                                ? forward_for_all_rows(*forwarder, "config commit", arguments)
-                                : failure("This node does not lead.");
+  PairService* const pair = parts_.node.pair();
+  const Result<Rows> rows =
+      pair != nullptr ? forward_for_all_rows(pair->forwarder(), "config commit", arguments)
+                      : failure("This node does not lead.");
   if (!rows)
     return failure("Only the primary changes " + edits.front().name + ". " + rows.error().text);
   if (rows->empty()) return failure("The primary's answer is empty.");
@@ -314,7 +326,7 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
   const auto swapped = std::make_shared<Swapped>(std::move(built), Lines());
   const auto swap = [this, swapped](Primary* primary) {
     std::swap(configuration_.in_force, swapped->first);
-    swapped->second = callbacks_.changed(primary);
+    swapped->second = parts_.node.use_new_config(primary);
   };
   const auto answer = [promise, swapped] { promise->set_value(std::move(*swapped)); };
   const auto refuse = [promise] { promise->set_value(failure(kRoleChanged)); };
@@ -329,7 +341,7 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
     parts_.runner.post(
         [=, this, based_on = recorded->based_on, puts = recorded->change.commit,
          users = recorded->removed_users](Primary& primary, Instant now) {
-          if (stamp_of(parts_.entries) != based_on || callbacks_.switches_over()) return refuse();
+          if (stamp_of(parts_.entries) != based_on || parts_.node.switches_over()) return refuse();
           Step step(primary.broker().context(), now, primary.effects());
           for (const ConfigPut& put : puts) step.apply(put);
           swap(&primary);
@@ -337,11 +349,12 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
             swapped->second.push_back("clients of removed users disconnected: " +
                                       std::to_string(count));
           const auto report = [=, this, version = parts_.entries.version()] {
-            swapped->second.push_back("version " + std::to_string(version) + " is in force" +
-                                      callbacks_.holders());
+            swapped->second.push_back(
+                "version " + std::to_string(version) + " is in force" +
+                holders(parts_.node.pair(), configuration_.in_force.settings.config));
             answer();
           };
-          callbacks_.streams().when_committed(primary, report, CommitLevel::flushed);
+          parts_.node.streams().when_committed(primary, report, CommitLevel::flushed);
         },
         refuse);
   }

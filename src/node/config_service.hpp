@@ -8,12 +8,10 @@
 // Owned by node; the public methods are for the core thread.
 #pragma once
 
-#include "admin/handlers/admin_streams.hpp"
 #include "base/json.hpp"
 #include "core/runner.hpp"
 #include "node/configuration.hpp"
 #include "os/worker_thread.hpp"
-#include "pair/command_forwarder.hpp"
 
 #include <functional>
 #include <memory>
@@ -26,6 +24,8 @@
 
 namespace tandemq {
 
+class Node;
+
 class ConfigService {
  public:
   using Lines = std::vector<std::string>;
@@ -37,23 +37,15 @@ class ConfigService {
   static constexpr std::string_view kUnchanged = "Nothing was changed. ";
 
   struct Parts {
+    Node& node;
     asio::io_context& io;  // The core's.
     Runner& runner;
     const ConfigEntries& entries;  // Of the State.
     Configuration& configuration;
     std::shared_ptr<spdlog::logger> log;
   };
-  struct Callbacks {  // Called by the core thread.
-    // Configuration::in_force has changed. Null: this node does not lead. Returns lines to show.
-    std::function<Lines(Primary*)> changed;
-    std::function<AdminStreams&()> streams;
-    std::function<bool()> switches_over;   // Only on a primary. Meanwhile the log must not grow.
-    std::function<bool()> has_caught_up;   // Whether a standby can judge edits by its own log.
-    std::function<std::string()> holders;  // Which nodes have a committed version: " on a and b".
-    std::function<CommandForwarder*()> forwarder;  // Null: there is no peer. Any thread.
-  };
 
-  ConfigService(Parts parts, Callbacks callbacks);
+  explicit ConfigService(Parts parts);
   ~ConfigService();  // Stop the io_context first.
 
   void start();
@@ -107,7 +99,6 @@ class ConfigService {
   Result<Rows> list_outdated(const View& view, const Json& arguments);
 
   const Parts parts_;
-  const Callbacks callbacks_;
   Configuration& configuration_;
   std::string blocker_;
   bool is_following_ = false;         // A job for the newest version is queued or runs.

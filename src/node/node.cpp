@@ -80,8 +80,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
       supervisor_(io_),
       signals_(io_),
       stop_timer_(io_),
-      config_service_({io_, runner_, data_.state->config(), configuration, log_},
-                      config_callbacks()) {
+      config_service_({*this, io_, runner_, data_.state->config(), configuration, log_}) {
   log_->set_level(spdlog::level::from_str(config_.log_level));
   set_log_ahead(clock_.ahead());
   keep_logins(known_logins_, config_, log_);

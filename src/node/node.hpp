@@ -54,6 +54,15 @@ class Node {
   // Says goodbye to the clients and ends run() when they are gone, or after a few seconds.
   void stop();
 
+  // ---- For the ConfigService.
+  // Applies a changed Configuration::in_force to all parts, and returns lines for the operator.
+  // `primary` is null if this node does not lead.
+  std::vector<std::string> use_new_config(Primary* primary);
+  [[nodiscard]] PairService* pair() const { return pair_.get(); }  // Null: no peer. Any thread.
+  [[nodiscard]] AdminStreams& streams() { return control_->streams(); }
+  // Returns true during a switchover, when the log must not grow. Only for a primary.
+  [[nodiscard]] bool switches_over() const { return feed_->switchover().is_under_way(); }
+
  private:
   // Gets a line for each change. The error says why nothing has changed.
   using Reloaded = ConfigService::Done<std::vector<std::string>>;
@@ -61,7 +70,6 @@ class Node {
   // node_roles.cpp
   void make_pair();
   void make_control(AdminSocket& admin_socket);
-  ConfigService::Callbacks config_callbacks();
   Result<void> begin_role();
   void note_begin();
   Result<void> lead();
@@ -95,7 +103,6 @@ class Node {
   void end_process(int signal);
   void reload_and_log();
   void reload(bool force, Reloaded reloaded);
-  std::vector<std::string> use_new_config(Primary* primary);
   void wait_until_gone();
   void wait_for_disk();
 

@@ -39,7 +39,7 @@ void Node::start_bridges() {
 
 void Node::reload_bridges(std::vector<std::string> lines, Reloaded reloaded) {
   // During a switchover the log must not grow.
-  const bool leads = server_->serves() && !feed_->switchover().is_under_way();
+  const bool leads = server_->serves() && !switches_over();
   const auto answer = [this, leads, reloaded = std::move(reloaded)](std::vector<std::string> all) {
     if (bridge_file_differs())
       all.push_back(

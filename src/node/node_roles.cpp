@@ -79,24 +79,6 @@ void Node::make_control(AdminSocket& admin_socket) {
                    std::move(callbacks));
 }
 
-ConfigService::Callbacks Node::config_callbacks() {
-  ConfigService::Callbacks callbacks;
-  callbacks.changed = [this](Primary* primary) { return use_new_config(primary); };
-  callbacks.streams = [this]() -> AdminStreams& { return control_->streams(); };
-  callbacks.switches_over = [this] { return feed_->switchover().is_under_way(); };
-  callbacks.has_caught_up = [this] {
-    return pair_ && (!config_.follower.of.empty() || pair_->status().peer.in_sync);
-  };
-  callbacks.holders = [this] {
-    if (config_.replication.peer.empty()) return std::string();
-    const PeerStatus peer = pair_->status().peer;
-    return " on " + config_.node_id +
-           (peer.in_sync ? " and " + peer.node : "; the other node gets it when it is back");
-  };
-  callbacks.forwarder = [this] { return pair_ ? &pair_->forwarder() : nullptr; };
-  return callbacks;
-}
-
 Result<void> Node::begin_role() {
   note_begin();
   if (!pair_) return lead();

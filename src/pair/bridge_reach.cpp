@@ -1,5 +1,7 @@
 #include "pair/bridge_reach.hpp"
 
+#include "net/bridge_session.hpp"
+
 #include <utility>
 
 namespace tandemq {
@@ -47,10 +49,10 @@ std::vector<Frame> BridgeReach::due(bool follows) {
 
 void BridgeReach::go_on() {
   if (!trial_) {
-    const Instant now = callbacks_.now();
+    const Instant now = node_.clock.now();
     if (now < due_at_ && now - compared_at_ < kCompareEvery) return;
     compared_at_ = now;
-    left_ = callbacks_.bridges();
+    left_ = bridges_in_force(*node_.data.state, node_.config().cluster_id);
     if (now < due_at_ && left_ == tried_) return;
     due_at_ = now + kReachInterval;
     tried_ = left_;
@@ -68,8 +70,8 @@ void BridgeReach::go_on() {
 void BridgeReach::begin_next() {
   trial_.reset();
   if (left_.empty()) return keep(std::exchange(found_, {}));
-  trial_ = std::make_unique<BridgeTrial>(core_, left_.back(), BridgeTrial::Depth::as_far_as_tls,
-                                         callbacks_.now);
+  trial_ = std::make_unique<BridgeTrial>(node_.io, left_.back(), BridgeTrial::Depth::as_far_as_tls,
+                                         [this] { return node_.clock.now(); });
 }
 
 void BridgeReach::keep(Steps steps) {
@@ -78,7 +80,7 @@ void BridgeReach::keep(Steps steps) {
   unsent_ = true;
   const std::vector<std::string> now = troubles();
   if (now == before) return;
-  for (const std::string& trouble : now) callbacks_.warn(trouble);
+  for (const std::string& trouble : now) node_.log->warn("{}", trouble);
 }
 
 bool BridgeReach::take(const Frame& frame) {

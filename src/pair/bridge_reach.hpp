@@ -8,6 +8,7 @@
 #include "base/time.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "bridge/bridge_trial.hpp"
+#include "pair/node_parts.hpp"
 #include "replication/protocol.hpp"
 
 #include <cstdint>
@@ -16,22 +17,14 @@
 #include <string>
 #include <vector>
 
-#include <asio/io_context.hpp>
-
 namespace tandemq {
 
 class BridgeReach {
  public:
   using Steps = std::vector<BridgeTrials::Step>;
   using Answered = std::function<void(const Result<Steps>&)>;
-  struct Callbacks {
-    std::function<Instant()> now;
-    std::function<std::vector<BridgeSettings>()> bridges;  // In force.
-    std::function<void(const std::string&)> warn;
-  };
 
-  BridgeReach(asio::io_context& core, Callbacks callbacks)
-      : core_(core), callbacks_(std::move(callbacks)) {}
+  explicit BridgeReach(const NodeParts& node) : node_(node) {}
 
   void renew() { due_at_ = Instant{}; }  // The settings were read again.
   // The primary wants to know it now. `answered` gets the steps of all bridges.
@@ -50,8 +43,7 @@ class BridgeReach {
   void go_on();
   void keep(Steps steps);
 
-  asio::io_context& core_;
-  const Callbacks callbacks_;
+  const NodeParts& node_;
   Instant due_at_;
   Instant compared_at_;                // The bridges in force
   std::vector<BridgeSettings> tried_;  // with these.

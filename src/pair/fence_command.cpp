@@ -1,8 +1,10 @@
 #include "pair/fence_command.hpp"
 
 #include "config/command_words.hpp"
+#include "pair/pair_service.hpp"
 
 #include <sstream>
+#include <utility>
 
 namespace tandemq {
 namespace {
@@ -30,12 +32,12 @@ Result<void> FenceCommand::start() {
 // If the other node is in sync, this costs the pair its standby or its primary.
 void FenceCommand::ask(bool force, Answered answered) {
   if (words_.empty()) return answered(failure("failover.fence_command is not set."));
-  if (links_.is_in_sync() && !force)
+  if (pair_.links().is_in_sync() && !force)
     return answered(failure("The node " + controller_.peer().node +
                             " is connected and in sync: 'tandemqctl switchover' moves the "
                             "leadership without ending it, 'fence --force' ends it."));
   const auto begun = controller_.fence();
-  callbacks_.act();
+  pair_.act_later();
   if (!begun) return answered(tl::unexpected(begun.error()));
   answered_ = std::move(answered);
 }
@@ -45,15 +47,16 @@ void FenceCommand::run() {
 }
 
 void FenceCommand::end(const CommandEnd& done) {
-  callbacks_.log({done.succeeded ? failover::Severity::info : failover::Severity::error,
-                  "failover.fence_command: " + done.what + " " + done.output});
+  pair_.log({done.succeeded ? failover::Severity::info : failover::Severity::error,
+             "failover.fence_command: " + done.what + " " + done.output});
   if (const Answered answered = std::exchange(answered_, nullptr)) {
-    callbacks_.note("the operator ordered it: " + done.what);
+    const std::string role(name_of(controller_.machine().role()));
+    pair_.note_role(role, failover::kFenced, role, "the operator ordered it: " + done.what);
     answered(
         Json{{"succeeded", done.succeeded}, {"end", done.what}, {"output", lines_of(done.output)}});
   }
   controller_.fence_ended(done.succeeded, done.what);
-  callbacks_.act();
+  pair_.act_later();
 }
 
 }  // namespace tandemq

@@ -6,36 +6,24 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
-#include "failover/log_line.hpp"
 #include "failover/outside_command.hpp"
 #include "failover/pair_controller.hpp"
 #include "pair/node_parts.hpp"
-#include "pair/pair_links.hpp"
 
 #include <functional>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace tandemq {
 
+class PairService;
+
 class FenceCommand {
  public:
   using Answered = std::function<void(Result<Json>)>;
-  struct Callbacks {
-    std::function<void()> act;  // The controller may have actions.
-    std::function<void(const failover::LogLine&)> log;
-    // For the history of the role: the command that an operator has ordered has ended.
-    std::function<void(const std::string& why)> note;
-  };
 
-  FenceCommand(const NodeParts& node, failover::PairController& controller, const PairLinks& links,
-               Callbacks callbacks)
-      : node_(node),
-        controller_(controller),
-        links_(links),
-        callbacks_(std::move(callbacks)),
-        command_(node.io) {}
+  FenceCommand(const NodeParts& node, failover::PairController& controller, PairService& pair)
+      : node_(node), controller_(controller), pair_(pair), command_(node.io) {}
 
   // Reads the setting. The error is for the operator.
   Result<void> start();
@@ -49,8 +37,7 @@ class FenceCommand {
 
   const NodeParts& node_;
   failover::PairController& controller_;
-  const PairLinks& links_;
-  const Callbacks callbacks_;
+  PairService& pair_;
   std::vector<std::string> words_;
   OutsideCommand command_;
   Answered answered_;  // Null: no operator waits.

@@ -2,6 +2,7 @@
 
 #include "core/disk_guard.hpp"
 #include "core/memory_guard.hpp"
+#include "pair/pair_service.hpp"
 #include "recovery/diverged.hpp"
 
 #include <algorithm>
@@ -35,32 +36,31 @@ std::pair<Lsn, Position> readable_part(const LogRescue::Log& log, Lsn from) {
 
 }  // namespace
 
-LogReceiver::LogReceiver(asio::io_context& io, const Clock& clock, const Config& config, Data& data,
-                         NodeFile& file, failover::PairController& controller,
-                         std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
-    : io_(io),
-      clock_(clock),
-      config_(with_memory_limit(config)),
-      data_(data),
-      file_(file),
+LogReceiver::LogReceiver(const NodeParts& node, failover::PairController& controller,
+                         PairService& pair)
+    : node_(node),
+      clock_(node.clock),
+      config_(with_memory_limit(node.config())),
+      data_(node.data),
+      file_(node.file),
       controller_(controller),
-      log_(std::move(log)),
-      callbacks_(std::move(callbacks)),
-      standby_(*data.state, config_, data.position, data.tables_at, file.state().term_seen),
-      timer_(io),
-      committer_(*data.store, config,
+      log_(node.log),
+      pair_(pair),
+      standby_(*data_.state, config_, data_.position, data_.tables_at, file_.state().term_seen),
+      timer_(node.io),
+      committer_(*data_.store, node.config(),
                  {[this](Lsn written, Lsn flushed) {
                     post([this, written, flushed] { standby_.local(written, flushed); });
                   },
-                  [this] { post([this] { standby_.tables_written(); }); }, callbacks_.archived,
-                  nullptr, nullptr, &callbacks_.timings}) {}
+                  [this] { post([this] { standby_.tables_written(); }); },
+                  pair.callbacks().archived, nullptr, nullptr, &node.runner.timings()}) {}
 
 LogReceiver::~LogReceiver() {
   stop();
 }
 
 void LogReceiver::post(std::function<void()> work) {
-  asio::post(io_, [this, work = std::move(work)] {
+  asio::post(node_.io, [this, work = std::move(work)] {
     if (stopped_) return;
     work();
     if (!stopped_) drain();
@@ -82,16 +82,16 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
     standby_.note_traffic(clock_.now());
     if (const auto* news = std::get_if<ConsoleNews>(&frame))
       data_.notes.samples.learn(news->samples);
-    if (callbacks_.about.take(frame, peer_, clock_.now()) || callbacks_.reach.take(frame) ||
-        callbacks_.forwarder.take(frame, link_))
+    if (pair_.about().take(frame, peer_, clock_.now()) || pair_.reach().take(frame) ||
+        pair_.forwarder().take(frame, link_))
       return;
     if (const auto* piece = std::get_if<Ephemeral>(&frame)) return clients_.take(*piece);
     if (std::holds_alternative<Refused>(frame) || std::holds_alternative<Welcome>(frame))
-      callbacks_.answered(frame);
+      pair_.links().take_answer(frame);
     if (stopped_) return;  // It has been promoted.
     if (const auto* logins = std::get_if<KnownLogins>(&frame)) {
-      if (logins->begins) callbacks_.logins.set_salt(logins->salt);
-      return callbacks_.logins.learn(logins->digests);
+      if (logins->begins) node_.logins.set_salt(logins->salt);
+      return node_.logins.learn(logins->digests);
     }
     if (const auto* observed = std::get_if<Observed>(&frame)) {
       data_.notes.problems.learn(observed->problems);
@@ -108,13 +108,13 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
     offered_ = false;
     standby_.disconnected();
     if (followed) closed_at_ = clock_.now();
-    if (followed) callbacks_.link_lost();
+    if (followed) pair_.links().dial_now();
   };
   link_->set_handlers(std::move(handlers));
   if (snapshot_) hello.snapshot = snapshot_->progress;
   if (is_incomplete(file_)) hello.history = data_.rescue->terms();
   link_->send(standby_.connected(std::move(hello), clock_.now()));
-  callbacks_.about.renew();
+  pair_.about().renew();
   drain();
 }
 
@@ -194,8 +194,8 @@ void LogReceiver::send_frames() {
   if (link_ && link_->is_open())
     for (const Frame& frame : frames) link_->send(frame);
   if (!link_ || !link_->is_open() || standby_.phase() == Standby::Phase::greeting) return;
-  for (const Frame& frame : callbacks_.about.due(clock_.now())) link_->send(frame);
-  for (const Frame& frame : callbacks_.reach.due(true)) link_->send(frame);
+  for (const Frame& frame : pair_.about().due(clock_.now())) link_->send(frame);
+  for (const Frame& frame : pair_.reach().due(true)) link_->send(frame);
 }
 
 void LogReceiver::obey(Demand&& demand) {
@@ -217,9 +217,13 @@ void LogReceiver::obey(Demand&& demand) {
   } else if (const auto* offer = std::get_if<TakeOver>(&demand)) {
     offered_ = true;
     // It ends this object's work.
-    post([take_over = callbacks_.take_over, reach = offer->reach] { take_over(reach); });
+    post([this, reach = offer->reach] {
+      controller_.offered(reach);
+      node_.disk.prove(clock_.now());
+      pair_.look();
+    });
   } else if (const auto* refused = std::get_if<MoveRefused>(&demand)) {
-    callbacks_.move_refused(refused->why);
+    pair_.switchover().fail(refused->why);
   } else {
     obey(std::get<HangUp>(demand));
   }
@@ -286,7 +290,7 @@ void LogReceiver::obey(const CutTail& cut) {
             [this, from] {
               data_.store->cut(from);
               data_.store->sync();
-              callbacks_.again("a tail was cut off");
+              pair_.restart("a tail was cut off");
             });
 }
 
@@ -403,7 +407,7 @@ void LogReceiver::installed(const Position& at) {
   };
   save_then(save, [this] {
     require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));
-    callbacks_.again("a full sync was taken");
+    pair_.restart("a full sync was taken");
   });
 }
 
@@ -413,7 +417,7 @@ void LogReceiver::obey(const HangUp& hang_up) {
   drop_link(hang_up.why);
   if (!hang_up.restarts) return;
   stop();
-  callbacks_.again(hang_up.why);
+  pair_.restart(hang_up.why);
 }
 
 void LogReceiver::stop() {

@@ -6,7 +6,6 @@
 // Owned by PairLinks; core thread, as long as this node follows.
 #pragma once
 
-#include "access/login_memory.hpp"
 #include "base/time.hpp"
 #include "core/clock.hpp"
 #include "core/committer.hpp"
@@ -14,9 +13,7 @@
 #include "core/log.hpp"
 #include "core/standby.hpp"
 #include "failover/pair_controller.hpp"
-#include "pair/bridge_reach.hpp"
-#include "pair/command_forwarder.hpp"
-#include "pair/peer_about.hpp"
+#include "pair/node_parts.hpp"
 #include "pair/peer_connector.hpp"
 #include "pair/snapshot_receiver.hpp"
 #include "replication/client_tuples.hpp"
@@ -28,31 +25,15 @@
 #include <optional>
 #include <string>
 
-#include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 
 namespace tandemq {
 
+class PairService;
+
 class LogReceiver {
  public:
-  struct Callbacks {
-    std::function<Lsn()> archived;                  // See Committer.
-    std::function<void(const std::string&)> again;  // The node must restart: why.
-    std::function<void(const Frame&)> answered;     // Welcome or Refused, before it is obeyed.
-    std::function<void()> link_lost;                // The primary has closed it.
-    // It offers that this node leads. `reach`: see TakeOver.
-    std::function<void(const std::string& reach)> take_over;
-    std::function<void(const std::string& why)> move_refused;
-    PeerAbout& about;
-    BridgeReach& reach;
-    CommandForwarder& forwarder;
-    LoginMemory& logins;  // Gets what the primary has verified.
-    CommitTimings& timings;
-  };
-
-  LogReceiver(asio::io_context& io, const Clock& clock, const Config& config, Data& data,
-              NodeFile& file, failover::PairController& controller,
-              std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
+  LogReceiver(const NodeParts& node, failover::PairController& controller, PairService& pair);
   ~LogReceiver();
 
   [[nodiscard]] bool wants_link() const;
@@ -64,7 +45,7 @@ class LogReceiver {
   bool outdate();
   // The operator wants this node to lead: the primary is asked. The error says why it cannot be.
   Result<void> ask_to_lead();
-  void decline(const std::string& why);  // Of Callbacks::take_over, if its link is there still.
+  void decline(const std::string& why);  // Declines the offer of the lead, if its link is open.
   // The link stays open, and is the caller's: nothing is followed any more.
   [[nodiscard]] PeerConnector::Link give_link();
   // Before a promotion or the end: the link is closed, all that was received is on the disk, and
@@ -115,14 +96,14 @@ class LogReceiver {
   // To the core thread, as long as this object works.
   void post(std::function<void()> work);
 
-  asio::io_context& io_;
+  const NodeParts& node_;
   const Clock& clock_;
   const Config config_;
   Data& data_;
   NodeFile& file_;
   failover::PairController& controller_;
   std::shared_ptr<spdlog::logger> log_;
-  Callbacks callbacks_;
+  PairService& pair_;
   Standby standby_;
   PeerConnector::Link link_;
   std::string peer_;

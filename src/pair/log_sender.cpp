@@ -1,6 +1,10 @@
 #include "pair/log_sender.hpp"
 
+#include "pair/pair_service.hpp"
+
 #include <utility>
+
+#include <asio/post.hpp>
 
 namespace tandemq {
 namespace {
@@ -13,19 +17,19 @@ constexpr Milliseconds kNotesEvery = 1s;
 
 }  // namespace
 
-LogSender::LogSender(Runner& runner, Feed& feed, const Store& store, ClientRoll& clients,
-                     Shared known, std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
-    : runner_(runner),
+LogSender::LogSender(const NodeParts& node, failover::PairController& controller, PairService& pair,
+                     Feed& feed, Shared known)
+    : node_(node),
+      controller_(controller),
+      pair_(pair),
       feed_(feed),
-      store_(store),
-      clients_(clients),
+      clients_(pair.clients()),
       logins_(known.logins),
       notes_(known.notes),
-      log_(std::move(log)),
-      callbacks_(std::move(callbacks)),
-      reader_(store, [this](FeedAnswer answer) {
+      log_(node.log),
+      reader_(*node.data.store, [this](FeedAnswer answer) {
         const auto shared = std::make_shared<FeedAnswer>(std::move(answer));
-        runner_.post(
+        node_.runner.post(
             [this, shared](Primary&, Instant now) { feed_.answer(std::move(*shared), now); });
       }) {}
 
@@ -45,30 +49,32 @@ void LogSender::take(PeerConnector::Link link, Hello&& hello) {
   notes_.samples.share_all();
   peer_ = link_->peer();
   peer_end_ = hello.end;
-  callbacks_.about.renew();
-  callbacks_.forwarded.connect(link_);
+  pair_.about().renew();
+  pair_.forwarded().connect(link_);
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
-    if (callbacks_.about.take(frame, peer_, runner_.clock().now()) ||
-        callbacks_.reach.take(frame) || callbacks_.forwarded.take(frame))
+    if (pair_.about().take(frame, peer_, node_.clock.now()) || pair_.reach().take(frame) ||
+        pair_.forwarded().take(frame))
       return;
     const auto shared = std::make_shared<Frame>(std::move(frame));
-    runner_.run([this, shared](Primary&, Instant now) { feed_.receive(std::move(*shared), now); });
+    node_.runner.run(
+        [this, shared](Primary&, Instant now) { feed_.receive(std::move(*shared), now); });
   };
   handlers.closed = [this](const std::string& why, bool) {
     log_->warn("replication: the link to the standby {} has ended: {}", peer_, why);
     link_.reset();
     clients_.end();
     logins_.end_sharing();
-    runner_.run([this](Primary&, Instant now) { feed_.disconnected(now); });
-    callbacks_.link_lost();
+    node_.runner.run([this](Primary&, Instant now) { feed_.disconnected(now); });
+    pair_.links().dial_now();
   };
   link_->set_handlers(std::move(handlers));
   log_->info("replication: {} has connected from {}, its log ends at {}", peer_, link_->address(),
              hello.end.lsn);
-  runner_.run(
-      [this, &hello](Primary&, Instant now) { feed_.connected(hello, store_.first_lsn(), now); });
+  node_.runner.run([this, &hello](Primary&, Instant now) {
+    feed_.connected(hello, node_.data.store->first_lsn(), now);
+  });
 }
 
 void LogSender::drop_link() {
@@ -80,13 +86,14 @@ void LogSender::drop_link() {
 void LogSender::replicate(Instant now) {
   fulfil(now);
   const Switchover::Phase phase = feed_.switchover_phase();
-  if (phase == Switchover::Phase::drained || phase != moved_) callbacks_.wishes();
+  if (phase == Switchover::Phase::drained || phase != moved_) look_later();
   moved_ = phase;
-  if (feed_.switchover().take_request()) callbacks_.move_wished();
+  if (feed_.switchover().take_request())
+    asio::post(node_.io, [&pair = pair_] { pair.switchover().take_wish(); });
   send(feed_.take_frames());
   if (link_ && link_->is_open()) {
-    send(callbacks_.about.due(now));
-    send(callbacks_.reach.due(false));
+    send(pair_.about().due(now));
+    send(pair_.reach().due(false));
   }
   clients_.tell(link_.get());
   share_logins();
@@ -97,20 +104,29 @@ void LogSender::replicate(Instant now) {
     log_->warn("replication: the link to the standby {} is closed: {}", peer_, *why);
     drop_link();
   }
-  if (feed_.superseded_by() && !std::exchange(superseded_reported_, true))
-    callbacks_.superseded("the node " + peer_ + " has seen a newer term");
+  if (feed_.superseded_by()) report_superseded("the node " + peer_ + " has seen a newer term");
+}
+
+void LogSender::look_later() {
+  asio::post(node_.io, [&pair = pair_] { pair.look(); });
+}
+
+void LogSender::report_superseded(const std::string& why) {
+  if (std::exchange(superseded_reported_, true)) return;
+  controller_.superseded(why);
+  pair_.act_later();
 }
 
 void LogSender::fulfil(Instant now) {
   const QuorumChange wish = feed_.quorum().wanted_change();
   if (wish == QuorumChange::none) return;
-  const auto granted = callbacks_.grants(wish);
+  const auto granted = controller_.grants(wish);
   if (!granted) {
     if (std::exchange(complaint_, granted.error().text) != granted.error().text)
       log_->error("replication: acknowledgements are held: {}", complaint_);
     return;
   }
-  if (!*granted) return callbacks_.wishes();
+  if (!*granted) return look_later();
   complaint_.clear();
   feed_.confirm_change(now);
   if (wish == QuorumChange::alone) {
@@ -159,9 +175,9 @@ void LogSender::call(const PeerConnector::Link& link, Hello&& about_us) {
     if (refused == nullptr) return;
     peer_ = one->peer();
     peer_end_ = refused->end;
-    callbacks_.answered();
-    if (refused->why == Refused::Why::superseded && !std::exchange(superseded_reported_, true))
-      callbacks_.superseded("the node " + peer_ + " leads in a newer term");
+    pair_.sites().meet(peer_);
+    if (refused->why == Refused::Why::superseded)
+      report_superseded("the node " + peer_ + " leads in a newer term");
   };
   handlers.closed = [this](const std::string&, bool) { call_.reset(); };
   call_->set_handlers(std::move(handlers));

@@ -6,44 +6,29 @@
 #include "access/login_memory.hpp"
 #include "broker/telemetry/client_notes.hpp"
 #include "core/log.hpp"
-#include "core/runner.hpp"
+#include "failover/pair_controller.hpp"
 #include "net/client_roll.hpp"
-#include "pair/bridge_reach.hpp"
 #include "pair/feed_reader.hpp"
-#include "pair/forwarded_commands.hpp"
-#include "pair/peer_about.hpp"
+#include "pair/node_parts.hpp"
 #include "pair/peer_connector.hpp"
 #include "replication/feed.hpp"
 
-#include <functional>
 #include <memory>
 #include <string>
 
 namespace tandemq {
 
+class PairService;
+
 class LogSender {
  public:
-  struct Callbacks {
-    std::function<Result<bool>(QuorumChange)> grants;  // See PairController::grants().
-    std::function<void()>
-        wishes;  // The Feed has a wish, or a switchover has progressed. Only schedules.
-    std::function<void()>
-        move_wished;  // The standby's operator wants a switchover. Only schedules.
-    std::function<void()> link_lost;
-    std::function<void()> answered;  // The node called by call() has said whether it leads on.
-    // Another node leads in a newer term; must not end this object.
-    std::function<void(const std::string& why)> superseded;
-    PeerAbout& about;
-    BridgeReach& reach;
-    ForwardedCommands& forwarded;
-  };
   // What the broker knows, and the standby gets too.
   struct Shared {
     LoginMemory& logins;
     ClientNotes& notes;
   };
-  LogSender(Runner& runner, Feed& feed, const Store& store, ClientRoll& clients, Shared known,
-            std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
+  LogSender(const NodeParts& node, failover::PairController& controller, PairService& pair,
+            Feed& feed, Shared known);
   ~LogSender();
 
   // The peer has called. It replaces an earlier connection.
@@ -60,28 +45,30 @@ class LogSender {
  private:
   void drop_link();
   void fulfil(Instant now);
+  void look_later();
+  void report_superseded(const std::string& why);  // Only the first call has an effect.
   void send(std::vector<Frame>&& frames);
   // What the standby does not know, as far as the link takes it at once.
   void share_logins();
   void share_notes(Instant now);
 
-  Runner& runner_;
+  const NodeParts& node_;
+  failover::PairController& controller_;
+  PairService& pair_;
   Feed& feed_;
-  const Store& store_;
   ClientRoll& clients_;
   LoginMemory& logins_;
   bool logins_begin_ = false;  // The standby has got none yet.
   ClientNotes& notes_;
   Instant notes_at_;  // Sent last.
   std::shared_ptr<spdlog::logger> log_;
-  Callbacks callbacks_;
   PeerConnector::Link link_;  // Of the standby.
   PeerConnector::Link call_;  // By which we have called.
   std::string peer_;
   Position peer_end_;
-  Switchover::Phase moved_{};         // When it was looked at last.
-  bool superseded_reported_ = false;  // the port was called.
-  std::string complaint_;             // The last one about node.state.
+  Switchover::Phase moved_{};  // When it was looked at last.
+  bool superseded_reported_ = false;
+  std::string complaint_;  // The last one about node.state.
   FeedReader reader_;
 };
 

@@ -1,5 +1,7 @@
 #include "pair/network_probes.hpp"
 
+#include "pair/pair_service.hpp"
+
 #include <algorithm>
 #include <string>
 
@@ -38,17 +40,19 @@ Result<void> NetworkProbes::open_second_path() {
       HeartbeatSocket::Config{config.failover.heartbeat_listen, config.failover.heartbeat_peer,
                               config.replication.heartbeat_interval},
       Heartbeat(node_.settings.secrets.front(), us),
-      HeartbeatSocket::Callbacks{[this] { return node_.clock.now(); }, callbacks_.about_us,
+      HeartbeatSocket::Callbacks{[this] { return node_.clock.now(); },
+                                 [this] { return controller_.beat(); },
                                  [this] { take_heartbeat(); },
                                  [this](const std::string& text) { node_.log->warn("{}", text); }});
   second_path_->heartbeat().set_secrets(node_.settings.secrets);
   return second_path_->start();
 }
 
+// If the primary asks this node to note that it is outdated, the response leaves after the note.
 void NetworkProbes::take_heartbeat() {
-  const bool noted = callbacks_.notes();
+  const bool noted = controller_.must_note() && pair_.links().receiver().outdate();
   if (noted) second_path_->heartbeat().note();
-  callbacks_.look();
+  pair_.look();
   if (noted) second_path_->send();
 }
 

@@ -12,23 +12,17 @@
 #include "pair/node_parts.hpp"
 #include "pair/node_status.hpp"
 
-#include <functional>
 #include <memory>
 
 namespace tandemq {
 
+class PairService;
+
 class NetworkProbes {
  public:
-  struct Callbacks {
-    std::function<Beat()> about_us;
-    // The other node has sent a heartbeat. True: it is the primary, it has asked this node to write
-    // down that it is outdated, and that is on the disk now.
-    std::function<bool()> notes;
-    std::function<void()> look;  // After that; the answer to the other node leaves behind it.
-  };
-
-  NetworkProbes(const NodeParts& node, Callbacks callbacks)
-      : node_(node), callbacks_(std::move(callbacks)) {}
+  NetworkProbes(const NodeParts& node, const failover::PairController& controller,
+                PairService& pair)
+      : node_(node), controller_(controller), pair_(pair) {}
 
   // `silent_after`: see failover::Settings. The error is for the operator.
   Result<void> start(Milliseconds silent_after);
@@ -44,7 +38,8 @@ class NetworkProbes {
   void take_heartbeat();
 
   const NodeParts& node_;
-  const Callbacks callbacks_;
+  const failover::PairController& controller_;
+  PairService& pair_;
   std::unique_ptr<HeartbeatSocket> second_path_;  // Null: no heartbeat.listen.
   std::unique_ptr<GatewayProbe> gateways_;        // Null: no failover.gateway.
 };

@@ -1,5 +1,7 @@
 #include "pair/other_sites.hpp"
 
+#include "pair/pair_service.hpp"
+
 #include <utility>
 
 #include <asio/post.hpp>
@@ -49,7 +51,7 @@ void OtherSites::open() {
   callbacks.handover = [this](const std::string& node, const HandoverNews& news) {
     asio::post(node_.io, [this, node, news] {
       news_.emplace_back(node, news);
-      look_();
+      pair_.look();  // It calls poll_handover().
     });
   };
   feeding_ = std::make_unique<SiteLogSender>(*node_.data.store, node_.clock, node_.config(),

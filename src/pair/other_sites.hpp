@@ -12,7 +12,6 @@
 #include "replication/feed.hpp"
 #include "replication/site_handover.hpp"
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,11 +21,11 @@
 
 namespace tandemq {
 
+class PairService;
+
 class OtherSites {
  public:
-  // `look` makes the owner call poll_handover().
-  OtherSites(const NodeParts& node, std::function<void()> look)
-      : node_(node), look_(std::move(look)) {}
+  OtherSites(const NodeParts& node, PairService& pair) : node_(node), pair_(pair) {}
 
   // Writes down whether this node is a follower. One that has just become a follower does not lead
   // again because it led before.
@@ -64,7 +63,7 @@ class OtherSites {
   [[nodiscard]] std::string other_leader(bool follows_peer) const;
 
   const NodeParts& node_;
-  const std::function<void()> look_;
+  PairService& pair_;
   const Feed* feed_ = nullptr;  // Null: this node does not lead.
   std::optional<SiteHandover> handover_;
   std::vector<std::pair<std::string, HandoverNews>> news_;  // By node, until poll_handover().

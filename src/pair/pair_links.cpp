@@ -1,5 +1,6 @@
 #include "pair/pair_links.hpp"
 
+#include "pair/pair_service.hpp"
 #include "pair/pair_status.hpp"
 
 #include <utility>
@@ -11,51 +12,14 @@ namespace tandemq {
 // ---------------------------------------------------------------- start, lead, stop
 
 Result<void> PairLinks::start() {
-  follow();
-  connector_ = std::make_unique<PeerConnector>(
-      node_.io, node_.clock, node_.config(), node_.log,
-      PeerConnector::Callbacks{[this](PeerConnector::Link link, Hello&& hello) {
-                                 take_call(std::move(link), std::move(hello));
-                               },
-                               [this] { return wants_link(); },
-                               [this](const PeerConnector::Link& link) { answer_call(link); },
-                               [this](const std::string&, bool refused) {
-                                 sites_.called();
-                                 controller_.unreachable(refused);
-                                 callbacks_.look();
-                               }});
+  receiver_ = std::make_unique<LogReceiver>(node_, controller_, pair_);
+  connector_ =
+      std::make_unique<PeerConnector>(node_.io, node_.clock, node_.config(), node_.log, *this);
   return connector_->start();
 }
 
-void PairLinks::follow() {
-  receiver_ = std::make_unique<LogReceiver>(
-      node_.io, node_.clock, node_.config(), node_.data, node_.file, controller_, node_.log,
-      LogReceiver::Callbacks{callbacks_.archived, callbacks_.restart,
-                             [this](const Frame& answer) { take_answer(answer); },
-                             [this] { dial_now(); },
-                             [this](const std::string& reach) {
-                               controller_.offered(reach);
-                               node_.disk.prove(node_.clock.now());
-                               callbacks_.look();
-                             },
-                             callbacks_.switchover_refused, beside_.about, beside_.reach,
-                             beside_.forwarder, node_.logins, node_.runner.timings()});
-}
-
 void PairLinks::lead(const Primary& primary, Feed& feed, LogSender::Shared shared) {
-  const auto later = [this](const std::function<void()>& callback) {
-    return [this, &callback] { asio::post(node_.io, callback); };
-  };
-  sender_ = std::make_unique<LogSender>(
-      node_.runner, feed, *node_.data.store, clients_, shared, node_.log,
-      LogSender::Callbacks{[this](QuorumChange wish) { return controller_.grants(wish); },
-                           later(callbacks_.look), later(callbacks_.switchover_wished),
-                           [this] { dial_now(); }, [this] { sites_.meet(sender_->peer()); },
-                           [this](const std::string& why) {
-                             controller_.superseded(why);
-                             callbacks_.act();
-                           },
-                           beside_.about, beside_.reach, beside_.forwarded});
+  sender_ = std::make_unique<LogSender>(node_, controller_, pair_, feed, shared);
   primary_ = &primary;
   feed_ = &feed;
 }
@@ -99,7 +63,7 @@ bool PairLinks::wants_link() const {
 
 void PairLinks::take_call(PeerConnector::Link link, Hello&& hello) {
   const auto refused = controller_.take_call(link->peer(), hello);
-  callbacks_.act();
+  pair_.act_later();
   if (!refused) return sender_->take(std::move(link), std::move(hello));
   const NodeState& state = node_.file.state();
   if (state.damage == NodeState::Damage::incomplete && controller_.may_call())
@@ -120,14 +84,20 @@ void PairLinks::answer_call(const PeerConnector::Link& link) {
 void PairLinks::take_answer(const Frame& answer) {
   if (const auto* welcome = std::get_if<Welcome>(&answer)) controller_.take_answer(*welcome);
   if (const auto* refused = std::get_if<Refused>(&answer)) controller_.take_answer(*refused);
-  callbacks_.look();
+  pair_.look();
+}
+
+void PairLinks::on_unreachable(bool refused) {
+  sites_.called();
+  controller_.unreachable(refused);
+  pair_.look();
 }
 
 void PairLinks::dial_now() {
   asio::post(node_.io, [this] {
-    if (callbacks_.stops()) return;
+    if (pair_.callbacks().stops()) return;
     if (wants_link()) connector_->dial_now();
-    callbacks_.look();
+    pair_.look();
   });
 }
 
@@ -154,12 +124,12 @@ void PairLinks::add_to(PairStatus& status) const {
   add_role_to(status);
   PeerStatus& peer = status.peer;
   peer.node = controller_.peer().node;
-  if (const auto& about = beside_.about.last()) {
+  if (const auto& about = pair_.about().last()) {
     peer.version = about->version;
-    peer.clock_offset = beside_.about.clock_offset();
-    peer.has_address = beside_.about.address_there();
+    peer.clock_offset = pair_.about().clock_offset();
+    peer.has_address = pair_.about().address_there();
   }
-  peer.different_settings = beside_.about.differences();
+  peer.different_settings = pair_.about().differences();
   if (!peer.connected) peer.problem = connector_->problem();
   if (!leads() && !receiver_->trouble().empty()) peer.problem = receiver_->trouble();
 }

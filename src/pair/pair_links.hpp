@@ -8,50 +8,26 @@
 #include "core/primary.hpp"
 #include "failover/pair_controller.hpp"
 #include "net/client_roll.hpp"
-#include "pair/bridge_reach.hpp"
 #include "pair/log_receiver.hpp"
 #include "pair/log_sender.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/node_status.hpp"
 #include "pair/other_sites.hpp"
-#include "pair/peer_about.hpp"
 #include "pair/peer_connector.hpp"
 #include "replication/feed.hpp"
 
-#include <functional>
 #include <memory>
 #include <string>
-#include <utility>
 
 namespace tandemq {
 
+class PairService;
+
 class PairLinks {
  public:
-  // What the nodes say to each other beside the log.
-  struct Beside {
-    PeerAbout& about;
-    BridgeReach& reach;
-    CommandForwarder& forwarder;
-    ForwardedCommands& forwarded;
-  };
-  struct Callbacks {
-    std::function<Lsn()> archived;  // See Committer.
-    std::function<bool()> stops;    // This run of the node is about to end.
-    std::function<void()> look;     // The controller has to look at what has changed.
-    std::function<void()> act;      // The controller may have actions.
-    std::function<void(const std::string& why)> restart;
-    // The standby's operator wants a switchover. The primary does not hand over.
-    std::function<void()> switchover_wished;
-    std::function<void(const std::string& why)> switchover_refused;
-  };
-
   PairLinks(const NodeParts& node, failover::PairController& controller, OtherSites& sites,
-            Beside beside, Callbacks callbacks)
-      : node_(node),
-        controller_(controller),
-        sites_(sites),
-        beside_(beside),
-        callbacks_(std::move(callbacks)) {}
+            PairService& pair)
+      : node_(node), controller_(controller), sites_(sites), pair_(pair) {}
 
   // Follows, and connects when the controller permits it. The error is for the operator.
   Result<void> start();
@@ -80,19 +56,23 @@ class PairLinks {
   void add_to(failover::PairView& view) const;
   void add_to(PairStatus& status) const;
 
- private:
-  void follow();
+  // ---- Called by the PeerConnector and the LogReceiver.
   [[nodiscard]] bool wants_link() const;
+  // Accepts or refuses a peer that has connected and sent its Hello.
   void take_call(PeerConnector::Link link, Hello&& hello);
+  // Sends the Hello on a connection that this node has opened.
   void answer_call(const PeerConnector::Link& link);
+  // Shows the peer's Welcome or Refused to the controller, before the Standby gets it.
   void take_answer(const Frame& answer);
+  void on_unreachable(bool refused);  // `refused`: no process listens there.
+
+ private:
   void add_role_to(PairStatus& status) const;
 
   const NodeParts& node_;
   failover::PairController& controller_;
   OtherSites& sites_;
-  const Beside beside_;
-  const Callbacks callbacks_;
+  PairService& pair_;
   ClientRoll clients_;
   const Primary* primary_ = nullptr;  // Null: this node does not lead.
   Feed* feed_ = nullptr;              // The same.

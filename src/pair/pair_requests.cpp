@@ -1,6 +1,7 @@
 #include "pair/pair_requests.hpp"
 
 #include "pair/node_witness.hpp"
+#include "pair/pair_service.hpp"
 
 #include <chrono>
 
@@ -64,9 +65,9 @@ failover::PromotionView PairRequests::see_promotion() const {
   view.has_time = node_.clock.now() < promotion_->until;
   view.begun = promotion_->begun;
   view.is_follower = node_.is_follower();
-  view.stops = callbacks_.stops();
+  view.stops = pair_.callbacks().stops();
   view.leads = links_.leads();
-  view.serves = callbacks_.serves();
+  view.serves = pair_.callbacks().serves();
   view.differs = links_.receiver().standby().differs();
   view.blocker = parts_.listeners.blocker();
   if (!view.leads) view.objection = controller_.objection();
@@ -82,7 +83,7 @@ std::optional<Result<Json>> PairRequests::promoted() {
     promotion_->begun = true;
     parts_.sites.begin_promotion(step.drill);
     const auto begun = controller_.promote(step.forced);
-    callbacks_.act();
+    pair_.act_later();
     if (!begun) return tl::unexpected(begun.error());
     step = failover::next_step(see_promotion());
   }
@@ -91,7 +92,7 @@ std::optional<Result<Json>> PairRequests::promoted() {
     return failure(step.by_force
                        ? step.why + " " + known_data() + " 'promote --force' leads nevertheless."
                        : step.why);
-  Json status = to_json(callbacks_.status());
+  Json status = to_json(pair_.callbacks().status());
   status["found"] = promotion_->found;
   if (node_.is_follower()) status["next"] = parts_.sites.next_steps();
   return status;
@@ -113,7 +114,7 @@ void PairRequests::demote(Answered answered) {
   if (!links_.leads()) return answered(failure("This node is a standby already."));
   const bool hands_over = parts_.switchover.begin().has_value();
   const auto begun = controller_.demote(hands_over);
-  callbacks_.act();
+  pair_.act_later();
   if (!hands_over) return answer(begun);
   parts_.switchover.await([answered = std::move(answered)](const Result<Json>&) {
     answered(Json{{"role", "standby"}});
@@ -133,7 +134,7 @@ Result<Json> PairRequests::witness(bool establish) {
     if (objection != failover::Objection::none)
       return failure(std::string(failover::sentence_of(objection)) + " " + known_data());
     const auto begun = controller_.establish();
-    callbacks_.act();
+    pair_.act_later();
     if (!begun) return tl::unexpected(begun.error());
   }
   return to_json(witness_status(*controller_.witness(), node_.clock.now()));
@@ -141,7 +142,7 @@ Result<Json> PairRequests::witness(bool establish) {
 
 Result<Json> PairRequests::leave_witness() {
   const auto left = controller_.leave_witness();
-  callbacks_.act();
+  pair_.act_later();
   const auto& primary = controller_.peer().rules;
   return left.map([&] {
     return Json{{"primary_uses_witness", !primary || primary->uses_witness()}};

@@ -25,6 +25,8 @@
 
 namespace tandemq {
 
+class PairService;
+
 class PairRequests {
  public:
   using Answered = std::function<void(Result<Json>)>;
@@ -35,20 +37,14 @@ class PairRequests {
     PairSwitchover& switchover;
     FenceCommand& fence;
   };
-  struct Callbacks {
-    std::function<void()> act;    // The controller may have actions.
-    std::function<bool()> stops;  // This run of the node is about to end.
-    std::function<bool()> serves;
-    std::function<NodeStatus()> status;
-  };
 
   PairRequests(const NodeParts& node, failover::PairController& controller, PairLinks& links,
-               Parts parts, Callbacks callbacks)
+               Parts parts, PairService& pair)
       : node_(node),
         controller_(controller),
         links_(links),
         parts_(parts),
-        callbacks_(std::move(callbacks)),
+        pair_(pair),
         timer_(node.io) {}
 
   // Leads in a new term. The error says why not. `force`: acknowledged messages may be missing
@@ -89,7 +85,7 @@ class PairRequests {
   failover::PairController& controller_;
   PairLinks& links_;
   const Parts parts_;
-  const Callbacks callbacks_;
+  PairService& pair_;
   std::optional<Promotion> promotion_;  // None: no operator waits for one.
   asio::steady_timer timer_;            // Of promotion_.
 };

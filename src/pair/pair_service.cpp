@@ -3,7 +3,6 @@
 #include "config/command_words.hpp"
 #include "failover/forecast.hpp"
 #include "failover/witness/etcd_witness.hpp"
-#include "net/bridge_session.hpp"
 #include "pair/node_witness.hpp"
 #include "pair/pair_status.hpp"
 #include "store/damage_report.hpp"
@@ -46,39 +45,19 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
                 if (!node_.is_follower()) controller_.take_rules(theirs);
               },
               [this](Milliseconds ahead) { follow_time(ahead); },
-              [log = node_.log](const std::string& text) { log->warn("{}", text); },
-              callbacks_.console, callbacks_.take_console, callbacks_.findings,
-              callbacks_.take_findings}),
-      reach_(node_.io,
-             {[this] { return node_.clock.now(); },
-              [this] { return bridges_in_force(*node_.data.state, node_.config().cluster_id); },
-              [log = node_.log](const std::string& text) { log->warn("{}", text); }}),
+              [this](const std::string& text) { node_.log->warn("{}", text); }, callbacks_.console,
+              callbacks_.take_console, callbacks_.findings, callbacks_.take_findings}),
+      reach_(node_),
       forwarder_(node_.io, node_.is_follower()),
       forwarded_(node_.io),
-      sites_(node_, [this] { look(); }),
-      links_(node_, controller_, sites_, {about_, reach_, forwarder_, forwarded_},
-             {callbacks_.archived, callbacks_.stops, [this] { look(); }, [this] { act_later(); },
-              [this](const std::string& why) { restart(why); },
-              [this] {
-                if (!callbacks_.stops()) switchover_.take_wish();
-              },
-              [this](const std::string& why) { switchover_.fail(why); }}),
-      probes_(node_, {[this] { return controller_.beat(); },
-                      [this] { return controller_.must_note() && links_.receiver().outdate(); },
-                      [this] { look(); }}),
-      listeners_(
-          {callbacks_.try_listeners, [this](const failover::LogLine& line) { execute(line); }}),
-      switchover_(
-          node_, controller_, links_, [this] { act_later(); },
-          [this] { return status().failover.verdict; }),
-      fence_(node_, controller_, links_,
-             {[this] { act_later(); }, [this](const failover::LogLine& line) { execute(line); },
-              [this](const std::string& why) {
-                const std::string role(name_of(controller_.machine().role()));
-                note_role(role, failover::kFenced, role, why);
-              }}),
+      sites_(node_, *this),
+      links_(node_, controller_, sites_, *this),
+      probes_(node_, controller_, *this),
+      listeners_({callbacks_.try_listeners, [this](const failover::LogLine& line) { log(line); }}),
+      switchover_(node_, controller_, links_, *this),
+      fence_(node_, controller_, *this),
       requests_(node_, controller_, links_, {sites_, listeners_, reach_, switchover_, fence_},
-                {[this] { act_later(); }, callbacks_.stops, callbacks_.serves, callbacks_.status}),
+                *this),
       look_timer_(node_.io) {}
 
 // ---------------------------------------------------------------- start
@@ -110,7 +89,7 @@ Result<void> PairService::prepare() {
   virtual_ip_.emplace(
       node_.io, vip_config_of(config), *vip,
       failover::VirtualIp::Callbacks{[this] { return node_.clock.now(); },
-                                     [this](const failover::LogLine& line) { execute(line); }});
+                                     [this](const failover::LogLine& line) { log(line); }});
   const VipConfig address = vip_config_of(config);
   if (address.role_file.empty() || address.address.empty() || !vip->empty()) return {};
   keepalived_.emplace(address, [this] { return virtual_ip_->write_role(); });
@@ -315,7 +294,7 @@ void PairService::execute(const failover::NearMiss& order) {
   node_.log->debug("the primary was silent for {} ms", order.silence.count());
 }
 
-void PairService::execute(const failover::LogLine& line) {
+void PairService::log(const failover::LogLine& line) {
   const auto level = line.severity == failover::Severity::error     ? spdlog::level::err
                      : line.severity == failover::Severity::warning ? spdlog::level::warn
                                                                     : spdlog::level::info;

@@ -100,6 +100,21 @@ class PairService {
   // Whether this node is about to stop leading: its role is `demoting`.
   [[nodiscard]] bool steps_down() const;
 
+  // ---- For its parts.
+  [[nodiscard]] const Callbacks& callbacks() const { return callbacks_; }
+  [[nodiscard]] PeerAbout& about() { return about_; }
+  [[nodiscard]] BridgeReach& reach() { return reach_; }
+  [[nodiscard]] OtherSites& sites() { return sites_; }
+  [[nodiscard]] PairLinks& links() { return links_; }
+  [[nodiscard]] PairSwitchover& switchover() { return switchover_; }
+  // Schedules the controller's actions. Call it after each call that may have caused some.
+  void act_later();
+  // Ends this run of the node, so that the next one takes its new role.
+  void restart(const std::string& why, bool aside = false);
+  // Adds an event to the history of roles.
+  void note_role(std::string from, std::string_view event, std::string to, std::string why);
+  void log(const failover::LogLine& line);
+
  private:
   struct Wait {  // See failover::waits_for().
     Instant since = Instant::never();
@@ -114,12 +129,9 @@ class PairService {
   void log_wait();
   void watch_blocker();
   [[nodiscard]] Readiness readiness() const;
-  void note_role(std::string from, std::string_view event, std::string to, std::string why);
   void follow_time(Milliseconds ahead);
-  void restart(const std::string& why, bool aside = false);
 
   // Those of a switchover are in PairSwitchover.
-  void act_later();
   void execute(const failover::RoleChanged& order);
   void execute(const failover::BeginTerm& order);
   void execute(const failover::GrantWish& order);
@@ -127,7 +139,7 @@ class PairService {
   void execute(const failover::RunFence&) { fence_.run(); }
   void execute(const failover::AskWitness& order);
   void execute(const failover::NearMiss& order);
-  void execute(const failover::LogLine& line);
+  void execute(const failover::LogLine& line) { log(line); }
 
   const NodeParts node_;
   const Callbacks callbacks_;

@@ -1,5 +1,9 @@
 #include "pair/pair_switchover.hpp"
 
+#include "pair/pair_service.hpp"
+
+#include <utility>
+
 namespace tandemq {
 
 // ---------------------------------------------------------------- asked for
@@ -25,6 +29,7 @@ void PairSwitchover::ask_site(Answered answered) {
 }
 
 void PairSwitchover::take_wish() {
+  if (pair_.callbacks().stops()) return;
   if (const auto begun = begin_if_fit(); !begun)
     node_.runner.run(
         [&](Primary&, Instant) { links_.feed().refuse_switchover(begun.error().text); });
@@ -32,7 +37,7 @@ void PairSwitchover::take_wish() {
 
 // The feed refuses a standby that is absent or behind.
 Result<void> PairSwitchover::begin_if_fit() {
-  const failover::Verdict verdict = verdict_();
+  const failover::Verdict verdict = pair_.status().failover.verdict;
   if (verdict.state == failover::Verdict::State::blocked && !verdict.may_switch)
     return failure("The standby could not serve clients: " + verdict.text() + ".");
   return begin();
@@ -117,7 +122,7 @@ void PairSwitchover::look() {
   node_.log->warn("switchover: {}", *why);
   fail(*why);
   controller_.handover_failed();
-  act_();
+  pair_.act_later();
 }
 
 void PairSwitchover::end_run() {

@@ -7,28 +7,23 @@
 #include "base/json.hpp"
 #include "base/result.hpp"
 #include "failover/pair_controller.hpp"
-#include "failover/verdict.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/pair_links.hpp"
 
 #include <functional>
 #include <string>
-#include <utility>
 
 namespace tandemq {
+
+class PairService;
 
 class PairSwitchover {
  public:
   using Answered = std::function<void(Result<Json>)>;
 
-  // `act`: the controller may have actions.
   PairSwitchover(const NodeParts& node, failover::PairController& controller, PairLinks& links,
-                 std::function<void()> act, std::function<failover::Verdict()> verdict)
-      : node_(node),
-        controller_(controller),
-        links_(links),
-        act_(std::move(act)),
-        verdict_(std::move(verdict)) {}
+                 PairService& pair)
+      : node_(node), controller_(controller), links_(links), pair_(pair) {}
 
   // ---- The operator wants the standby to lead; asked of either node.
   void ask(Answered answered);
@@ -67,8 +62,7 @@ class PairSwitchover {
   const NodeParts& node_;
   failover::PairController& controller_;
   PairLinks& links_;
-  const std::function<void()> act_;
-  const std::function<failover::Verdict()> verdict_;
+  PairService& pair_;
   Answered answered_;  // Null: no operator waits.
   Instant asked_at_;
 };

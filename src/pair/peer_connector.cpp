@@ -1,6 +1,7 @@
 #include "pair/peer_connector.hpp"
 
 #include "config/files.hpp"
+#include "pair/pair_links.hpp"
 #include "replication/follower_key.hpp"
 
 #include <algorithm>
@@ -35,12 +36,12 @@ Channel::Identity make_identity(const Config& config, const std::vector<std::str
 }
 
 PeerConnector::PeerConnector(asio::io_context& io, const Clock& clock, const Config& config,
-                             std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
+                             std::shared_ptr<spdlog::logger> log, PairLinks& links)
     : io_(io),
       clock_(clock),
       config_(config),
       log_(std::move(log)),
-      callbacks_(std::move(callbacks)),
+      links_(links),
       listener_(io, [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); }),
       dialler_(io),
       peers_(kPeersPerSecond),
@@ -135,7 +136,7 @@ void PeerConnector::await_hello(const Link& link) {
   handlers.frame = [this, weak](Frame&& frame) {
     const Link one = weak.lock();
     if (!one || !forget(one)) return;
-    if (auto* hello = std::get_if<Hello>(&frame)) return callbacks_.called(one, std::move(*hello));
+    if (auto* hello = std::get_if<Hello>(&frame)) return links_.take_call(one, std::move(*hello));
     report("replication: " + one->address() + " has not said Hello first: refused", one->address());
     one->close();
   };
@@ -167,7 +168,7 @@ void PeerConnector::dial_now() {
 }
 
 void PeerConnector::dial() {
-  if (!callbacks_.wants_to_dial()) return dial_later();
+  if (!links_.wants_link()) return dial_later();
   dialling_ = true;
   dialler_.dial(addresses_[next_address_], std::min(config_.replication.timeout, kDialTimeout),
                 [this](Result<asio::ip::tcp::socket> socket) {
@@ -185,7 +186,7 @@ void PeerConnector::take_failure(const std::string& why) {
   if (next_address_ == 0) {
     problem_ = std::exchange(failures_, {});
     report("replication: " + problem_);
-    callbacks_.unreachable(problem_, all_refused_);
+    links_.on_unreachable(all_refused_);
   }
   dial_later();
 }
@@ -202,7 +203,7 @@ void PeerConnector::take_dialled(asio::ip::tcp::socket socket) {
     failures_.clear();
     if (config_.follower.of.empty()) next_address_ = 0;  // The next link prefers replication.peer.
     const Link one = weak.lock();
-    if (one && forget(one)) callbacks_.dialled(one);
+    if (one && forget(one)) links_.answer_call(one);
     dial_later();
   };
   handlers.frame = [](Frame&&) {};
@@ -212,7 +213,7 @@ void PeerConnector::take_dialled(asio::ip::tcp::socket socket) {
     all_refused_ = false;
     dials_with_ = (dials_with_ + 1) % secrets_.size();
     next_address_ = (next_address_ + 1) % addresses_.size();
-    callbacks_.unreachable(why, false);
+    links_.on_unreachable(false);
     if (const Link one = weak.lock()) forget(one);
     dial_later();
   };

@@ -14,7 +14,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -26,6 +25,8 @@
 
 namespace tandemq {
 
+class PairLinks;
+
 // The identity that this node presents on a new connection, with the secret at `index`.
 Channel::Identity make_identity(const Config& config, const std::vector<std::string>& secrets,
                                 std::size_t index, Entropy& entropy);
@@ -33,16 +34,9 @@ Channel::Identity make_identity(const Config& config, const std::vector<std::str
 class PeerConnector {
  public:
   using Link = std::shared_ptr<PeerLink>;
-  struct Callbacks {
-    std::function<void(Link, Hello&&)> called;  // The peer has dialled and said Hello.
-    std::function<bool()> wants_to_dial;        // Asked now and then.
-    std::function<void(Link)> dialled;          // The peer has answered: a Hello is owed to it.
-    // `refused`: no process listens there.
-    std::function<void(const std::string& why, bool refused)> unreachable;
-  };
 
   PeerConnector(asio::io_context& io, const Clock& clock, const Config& config,
-                std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
+                std::shared_ptr<spdlog::logger> log, PairLinks& links);
   ~PeerConnector();
 
   Result<void> start();
@@ -71,7 +65,7 @@ class PeerConnector {
   const Clock& clock_;
   const Config config_;
   std::shared_ptr<spdlog::logger> log_;
-  Callbacks callbacks_;
+  PairLinks& links_;
   std::vector<std::string> secrets_;
   std::size_t dials_with_ = 0;  // The peer may not have the new one yet.
   std::shared_ptr<asio::ssl::context> tls_;
