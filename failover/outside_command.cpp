@@ -1,6 +1,7 @@
 #include "failover/outside_command.hpp"
 
 #include "base/ensure.hpp"
+#include "os/descriptor.hpp"
 
 #include <algorithm>
 #include <array>
@@ -57,8 +58,8 @@ class SpawnPlan {
 };
 
 // 0, and the process in `pid`; or the number of an error.
-int spawn(std::vector<std::string> words, int output, pid_t& pid) {
-  const SpawnPlan plan(output);
+int spawn(std::vector<std::string> words, Descriptor output, pid_t& pid) {
+  const SpawnPlan plan(output.number());
   std::vector<char*> arguments;
   for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
@@ -115,8 +116,7 @@ std::string OutsideCommand::Process::start(const std::vector<std::string>& words
   std::array<int, 2> pipe{};
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return std::strerror(errno);
   output.assign(pipe[0]);
-  const int error = spawn(words, pipe[1], pid);
-  ::close(pipe[1]);
+  const int error = spawn(words, Descriptor(pipe[1]), pid);
   if (error != 0) pid = 0;
   if (error != 0) return std::strerror(error);
   const int descriptor = open_pidfd(pid);

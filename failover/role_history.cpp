@@ -2,34 +2,20 @@
 
 #include "config/text_files.hpp"
 #include "failover/rules.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
-#include <string_view>
 #include <system_error>
 #include <utility>
 
 #include <fcntl.h>
-#include <unistd.h>
 
 namespace tandemq::failover {
 namespace {
 
 constexpr mode_t kFileMode = 0640;
 constexpr std::size_t kLinesMax = 2 * RoleHistory::kKept;  // Then the file is written again.
-
-// All of it in one write, or an error.
-bool write_to(const std::string& path, int how, std::string_view bytes) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | how, kFileMode);
-  if (file < 0) return false;
-  const ssize_t count = ::write(file, bytes.data(), bytes.size());
-  const int error = count < 0 ? errno : ENOSPC;
-  ::close(file);
-  errno = error;
-  return count == static_cast<ssize_t>(bytes.size());
-}
 
 }  // namespace
 
@@ -92,22 +78,20 @@ void RoleHistory::write(const std::string& line) {
 }
 
 void RoleHistory::append(const std::string& line) {
-  if (!write_to(path_, O_APPEND, line)) give_up("written");
+  const auto file = Descriptor::open(path_, O_WRONLY | O_CREAT | O_APPEND, kFileMode);
+  if (!file || !file.write_all(line)) give_up(file_failure(path_, "written").value());
 }
 
 void RoleHistory::write_anew(const std::string& text) {
-  const std::string next = path_ + ".new";
-  if (!write_to(next, O_TRUNC, text)) return give_up("made");
-  if (::rename(next.c_str(), path_.c_str()) != 0) return give_up("replaced");
+  const auto replaced = replace_file_unsynced(path_, text, kFileMode);
+  if (!replaced) return give_up(replaced.error());
   complained_ = false;
 }
 
-void RoleHistory::give_up(const char* what) {
-  const std::string why = std::strerror(errno);
+void RoleHistory::give_up(const Error& error) {
   sound_ = false;  // Lines may be missing in the file, or be incomplete.
   if (std::exchange(complained_, true)) return;
-  complain_(path_ + " cannot be " + what + ": " + why +
-            ": 'tandemqctl events' may lack something after a restart");
+  complain_(error.text + ": 'tandemqctl events' may lack something after a restart");
 }
 
 }  // namespace tandemq::failover

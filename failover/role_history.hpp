@@ -5,6 +5,7 @@
 // Owned by node; core thread. The writes run through `Run`, so a stalled disk blocks no caller.
 #pragma once
 
+#include "base/result.hpp"
 #include "failover/role_event.hpp"
 
 #include <atomic>
@@ -54,7 +55,7 @@ class RoleHistory {
   // On the thread of `run`.
   void append(const std::string& line);
   void write_anew(const std::string& text);
-  void give_up(const char* what);
+  void give_up(const Error& error);
 
   const std::string path_;
   const std::function<void(const std::string&)> complain_;

@@ -2,15 +2,14 @@
 
 #include "base/checksum.hpp"
 #include "config/text_files.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <system_error>
 
-#include <fcntl.h>
-#include <unistd.h>
+#include <sys/types.h>
 
 namespace tandemq {
 namespace {
@@ -26,37 +25,6 @@ constexpr const char* kBootIdFile = "/proc/sys/kernel/random/boot_id";
 
 std::string path_in(const std::string& directory) {
   return directory + "/node.state";
-}
-
-tl::unexpected<Error> failed(const std::string& path, const char* what) {
-  return failure(path + " cannot be " + what + ": " + std::strerror(errno));
-}
-
-// A new file with these bytes, on the disk when it returns.
-Result<void> write_new(const std::string& path, std::string_view bytes) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, kFileMode);
-  if (file < 0) return failed(path, "made");
-  const auto end = [&](Result<void> result) {
-    ::close(file);
-    return result;
-  };
-  while (!bytes.empty()) {
-    const ssize_t count = ::write(file, bytes.data(), bytes.size());
-    if (count < 0 && errno == EINTR) continue;
-    if (count < 0) return end(failed(path, "written"));
-    bytes.remove_prefix(static_cast<std::size_t>(count));
-  }
-  if (::fsync(file) != 0) return end(failed(path, "forced to the disk"));
-  return end({});
-}
-
-Result<void> sync_entries(const std::string& directory) {
-  const int file = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (file < 0) return failed(directory, "opened");
-  const bool synced = ::fsync(file) == 0;
-  const Result<void> result = synced ? Result<void>() : failed(directory, "forced to the disk");
-  ::close(file);
-  return result;
 }
 
 Result<void> check_seal(ByteView bytes) {
@@ -157,11 +125,7 @@ bool is_node_state_damaged(const std::string& directory) {
 }
 
 Result<void> write_node_state(const std::string& directory, const NodeState& state) {
-  const std::string path = path_in(directory);
-  const std::string next = path + ".new";
-  if (Result<void> written = write_new(next, encode(state)); !written) return written;
-  if (::rename(next.c_str(), path.c_str()) != 0) return failed(path, "replaced");
-  return sync_entries(directory);
+  return replace_file(path_in(directory), encode(state), {kFileMode});
 }
 
 std::uint64_t term_number_of(const std::string& node) {

@@ -1,5 +1,7 @@
 #include "failover/probes/gateway_probe.hpp"
 
+#include "os/descriptor.hpp"
+
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -8,7 +10,6 @@
 #include <asio/ip/icmp.hpp>
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -57,18 +58,18 @@ Result<void> GatewayProbe::start() {
 }
 
 Result<void> GatewayProbe::open(PingSocket& ping) {
-  const int socket = open_socket(ping.family);
-  if (socket < 0)
+  Descriptor socket(open_socket(ping.family));
+  if (!socket)
     return failure(std::string("failover.gateway: this process may not ping (") +
                    std::strerror(errno) +
                    "): allow its group with 'sysctl -w net.ipv4.ping_group_range=\"0 "
                    "2147483647\"', or give it CAP_NET_RAW");
   asio::error_code error;
   ping.socket.emplace(io_);
-  ping.socket->assign(socket, error);
-  if (!error) return {};
-  ::close(socket);
-  return failure("failover.gateway: " + error.message());
+  ping.socket->assign(socket.number(), error);
+  if (error) return failure("failover.gateway: " + error.message());
+  socket.release();  // Asio owns it now.
+  return {};
 }
 
 void GatewayProbe::stop() {

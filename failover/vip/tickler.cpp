@@ -14,7 +14,6 @@
 #include <linux/filter.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace tandemq::failover {
 namespace {
@@ -108,16 +107,9 @@ Tickler::Tickler(asio::io_context& io, const std::string& vip, Log log)
   for (const std::string& one : vip_addresses(vip)) vips_.push_back(bytes_of(one));
 }
 
-Tickler::~Tickler() {
-  stop();
-}
-
 Result<void> Tickler::check() {
-  const int socket = open_raw(AF_INET);
-  if (socket < 0)
-    return failure(errno == EPERM ? "it needs CAP_NET_RAW" : std::string(std::strerror(errno)));
-  ::close(socket);
-  return {};
+  if (Descriptor(open_raw(AF_INET))) return {};
+  return failure(errno == EPERM ? "it needs CAP_NET_RAW" : std::string(std::strerror(errno)));
 }
 
 void Tickler::tickle(std::vector<FourTuple> clients) {
@@ -136,12 +128,7 @@ void Tickler::tickle(std::vector<FourTuple> clients) {
 void Tickler::stop() {
   timer_.cancel();
   clients_.clear();
-  close_sockets();
-}
-
-void Tickler::close_sockets() {
-  for (const auto& [address, socket] : std::exchange(sockets_, {}))
-    if (socket >= 0) ::close(socket);
+  sockets_.clear();
 }
 
 void Tickler::later(milliseconds pause, void (Tickler::*step)()) {
@@ -172,13 +159,13 @@ void Tickler::await_address() {
 }
 
 int Tickler::socket_of(const FourTuple& client) {
-  const auto [found, is_new] = sockets_.try_emplace({client.is_v6, client.ours.address}, -1);
-  if (!is_new) return found->second;
-  const int socket = open_raw(client.is_v6 ? AF_INET6 : AF_INET);
+  const auto [found, is_new] = sockets_.try_emplace({client.is_v6, client.ours.address});
+  Descriptor& socket = found->second;
+  if (!is_new) return socket.number();
+  socket.reset(open_raw(client.is_v6 ? AF_INET6 : AF_INET));
   const SocketAddress us = address_of(client.is_v6, client.ours);
-  if (socket >= 0 && ::bind(socket, us.get(), us.size) == 0) return found->second = socket;
-  if (socket >= 0) ::close(socket);
-  return -1;
+  if (socket && ::bind(socket.number(), us.get(), us.size) != 0) socket.reset();
+  return socket.number();
 }
 
 // A client that cannot be reached is passed over; a full queue is waited for.
@@ -195,7 +182,7 @@ void Tickler::send_some() {
     if (size < 0 && (errno == EAGAIN || errno == ENOBUFS)) break;
   }
   if (next_ < clients_.size()) return later(kBurstEvery, &Tickler::send_some);
-  close_sockets();
+  sockets_.clear();
   if (round_ == std::size(kRounds)) return clients_.clear();
   next_ = 0;
   sequence_ += kOtherSequence;

@@ -6,6 +6,7 @@
 
 #include "base/four_tuple.hpp"
 #include "base/result.hpp"
+#include "os/descriptor.hpp"
 
 #include <array>
 #include <chrono>
@@ -26,9 +27,6 @@ class Tickler {
 
   // `vip`: as vip.address has it; only its clients are woken. Empty: all whose address is here.
   Tickler(asio::io_context& io, const std::string& vip, Log log);
-  ~Tickler();
-  Tickler(const Tickler&) = delete;
-  Tickler& operator=(const Tickler&) = delete;
 
   // Whether this process may send such segments; the error says what it lacks.
   static Result<void> check();
@@ -44,7 +42,6 @@ class Tickler {
   void later(std::chrono::milliseconds pause, void (Tickler::*step)());
   void await_address();
   void send_some();
-  void close_sockets();
   // Bound to that address; -1: none can be had.
   int socket_of(const FourTuple& client);
 
@@ -52,7 +49,7 @@ class Tickler {
   std::vector<std::string> vips_;  // 4 or 16 bytes each.
   const Log log_;
   std::vector<FourTuple> clients_;
-  std::map<std::pair<bool, Address>, int> sockets_;
+  std::map<std::pair<bool, Address>, Descriptor> sockets_;
   std::chrono::steady_clock::time_point deadline_;
   std::size_t next_ = 0;  // Of clients_.
   std::size_t round_ = 0;

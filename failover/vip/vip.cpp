@@ -3,13 +3,12 @@
 #include "config/config.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/vip_bid.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <charconv>
 #include <chrono>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -19,12 +18,10 @@
 #include <thread>
 
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -43,25 +40,12 @@ std::string named(const char* key, const std::string& path) {
   return std::string(key) + " = '" + path + "': ";
 }
 
-Result<void> write_new(const std::string& path, std::string_view text) {
-  const int flags = O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC;
-  const int file = ::open(path.c_str(), flags, kFileMode);
-  if (file < 0) return failure(std::strerror(errno));
-  const ssize_t count = ::write(file, text.data(), text.size());
-  const std::string error = count < 0 ? std::strerror(errno) : "the disk is full";
-  ::close(file);
-  if (count != static_cast<ssize_t>(text.size())) return failure(error);
-  return {};
-}
-
 Result<void> replace(const char* key, const std::string& path, std::string_view text) {
   if (path.empty()) return {};
-  const std::string next = path + ".new";
-  Result<void> result = write_new(next, text);
-  if (result && ::rename(next.c_str(), path.c_str()) != 0) result = failure(std::strerror(errno));
+  const auto result = replace_file_unsynced(path, text, kFileMode);
   if (result) return {};
-  return failure(named(key, path) + "it cannot be written: " + result.error().text +
-                 "; let the user of tandemqd write to " + fs::path(path).parent_path().string() +
+  return failure(named(key, path) + result.error().text + "; let the user of tandemqd write to " +
+                 fs::path(path).parent_path().string() +
                  ", or name a file elsewhere in tandemq.conf and keepalived.conf");
 }
 

@@ -9,13 +9,13 @@
 #include "settings/config_items.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
 #include <filesystem>
 #include <set>
 #include <thread>
+#include <utility>
 
 #include <fcntl.h>
 #include <pwd.h>
@@ -29,31 +29,16 @@ namespace {
 constexpr int kPullRoundsMax = 10;  // The version may change while files are written.
 constexpr Milliseconds kLockTimeout = 30s;
 constexpr std::chrono::milliseconds kLockPause{10};
-constexpr std::size_t kPlainFileMax = 64U << 20U;  // Bytes, as for any configuration file.
 
 // Two pulls at a time could write an older version over a newer one.
-class PullLock {
- public:
-  explicit PullLock(const std::string& directory)
-      : descriptor_(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {}
-  ~PullLock() {
-    if (descriptor_ >= 0) ::close(descriptor_);
+// Without the directory there is no socket either, and the command reports that.
+bool lock_for_pull(const Descriptor& directory) {
+  for (Milliseconds waited{}; waited < kLockTimeout; waited += kLockPause) {
+    if (!directory || ::flock(directory.number(), LOCK_EX | LOCK_NB) == 0) return true;
+    std::this_thread::sleep_for(kLockPause);
   }
-  PullLock(const PullLock&) = delete;
-  PullLock& operator=(const PullLock&) = delete;
-
-  // Without the directory there is no socket either, and the command reports that.
-  [[nodiscard]] bool take() const {
-    for (Milliseconds waited{}; waited < kLockTimeout; waited += kLockPause) {
-      if (descriptor_ < 0 || ::flock(descriptor_, LOCK_EX | LOCK_NB) == 0) return true;
-      std::this_thread::sleep_for(kLockPause);
-    }
-    return false;
-  }
-
- private:
-  const int descriptor_;
-};
+  return false;
+}
 
 // After root's own symbolic links, such as /etc/tandemq/ssl -> /etc/ssl.
 bool is_below_etc(const std::string& path) {
@@ -117,8 +102,9 @@ Result<std::string> pull_file(const Json& row, const AdminClient& client, bool d
 }  // namespace
 
 Result<PulledFiles> pull_files(const AdminClient& client, bool discard) {
-  const PullLock lock(parent_directory(client.socket_path()));
-  if (!lock.take()) return failure("Another 'tandemqctl config pull' does not end.");
+  const auto lock =
+      Descriptor::open(parent_directory(client.socket_path()), O_RDONLY | O_DIRECTORY);
+  if (!lock_for_pull(lock)) return failure("Another 'tandemqctl config pull' does not end.");
   PulledFiles pulled;
   std::set<std::string> tried;  // Path and version.
   // The last round writes nothing: it lets the broker see the new files.
@@ -148,22 +134,14 @@ Result<std::optional<std::string>> read_plain_file(const std::string& path) {
   const auto unreadable = [&](const std::string& why) {
     return failure("'" + path + "' cannot be read: " + why + ".");
   };
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-  if (file < 0 && errno == ENOENT) return std::nullopt;
-  if (file < 0) return unreadable(std::strerror(errno));
-  struct stat status = {};
-  const bool is_regular = ::fstat(file, &status) == 0 && S_ISREG(status.st_mode);
-  std::string text;
-  std::array<char, 4'096> part{};
-  ssize_t size = 0;
-  while (is_regular && text.size() <= kPlainFileMax &&
-         (size = ::read(file, part.data(), part.size())) > 0)
-    text.append(part.data(), static_cast<std::size_t>(size));
-  const int error = errno;
-  ::close(file);
-  if (!is_regular) return unreadable("it is not a regular file");
-  if (size != 0) return unreadable(size < 0 ? std::strerror(error) : "it is larger than 64 MB");
-  return text;
+  const auto file = Descriptor::open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+  if (!file && errno == ENOENT) return std::nullopt;
+  if (!file) return unreadable(std::strerror(errno));
+  if (struct stat status = {}; ::fstat(file.number(), &status) != 0 || !S_ISREG(status.st_mode))
+    return unreadable("it is not a regular file");
+  auto text = file.read_all(kSmallFileMax);
+  if (!text) return unreadable(text.error().text);
+  return std::move(*text);
 }
 
 Result<void> replace_broker_file(const std::string& path, const std::string& content,

@@ -2,14 +2,12 @@
 
 #include "base/base64.hpp"
 #include "base/shell_word.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
-#include <filesystem>
-#include <fstream>
 #include <string_view>
-#include <system_error>
 #include <utility>
 
 #include <fcntl.h>
@@ -18,9 +16,6 @@
 namespace tandemq {
 namespace {
 
-// No configuration, password or ACL file is near it; a device or a log given by mistake is not
-// read to its end.
-constexpr std::size_t kFileSizeMax = 64 * 1'024 * 1'024;
 // Random ones cannot be guessed; the words of a person are at least not tried in an afternoon.
 constexpr std::size_t kSecretSizeMin = 16;
 constexpr std::size_t kFollowerKeySize = 32;
@@ -41,23 +36,7 @@ std::string chown_remedy(const std::string& path, const ServiceUser& user) {
 }  // namespace
 
 Result<std::string> read_text_file(const std::string& path) {
-  const auto unreadable = [&](const std::string& why) {
-    return failure("'" + path + "' cannot be read: " + why);
-  };
-  std::error_code error;
-  if (std::filesystem::is_directory(path, error)) return unreadable("it is a directory");
-  errno = 0;
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return unreadable(std::generic_category().message(errno));
-  std::string text;
-  std::string part(64 * 1'024, '\0');
-  while (file) {
-    file.read(part.data(), static_cast<std::streamsize>(part.size()));
-    text.append(part, 0, static_cast<std::size_t>(file.gcount()));
-    if (text.size() > kFileSizeMax) return unreadable("it is larger than 64 MB");
-  }
-  if (!file.eof()) return unreadable(std::generic_category().message(errno));
-  return text;
+  return read_file(path, kSmallFileMax);
 }
 
 std::string secret_remedy(const std::string& path, bool denied) {

@@ -16,6 +16,7 @@ struct ServiceUser {
 };
 inline constexpr ServiceUser kSinkServiceUser{"the sink", "tandemq-sink"};
 
+// Returns the content of the file. Fails beyond 64 MB, as for a device or a log named by mistake.
 Result<std::string> read_text_file(const std::string& path);
 // A file that the settings of the service name. The error ends with denied_remedy().
 Result<std::string> read_service_file(const std::string& path, const ServiceUser& user = {});

@@ -58,7 +58,6 @@ DiskGuard::DiskGuard(asio::io_context& io, const Config& config, const CommitTim
 
 DiskGuard::~DiskGuard() {
   worker_.finish();
-  if (probe_ >= 0) ::close(probe_);
 }
 
 void DiskGuard::start() {
@@ -148,22 +147,18 @@ std::uint64_t DiskGuard::check_space() const {
   const bool exists = ::stat(path.c_str(), &found) == 0;
   if (exists && free < config_.floor_bytes) ::unlink(path.c_str());
   if (exists || size == 0 || free < config_.low_bytes + 2 * size) return free;
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (file < 0) return free;  // Without it the broker is as well off as others.
-  const bool taken = ::posix_fallocate(file, 0, static_cast<off_t>(size)) == 0;
-  ::close(file);
-  if (!taken) ::unlink(path.c_str());
+  const auto file = Descriptor::open(path, O_WRONLY | O_CREAT);  // The reserve is optional.
+  if (file && ::posix_fallocate(file.number(), 0, static_cast<off_t>(size)) != 0)
+    ::unlink(path.c_str());
   return free;
 }
 
 // Returns false if the disk has failed. A full disk, or a lack of descriptors, is no failure. A
 // write of no bytes costs the device nothing, and still waits while the file system is frozen.
 bool DiskGuard::write_probe(bool syncs) {
-  if (probe_ < 0)
-    probe_ =
-        ::open((directory_ + "/probe").c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-  const bool done = probe_ >= 0 && ::pwrite(probe_, "\n", syncs ? 1 : 0, 0) >= 0 &&
-                    (!syncs || ::fdatasync(probe_) == 0);
+  if (!probe_) probe_ = Descriptor::open(directory_ + "/probe", O_WRONLY | O_CREAT | O_NOFOLLOW);
+  const bool done = probe_ && ::pwrite(probe_.number(), "\n", syncs ? 1 : 0, 0) >= 0 &&
+                    (!syncs || ::fdatasync(probe_.number()) == 0);
   return done || (errno != EIO && errno != EROFS);
 }
 

@@ -15,6 +15,7 @@
 #include "base/time.hpp"
 #include "config/store_config.hpp"
 #include "core/commit_timings.hpp"
+#include "os/descriptor.hpp"
 #include "os/worker_thread.hpp"
 
 #include <cstdint>
@@ -100,7 +101,7 @@ class DiskGuard {
   Instant proved_at_;
   Wait log_, sync_, tables_, job_, failure_;
 
-  int probe_ = -1;  // The descriptor of the probe; the guard's thread.
+  Descriptor probe_;  // Only the guard's thread uses it.
   DiskOperation running_job_;
   WorkerThread worker_;
 };

@@ -1,10 +1,10 @@
 #include "core/memory_guard.hpp"
 
+#include "os/files.hpp"
 #include "os/process_limits.hpp"
 
 #include <algorithm>
 #include <charconv>
-#include <fstream>
 #include <sstream>
 #include <string>
 
@@ -19,16 +19,9 @@ namespace {
 
 constexpr const char* kCgroups = "/sys/fs/cgroup";
 
-std::string text_of_file(const std::string& path) {
-  std::ifstream file(path);
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
-
 // 0: "max", or no number.
 std::uint64_t bytes_in(const std::string& path) {
-  const std::string text = text_of_file(path);
+  const std::string text = read_file(path).value_or("");
   std::uint64_t bytes = 0;
   std::from_chars(text.data(), text.data() + text.size(), bytes);
   return bytes;
@@ -70,7 +63,8 @@ std::uint64_t cgroup_memory_max(const std::string& directory, const std::string&
 std::uint64_t memory_available() {
   const auto machine = static_cast<std::uint64_t>(std::max(0L, ::sysconf(_SC_PHYS_PAGES))) *
                        static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-  const std::uint64_t group = cgroup_memory_max(kCgroups, text_of_file("/proc/self/cgroup"));
+  const std::uint64_t group =
+      cgroup_memory_max(kCgroups, read_file("/proc/self/cgroup").value_or(""));
   return group == 0 || (machine > 0 && machine < group) ? machine : group;
 }
 

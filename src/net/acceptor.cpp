@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <unistd.h>
-
 namespace tandemq {
 namespace {
 
@@ -45,10 +43,10 @@ void Acceptor::welcome(int socket, std::unique_ptr<Origin> origin, Transport tra
   next_hub_ = (next_hub_ + 1) % hubs_.size();
 }
 
-void Acceptor::refuse_unlisted(int socket, const Origin& origin, Instant now) {
+void Acceptor::refuse_unlisted(Descriptor socket, const Origin& origin, Instant now) {
   take_budget(origin.listener_number);
   unlisted_.fetch_add(1, std::memory_order_relaxed);
-  ::close(socket);
+  socket.reset();
   report_full("a connection from " + origin.address + " to " + origin.listener.text() +
                   " is refused: only the addresses of its parameter 'proxy' may connect",
               now);

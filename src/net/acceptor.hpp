@@ -10,6 +10,7 @@
 #include "config/listeners/listener_limits.hpp"
 #include "net/accept_budget.hpp"
 #include "net/hub.hpp"
+#include "os/descriptor.hpp"
 #include "os/entropy.hpp"
 
 #include <atomic>
@@ -33,7 +34,7 @@ class Acceptor {
   [[nodiscard]] Instant next_at(std::uint16_t listener, Instant now);
   void welcome(int socket, std::unique_ptr<Origin> origin, Transport transport);
   // It comes to a listener for proxies and is none of them. Closes the socket.
-  void refuse_unlisted(int socket, const Origin& origin, Instant now);
+  void refuse_unlisted(Descriptor socket, const Origin& origin, Instant now);
   void report_full(const std::string& why, Instant now);
 
   [[nodiscard]] std::uint64_t connections() const;  // Of all hubs.

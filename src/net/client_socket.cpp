@@ -73,12 +73,11 @@ ClientSocket::ClientSocket(ConnectionId connection, int socket, std::unique_ptr<
 ClientSocket::~ClientSocket() {
   // TLS has a last word. Its stream is taken down behind us, but must not write any more.
   if (tls) tls->shut_output();
-  ::close(descriptor);
 }
 
 ClientSocket::ReadResult ClientSocket::read(std::span<char> buffer) {
   if (tls) return tls->read(buffer);
-  const ssize_t size = receive(descriptor, buffer);
+  const ssize_t size = receive(descriptor.number(), buffer);
   if (size > 0) return {static_cast<std::size_t>(size), false, 0};
   if (size == 0) return {0, true, 0};
   const int error = errno;
@@ -95,7 +94,7 @@ ClientSocket::SendResult ClientSocket::send(PendingPool& pool, std::uint64_t& by
         frames == nullptr ? outbox.gather(views) : frames->gather(outbox, pool, views);
     std::size_t wanted = 0;
     for (std::size_t i = 0; i < count; ++i) wanted += views[i].iov_len;
-    const ssize_t size = send_views(descriptor, std::span(views).first(count));
+    const ssize_t size = send_views(descriptor.number(), std::span(views).first(count));
     if (size < 0) {
       if (errno == EINTR) continue;
       const bool later = errno == EAGAIN || errno == EWOULDBLOCK;
@@ -124,7 +123,7 @@ std::optional<FourTuple> ends_of(int socket) {
 
 bool ClientSocket::shut_output() {
   if (tls && !tls->shut_output()) return false;
-  ::shutdown(descriptor, SHUT_WR);  // A peer that is gone is found by reading.
+  ::shutdown(descriptor.number(), SHUT_WR);  // A peer that is gone is found by reading.
   return true;
 }
 

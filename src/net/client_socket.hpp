@@ -10,6 +10,7 @@
 #include "net/outbox.hpp"
 #include "net/poller.hpp"
 #include "net/publish_gate.hpp"
+#include "os/descriptor.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -52,8 +53,6 @@ class ClientSocket {
   // Takes the socket over; it does not block.
   ClientSocket(ConnectionId id, int socket, std::unique_ptr<TlsStream> tls = nullptr);
   ~ClientSocket();  // Closes it.
-  ClientSocket(const ClientSocket&) = delete;
-  ClientSocket& operator=(const ClientSocket&) = delete;
 
   // It does not serve yet; see ConnectionSetup.
   [[nodiscard]] bool in_setup() const { return phase < Phase::serving; }
@@ -66,7 +65,7 @@ class ClientSocket {
   bool shut_output();  // False: TLS has a last word, and the socket no room for it.
 
   const ConnectionId id;
-  const int descriptor;
+  const Descriptor descriptor;
   Interest interest;  // What the poller has been asked for.
   Phase phase = Phase::serving;
   bool answered : 1 = false;      // Its CONNECT; until then nothing behind it is read.

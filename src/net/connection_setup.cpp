@@ -128,7 +128,7 @@ void ConnectionSetup::read_header(ClientSocket& socket) {
   std::string& bytes = newcomer_of(socket).bytes;
   const std::size_t before = bytes.size();
   const ssize_t seen =
-      ::recv(socket.descriptor, buffer.data(), kProxyHeaderSizeMax - before, MSG_PEEK);
+      ::recv(socket.descriptor.number(), buffer.data(), kProxyHeaderSizeMax - before, MSG_PEEK);
   if (seen < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
   if (seen < 0) return refuse_header(socket, std::strerror(errno));
   // A look at the port alone, as checks of health without a header are.
@@ -140,7 +140,7 @@ void ConnectionSetup::read_header(ClientSocket& socket) {
   if (!header) return refuse_header(socket, header.error().text);
   // All that was looked at is of a header that is not whole yet: it must not be reported again.
   const std::size_t end = *header ? (*header)->size : bytes.size();
-  if (::recv(socket.descriptor, buffer.data(), end - before, 0) !=
+  if (::recv(socket.descriptor.number(), buffer.data(), end - before, 0) !=
       static_cast<ssize_t>(end - before))
     return refuse_header(socket, "the connection ended within it");
   if (*header) take_header(socket, **header);

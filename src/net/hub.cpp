@@ -6,28 +6,11 @@
 
 #include <utility>
 
-#include <unistd.h>
-
 namespace tandemq {
 namespace {
 
 constexpr std::chrono::seconds kSweepInterval{1};
 constexpr std::chrono::seconds kNoProgressMax{30};  // Of a connection over its bound.
-
-// A socket on its way to the hub's thread. Closes it if the node stops before it has arrived.
-class OfferedSocket {
- public:
-  explicit OfferedSocket(int socket) : socket_(socket) {}
-  OfferedSocket(OfferedSocket&& other) noexcept : socket_(other.release()) {}
-  OfferedSocket& operator=(OfferedSocket&&) = delete;
-  ~OfferedSocket() {
-    if (socket_ >= 0) ::close(socket_);
-  }
-  int release() { return std::exchange(socket_, -1); }
-
- private:
-  int socket_;
-};
 
 }  // namespace
 
@@ -101,21 +84,21 @@ void Hub::set_limits(const ListenerLimits& limits) {
 void Hub::offer(int socket, std::unique_ptr<Origin> origin, Transport transport) {
   counters_.connections.fetch_add(1, std::memory_order_relaxed);
   count_of(origin->listener_number).fetch_add(1, std::memory_order_relaxed);
-  loop_.post([this, offered = OfferedSocket(socket), from = std::move(origin),
+  loop_.post([this, offered = Descriptor(socket), from = std::move(origin),
               below = std::move(transport)]() mutable {
     const bool shakes_hands = below.tls != nullptr;
-    add_socket(offered.release(), std::move(from), std::move(below));
+    add_socket(std::move(offered), std::move(from), std::move(below));
     if (shakes_hands) move_to(own_io_);
   });
 }
 
-void Hub::add_socket(int socket, std::unique_ptr<Origin> origin, Transport transport) {
+void Hub::add_socket(Descriptor offered, std::unique_ptr<Origin> origin, Transport transport) {
   if (slots_.full()) {
-    ::close(socket);
     counters_.connections.fetch_sub(1, std::memory_order_relaxed);
     count_of(origin->listener_number).fetch_sub(1, std::memory_order_relaxed);
     return;
   }
+  const int socket = offered.release();
   const ConnectionId id = slots_.obtain();
   if (sockets_.size() < slots_.slot_count()) sockets_.resize(slots_.slot_count());
   std::unique_ptr<TlsStream> tls;
@@ -135,7 +118,7 @@ void Hub::add_socket(int socket, std::unique_ptr<Origin> origin, Transport trans
 }
 
 void Hub::open(ClientSocket& socket, std::unique_ptr<Origin> origin) {
-  if (const auto ends = callbacks_.opened ? ends_of(socket.descriptor) : std::nullopt)
+  if (const auto ends = callbacks_.opened ? ends_of(socket.descriptor.number()) : std::nullopt)
     callbacks_.opened(socket.id, *ends);
   origin->fast_path = !socket.inside;
   add_event(Opened{socket.id, std::move(origin)});

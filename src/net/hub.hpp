@@ -18,6 +18,7 @@
 #include "net/net_event.hpp"
 #include "net/poller.hpp"
 #include "net/publish_throttle.hpp"
+#include "os/descriptor.hpp"
 #include "outbound/websocket_input.hpp"
 
 #include <array>
@@ -100,7 +101,7 @@ class Hub {
   using Clock = std::chrono::steady_clock;
   static constexpr std::size_t kBufferBytes = 65'536;  // One read.
 
-  void add_socket(int socket, std::unique_ptr<Origin> origin, Transport transport);
+  void add_socket(Descriptor offered, std::unique_ptr<Origin> origin, Transport transport);
   [[nodiscard]] ConnectionSetup::Callbacks setup_callbacks();
   [[nodiscard]] FastPath::Callbacks fast_path_callbacks();
   void open(ClientSocket& socket, std::unique_ptr<Origin> origin);  // With an Opened event.

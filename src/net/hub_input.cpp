@@ -32,7 +32,7 @@ void identify_sink(const ClientSocket& socket, Event& event) {
   auto* const received = std::get_if<Received>(&event);
   auto* const connect = received ? std::get_if<mqtt::Connect>(&received->packet) : nullptr;
   if (connect != nullptr && connect->client_id.starts_with(kSinkPrefix))
-    connect->from_sink_user = is_local_peer_of(socket.descriptor, kSinkUser);
+    connect->from_sink_user = is_local_peer_of(socket.descriptor.number(), kSinkUser);
 }
 
 }  // namespace
@@ -50,7 +50,7 @@ void Hub::update_interest(ClientSocket& socket) {
   const Interest wanted{wants_input(socket), socket.send_waiting, wants_end};
   if (wanted == socket.interest) return;
   // A connection that cannot be watched is closed by its peer, or at a deadline.
-  if (poller_.set(socket.descriptor, number(socket.id), socket.interest, wanted))
+  if (poller_.set(socket.descriptor.number(), number(socket.id), socket.interest, wanted))
     socket.interest = wanted;
 }
 

@@ -81,11 +81,12 @@ Result<void> Listener::open() {
 
 Result<void> Listener::open_socket_file() {
   socket_file_ = std::make_unique<UnixSocketFile>(config_.unix_path, config_.unix_mode);
-  const auto socket = socket_file_->open(kBacklog);
+  auto socket = socket_file_->open(kBacklog);
   if (!socket) return failure("listener " + config_.url + ": " + socket.error().text);
   asio::error_code error;
   ListenSocket& listen_socket = listen_sockets_.emplace_back(io_, tcp::endpoint());
-  listen_socket.acceptor.assign(asio::generic::stream_protocol(AF_UNIX, 0), *socket, error);
+  listen_socket.acceptor.assign(asio::generic::stream_protocol(AF_UNIX, 0), socket->release(),
+                                error);
   return error ? failure("listener " + config_.url + ": " + error.message()) : Result<void>();
 }
 
@@ -219,7 +220,7 @@ bool Listener::accept_one(ListenSocket& listen_socket) {
   if (!socket_file_) peer.resize(size);
   auto origin = std::make_unique<Origin>(origin_of(socket, listen_socket, peer));
   if (!config_.proxies.empty() && !is_proxy(peer.address())) {
-    acceptor_.refuse_unlisted(socket, *origin, at);
+    acceptor_.refuse_unlisted(Descriptor(socket), *origin, at);
     return true;
   }
   acceptor_.welcome(socket, std::move(origin), transport_);

@@ -7,27 +7,16 @@
 #include <cerrno>
 #include <utility>
 
-#include <unistd.h>
-
 namespace tandemq {
-namespace {
-
-int new_epoll() {
-  const int set = ::epoll_create1(EPOLL_CLOEXEC);
-  ENSURE(set >= 0, "the process has a file descriptor left for its poller");
-  return set;
-}
-
-}  // namespace
 
 Poller::Poller(HubLoop& loop, Ready ready)
-    : loop_(loop), set_(new_epoll()), ready_(std::move(ready)) {
+    : loop_(loop), set_(::epoll_create1(EPOLL_CLOEXEC)), ready_(std::move(ready)) {
+  ENSURE(set_.number() >= 0, "the process has a file descriptor left for its poller");
   wait();
 }
 
 Poller::~Poller() {
   leave_loop();
-  ::close(set_);
 }
 
 void Poller::leave_loop() {
@@ -42,16 +31,16 @@ bool Poller::set(int socket, std::uint64_t tag, Interest now, Interest wanted) {
   event.events = (wanted.input ? EPOLLIN : 0U) | (wanted.output ? EPOLLOUT : 0U) |
                  (wanted.input || wanted.end ? EPOLLRDHUP : 0U);
   const int operation = !now.any() ? EPOLL_CTL_ADD : wanted.any() ? EPOLL_CTL_MOD : EPOLL_CTL_DEL;
-  const int result = ::epoll_ctl(set_, operation, socket, &event);
+  const int result = ::epoll_ctl(set_.number(), operation, socket, &event);
   const bool full = result != 0 && (errno == ENOSPC || errno == ENOMEM);
   ENSURE(result == 0 || full, "a socket of ours can be watched");
   return !full;
 }
 
 void Poller::wait() {
-  if (!watch_) watch_.emplace(loop_.io().get_executor(), set_);
+  if (!watch_) watch_.emplace(loop_.io().get_executor(), set_.number());
   watch_->async_wait(asio::posix::descriptor_base::wait_read, loop_.handler([this] {
-    const int count = ::epoll_wait(set_, found_.data(), kReadyMax, 0);
+    const int count = ::epoll_wait(set_.number(), found_.data(), kReadyMax, 0);
     report(0, static_cast<std::size_t>(std::max(count, 0)));
   }));
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "net/hub_loop.hpp"
+#include "os/descriptor.hpp"
 
 #include <array>
 #include <cstddef>
@@ -38,8 +39,6 @@ class Poller {
   // is no longer ready or has been closed.
   Poller(HubLoop& loop, Ready ready);
   ~Poller();
-  Poller(const Poller&) = delete;
-  Poller& operator=(const Poller&) = delete;
 
   void leave_loop();  // Before the hub moves. The poller goes on by itself on the next loop.
 
@@ -54,7 +53,7 @@ class Poller {
   void report(std::size_t first, std::size_t count);  // Reports a range of found_, then waits.
 
   HubLoop& loop_;
-  const int set_;
+  const Descriptor set_;
   // The set, as the loop watches it. Unset from a move until the next wait.
   std::optional<asio::posix::basic_stream_descriptor<asio::io_context::executor_type>> watch_;
   Ready ready_;

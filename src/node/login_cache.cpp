@@ -2,10 +2,9 @@
 
 #include "base/checksum.hpp"
 #include "base/result.hpp"
+#include "os/files.hpp"
 
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
 #include <string>
 #include <system_error>
@@ -39,67 +38,50 @@ class LoginCacheFile {
         data_dir_(resolved_path(data_dir)),
         path_(fmt::format("{}/tandemq-logins-{}-{:016x}", directory_, ::geteuid(),
                           checksum(data_dir_, 0))) {}
-  ~LoginCacheFile() {
-    if (file_ >= 0) ::close(file_);
-  }
-  LoginCacheFile(const LoginCacheFile&) = delete;
-  LoginCacheFile& operator=(const LoginCacheFile&) = delete;
 
   // Returns the saved bytes, or nothing if there is no trustworthy file.
   std::string load() {
     if (!check_directory()) return {};
-    const int file = ::open(path_.c_str(), kFlags);
-    if (file < 0) return {};
+    auto file = Descriptor::open(path_, kFlags);
     struct stat status {};
-    const bool is_private = ::fstat(file, &status) == 0 && S_ISREG(status.st_mode) &&
+    const bool is_private = ::fstat(file.number(), &status) == 0 && S_ISREG(status.st_mode) &&
                             status.st_uid == ::geteuid() && (status.st_mode & 077U) == 0 &&
                             status.st_nlink == 1;
-    const auto size = static_cast<std::size_t>(status.st_size);
-    if (is_private && size <= LoginMemory::kSavedBytesMax) {
-      std::string bytes(size, '\0');
-      if (::read(file, bytes.data(), size) == status.st_size) {
-        file_ = file;
-        return bytes;
-      }
-    }
-    ::close(file);
-    return {};
+    if (!is_private) return {};
+    auto bytes = file.read_all(LoginMemory::kSavedBytesMax);
+    if (bytes) file_ = std::move(file);
+    return bytes.value_or("");
   }
 
   Result<void> write(std::string_view bytes, bool replaces) {
-    if (file_ < 0) {
+    if (!file_) {
       if (auto usable = check_directory(); !usable) return usable;
       remove();
-      file_ = ::open(path_.c_str(), kFlags | O_CREAT | O_EXCL, 0600);
+      file_ = Descriptor::open(path_, kFlags | O_CREAT | O_EXCL);
     }
-    if (file_ < 0 || (replaces && ::ftruncate(file_, 0) != 0)) return failed(errno);
-    const ssize_t count = ::write(file_, bytes.data(), bytes.size());
-    if (count != std::ssize(bytes)) return failed(count < 0 ? errno : ENOSPC);
+    if (!file_ || (replaces && ::ftruncate(file_.number(), 0) != 0) || !file_.write_all(bytes))
+      return file_failure(path_, "written");
     return {};
   }
 
   void remove() const { ::unlink(path_.c_str()); }
 
  private:
-  static constexpr int kFlags = O_RDWR | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+  static constexpr int kFlags = O_RDWR | O_APPEND | O_NOFOLLOW | O_NONBLOCK;
 
   [[nodiscard]] Result<void> check_directory() const {
     struct statfs system {};
-    if (::statfs(directory_.c_str(), &system) != 0) return failed(errno);
+    if (::statfs(directory_.c_str(), &system) != 0) return file_failure(path_, "written");
     if (system.f_type != TMPFS_MAGIC) return failure(directory_ + " is not on a tmpfs");
     if ((directory_ + "/").starts_with(data_dir_ + "/"))
       return failure(directory_ + " is inside data.dir");
     return {};
   }
 
-  [[nodiscard]] tl::unexpected<Error> failed(int error) const {
-    return failure(path_ + " cannot be written: " + std::strerror(error));
-  }
-
   const std::string directory_;
   const std::string data_dir_;
   const std::string path_;
-  int file_ = -1;
+  Descriptor file_;
 };
 
 }  // namespace

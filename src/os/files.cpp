@@ -1,13 +1,15 @@
 #include "os/files.hpp"
 
-#include <array>
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <system_error>
+#include <tuple>
 #include <vector>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,89 +18,52 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr mode_t kFileMode = 0600;
 constexpr mode_t kDirectoryMode = 0700;
-
-tl::unexpected<Error> failed(const std::string& path, const char* what, int error) {
-  return failure(path + " cannot be " + what + ": " + std::strerror(error));
-}
-
-// A descriptor that is closed when it goes.
-class Descriptor {
- public:
-  explicit Descriptor(int number) : number_(number) {}
-  ~Descriptor() {
-    if (number_ >= 0) ::close(number_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  [[nodiscard]] int number() const { return number_; }
-
- private:
-  int number_;
-};
-
-// 0, or the error.
-int write_all(int file, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t count = ::write(file, bytes.data(), bytes.size());
-    if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) return count < 0 ? errno : EIO;
-    bytes.remove_prefix(static_cast<std::size_t>(count));
-  }
-  return 0;
-}
 
 Result<void> create_file(const std::string& path, std::string_view bytes,
                          const FileRights* rights) {
-  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kFileMode));
-  if (file.number() < 0) return failed(path, "made", errno);
+  const auto file = Descriptor::open(path, O_WRONLY | O_CREAT | O_EXCL);
+  if (!file) return file_failure(path, "made");
   if (rights != nullptr && (::fchown(file.number(), rights->uid, rights->gid) != 0 ||
                             ::fchmod(file.number(), rights->mode) != 0))
-    return failed(path, "given its owner and mode", errno);
-  if (const int error = write_all(file.number(), bytes); error != 0)
-    return failed(path, "written", error);
-  if (::fsync(file.number()) != 0) return failed(path, "forced to the disk", errno);
+    return file_failure(path, "given its owner and mode");
+  if (!file.write_all(bytes)) return file_failure(path, "written");
+  if (::fsync(file.number()) != 0) return file_failure(path, "forced to the disk");
   return {};
 }
 
 Result<void> copy_file(const std::string& from, const std::string& to, const UnixUser& writer,
                        const std::function<void(std::uint64_t)>& copied) {
   constexpr std::size_t kChunk = 1U << 20U;
-  const Descriptor source(::open(from.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-  if (source.number() < 0) return failed(from, "read", errno);
+  const auto source = Descriptor::open(from, O_RDONLY | O_NOFOLLOW);
+  if (!source) return file_failure(from, "read");
   const ActingAs acting(writer);
-  const Descriptor target(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kFileMode));
-  if (target.number() < 0) return failed(to, "made", errno);
+  const auto target = Descriptor::open(to, O_WRONLY | O_CREAT | O_EXCL);
+  if (!target) return file_failure(to, "made");
   std::vector<char> chunk(kChunk);
   while (true) {
     const ssize_t count = ::read(source.number(), chunk.data(), chunk.size());
-    if (count < 0) return failed(from, "read", errno);
+    if (count < 0) return file_failure(from, "read");
     if (count == 0) break;
     const auto size = static_cast<std::size_t>(count);
-    if (const int error = write_all(target.number(), {chunk.data(), size}); error != 0)
-      return failed(to, "written", error);
+    if (!target.write_all({chunk.data(), size})) return file_failure(to, "written");
     copied(size);
   }
-  if (::fsync(target.number()) != 0) return failed(to, "forced to the disk", errno);
+  if (::fsync(target.number()) != 0) return file_failure(to, "forced to the disk");
   return {};
 }
 
 }  // namespace
 
-Result<std::string> read_file(const std::string& path) {
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat status = {};
-  if (file.number() < 0 || ::fstat(file.number(), &status) != 0) return failed(path, "read", errno);
-  std::string bytes(static_cast<std::size_t>(status.st_size), '\0');
-  std::size_t read = 0;
-  while (read < bytes.size()) {
-    const ssize_t count = ::read(file.number(), bytes.data() + read, bytes.size() - read);
-    if (count < 0) return failed(path, "read", errno);
-    if (count == 0) break;
-    read += static_cast<std::size_t>(count);
-  }
-  bytes.resize(read);
+tl::unexpected<Error> file_failure(const std::string& path, const char* action) {
+  const char* const reason = std::strerror(errno);
+  return failure(fmt::format("{} cannot be {}: {}", path, action, reason));
+}
+
+Result<std::string> read_file(const std::string& path, std::size_t size_max) {
+  const auto file = Descriptor::open(path, O_RDONLY);
+  Result<std::string> bytes = file ? file.read_all(size_max) : failure(std::strerror(errno));
+  if (!bytes) return failure(fmt::format("'{}' cannot be read: {}", path, bytes.error().text));
   return bytes;
 }
 
@@ -111,34 +76,66 @@ Result<void> replace_file(const std::string& path, std::string_view bytes,
   const std::string next = path + ".new";
   ::unlink(next.c_str());
   Result<void> done = create_file(next, bytes, &rights);
-  if (done && ::rename(next.c_str(), path.c_str()) != 0) done = failed(path, "replaced", errno);
+  if (done && ::rename(next.c_str(), path.c_str()) != 0) done = file_failure(path, "replaced");
   if (!done) ::unlink(next.c_str());
   return done.and_then([&] { return sync_directory(parent_directory(path)); });
 }
 
+Result<void> replace_file_unsynced(const std::string& path, std::string_view bytes, mode_t mode) {
+  const std::string next = path + ".new";
+  if (auto file = Descriptor::open(next, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, mode);
+      !file || !file.write_all(bytes))
+    return file_failure(next, "written");
+  if (::rename(next.c_str(), path.c_str()) != 0) return file_failure(path, "replaced");
+  return {};
+}
+
+Result<void> rename_file(const std::string& from, const std::string& to) {
+  if (::rename(from.c_str(), to.c_str()) != 0) return file_failure(to, "made");
+  return sync_directory(parent_directory(to));
+}
+
+Result<FileNames> list_directory(const std::string& path) {
+  FileNames names;
+  std::error_code error;
+  for (fs::directory_iterator entry(path, error), end; !error && entry != end;
+       entry.increment(error))
+    names.push_back(entry->path().filename());
+  if (error) return failure(fmt::format("'{}' cannot be read: {}", path, error.message()));
+  std::ranges::sort(names);
+  return names;
+}
+
+std::uint64_t directory_bytes(const std::string& path, std::string_view suffix) {
+  std::uint64_t total = 0;
+  for (const std::string& name : list_directory(path).value_or(FileNames())) {
+    std::error_code error;
+    const std::uint64_t bytes = fs::file_size(path + "/" + name, error);
+    if (!error && name.ends_with(suffix)) total += bytes;
+  }
+  return total;
+}
+
 Result<void> sync_directory(const std::string& path) {
-  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (directory.number() < 0) return failed(path, "opened", errno);
-  if (::fsync(directory.number()) != 0) return failed(path, "forced to the disk", errno);
+  const auto directory = Descriptor::open(path, O_RDONLY | O_DIRECTORY);
+  if (!directory) return file_failure(path, "opened");
+  if (::fsync(directory.number()) != 0) return file_failure(path, "forced to the disk");
   return {};
 }
 
 Result<void> copy_directory(const std::string& from, const std::string& to, const UnixUser& writer,
                             const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
-  std::error_code error;
-  std::vector<fs::path> files;
-  std::uint64_t total = 0;
-  for (fs::directory_iterator entry(from, error), end; !error && entry != end;
-       entry.increment(error)) {
-    if (!entry->is_regular_file(error) || error) continue;
-    files.push_back(entry->path());
-    total += entry->file_size(error);
-  }
-  if (error) return failure(from + " cannot be copied to " + to + ": " + error.message());
+  const auto names = list_directory(from);
+  if (!names) return tl::unexpected(names.error());
+  const std::uint64_t total = directory_bytes(from);
   std::uint64_t done = 0;
-  for (const fs::path& file : files) {
-    const std::string target = (fs::path(to) / file.filename()).string();
-    const auto copied = copy_file(file.string(), target, writer, [&](std::uint64_t bytes) {
+  for (const std::string& name : *names) {
+    const std::string source = from + "/" + name;
+    std::error_code error;
+    const bool is_regular = fs::is_regular_file(source, error);
+    if (error) return failure(from + " cannot be copied to " + to + ": " + error.message());
+    if (!is_regular) continue;
+    const auto copied = copy_file(source, to + "/" + name, writer, [&](std::uint64_t bytes) {
       done += bytes;
       progress(done, total);
     });
@@ -153,7 +150,7 @@ Result<void> make_private_directory(const std::string& path) {
   if (!parent.empty()) fs::create_directories(parent, error);
   if (error) return failure(path + " cannot be made: " + error.message());
   if (::mkdir(path.c_str(), kDirectoryMode) == 0 || fs::is_directory(path, error)) return {};
-  return failed(path, "made", errno);
+  return file_failure(path, "made");
 }
 
 Result<void> make_empty_directory(const std::string& path) {
@@ -166,11 +163,10 @@ Result<void> make_empty_directory(const std::string& path) {
 }
 
 Result<void> check_no_links(const std::string& directory) {
-  std::error_code error;  // Opening the store reports a directory that cannot be read.
-  for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
-       entry.increment(error))
-    if (entry->is_symlink(error))
-      return failure(entry->path().string() + " is a symbolic link, and a store has none");
+  // Opening the store reports a directory that cannot be read.
+  for (const std::string& name : list_directory(directory).value_or(FileNames()))
+    if (std::error_code ignored; fs::is_symlink(directory + "/" + name, ignored))
+      return failure(directory + "/" + name + " is a symbolic link, and a store has none");
   return {};
 }
 
@@ -179,49 +175,35 @@ Result<void> check_no_links(const std::string& directory) {
 Result<void> GrowingFile::open(const std::string& path, std::uint64_t size) {
   close();
   path_ = path;
-  file_ = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, kFileMode);
-  if (file_ < 0) return error("opened");
+  file_ = Descriptor::open(path, O_WRONLY | O_CREAT | O_APPEND);
+  if (!file_) return file_failure(path_, "opened");
   size_ = synced_ = size;
-  if (::ftruncate(file_, static_cast<off_t>(size)) != 0) return error("written");
+  if (::ftruncate(file_.number(), static_cast<off_t>(size)) != 0)
+    return file_failure(path_, "written");
   return {};
 }
 
 Result<void> GrowingFile::append(std::string_view bytes) {
-  if (const int failed_with = write_all(file_, bytes); failed_with != 0) {
-    errno = failed_with;
-    return error("written");
-  }
+  if (!file_.write_all(bytes)) return file_failure(path_, "written");
   size_ += bytes.size();
   return {};
 }
 
 Result<void> GrowingFile::sync() {
   if (synced_ == size_) return {};
-  if (::fdatasync(file_) != 0) return error("forced to the disk");
-  if (struct stat found = {}; ::fstat(file_, &found) == 0 && found.st_nlink == 0)
+  if (::fdatasync(file_.number()) != 0) return file_failure(path_, "forced to the disk");
+  if (struct stat found = {}; ::fstat(file_.number(), &found) == 0 && found.st_nlink == 0)
     return failure(path_ + " was deleted while it was written");
   synced_ = size_;
   return {};
 }
 
+// If truncating fails, a reader finds that the rest is no complete record.
 void GrowingFile::abandon() {
-  if (file_ < 0) return;
-  if (synced_ == 0) {
-    ::unlink(path_.c_str());
-  } else if (::ftruncate(file_, static_cast<off_t>(synced_)) != 0) {
-    close();  // What stands behind it is found to be no whole record.
-  }
+  if (!file_) return;
+  if (synced_ == 0) ::unlink(path_.c_str());
+  if (synced_ > 0) std::ignore = ::ftruncate(file_.number(), static_cast<off_t>(synced_));
   close();
-}
-
-void GrowingFile::close() {
-  if (file_ >= 0) ::close(file_);
-  file_ = -1;
-  size_ = synced_ = 0;
-}
-
-tl::unexpected<Error> GrowingFile::error(const char* what) const {
-  return failed(path_, what, errno);
 }
 
 }  // namespace tandemq

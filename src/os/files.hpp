@@ -1,40 +1,61 @@
-// Files: file and directory operations for backup, restore and archive. Each function syncs its
-// writes before it returns, so they survive a power loss. Plain functions; any thread, not two at
-// the same path.
+// Files: operations on whole files and directories. Unless a function says otherwise, it syncs its
+// writes before it returns, so they survive a power loss. An error names the path.
+// Plain functions; any thread, but not two at the same path.
 #pragma once
 
 #include "base/result.hpp"
+#include "os/descriptor.hpp"
 #include "os/path_owner.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace tandemq {
 
-Result<std::string> read_file(const std::string& path);
-// The file must not exist.
+// Returns the error "PATH cannot be ACTION: REASON", with the reason from errno.
+tl::unexpected<Error> file_failure(const std::string& path, const char* action);
+
+// Returns the content of the file. See Descriptor::read_all() for `size_max`.
+Result<std::string> read_file(const std::string& path, std::size_t size_max = SIZE_MAX);
+// Creates a file that only its owner can read. Fails if the path exists.
 Result<void> write_file(const std::string& path, std::string_view bytes);
+
 // The owner and mode of a new file. An id of -1 leaves that of the writer.
 struct FileRights {
   mode_t mode = 0600;
   uid_t uid = static_cast<uid_t>(-1);
   gid_t gid = static_cast<gid_t>(-1);
 };
-// Writes PATH.new and renames it, so that a crash leaves either the old content or the new one.
-// A symbolic link at either name is replaced, not followed.
+// Writes PATH.new and renames it, so that a reader or a crash finds either the old content or the
+// new one. A symbolic link at either name is replaced, not followed.
 Result<void> replace_file(const std::string& path, std::string_view bytes,
                           const FileRights& rights = {});
-// The entries of the directory, not their content.
+// Does the same without waiting for the disk, so a power loss may leave the file empty. The umask
+// applies to `mode`. Fails if PATH.new is a symbolic link. Not for root in a directory of a user.
+Result<void> replace_file_unsynced(const std::string& path, std::string_view bytes, mode_t mode);
+// Gives a file that is complete and synced its final name, and syncs the directory of that name.
+Result<void> rename_file(const std::string& from, const std::string& to);
+
+using FileNames = std::vector<std::string>;
+// Returns the sorted names of all entries, without "." and "..".
+Result<FileNames> list_directory(const std::string& path);
+// Returns the total size in bytes of the files whose name ends with `suffix`. Files that cannot be
+// examined, and subdirectories, count as 0.
+std::uint64_t directory_bytes(const std::string& path, std::string_view suffix = "");
+// Syncs the entries of the directory, not their content.
 Result<void> sync_directory(const std::string& path);
 // Copies the regular files of a directory into another one, and creates them as `writer`. Does not
 // sync `to` itself. `progress` gets the bytes so far, and the total.
 Result<void> copy_directory(const std::string& from, const std::string& to, const UnixUser& writer,
                             const std::function<void(std::uint64_t, std::uint64_t)>& progress);
-// Also creates the parents. A new directory is accessible only to its owner: it will hold messages.
+// Creates the directory and its parents if they are missing, without a sync. A new directory is
+// accessible only to its owner, because it will hold messages.
 Result<void> make_private_directory(const std::string& path);
-// Also that it is there already, with nothing in it.
+// Does the same, but fails if the directory has entries.
 Result<void> make_empty_directory(const std::string& path);
 // Fails if an entry of the directory is a symbolic link, which RocksDB would follow.
 Result<void> check_no_links(const std::string& directory);
@@ -42,29 +63,22 @@ Result<void> check_no_links(const std::string& directory);
 // A file that grows at its end. Owned by one thread.
 class GrowingFile {
  public:
-  GrowingFile() = default;
-  ~GrowingFile() { close(); }
-  GrowingFile(const GrowingFile&) = delete;
-  GrowingFile& operator=(const GrowingFile&) = delete;
-
-  // It is made if it does not exist, and cut to `size` bytes.
+  // Creates the file if it does not exist, and truncates it to `size` bytes.
   Result<void> open(const std::string& path, std::uint64_t size);
   Result<void> append(std::string_view bytes);
   Result<void> sync();
-  // As it was at the last sync(), as far as that is possible; without anything it is removed.
+  // Truncates the file to its size at the last sync(), removes it if that is 0, and closes it.
   void abandon();
-  void close();
+  void close() { *this = {}; }
 
-  [[nodiscard]] bool is_open() const { return file_ >= 0; }
+  [[nodiscard]] bool is_open() const { return static_cast<bool>(file_); }
   [[nodiscard]] std::uint64_t size() const { return size_; }
 
  private:
-  [[nodiscard]] tl::unexpected<Error> error(const char* what) const;
-
   std::string path_;
-  int file_ = -1;
+  Descriptor file_;
   std::uint64_t size_ = 0;
-  std::uint64_t synced_ = 0;  // Of it.
+  std::uint64_t synced_ = 0;  // The size at the last sync().
 };
 
 }  // namespace tandemq

@@ -1,5 +1,7 @@
 #include "os/local_peer.hpp"
 
+#include "os/descriptor.hpp"
+
 #include <array>
 #include <cstdio>
 #include <cstring>
@@ -12,7 +14,6 @@
 #include <netinet/tcp.h>
 #include <pwd.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -57,17 +58,16 @@ std::optional<std::uint32_t> local_peer_uid(int socket) {
   request.body.sdiag_family = static_cast<std::uint8_t>(ours.ss_family);
   request.body.sdiag_protocol = IPPROTO_TCP;
 
-  const int kernel = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-  if (kernel < 0) return std::nullopt;
+  const Descriptor kernel(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
+  if (!kernel) return std::nullopt;
   struct {
     nlmsghdr header;
     inet_diag_msg body;
   } response{};
   // The kernel has queued its response when send() returns.
   const bool complete =
-      ::send(kernel, &request, sizeof request, 0) > 0 &&
-      ::recv(kernel, &response, sizeof response, MSG_DONTWAIT) == ssize_t{sizeof response};
-  ::close(kernel);
+      ::send(kernel.number(), &request, sizeof request, 0) > 0 &&
+      ::recv(kernel.number(), &response, sizeof response, MSG_DONTWAIT) == ssize_t{sizeof response};
   // Without such a connection, the kernel may describe a listener on that port.
   if (!complete || response.header.nlmsg_type != SOCK_DIAG_BY_FAMILY ||
       response.body.idiag_state != TCP_ESTABLISHED)

@@ -113,25 +113,20 @@ OwnedPath::OwnedPath(std::string path) : path_(std::move(path)) {
   }
 }
 
-OwnedPath::~OwnedPath() {
-  if (descriptor_ >= 0) ::close(descriptor_);
-}
-
 // Each component is opened relative to the one before it, so a rename cannot redirect the walk.
 void OwnedPath::resolve() {
   std::error_code ignored;
   std::vector<std::string> stack;
   push_components(std::filesystem::absolute(path_, ignored), stack);
   for (int links = 0; !stack.empty() && links < kLinksMax;) {
-    const int next = ::openat(descriptor_, stack.back().c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC);
-    if (next < 0) break;
+    Descriptor next(
+        ::openat(descriptor_.number(), stack.back().c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+    if (!next) break;
     struct stat file = {};
-    const bool is_link = ::fstat(next, &file) == 0 && S_ISLNK(file.st_mode);
+    const bool is_link = ::fstat(next.number(), &file) == 0 && S_ISLNK(file.st_mode);
     if (is_link && is_trusted_link(file)) {
       std::array<char, PATH_MAX + 1> target{};
-      const bool is_read = ::readlinkat(next, "", target.data(), PATH_MAX) > 0;
-      ::close(next);
-      if (!is_read) break;
+      if (::readlinkat(next.number(), "", target.data(), PATH_MAX) <= 0) break;
       stack.pop_back();
       push_components(target.data(), stack);
       ++links;
@@ -140,19 +135,15 @@ void OwnedPath::resolve() {
     owner_ = user_of_file(file);
     is_exposed_ = is_exposed_ || owner_.uid != 0;
     has_user_link_ = is_link;
-    if (is_link) {
-      ::close(next);
-      break;
-    }
-    if (descriptor_ >= 0) ::close(descriptor_);
-    descriptor_ = next;
+    if (is_link) break;
+    descriptor_ = std::move(next);
     stack.pop_back();
   }
   for (; !stack.empty(); stack.pop_back()) rest_ += "/" + stack.back();
 }
 
 std::string OwnedPath::pinned() const {
-  return "/proc/self/fd/" + std::to_string(descriptor_) + rest_;
+  return "/proc/self/fd/" + std::to_string(descriptor_.number()) + rest_;
 }
 
 std::string OwnedPath::for_owner() const {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "os/descriptor.hpp"
 
 #include <string>
 #include <vector>
@@ -42,9 +43,6 @@ void become(const UnixUser& user);
 class OwnedPath {
  public:
   explicit OwnedPath(std::string path);
-  ~OwnedPath();
-  OwnedPath(const OwnedPath&) = delete;
-  OwnedPath& operator=(const OwnedPath&) = delete;
 
   // Returns the owner of the file; of the first link that another user has put in the path; or of
   // the nearest parent if the file is missing. A directory of root that the group of a user may
@@ -64,7 +62,7 @@ class OwnedPath {
 
   const std::string path_;
   UnixUser owner_;
-  int descriptor_ = -1;         // The last component that was resolved.
+  Descriptor descriptor_;       // The last component that was resolved.
   std::string rest_;            // The components after it, each with a leading slash.
   bool is_exposed_ = false;     // Another user can change a part of the path.
   bool has_user_link_ = false;  // rest_ begins with a link of another user.

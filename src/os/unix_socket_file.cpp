@@ -19,19 +19,18 @@ sockaddr_un address_of(const std::string& path) {
   return address;
 }
 
-int make_socket() {
-  return ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+Descriptor make_socket() {
+  return Descriptor(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
 
 // 0 if a process listens there, or else why not.
 int try_to_connect(const std::string& path) {
   const sockaddr_un address = address_of(path);
-  const int probe = make_socket();
-  if (probe < 0) return errno;
-  const int done = ::connect(probe, reinterpret_cast<const sockaddr*>(&address), sizeof address);
-  const int error = done == 0 ? 0 : errno;
-  ::close(probe);
-  return error == EAGAIN ? 0 : error;  // A process that listens may have no room.
+  const Descriptor probe = make_socket();
+  if (!probe) return errno;
+  const int done =
+      ::connect(probe.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address);
+  return done == 0 || errno == EAGAIN ? 0 : errno;  // A process that listens may have no room.
 }
 
 }  // namespace
@@ -57,17 +56,17 @@ Result<void> UnixSocketFile::clear_way() const {
                  "', on which no process listens, cannot be removed: " + std::strerror(errno));
 }
 
-Result<int> UnixSocketFile::open(int backlog) {
+Result<Descriptor> UnixSocketFile::open(int backlog) {
   if (auto cleared = clear_way(); !cleared) return tl::unexpected(std::move(cleared.error()));
   const sockaddr_un address = address_of(path_);
   struct stat status = {};
-  const int socket = make_socket();
-  const bool bound = socket >= 0 && ::bind(socket, reinterpret_cast<const sockaddr*>(&address),
-                                           sizeof address) == 0;
+  Descriptor socket = make_socket();
+  const bool bound = socket && ::bind(socket.number(), reinterpret_cast<const sockaddr*>(&address),
+                                      sizeof address) == 0;
   if (bound && ::stat(path_.c_str(), &status) == 0) inode_ = status.st_ino;
-  if (bound && ::chmod(path_.c_str(), mode_) == 0 && ::listen(socket, backlog) == 0) return socket;
+  if (bound && ::chmod(path_.c_str(), mode_) == 0 && ::listen(socket.number(), backlog) == 0)
+    return socket;
   const int error = errno;
-  if (socket >= 0) ::close(socket);
   remove();
   return failure("cannot listen on '" + path_ + "': " + std::strerror(error));
 }

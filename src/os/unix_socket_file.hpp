@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "os/descriptor.hpp"
 
 #include <cstdint>
 #include <string>
@@ -19,9 +20,9 @@ class UnixSocketFile {
   UnixSocketFile(const UnixSocketFile&) = delete;
   UnixSocketFile& operator=(const UnixSocketFile&) = delete;
 
-  // Binds and listens: a socket that does not block, for the caller to close.
+  // Binds and listens, and returns the non-blocking socket.
   // No client can connect before the file has its mode. The error names the path.
-  Result<int> open(int backlog);
+  Result<Descriptor> open(int backlog);
   // Removes a file that a dead process has left. An error if open() would find another one there.
   [[nodiscard]] Result<void> clear_way() const;
   void remove();

@@ -1,14 +1,13 @@
 #include "pair/keepalived_watch.hpp"
 
 #include "config/vip_addresses.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
 #include <memory>
-#include <sstream>
 #include <utility>
 
 #include <asio/ip/address.hpp>
@@ -116,13 +115,9 @@ std::string fault_of(const VrrpInstance& instance, const std::string& vip,
 KeepalivedWatch::KeepalivedWatch(VipConfig config, std::function<Result<void>()> write_role)
     : config_(std::move(config)), write_role_(std::move(write_role)) {}
 
-KeepalivedWatch::~KeepalivedWatch() {
-  if (inotify_ >= 0) ::close(inotify_);
-}
-
 Result<void> KeepalivedWatch::start() {
-  inotify_ = ::inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
-  if (inotify_ >= 0) return {};
+  inotify_.reset(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC));
+  if (inotify_) return {};
   return failure(
       std::string("a keepalived that hangs will not be noticed, because inotify fails (") +
       std::strerror(errno) + "): raise fs.inotify.max_user_instances");
@@ -157,9 +152,7 @@ void KeepalivedWatch::check(Instant now) {
 // root.
 void KeepalivedWatch::read_config() {
   for (const char* path : {doctor::kOwnKeepalivedFile, doctor::kSystemKeepalivedFile}) {
-    std::ostringstream text;
-    text << std::ifstream(path).rdbuf();
-    instance_ = instance_for(doctor::read_keepalived_file(text.str()), config_);
+    instance_ = instance_for(doctor::read_keepalived_file(read_file(path).value_or("")), config_);
     if (instance_) return;
   }
 }
@@ -170,10 +163,9 @@ void KeepalivedWatch::probe() {
   const Result<void> written = write_role_();
   write_error_ = written ? "" : written.error().text;
   const char* path = config_.role_file.c_str();
-  if (!written || ::inotify_add_watch(inotify_, path, IN_CLOSE_NOWRITE | IN_ONESHOT) < 0) return;
-  const int file = ::open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-  if (file < 0) return;
-  ::close(file);
+  if (!written || ::inotify_add_watch(inotify_.number(), path, IN_CLOSE_NOWRITE | IN_ONESHOT) < 0)
+    return;
+  if (!Descriptor::open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK)) return;
   unread_polls_ = std::max(unread_polls_, 1U);
 }
 
@@ -181,7 +173,7 @@ void KeepalivedWatch::probe() {
 bool KeepalivedWatch::was_read() const {
   bool is_read = false;
   inotify_event event{};
-  while (::read(inotify_, &event, sizeof(event)) > 0)
+  while (::read(inotify_.number(), &event, sizeof(event)) > 0)
     is_read = is_read || (event.mask & IN_CLOSE_NOWRITE) != 0;
   return is_read;
 }

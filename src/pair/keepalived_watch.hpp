@@ -10,6 +10,7 @@
 #include "base/time.hpp"
 #include "failover/vip/keepalived_file.hpp"
 #include "failover/vip/vip.hpp"
+#include "os/descriptor.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -37,9 +38,6 @@ class KeepalivedWatch {
  public:
   // `write_role`: writes the role file again, unchanged.
   KeepalivedWatch(VipConfig config, std::function<Result<void>()> write_role);
-  ~KeepalivedWatch();
-  KeepalivedWatch(const KeepalivedWatch&) = delete;
-  KeepalivedWatch& operator=(const KeepalivedWatch&) = delete;
 
   // After an error, poll() works without noticing a keepalived that hangs.
   Result<void> start();
@@ -60,7 +58,7 @@ class KeepalivedWatch {
 
   const VipConfig config_;
   const std::function<Result<void>()> write_role_;
-  int inotify_ = -1;
+  Descriptor inotify_;
   Instant polled_at_;
   std::uint32_t polls_ = 0;
   std::uint32_t unread_polls_ = 0;      // Since the first probe that keepalived has not read.

@@ -112,11 +112,7 @@ Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const 
   if (written && read) written = file.sync();
   if (!read) return tl::unexpected(read.error());
   if (!written) return tl::unexpected(written.error());
-  std::error_code error;
-  std::filesystem::rename(unfinished, path, error);
-  if (error) return failure(path + " cannot be made: " + error.message());
-  if (auto synced = sync_directory(directory); !synced) return tl::unexpected(synced.error());
-  return path;
+  return rename_file(unfinished, path).map([&] { return path; });
 }
 
 Result<void> keep_data(const RocksStore& store, const Position& end, const std::string& directory,

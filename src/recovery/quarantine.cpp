@@ -2,12 +2,7 @@
 
 #include "base/base64.hpp"
 #include "base/json.hpp"
-
-#include <cerrno>
-#include <cstring>
-
-#include <fcntl.h>
-#include <unistd.h>
+#include "os/files.hpp"
 
 namespace tandemq {
 
@@ -19,18 +14,7 @@ Result<void> write_quarantine(const std::string& path, const std::vector<Damage>
                        {"bytes_base64", encode_base64(one.bytes)}}) +
             "\n";
   }
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  bool written = file >= 0;
-  for (std::size_t at = 0; written && at < text.size();) {
-    const ssize_t count = ::write(file, text.data() + at, text.size() - at);
-    written = count > 0;
-    if (written) at += static_cast<std::size_t>(count);
-  }
-  written = written && ::fsync(file) == 0;
-  const int error = errno;
-  if (file >= 0) ::close(file);
-  if (!written) return failure(path + " cannot be written: " + std::strerror(error));
-  return {};
+  return write_file(path, text);
 }
 
 }  // namespace tandemq

@@ -6,7 +6,6 @@
 #include "recovery/verify.hpp"
 
 #include <filesystem>
-#include <memory>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -32,14 +31,11 @@ bool exists(const std::string& path) {
 
 // Whether a process has the store open: RocksDB holds a lock on this file.
 bool is_in_use(const std::string& store) {
-  const int file = ::open((store + "/LOCK").c_str(), O_RDWR | O_CLOEXEC);
-  if (file < 0) return false;
+  const auto file = Descriptor::open(store + "/LOCK", O_RDWR);
   struct flock lock = {};
   lock.l_type = F_WRLCK;
   lock.l_whence = SEEK_SET;
-  const bool held = ::fcntl(file, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-  ::close(file);
-  return held;
+  return file && ::fcntl(file.number(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
 class Restorer {

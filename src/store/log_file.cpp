@@ -8,7 +8,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -67,17 +66,13 @@ bool is_disk_damage(int error) {
 LogFileReader::LogFileReader(const Place& place, ReadAt read_at)
     : read_at_(std::move(read_at)),
       path_(place.path),
-      file_(::open(path_.c_str(), O_RDONLY | O_CLOEXEC)),
-      error_(file_ < 0 ? errno : 0),
+      file_(Descriptor::open(path_, O_RDONLY)),
+      error_(file_ ? 0 : errno),
       salt_(place.salt),
       at_(place.offset),
       behind_(place.offset),
       lsn_(place.lsn),
       end_(place.end) {}
-
-LogFileReader::~LogFileReader() {
-  if (file_ >= 0) ::close(file_);
-}
 
 Result<std::optional<LogFileHeader>> LogFileReader::header(Lsn first) {
   const ByteView bytes = peek(0, kLogHeaderBytes);
@@ -138,7 +133,7 @@ bool LogFileReader::skip_invalid_data() {
     lsn_ = lsn;
     return true;
   };
-  if (file_ < 0) return false;
+  if (!file_) return false;
   const Lsn following = is_group_header(invalid) ? lsn_ : lsn_ + 1;
   const std::uint64_t behind = end_of_item(invalid);
   if (record_at(behind, following)) return resume(behind, following);
@@ -225,8 +220,8 @@ ByteView LogFileReader::peek(std::uint64_t offset, std::uint64_t size) {
 
 // Reads a range of the buffer from the file. Returns `end`, or the place of the error.
 std::size_t LogFileReader::fill(std::size_t begin, std::size_t end) {
-  while (begin < end && file_ >= 0) {
-    const ssize_t count = read_at_(file_, buffer_.data() + begin, end - begin,
+  while (begin < end && file_) {
+    const ssize_t count = read_at_(file_.number(), buffer_.data() + begin, end - begin,
                                    static_cast<off_t>(buffer_at_ + begin));
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) {

@@ -17,6 +17,7 @@
 #include "base/result.hpp"
 #include "base/wire.hpp"
 #include "journal/record.hpp"
+#include "os/descriptor.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -58,9 +59,6 @@ class LogFileReader {
     std::uint64_t end = 0;  // The offset at which reading ends.
   };
   LogFileReader(const Place& place, ReadAt read_at);
-  ~LogFileReader();
-  LogFileReader(const LogFileReader&) = delete;
-  LogFileReader& operator=(const LogFileReader&) = delete;
 
   // Returns the header of a file that begins with record `first`, or nothing if the header is
   // damaged or unreadable. Fails if the file has another format.
@@ -95,7 +93,7 @@ class LogFileReader {
 
   const ReadAt read_at_;
   const std::string path_;
-  const int file_;
+  const Descriptor file_;
   int error_;
   const std::uint64_t salt_;
   std::uint64_t at_;

@@ -1,11 +1,11 @@
 #include "store/log_files.hpp"
 
 #include "base/ensure.hpp"
+#include "os/files.hpp"
 #include "store/disk_failure.hpp"
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <random>
@@ -22,9 +22,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t kPartsMax = 1'024;  // That one pwritev() takes.
-constexpr std::size_t kClosingMax = 4;    // Deleted files that are still open.
-constexpr mode_t kLogFileMode = 0600;
+constexpr std::size_t kPartsMax = 1'024;          // That one pwritev() takes.
+constexpr std::size_t kClosingMax = 4;            // Deleted files that are still open.
 constexpr std::size_t kZeroedBytes = 64U << 10U;  // Ahead of the end, at a time.
 // For larger syncs, such as the periodic ones of a pair, the zeros cost more than they save.
 constexpr std::uint64_t kSmallSyncBytes = 8'192;
@@ -33,27 +32,18 @@ void ensure_done(bool done) {
   if (!done) end_for_disk(std::strerror(errno));
 }
 
-std::shared_ptr<const int> own(int descriptor) {
-  ensure_done(descriptor >= 0);
-  return {new int(descriptor), [](const int* one) {
-            ::close(*one);
-            delete one;
-          }};
+void ensure_stored(const Result<void>& stored) {
+  if (!stored) end_for_disk(stored.error().text);
+}
+
+Descriptor ensure_open(const std::string& path, int flags) {
+  auto file = Descriptor::open(path, flags);
+  ensure_done(file.number() >= 0);
+  return file;
 }
 
 void sync_path(const std::string& path) {
-  ensure_done(::fsync(*own(::open(path.c_str(), O_RDONLY | O_CLOEXEC))) == 0);
-}
-
-// Creates or replaces a small file atomically. The caller syncs the directory. Returns false and
-// sets errno on failure.
-bool put_whole_file(const std::string& path, ByteView bytes) {
-  const std::string part = path + ".part";
-  const int file = ::open(part.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, kLogFileMode);
-  if (file < 0) return false;
-  const auto owned = own(file);
-  return ::write(file, bytes.data(), bytes.size()) == std::ssize(bytes) && ::fdatasync(file) == 0 &&
-         ::rename(part.c_str(), path.c_str()) == 0;
+  ensure_done(::fsync(ensure_open(path, O_RDONLY).number()) == 0);
 }
 
 std::uint64_t new_salt() {
@@ -73,8 +63,8 @@ std::string unreadable_record(const std::string& path, Lsn lsn, const LogFileRea
 // Failures are harmless here: the next open() removes the zeros and accepts an older log-end.
 LogFiles::~LogFiles() {
   if (newest_ && zeroed_end_ > files_.back().size)
-    std::ignore = ::ftruncate(*newest_, static_cast<off_t>(files_.back().size));
-  if (end_file_ && write_end()) ::fdatasync(*end_file_);
+    std::ignore = ::ftruncate(newest_->number(), static_cast<off_t>(files_.back().size));
+  if (end_file_ && write_end()) ::fdatasync(end_file_.number());
 }
 
 std::string LogFiles::missing_records(Lsn first, Lsn end) {
@@ -148,15 +138,15 @@ void LogFiles::zero_ahead(std::uint64_t end) {
   if (end < zeroed_end_ || end >= options_.file_bytes) return;
   const std::size_t size = std::min<std::uint64_t>(kZeros.size(), options_.file_bytes - end);
   zeroed_end_ = end + size;
-  std::ignore =
-      ::pwrite(*newest_, kZeros.data(), size, static_cast<off_t>(end));  // It saves time only.
+  // A failure is harmless, because the zeros only save time.
+  std::ignore = ::pwrite(newest_->number(), kZeros.data(), size, static_cast<off_t>(end));
 }
 
 void LogFiles::write_all(std::vector<iovec> parts, std::uint64_t offset) {
   for (std::size_t done = 0; done < parts.size();) {
     const std::size_t count = std::min(parts.size() - done, kPartsMax);
-    const ssize_t written = ::pwritev(*newest_, parts.data() + done, static_cast<int>(count),
-                                      static_cast<off_t>(offset));
+    const ssize_t written = ::pwritev(newest_->number(), parts.data() + done,
+                                      static_cast<int>(count), static_cast<off_t>(offset));
     if (written < 0 && errno == EINTR) continue;
     ensure_done(written >= 0);
     auto left = static_cast<std::size_t>(written);
@@ -173,7 +163,7 @@ void LogFiles::sync() {
   const std::scoped_lock only_one(sync_mutex_);
   const std::uint64_t appended = appended_bytes_;
   last_sync_bytes_ = appended - std::exchange(appended_at_sync_, appended);
-  std::shared_ptr<const int> newest;
+  std::shared_ptr<const Descriptor> newest;
   Lsn last = 0;
   {
     const std::scoped_lock lock(mutex_);
@@ -181,7 +171,7 @@ void LogFiles::sync() {
     last = last_lsn();
   }
   if (!newest) return;
-  ensure_done(::fdatasync(*newest) == 0);
+  ensure_done(::fdatasync(newest->number()) == 0);
   Lsn before = synced_lsn_.load();
   while (before < last && !synced_lsn_.compare_exchange_weak(before, last)) continue;
   ensure_done(write_end());
@@ -194,7 +184,7 @@ bool LogFiles::write_end(Lsn limit) {
   const Lsn written = std::min(last_lsn(), limit);
   const std::string bytes =
       encode_log_end({options_.boot, written, std::min(synced_lsn(), written), newest_salt_});
-  return ::pwrite(*end_file_, bytes.data(), bytes.size(), 0) == std::ssize(bytes);
+  return ::pwrite(end_file_.number(), bytes.data(), bytes.size(), 0) == std::ssize(bytes);
 }
 
 void LogFiles::trim(Lsn before) {
@@ -217,10 +207,9 @@ void LogFiles::trim(Lsn before) {
 // The kernel frees the pages and blocks of a file at its last close(). That takes milliseconds, so
 // another thread does it while commits continue. The names are removed at once, oldest first.
 void LogFiles::delete_files(const std::vector<std::string>& paths) {
-  std::vector<std::shared_ptr<const int>> open;
+  std::vector<Descriptor> open;
   for (const std::string& path : paths) {
-    const int file = open.size() < kClosingMax ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC) : -1;
-    if (file >= 0) open.push_back(own(file));
+    if (open.size() < kClosingMax) open.push_back(Descriptor::open(path, O_RDONLY));
     ::unlink(path.c_str());
   }
   closing_ = std::async([files = std::move(open)]() mutable { files.clear(); });
@@ -236,7 +225,7 @@ Result<void> LogFiles::cut(Lsn from) {
   publish(from - 1);
   open_end();
   ensure_done(write_end(files_.front().first < from ? from - 1 : 0) &&
-              ::fdatasync(*end_file_) == 0);
+              ::fdatasync(end_file_.number()) == 0);
   while (!files_.empty() && files_.back().first >= from) drop_newest();
   Result<void> shortened = files_.empty() ? Result<void>() : shorten_newest(from);
   // The new file also hides the surplus records of a file that could not be shortened.
@@ -260,8 +249,7 @@ void LogFiles::begin_file(Lsn first) {
   const bool replaces = !files_.empty() && files_.back().first == first;
   const std::size_t older = files_.size() - (replaces ? 1 : 0);
   const LogFileHeader header{new_salt(), older > 0 ? files_[older - 1].salt : kNoSalt};
-  ensure_done(put_whole_file(path_of(first), log_file_header(first, header)));
-  sync_path(options_.directory);
+  ensure_stored(replace_file(path_of(first), log_file_header(first, header)));
   {
     const std::scoped_lock lock(mutex_);
     files_.resize(older);
@@ -271,7 +259,8 @@ void LogFiles::begin_file(Lsn first) {
 }
 
 void LogFiles::open_newest() {
-  const auto file = own(::open(path_of(files_.back().first).c_str(), O_WRONLY | O_CLOEXEC));
+  const auto file =
+      std::make_shared<Descriptor>(ensure_open(path_of(files_.back().first), O_WRONLY));
   zeroed_end_ = 0;
   const std::scoped_lock lock(mutex_, end_mutex_);
   newest_ = file;
@@ -281,13 +270,10 @@ void LogFiles::open_newest() {
 void LogFiles::open_end() {
   if (end_file_) return;
   const std::string path = end_path();
-  if (::access(path.c_str(), F_OK) != 0) {
-    ensure_done(put_whole_file(path, encode_log_end({})));
-    sync_path(options_.directory);
-  }
-  const auto file = own(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  if (::access(path.c_str(), F_OK) != 0) ensure_stored(replace_file(path, encode_log_end({})));
+  Descriptor file = ensure_open(path, O_WRONLY);
   const std::scoped_lock lock(end_mutex_);
-  end_file_ = file;
+  end_file_ = std::move(file);
 }
 
 void LogFiles::drop_newest() {
@@ -316,9 +302,7 @@ Result<void> LogFiles::shorten_newest(Lsn from) {
   if (!error) fs::resize_file(copy, reader.end_offset(), error);
   if (error) end_for_disk(error.message());
   sync_path(copy);
-  fs::rename(copy, place.path, error);
-  if (error) end_for_disk(error.message());
-  sync_path(options_.directory);
+  ensure_stored(rename_file(copy, place.path));
   {
     const std::scoped_lock lock(mutex_);
     File& newest = files_.back();
@@ -353,10 +337,8 @@ Result<void> LogFiles::copy_to(const std::string& directory) const {
     if (!error && grows) fs::resize_file(copy, newest_size, error);
     if (!error) sync_path(copy);
   }
-  if (!error && !put_whole_file(directory + "/" + kLogEndFile, encode_log_end(end)))
-    error.assign(errno, std::generic_category());
   if (error) return failure("the log cannot be copied to " + directory + ": " + error.message());
-  return {};
+  return replace_file(directory + "/" + kLogEndFile, encode_log_end(end));
 }
 
 // ---------------------------------------------------------------- reading

@@ -6,6 +6,7 @@
 
 #include "base/result.hpp"
 #include "journal/record.hpp"
+#include "os/descriptor.hpp"
 #include "store/log_end.hpp"
 #include "store/log_file.hpp"
 #include "store/log_sizes.hpp"
@@ -123,12 +124,12 @@ class LogFiles {
   LogSizes sizes_;
   std::future<void> closing_;  // See delete_files().
 
-  mutable std::mutex mutex_;           // Guards the next two.
-  std::vector<File> files_;            // Oldest first.
-  std::shared_ptr<const int> newest_;  // Its descriptor. Null: the next append starts a new file.
+  mutable std::mutex mutex_;                  // Guards the next two.
+  std::vector<File> files_;                   // Oldest first.
+  std::shared_ptr<const Descriptor> newest_;  // Null: the next append starts a new file.
 
-  std::mutex end_mutex_;                 // Guards the next two, and orders the writes of log-end.
-  std::shared_ptr<const int> end_file_;  // The descriptor of log-end.
+  std::mutex end_mutex_;  // Guards the next two, and orders the writes of log-end.
+  Descriptor end_file_;   // The file log-end.
   std::uint64_t newest_salt_ = kNoSalt;
 
   std::mutex sync_mutex_;  // Held during a sync; guards the next one.

@@ -2,6 +2,8 @@
 // No file is changed until everything has been checked.
 #include "store/log_files.hpp"
 
+#include "os/files.hpp"
+
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
@@ -68,7 +70,7 @@ Result<std::unique_ptr<LogFiles>> LogFiles::open(Options options) {
   const File& newest = log->files_.back();
   const std::string path = log->path_of(newest.first);
   if (::truncate(path.c_str(), static_cast<off_t>(newest.size)) != 0)
-    return failure(path + " cannot be written: " + std::strerror(errno));
+    return file_failure(path, "written");
   log->open_newest();
   if (end) log->open_end();
   log->sync();
@@ -105,14 +107,13 @@ void LogFiles::find_files(Findings& findings) {
 // Returns nothing if the file is damaged or absent. A new log has none.
 std::optional<LogEnd> LogFiles::read_end(Findings& findings) const {
   const std::string path = end_path();
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) {
+  const auto file = Descriptor::open(path, O_RDONLY);
+  if (!file) {
     if (errno != ENOENT) findings.add_error(path, errno);
     return std::nullopt;
   }
   std::string bytes(kLogEndBytes, '\0');
-  const int error = options_.read_at(file, bytes.data(), bytes.size(), 0) < 0 ? errno : 0;
-  ::close(file);
+  const int error = options_.read_at(file.number(), bytes.data(), bytes.size(), 0) < 0 ? errno : 0;
   findings.add_error(path, error);
   const std::optional<LogEnd> end = decode_log_end(bytes);
   if (!end && error == 0) findings.damage.push_back(path + " is damaged");

@@ -1,10 +1,11 @@
 #include "store/read_failure.hpp"
 
+#include "os/descriptor.hpp"
+
 #include <cerrno>
 #include <system_error>
 
 #include <fcntl.h>
-#include <unistd.h>
 
 namespace tandemq {
 
@@ -25,10 +26,8 @@ void report_read_failure(DamageReport& damage, const std::string& error) {
 }
 
 void evict_from_page_cache(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return;
-  ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
-  ::close(file);
+  if (const auto file = Descriptor::open(path, O_RDONLY))
+    ::posix_fadvise(file.number(), 0, 0, POSIX_FADV_DONTNEED);
 }
 
 }  // namespace tandemq

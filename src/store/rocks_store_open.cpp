@@ -1,18 +1,16 @@
 // Opening a store: what to do when its database is damaged, locked or missing.
+#include "os/files.hpp"
 #include "store/read_failure.hpp"
 #include "store/rocks_store.hpp"
 #include "store/rocks_store_options.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <string_view>
 #include <utility>
 
 #include <fcntl.h>
 #include <rocksdb/db.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -110,15 +108,7 @@ Result<void> check_log_exists(const RocksOptions& options, bool is_new) {
     options.skipped(lost);
     return {};
   }
-  const std::string path = options.directory + "/" + kLogEndFile;
-  const std::string bytes = encode_log_end({});
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  const bool written = file >= 0 &&
-                       ::write(file, bytes.data(), bytes.size()) == std::ssize(bytes) &&
-                       ::fsync(file) == 0;
-  const std::string why = std::strerror(errno);
-  if (file >= 0) ::close(file);
-  return written ? Result<void>() : failure(path + " cannot be written: " + why);
+  return write_file(options.directory + "/" + kLogEndFile, encode_log_end({}));
 }
 
 }  // namespace

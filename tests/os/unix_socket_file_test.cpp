@@ -67,7 +67,6 @@ TEST_CASE("the file of a unix socket has its mode and goes with its owner") {
     const int client = open_at(place.path);
     CHECK(client >= 0);
     ::close(client);
-    ::close(*socket);
   }
   CHECK_FALSE(fs::exists(place.path));
 }
@@ -75,7 +74,7 @@ TEST_CASE("the file of a unix socket has its mode and goes with its owner") {
 TEST_CASE("a socket on which nobody listens any more is replaced, another one never") {
   const SocketPlace place;
   const std::string other = place.directory.path() + "/other";
-  int dead = -1;
+  Descriptor dead;
   {
     UnixSocketFile file(place.path, 0600);
     dead = file.open(1).value();
@@ -84,7 +83,7 @@ TEST_CASE("a socket on which nobody listens any more is replaced, another one ne
     CHECK(refusal_to_open(other).find("another process listens on '" + other) == 0);
     CHECK(fs::exists(other));
   }
-  ::close(dead);
+  dead.reset();
   REQUIRE(fs::exists(other));
   CHECK(open_at(other) < 0);
   CHECK(refusal_to_open(other) == "none");
@@ -103,14 +102,12 @@ TEST_CASE("what is no socket is left alone, and what cannot be made is told") {
 TEST_CASE("the file of a successor stays when its predecessor goes") {
   const SocketPlace place;
   UnixSocketFile first(place.path, 0600);
-  const int socket = first.open(1).value();
+  const Descriptor socket = first.open(1).value();
   fs::rename(place.path, place.path + ".old");
   UnixSocketFile second(place.path, 0600);
-  const int newer = second.open(1).value();
+  const Descriptor newer = second.open(1).value();
   first.remove();
   CHECK(fs::exists(place.path));
-  ::close(socket);
-  ::close(newer);
 }
 
 TEST_CASE("a client on a unix socket is of this machine, and known by its user and process") {

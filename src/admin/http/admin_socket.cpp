@@ -2,7 +2,6 @@
 
 #include <filesystem>
 #include <system_error>
-#include <utility>
 
 #include <unistd.h>
 
@@ -21,16 +20,11 @@ bool lacks_directory(const std::filesystem::path& path) {
 
 AdminSocket::AdminSocket(const std::string& path) : path_(path), file_(path, kSocketMode) {}
 
-AdminSocket::~AdminSocket() {
-  file_.remove();
-  if (descriptor_ >= 0) ::close(descriptor_);
-}
-
 Result<int> AdminSocket::listen() {
-  if (descriptor_ >= 0 && ::access(path_.c_str(), F_OK) == 0) return descriptor_;
-  if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));  // Its file was deleted.
-  const Result<int> opened = file_.open(kBacklog);
-  if (opened) return descriptor_ = *opened;
+  if (descriptor_ && ::access(path_.c_str(), F_OK) == 0) return descriptor_.number();
+  auto opened = file_.open(kBacklog);  // For the first time, or because the file was deleted.
+  descriptor_.reset(opened ? opened->release() : -1);
+  if (descriptor_) return descriptor_.number();
   return failure(
       "admin.socket: " + opened.error().text + "." +
       (lacks_directory(path_)

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "os/descriptor.hpp"
 #include "os/unix_socket_file.hpp"
 
 #include <string>
@@ -13,9 +14,6 @@ namespace tandemq {
 class AdminSocket {
  public:
   explicit AdminSocket(const std::string& path);
-  ~AdminSocket();  // Removes the file.
-  AdminSocket(const AdminSocket&) = delete;
-  AdminSocket& operator=(const AdminSocket&) = delete;
 
   // The descriptor, which does not block. The first call creates the file, and replaces a socket on
   // which no process listens. The error is for the operator.
@@ -23,8 +21,8 @@ class AdminSocket {
 
  private:
   const std::string path_;
-  UnixSocketFile file_;
-  int descriptor_ = -1;
+  Descriptor descriptor_;
+  UnixSocketFile file_;  // Declared last, so the file is removed before the socket is closed.
 };
 
 }  // namespace tandemq

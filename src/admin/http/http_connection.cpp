@@ -115,7 +115,7 @@ HttpConnection::HttpConnection(int socket, std::shared_ptr<SSL_CTX> context,
       stopping_(stopping),
       awaited_(POLLIN) {
   const int on = 1;  // The library writes head and body one after the other.
-  setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
 
 HttpConnection::~HttpConnection() {
@@ -124,8 +124,7 @@ HttpConnection::~HttpConnection() {
   // Unread bytes would make the kernel discard the response.
   char unread[kReadSize];
   for (int i = 0; i < kUnreadReads; ++i)
-    if (recv(socket_, unread, sizeof unread, 0) <= 0) break;
-  ::close(socket_);
+    if (recv(socket_.number(), unread, sizeof unread, 0) <= 0) break;
 }
 
 HttpConnection::Progress HttpConnection::read_request() {
@@ -147,12 +146,12 @@ HttpConnection::Progress HttpConnection::abandon_request() {
 HttpConnection::Progress HttpConnection::detect_tls() {
   if (has_begun_ || !context_) return Progress::done;
   char first = 0;
-  const ssize_t count = recv(socket_, &first, 1, MSG_PEEK);
+  const ssize_t count = recv(socket_.number(), &first, 1, MSG_PEEK);
   if (count <= 0) return count == 0 ? Progress::closed : after_failure(POLLIN);
   has_begun_ = true;
   if (first != kHandshake) return Progress::done;
   tls_.reset(SSL_new(context_.get()));
-  if (!tls_ || SSL_set_fd(tls_.get(), socket_) != 1) return Progress::closed;
+  if (!tls_ || SSL_set_fd(tls_.get(), socket_.number()) != 1) return Progress::closed;
   SSL_set_accept_state(tls_.get());
   SSL_set_mode(tls_.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   SSL_clear_mode(tls_.get(), SSL_MODE_AUTO_RETRY);  // A read returns after a record without data.
@@ -196,7 +195,7 @@ HttpConnection::Progress HttpConnection::receive(std::size_t size_max) {
   const std::size_t size = std::min(size_max, buffer.size());
   ERR_clear_error();
   const ssize_t count = tls_ ? SSL_read(tls_.get(), buffer.data(), static_cast<int>(size))
-                             : recv(socket_, buffer.data(), size, 0);
+                             : recv(socket_.number(), buffer.data(), size, 0);
   if (count <= 0) return count == 0 ? Progress::closed : after_failure(POLLIN);
   input_.append(buffer.data(), static_cast<std::size_t>(count));
   return Progress::done;
@@ -208,7 +207,7 @@ HttpConnection::Progress HttpConnection::flush() {
     const std::size_t size = std::min<std::size_t>(output_.size() - sent_, INT32_MAX);
     ERR_clear_error();
     const ssize_t count = tls_ ? SSL_write(tls_.get(), from, static_cast<int>(size))
-                               : send(socket_, from, size, MSG_NOSIGNAL);
+                               : send(socket_.number(), from, size, MSG_NOSIGNAL);
     if (count <= 0) return count == 0 ? Progress::closed : after_failure(POLLOUT);
     sent_ += static_cast<std::size_t>(count);
   }
@@ -252,7 +251,7 @@ bool HttpConnection::complete(Progress (HttpConnection::*step)()) {
   Progress progress = (this->*step)();
   for (; progress == Progress::waiting; progress = (this->*step)()) {
     const auto deadline = std::min(end, std::chrono::steady_clock::now() + timeout_);
-    pollfd ready{socket_, awaited_, 0};
+    pollfd ready{socket_.number(), awaited_, 0};
     do {
       if (stopping_ || std::chrono::steady_clock::now() >= deadline) return false;
     } while (poll(&ready, 1, kStopPoll.count()) <= 0);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "admin/http/incoming_request.hpp"
+#include "os/descriptor.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -29,8 +30,6 @@ class HttpConnection {
   // `socket` is non-blocking. With a `context`, the client may use TLS.
   HttpConnection(int socket, std::shared_ptr<SSL_CTX> context, const std::atomic<bool>& stopping);
   ~HttpConnection();
-  HttpConnection(const HttpConnection&) = delete;
-  HttpConnection& operator=(const HttpConnection&) = delete;
 
   // ---- For the event loop. After `waiting`, call again when the socket has awaited_events().
   // Reads the head, and a body of up to kSmallBodyMax bytes.
@@ -58,7 +57,7 @@ class HttpConnection {
   [[nodiscard]] const IncomingRequest& request() const { return request_; }
   // "192.0.2.7:50123" or "[2001:db8::1]:50123"; empty for a unix socket.
   [[nodiscard]] const std::string& address() const { return address_; }
-  [[nodiscard]] int socket() const { return socket_; }
+  [[nodiscard]] int socket() const { return socket_.number(); }
   [[nodiscard]] bool is_secure() const { return tls_ != nullptr; }
   [[nodiscard]] bool is_trusted() const { return timeout_.count() > 0; }
 
@@ -77,7 +76,7 @@ class HttpConnection {
   // Repeats `step` until it is done. Returns false after a timeout or an error.
   [[nodiscard]] bool complete(Progress (HttpConnection::*step)());
 
-  const int socket_;
+  const Descriptor socket_;
   const std::string address_;
   const std::shared_ptr<SSL_CTX> context_;
   const std::atomic<bool>& stopping_;

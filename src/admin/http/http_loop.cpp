@@ -11,7 +11,6 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -42,9 +41,8 @@ HttpLoop::HttpLoop(const Settings& settings)
 HttpLoop::~HttpLoop() {
   if (!is_open()) return;
   stopping_ = true;
-  eventfd_write(wakeup_, 1);
+  eventfd_write(wakeup_.number(), 1);
   if (thread_.joinable()) thread_.join();
-  close(wakeup_);
 }
 
 void HttpLoop::start(Callbacks callbacks) {
@@ -90,12 +88,12 @@ void HttpLoop::poll_once() {
         {waits ? client.connection->socket() : -1, client.connection->awaited_events(), 0});
     if (waits) until = std::min(until, client.deadline);
   }
-  watched.push_back({wakeup_, POLLIN, 0});
+  watched.push_back({wakeup_.number(), POLLIN, 0});
   watched.push_back({accepts_ && !is_paused ? settings_.listening : -1, POLLIN, 0});
   const auto wait = std::chrono::ceil<std::chrono::milliseconds>(std::max(until, now) - now);
   poll(watched.data(), watched.size(), static_cast<int>(wait.count()));
   eventfd_t wakeups = 0;
-  eventfd_read(wakeup_, &wakeups);
+  eventfd_read(wakeup_.number(), &wakeups);
   std::vector<Client*> handshakes;
   for (std::size_t i = 0; i < clients_.size(); ++i) {
     Client& client = clients_[i];
@@ -206,7 +204,7 @@ void HttpLoop::dispatch(std::size_t queue) {
 void HttpLoop::serve(std::shared_ptr<HttpConnection> connection, std::size_t queue) {
   const auto leave_queue = [this, queue] {
     --busy_[queue];
-    eventfd_write(wakeup_, 1);
+    eventfd_write(wakeup_.number(), 1);
   };
   connection->on_trust(leave_queue);
   callbacks_.serve(*connection);

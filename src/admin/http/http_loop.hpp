@@ -6,6 +6,7 @@
 #pragma once
 
 #include "admin/http/http_connection.hpp"
+#include "os/descriptor.hpp"
 #include "os/worker_pool.hpp"
 
 #include <array>
@@ -52,7 +53,7 @@ class HttpLoop {
   HttpLoop& operator=(const HttpLoop&) = delete;
 
   // False, with errno set: the constructor got no file descriptor.
-  [[nodiscard]] bool is_open() const { return wakeup_ >= 0; }
+  [[nodiscard]] bool is_open() const { return static_cast<bool>(wakeup_); }
   void start(Callbacks callbacks);
 
   // ---- Any thread.
@@ -102,7 +103,7 @@ class HttpLoop {
 
   std::optional<WorkerPool> workers_;
   std::thread thread_;
-  const int wakeup_;  // An eventfd.
+  const Descriptor wakeup_;  // An eventfd.
 };
 
 }  // namespace tandemq

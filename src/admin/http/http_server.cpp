@@ -6,6 +6,7 @@
 #include "base/ensure.hpp"
 #include "config/host_port.hpp"
 #include "config/ip_network.hpp"
+#include "os/descriptor.hpp"
 
 #include <cerrno>
 #include <cstring>
@@ -17,7 +18,6 @@
 #include <netinet/in.h>
 #include <openssl/crypto.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -65,19 +65,16 @@ Result<Address> resolve(const std::string& text) {
   return address;
 }
 
-// A socket that listens, or -1 with errno.
-int listen_on(Address& address) {
-  const int listening =
-      socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (listening < 0) return -1;
+// Returns a listening socket, or an empty descriptor with errno set.
+Descriptor listen_on(Address& address) {
+  Descriptor listening(
+      socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (!listening) return {};
   const int on = 1;  // A node that restarts does not wait for old connections.
-  setsockopt(listening, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (bind(listening, address.get(), address.size) == 0 && listen(listening, kHttpBacklog) == 0)
-    return listening;
-  const int error = errno;
-  close(listening);
-  errno = error;
-  return -1;
+  setsockopt(listening.number(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  if (bind(listening.number(), address.get(), address.size) != 0) return {};
+  if (listen(listening.number(), kHttpBacklog) != 0) return {};
+  return listening;
 }
 
 void answer(httplib::Response& response, int status, const std::string& body, const char* type) {
@@ -139,7 +136,7 @@ struct HttpServer::Http {
     return calls != nullptr && is_for_console(request);
   }
 
-  const int listening;
+  const Descriptor listening;
   const std::string token;
   const bool is_local;  // Only this machine reaches it.
   bool is_started = false;
@@ -196,15 +193,15 @@ Result<void> HttpServer::open() {
   ENSURE(http_ == nullptr, "a server is opened once");
   auto address = resolve(config_.address);
   if (!address) return failure("admin.http = " + address.error().text);
-  const int listening = listen_on(*address);
-  if (listening < 0) {
+  Descriptor listening = listen_on(*address);
+  if (!listening) {
     const std::string what =
         errno == EADDRINUSE ? "in use by another process; stop that one ('ss -ltnp' shows it), or"
                             : "not to be had (" + std::string(std::strerror(errno)) + ");";
     return failure("admin.http: " + config_.address + " is " + what +
                    " choose another port in 'admin.http', or none at all");
   }
-  http_ = std::make_unique<Http>(listening, config_);
+  http_ = std::make_unique<Http>(listening.release(), config_);
   if (!http_->loop.is_open()) return failure(std::string("admin.http: ") + std::strerror(errno));
   return {};
 }
@@ -230,17 +227,14 @@ void HttpServer::set_tls(std::shared_ptr<SSL_CTX> tls) {
 }
 
 void HttpServer::stop() {
-  if (http_ == nullptr) return;
-  const int listening = http_->listening;
   http_.reset();
-  close(listening);
 }
 
 std::uint16_t HttpServer::port() const {
   if (http_ == nullptr) return 0;
   Address address;
   address.size = sizeof address.storage;
-  if (getsockname(http_->listening, address.get(), &address.size) != 0) return 0;
+  if (getsockname(http_->listening.number(), address.get(), &address.size) != 0) return 0;
   return ntohs(address.storage.ss_family == AF_INET
                    ? reinterpret_cast<const sockaddr_in*>(&address.storage)->sin_port
                    : reinterpret_cast<const sockaddr_in6*>(&address.storage)->sin6_port);

@@ -27,18 +27,15 @@ AuditLog::AuditLog(const AuditConfig& config, std::string node_id, Callbacks cal
       mailbox_(kWaitingMax, [this] { worker_.post([this] { drain(); }); }) {}
 
 AuditLog::~AuditLog() {
-  if (worker_.is_started()) {
-    // Beyond the bound: it is the last one, and says what was lost.
-    mailbox_.put({Mark{"audit_stopped", callbacks_.now()}, turned_away_.exchange(0)});
-    ++waiting_;
-    worker_.finish();
-  }
-  if (file_ > STDERR_FILENO) ::close(file_);
+  if (!worker_.is_started()) return;
+  // Beyond the bound: it is the last one, and says what was lost.
+  mailbox_.put({Mark{"audit_stopped", callbacks_.now()}, turned_away_.exchange(0)});
+  ++waiting_;
+  worker_.finish();
 }
 
 Result<void> AuditLog::open() {
   if (!active()) return {};
-  if (config_.to == "stderr") file_ = STDERR_FILENO;
   if (config_.to.starts_with('/') && !open_file())
     return failure("audit.to = " + config_.to + " cannot be opened: " + errno_words() +
                    "; it has to be a file that this user may write, in a directory that is there");
@@ -48,9 +45,8 @@ Result<void> AuditLog::open() {
 }
 
 bool AuditLog::open_file() {
-  file_ =
-      ::open(config_.to.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY, kAuditMode);
-  return file_ >= 0;
+  file_ = Descriptor::open(config_.to, O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY, kAuditMode);
+  return static_cast<bool>(file_);
 }
 
 void AuditLog::put_entry(Entry&& entry) {
@@ -68,7 +64,7 @@ void AuditLog::reopen() {
   if (!active() || !config_.to.starts_with('/')) return;
   worker_.post([this] {
     drain();
-    if (file_ >= 0) ::close(std::exchange(file_, -1));
+    file_.reset();
     torn_ = false;
     if (!open_file()) lose(0, "it cannot be opened: " + errno_words());
   });
@@ -108,9 +104,10 @@ void AuditLog::add_line(Waiting& waiting) {
 void AuditLog::write_batch() {
   if (batch_lines_.empty()) return;
   std::size_t written = 0;
-  if (file_ < 0 && config_.to != "stderr") open_file();
+  if (!file_ && config_.to != "stderr") open_file();
+  const int target = config_.to == "stderr" ? STDERR_FILENO : file_.number();
   while (written < batch_.size()) {
-    const ssize_t count = ::write(file_, batch_.data() + written, batch_.size() - written);
+    const ssize_t count = ::write(target, batch_.data() + written, batch_.size() - written);
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) break;
     written += static_cast<std::size_t>(count);
@@ -134,7 +131,7 @@ void AuditLog::write_batch() {
   torn_ = written > whole;
   unwritten_ += foretold;
   lose(lost, "it cannot be written: " + why);
-  if (config_.to != "stderr" && file_ >= 0) ::close(std::exchange(file_, -1));  // Reopen later.
+  file_.reset();  // Reopen later.
 }
 
 void AuditLog::write_journal(const Json& fields) {

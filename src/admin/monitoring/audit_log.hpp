@@ -9,6 +9,7 @@
 #include "base/mailbox.hpp"
 #include "base/result.hpp"
 #include "config/audit_config.hpp"
+#include "os/descriptor.hpp"
 #include "os/worker_thread.hpp"
 
 #include <atomic>
@@ -84,7 +85,7 @@ class AuditLog {
   std::uint64_t unwritten_ = 0;  // Lost since the last line that was written.
   bool torn_ = false;            // The last line in the file has no end.
   bool failing_ = false;         // That was said.
-  int file_ = -1;
+  Descriptor file_;              // Empty unless the trail goes to a file.
   WorkerThread worker_;
 };
 

@@ -46,10 +46,8 @@ class UnfinishedBackup {
     return {};
   }
 
-  Result<void> rename_to(const std::string& path) {
-    if (std::rename(temporary_.c_str(), path.c_str()) != 0) return failure(std::strerror(errno));
-    temporary_.clear();
-    return sync_directory(parent_directory(path));
+  [[nodiscard]] Result<void> rename_to(const std::string& path) const {
+    return rename_file(temporary_, path);
   }
 
   [[nodiscard]] std::FILE* file() const { return file_; }

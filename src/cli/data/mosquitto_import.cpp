@@ -9,6 +9,7 @@
 #include "cli/terminal.hpp"
 #include "migrate/mosquitto/mosquitto_db.hpp"
 #include "migrate/mosquitto/mosquitto_sqlite.hpp"
+#include "os/descriptor.hpp"
 #include "os/path_owner.hpp"
 
 #include <algorithm>
@@ -23,7 +24,6 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -34,14 +34,13 @@ constexpr std::uint64_t kReleaseEvery = 10'000;  // Lines.
 class MappedFile {
  public:
   explicit MappedFile(const std::string& path) {
-    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (file < 0) return;
+    const auto file = Descriptor::open(path, O_RDONLY);
+    if (!file) return;
     struct stat about {};
-    is_open_ = ::fstat(file, &about) == 0 && S_ISREG(about.st_mode);
+    is_open_ = ::fstat(file.number(), &about) == 0 && S_ISREG(about.st_mode);
     size_ = is_open_ ? static_cast<std::size_t>(about.st_size) : 0;
-    if (size_ > 0) data_ = ::mmap(nullptr, size_, PROT_READ, MAP_PRIVATE, file, 0);
+    if (size_ > 0) data_ = ::mmap(nullptr, size_, PROT_READ, MAP_PRIVATE, file.number(), 0);
     is_open_ = is_open_ && data_ != MAP_FAILED;
-    ::close(file);
   }
   ~MappedFile() {
     if (is_open_ && size_ > 0) ::munmap(data_, size_);

@@ -3,6 +3,7 @@
 #include "cli/output.hpp"
 #include "migrate/line.hpp"
 #include "migrate/line_check.hpp"
+#include "os/files.hpp"
 #include "os/path_owner.hpp"
 
 #include <array>
@@ -12,6 +13,8 @@
 #include <iostream>
 #include <utility>
 #include <variant>
+
+#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -110,15 +113,15 @@ int run_export(const AdminClient& client, const Request& request) {
         return std::fwrite(line.data(), 1, line.size(), out) == line.size() &&
                std::fputc('\n', out) != EOF;
       });
-  const bool flushed = std::fflush(out) == 0 && std::ferror(out) == 0;
+  const bool flushed =
+      std::fflush(out) == 0 && std::ferror(out) == 0 && (!to_file || ::fsync(::fileno(out)) == 0);
   const bool written = (!to_file || std::fclose(out) == 0) && flushed;
   const bool whole = done && error.empty() && written;
-  std::error_code renamed;
-  if (to_file && whole) std::filesystem::rename(half, target, renamed);
+  const bool is_stored = whole && (!to_file || rename_file(half, target));
   if (to_file && !whole) std::remove(half.c_str());
   if (!done) return complain(done.error());
   if (!error.empty()) return complain(kRefused, error);
-  if (!whole || renamed) return complain(kRefused, "The export could not be written.");
+  if (!is_stored) return complain(kRefused, "The export could not be written.");
   inform(count.sentence());
   return kDone;
 }

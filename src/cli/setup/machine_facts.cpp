@@ -6,6 +6,7 @@
 #include "config/files.hpp"
 #include "config/host_port.hpp"
 #include "failover/probes/gateway_probe.hpp"
+#include "os/descriptor.hpp"
 
 #include <algorithm>
 #include <array>
@@ -22,7 +23,6 @@
 #include <netinet/in.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -56,17 +56,14 @@ std::vector<std::string> default_gateways() {
 }
 
 bool is_port_free(std::uint16_t port) {
-  const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (socket < 0) return true;
+  const Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (!socket) return true;
   const int yes = 1;
-  ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+  ::setsockopt(socket.number(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(port);
-  const bool bound =
-      ::bind(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-  ::close(socket);
-  return bound;
+  return ::bind(socket.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
 }
 
 bool listens(const Config& config, std::uint16_t port) {
@@ -167,13 +164,13 @@ bool is_address_taken(const std::string& address) {
   to.sin_family = AF_INET;
   to.sin_port = htons(kDiscardPort);
   if (::inet_pton(AF_INET, address.c_str(), &to.sin_addr) != 1) return false;
-  const int socket = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (socket < 0) return false;
+  const Descriptor socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!socket) return false;
   arpreq known{};  // What was true a minute ago.
   std::memcpy(&known.arp_pa, &to, sizeof to);
-  ::ioctl(socket, SIOCDARP, &known);
-  static_cast<void>(::sendto(socket, "", 0, 0, reinterpret_cast<const sockaddr*>(&to), sizeof to));
-  ::close(socket);
+  ::ioctl(socket.number(), SIOCDARP, &known);
+  static_cast<void>(
+      ::sendto(socket.number(), "", 0, 0, reinterpret_cast<const sockaddr*>(&to), sizeof to));
   for (milliseconds waited{0}; waited < kNeighbourTimeout; waited += kNeighbourLook) {
     std::this_thread::sleep_for(kNeighbourLook);
     std::ifstream table("/proc/net/arp");

@@ -20,7 +20,6 @@
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -153,10 +152,6 @@ void catch_interruptions() {
 
 bool is_interrupted() {
   return interrupted != 0;
-}
-
-Descriptor::~Descriptor() {
-  if (number_ >= 0) ::close(number_);
 }
 
 Result<PairWire> PairWire::open(Descriptor socket, const std::string& code) {

@@ -139,7 +139,7 @@ TEST_CASE("a wrong vip setting is named in one line that says what to do") {
        "vip.role_file is the same file");
   const std::string taken = directory.path() + "/taken";
   fs::create_directory(taken);  // Where a file shall be: root could write to any directory.
-  says({taken, "", ""}, "it cannot be written: ");
+  says({taken, "", ""}, taken + " cannot be replaced: ");
   says({taken, "", ""}, "let the user of tandemqd write to " + directory.path());
   for (const char* address : {"broker", "192.0.2", "192.0.2.10/33", "192.0.2.10/", "192.0.2.10/a",
                               "2001:db8::10/129", "/24"})
