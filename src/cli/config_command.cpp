@@ -112,14 +112,10 @@ Result<void> add_settings(const std::string& text, const std::string& path,
 }
 
 Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
-  std::set<std::string> names;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
-       entry.increment(error))
-    names.insert(entry->path().filename().string());
-  if (error) return failure("'" + directory + "' cannot be read: " + error.message());
+  const auto names = list_directory(directory);
+  if (!names) return tl::unexpected(names.error());
   std::vector<ItemEdit> edits;
-  for (const std::string& name : names) {
+  for (const std::string& name : *names) {
     const ItemKind kind = kind_of_item(name);
     if (name != kSettingsFile && (kind == ItemKind::unknown || is_setting(kind))) {
       if (!name.starts_with('.'))

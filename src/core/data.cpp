@@ -330,20 +330,12 @@ Result<Data> open_single(const Config& config, const NodeState& node, bool toler
   return Opener(config, log, progress).open(true);
 }
 
-std::uint64_t table_bytes(const std::string& store) {
-  std::uint64_t bytes = 0;
-  std::error_code error;
-  for (fs::directory_iterator file(store, error), end; !error && file != end; file.increment(error))
-    if (file->path().extension() == ".sst") bytes += file->file_size(error);
-  return bytes;
-}
-
 // Opens a store with the readable data, for 'promote --force'. If that fails, opens an empty one.
 Result<Data> replace_damaged(const Config& config, bool tolerant, spdlog::logger& log,
                              const std::function<void(const std::string&)>& progress) {
   const std::string store = config.data_dir + "/store";
   if (is_present(store)) {
-    if (tolerant || table_bytes(store) <= kUnaskedRepairBytes) {
+    if (tolerant || directory_bytes(store, ".sst") <= kUnaskedRepairBytes) {
       auto repaired = Opener(config, log, progress).open(true);
       if (repaired) return repaired;
       log.warn("the store cannot be repaired: {}", repaired.error().text);

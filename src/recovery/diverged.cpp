@@ -57,9 +57,7 @@ DivergedTail read_data(const std::string& directory, DivergedTail tail) {
   const std::string path = directory + "/" + tail.name;
   tail.whole = true;
   tail.last = std::exchange(tail.first, 1);
-  std::error_code error;
-  for (const auto& file : std::filesystem::directory_iterator(path + "/store", error))
-    tail.bytes += file.file_size(error);
+  tail.bytes += directory_bytes(path + "/store");
   const auto backup = read_backup(path);
   if (!backup) {
     tail.damage = backup.error().text;
@@ -134,16 +132,16 @@ Result<std::vector<DivergedTail>> list_diverged(const std::string& directory) {
   std::vector<DivergedTail> tails;
   std::error_code error;
   if (!std::filesystem::exists(directory, error) && !error) return tails;
-  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
-       entry.increment(error)) {
+  const auto names = list_directory(directory);
+  if (!names) return tl::unexpected(names.error());
+  for (const std::string& name : *names) {
     DivergedTail tail;
-    tail.name = entry->path().filename().string();
+    tail.name = name;
     const auto named = parse_name(tail.name);
     if (!named) continue;
     std::tie(tail.term, tail.first) = *named;
     tails.push_back(read_tail(directory, std::move(tail)));
   }
-  if (error) return failure(directory + " cannot be read: " + error.message());
   std::sort(tails.begin(), tails.end(), [](const DivergedTail& a, const DivergedTail& b) {
     return std::tie(a.term, a.first) < std::tie(b.term, b.first);
   });

@@ -8,7 +8,6 @@
 #include <filesystem>
 #include <optional>
 #include <string_view>
-#include <system_error>
 #include <utility>
 
 namespace tandemq {
@@ -42,13 +41,12 @@ std::string segment_path(const std::string& directory, Lsn first, std::uint32_t 
 }
 
 Result<std::vector<Segment>> list_segments(const std::string& directory) {
+  const auto names = list_directory(directory);
+  if (!names) return tl::unexpected(names.error());
   std::vector<Segment> segments;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
-       entry.increment(error)) {
-    if (auto segment = segment_at(entry->path())) segments.push_back(std::move(*segment));
-  }
-  if (error) return failure(directory + " cannot be read: " + error.message());
+  for (const std::string& name : *names)
+    if (auto segment = segment_at(std::filesystem::path(directory) / name))
+      segments.push_back(std::move(*segment));
   std::sort(segments.begin(), segments.end(), [](const Segment& a, const Segment& b) {
     return std::pair(a.timeline, a.first) < std::pair(b.timeline, b.first);
   });

@@ -88,20 +88,18 @@ std::string LogFiles::path_of(Lsn first) const {
          std::string(kFileDigits - digits.size(), '0') + digits;
 }
 
+// The numbers in the names have a fixed width, so the order of the names is that of the records.
 void LogFiles::find_files(Findings& findings) {
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(options_.directory, error), end;
-       !error && entry != end; entry.increment(error)) {
-    const auto first = first_lsn_of(entry->path().filename().native());
+  const auto names = list_directory(options_.directory);
+  if (!names) findings.blocker = names.error().text;
+  for (const std::string& name : names.value_or(FileNames())) {
+    const auto first = first_lsn_of(name);
     if (!first) continue;
     std::error_code unknown;
-    const std::uint64_t size = entry->file_size(unknown);
-    findings.add_error(entry->path(), unknown.value());
+    const std::uint64_t size = std::filesystem::file_size(path_of(*first), unknown);
+    findings.add_error(path_of(*first), unknown.value());
     files_.push_back({*first, unknown ? 0 : size, kLostSalt, {}});
   }
-  if (error) findings.blocker = options_.directory + " cannot be read: " + error.message();
-  std::sort(files_.begin(), files_.end(),
-            [](const File& a, const File& b) { return a.first < b.first; });
 }
 
 // Returns nothing if the file is damaged or absent. A new log has none.

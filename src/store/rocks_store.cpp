@@ -1,12 +1,12 @@
 #include "store/rocks_store.hpp"
 
 #include "base/ensure.hpp"
+#include "os/files.hpp"
 #include "store/disk_failure.hpp"
 #include "store/read_failure.hpp"
 #include "store/rocks_store_options.hpp"
 
 #include <algorithm>
-#include <filesystem>
 #include <utility>
 
 #include <rocksdb/utilities/checkpoint.h>
@@ -111,11 +111,7 @@ StoreInfo RocksStore::info() const {
   info.last_lsn = last_lsn();
   info.log_bytes = log_bytes();
   for (std::size_t i = 0; i < kTableCount; ++i) info.tables[i] = table_info(static_cast<Table>(i));
-  std::error_code gone;  // A file that is deleted meanwhile counts nothing.
-  for (const auto& entry : std::filesystem::directory_iterator(options_.directory, gone)) {
-    const std::uintmax_t bytes = entry.file_size(gone);
-    if (!gone) info.disk_bytes += bytes;
-  }
+  info.disk_bytes = directory_bytes(options_.directory);
   return info;
 }
 

@@ -1,6 +1,7 @@
 // Finding damage while the store is in use: the scrub, and the errors of compactions.
 #include "store/rocks_store.hpp"
 
+#include "os/files.hpp"
 #include "store/disk_failure.hpp"
 #include "store/read_failure.hpp"
 #include "store/rocks_store_options.hpp"
@@ -102,10 +103,8 @@ std::vector<std::string> live_table_files(rocksdb::DB& db) {
 }
 
 void evict_files(const std::string& directory, bool (*matches)(const std::string& path)) {
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
-       entry.increment(error))
-    if (matches(entry->path())) evict_from_page_cache(entry->path());
+  for (const std::string& name : list_directory(directory).value_or(FileNames()))
+    if (const std::string path = directory + "/" + name; matches(path)) evict_from_page_cache(path);
 }
 
 bool is_manifest_file(const std::string& path) {

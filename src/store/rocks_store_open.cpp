@@ -58,10 +58,9 @@ tl::unexpected<Error> open_failure(const rocksdb::Status& status, const std::str
 bool lost_its_root(const std::string& directory) {
   std::error_code ignored;
   if (fs::exists(directory + "/CURRENT", ignored)) return false;
-  const fs::directory_iterator files(directory, ignored);
-  return std::any_of(begin(files), end(files), [](const fs::directory_entry& entry) {
-    return entry.path().extension() == ".sst" || entry.path().extension() == ".log";
-  });
+  return std::ranges::any_of(
+      list_directory(directory).value_or(FileNames()),
+      [](const std::string& name) { return name.ends_with(".sst") || name.ends_with(".log"); });
 }
 
 rocksdb::Status open_database(const RocksOptions& options, const rocksdb::DBOptions& settings,
@@ -89,11 +88,8 @@ rocksdb::Status open_or_rebuild(const RocksOptions& options, const rocksdb::DBOp
 }
 
 bool has_file_of_log(const std::string& directory) {
-  std::error_code ignored;
-  const fs::directory_iterator files(directory, ignored);
-  return std::any_of(begin(files), end(files), [](const fs::directory_entry& entry) {
-    return LogFiles::is_file_of_log(entry.path());
-  });
+  return std::ranges::any_of(list_directory(directory).value_or(FileNames()),
+                             LogFiles::is_file_of_log);
 }
 
 // Every store gets log-end when it is created, so a store without any file of the log has lost

@@ -1,6 +1,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/base64.hpp"
+#include "os/files.hpp"
 #include "os/semaphore.hpp"
 #include "recovery/reports.hpp"
 
@@ -81,12 +82,10 @@ class BackupStream {
       news_.put({{"progress", text}});
     });
     if (!backup) return void(news_.put({{"error", backup.error().text}}));
-    std::error_code error;
-    for (std::filesystem::directory_iterator entry(directory_ + "/store", error), end;
-         !error && entry != end; entry.increment(error))
-      names_.push_back("store/" + entry->path().filename().string());
+    const auto files = list_directory(directory_ + "/store");
+    if (!files) return void(news_.put({{"error", files.error().text}}));
+    for (const std::string& name : *files) names_.push_back("store/" + name);
     names_.emplace_back("backup.json");
-    if (error) return void(news_.put({{"error", directory_ + ": " + error.message()}}));
     news_.put({{"progress", "sending the copy"}, {"copied", true}});
   }
 

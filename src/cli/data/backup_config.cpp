@@ -61,13 +61,10 @@ Result<void> save_path(const std::string& name, int depth, SavedFiles& files) {
   }
   if (!S_ISDIR(file.st_mode)) return {};
   files[name] = {entry_of(name, file), {}};
-  std::error_code error;
-  for (fs::directory_iterator entry(*pinned, error), end; !error && entry != end;
-       entry.increment(error))
-    if (auto saved = save_path(name + "/" + entry->path().filename().string(), depth + 1, files);
-        !saved)
-      return saved;
-  if (error) return failure(path + " cannot be read: " + error.message());
+  const auto entries = list_directory(*pinned);
+  if (!entries) return failure(owned.shown(entries.error().text));
+  for (const std::string& entry : *entries)
+    if (auto saved = save_path(name + "/" + entry, depth + 1, files); !saved) return saved;
   return {};
 }
 

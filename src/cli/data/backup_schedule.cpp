@@ -99,17 +99,17 @@ Result<std::size_t> prune(const std::string& path, const std::string& node,
   const OwnedPath directory(path);
   const auto pinned = directory.for_root();
   if (!pinned) return tl::unexpected(pinned.error());
-  std::error_code error;
-  std::vector<std::string> names;
-  for (fs::directory_iterator entry(*pinned, error), end; !error && entry != end;
-       entry.increment(error))
-    names.push_back(entry->path().filename());
-  const std::vector<std::string> expired = expired_backups(names, node, newest, retention);
+  const auto failed = [&](const std::string& why) {
+    return failure(newest + " is complete, but old backups in " + path +
+                   " cannot be deleted: " + why);
+  };
+  const auto names = list_directory(*pinned);
+  if (!names) return failed(directory.shown(names.error().text));
+  const std::vector<std::string> expired = expired_backups(*names, node, newest, retention);
   for (const std::string& name : expired)
-    if (!error) fs::remove(*pinned + "/" + name, error);
-  if (!error) return expired.size();
-  return failure(newest + " is complete, but old backups in " + path +
-                 " cannot be deleted: " + error.message());
+    if (std::error_code error; !fs::remove(*pinned + "/" + name, error) && error)
+      return failed(error.message());
+  return expired.size();
 }
 
 Result<Json> back_up_and_prune(const AdminClient& client, const Json& schedule,

@@ -4,6 +4,7 @@
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
 #include "config/files.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <array>
@@ -31,17 +32,12 @@ bool is_hashed_name(const std::string& name) {
 }
 
 Result<std::string> read_certificates(const std::string& directory) {
-  std::vector<std::string> paths;
-  std::error_code error;
-  for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
-       entry.increment(error))
-    if (is_hashed_name(entry->path().filename())) paths.push_back(entry->path());
-  if (error)
-    return failure("The directory '" + directory + "' cannot be read: " + error.message() + ".");
-  std::sort(paths.begin(), paths.end());
+  const auto names = list_directory(directory);
+  if (!names) return tl::unexpected(names.error());
   std::string all;
-  for (const std::string& path : paths) {
-    auto text = read_text_file(path);
+  for (const std::string& name : *names) {
+    if (!is_hashed_name(name)) continue;
+    auto text = read_text_file(fs::path(directory) / name);
     if (!text) return text;
     all += *text + "\n";
   }

@@ -7,6 +7,7 @@
 #include "cli/terminal.hpp"
 #include "config/files.hpp"
 #include "migrate/mosquitto/mosquitto_conf.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -24,19 +25,15 @@ constexpr const char* kTranslatedConf = "/etc/tandemq/conf.d/60-mosquitto.conf";
 
 // The files of a directory that an include_dir takes in, in the order of their names.
 Result<std::vector<MosquittoText>> read_include_dir(const std::string& directory) {
-  std::vector<std::string> paths;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
-       entry.increment(error))
-    if (entry->path().extension() == ".conf") paths.push_back(entry->path().string());
-  if (error)
-    return failure("The directory '" + directory + "' cannot be read: " + error.message() + ".");
-  std::ranges::sort(paths);
+  const auto names = list_directory(directory);
+  if (!names) return tl::unexpected(names.error());
   std::vector<MosquittoText> texts;
-  for (const std::string& path : paths) {
+  for (const std::string& name : *names) {
+    const std::filesystem::path path = std::filesystem::path(directory) / name;
+    if (path.extension() != ".conf") continue;
     auto text = read_text_file(path);
     if (!text) return tl::unexpected(std::move(text.error()));
-    texts.push_back({path, std::move(*text), directory});
+    texts.push_back({path.string(), std::move(*text), directory});
   }
   return texts;
 }
@@ -85,14 +82,12 @@ std::size_t queue_max_of(const MosquittoConf& conf) {
 
 // The process of the Mosquitto that uses this configuration; empty: it does not run.
 std::string running_mosquitto(const std::string& conf_path) {
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
-       entry.increment(error)) {
-    std::ifstream file(entry->path() / "cmdline", std::ios::binary);
+  for (const std::string& pid : list_directory("/proc").value_or(FileNames())) {
+    std::ifstream file("/proc/" + pid + "/cmdline", std::ios::binary);
     std::vector<std::string> words;
     for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
     if (words.empty() || !words[0].ends_with("mosquitto")) continue;
-    if (std::ranges::find(words, conf_path) != words.end()) return entry->path().filename();
+    if (std::ranges::find(words, conf_path) != words.end()) return pid;
   }
   return {};
 }

@@ -15,6 +15,7 @@
 #include "config/files.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/tls/listener_tls.hpp"
+#include "os/files.hpp"
 #include "os/path_owner.hpp"
 
 #include <algorithm>
@@ -101,9 +102,8 @@ bool is_self(const ReplicationConfig& config) {
 
 // The first of `names` that a process of this machine has; empty: none.
 std::string running_one(std::initializer_list<std::string_view> names) {
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator("/proc", error)) {
-    const auto text = read_text_file(entry.path().string() + "/comm");
+  for (const std::string& pid : list_directory("/proc").value_or(FileNames())) {
+    const auto text = read_file("/proc/" + pid + "/comm");
     for (const std::string_view name : names)
       if (text && *text == std::string(name) + "\n") return std::string(name);
   }

@@ -2,6 +2,7 @@
 
 #include "base/c_ptr.hpp"
 #include "config/text_files.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <array>
@@ -94,16 +95,15 @@ bool says_where_authority_is(X509* certificate) {
 std::string neighbour_with_authority(const std::string& path, X509* certificate) {
   namespace fs = std::filesystem;
   constexpr std::array<std::string_view, 3> kEndings = {".pem", ".crt", ".cer"};
-  std::error_code error;
+  const fs::path directory = fs::path(path).parent_path();
   std::size_t count = 0;
-  for (fs::directory_iterator entry(fs::path(path).parent_path(), error), end;
-       !error && entry != end && count < kNeighboursMax; entry.increment(error)) {
-    const fs::path& file = entry->path();
+  for (const std::string& name : list_directory(directory).value_or(FileNames())) {
+    const fs::path file = directory / name;
     std::error_code ignored;
     if (std::find(kEndings.begin(), kEndings.end(), file.extension().string()) == kEndings.end() ||
         !fs::is_regular_file(file, ignored) || fs::file_size(file, ignored) > kNeighbourBytesMax)
       continue;
-    ++count;
+    if (++count > kNeighboursMax) break;
     const auto text = read_text_file(file.string());
     const auto all = text ? certificates_in(*text) : std::vector<ChainCertificate>();
     X509* const authority = find_authority(all, certificate);
