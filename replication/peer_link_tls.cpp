@@ -1,6 +1,7 @@
 #include "replication/peer_link_tls.hpp"
 
 #include "base/ensure.hpp"
+#include "config/tls/bio.hpp"
 #include "config/tls/tls_files.hpp"
 #include "replication/peer_link.hpp"
 #include "replication/secret_tls.hpp"
@@ -132,46 +133,19 @@ Result<std::shared_ptr<asio::ssl::context>> make_peer_context(const ReplicationC
 
 struct PeerTls::Buffers {
   static int read(BIO* bio, char* to, int size) {
-    ByteView& input = static_cast<PeerTls*>(BIO_get_data(bio))->input_;
-    BIO_clear_retry_flags(bio);
-    if (input.empty()) {
-      BIO_set_retry_read(bio);
-      return -1;
-    }
-    const std::size_t copied = input.copy(to, static_cast<std::size_t>(size));
-    input.remove_prefix(copied);
-    return static_cast<int>(copied);
+    return feed_bio(bio, static_cast<PeerTls*>(BIO_get_data(bio))->input_, to, size);
   }
   static int write(BIO* bio, const char* from, int size) {
     static_cast<PeerTls*>(BIO_get_data(bio))->output_.append(from, static_cast<std::size_t>(size));
     return size;
-  }
-  static long control(BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1 : 0; }
-
-  static BIO* make(PeerTls& owner) {
-    static const std::unique_ptr<BIO_METHOD, void (*)(BIO_METHOD*)> method(
-        [] {
-          BIO_METHOD* const made = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "peer link");
-          BIO_meth_set_read(made, read);
-          BIO_meth_set_write(made, write);
-          BIO_meth_set_ctrl(made, control);
-          return made;
-        }(),
-        BIO_meth_free);
-    BIO* const bio = BIO_new(method.get());
-    ENSURE(bio != nullptr, "there is memory for a TLS connection");
-    BIO_set_data(bio, &owner);
-    BIO_set_init(bio, 1);
-    return bio;
   }
 };
 
 PeerTls::PeerTls(SSL_CTX* context, bool is_client, const std::vector<std::string>& secrets,
                  std::string& output)
     : connection_(SSL_new(context), SSL_free), output_(output) {
-  ENSURE(connection_, "there is memory for a TLS connection");
-  BIO* const bio = Buffers::make(*this);
-  SSL_set_bio(connection_.get(), bio, bio);
+  static const BioMethod kMethod(Buffers::read, Buffers::write);
+  kMethod.attach(connection_.get(), this);
   (is_client ? SSL_set_connect_state : SSL_set_accept_state)(connection_.get());
   set_tls_secrets(connection_.get(), secrets);
 }

@@ -1,12 +1,12 @@
 #include "failover/vip/tickler.hpp"
 
+#include "base/c_ptr.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/tickle.hpp"
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <memory>
 #include <utility>
 
 #include <arpa/inet.h>
@@ -49,7 +49,7 @@ std::vector<std::string> addresses_here() {
   std::vector<std::string> here;
   ifaddrs* list = nullptr;
   if (::getifaddrs(&list) != 0) return here;
-  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, ::freeifaddrs);
+  const CPtr<ifaddrs, ::freeifaddrs> owner(list);
   for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
     if (one->ifa_addr == nullptr) continue;
     char text[INET6_ADDRSTRLEN] = "";

@@ -1,5 +1,6 @@
 #include "failover/vip/vip.hpp"
 
+#include "base/c_ptr.hpp"
 #include "config/config.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/vip_bid.hpp"
@@ -11,7 +12,6 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
-#include <memory>
 #include <sstream>
 #include <string_view>
 #include <system_error>
@@ -157,7 +157,7 @@ Result<void> Vip::set_claim(int claim) {
 std::optional<Vip::Sight> Vip::look() const {
   ifaddrs* list = nullptr;
   if (addresses_.empty() || ::getifaddrs(&list) != 0) return std::nullopt;
-  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, ::freeifaddrs);
+  const CPtr<ifaddrs, ::freeifaddrs> owner(list);
   std::size_t found = 0;
   std::size_t beside = 0;
   std::size_t running = 0;

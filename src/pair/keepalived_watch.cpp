@@ -1,5 +1,6 @@
 #include "pair/keepalived_watch.hpp"
 
+#include "base/c_ptr.hpp"
 #include "config/vip_addresses.hpp"
 #include "os/files.hpp"
 
@@ -7,7 +8,6 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <memory>
 #include <utility>
 
 #include <asio/ip/address.hpp>
@@ -59,7 +59,7 @@ bool tracks_file(const doctor::KeepalivedFile& file, const VrrpInstance& instanc
 std::optional<std::vector<InterfaceFacts>> read_interfaces() {
   ifaddrs* list = nullptr;
   if (::getifaddrs(&list) != 0) return std::nullopt;
-  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, ::freeifaddrs);
+  const CPtr<ifaddrs, ::freeifaddrs> owner(list);
   std::vector<InterfaceFacts> all;
   for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
     const std::string label = one->ifa_name;

@@ -103,10 +103,6 @@ class HttpConnection::ResponseStream : public httplib::Stream {
   bool failed_ = false;
 };
 
-void HttpConnection::Free::operator()(SSL* connection) const {
-  SSL_free(connection);
-}
-
 HttpConnection::HttpConnection(int socket, std::shared_ptr<SSL_CTX> context,
                                const std::atomic<bool>& stopping)
     : socket_(socket),

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "admin/http/incoming_request.hpp"
+#include "base/c_ptr.hpp"
 #include "os/descriptor.hpp"
 
 #include <atomic>
@@ -16,7 +17,7 @@
 #include <string>
 
 #include <httplib.h>
-#include <openssl/types.h>
+#include <openssl/ssl.h>
 
 namespace tandemq {
 
@@ -63,9 +64,6 @@ class HttpConnection {
 
  private:
   class ResponseStream;
-  struct Free {
-    void operator()(SSL* connection) const;
-  };
 
   Progress detect_tls();
   Progress read_head();
@@ -80,8 +78,8 @@ class HttpConnection {
   const std::string address_;
   const std::shared_ptr<SSL_CTX> context_;
   const std::atomic<bool>& stopping_;
-  std::unique_ptr<SSL, Free> tls_;  // Null without TLS.
-  bool has_begun_ = false;          // The first byte has arrived.
+  CPtr<SSL, SSL_free> tls_;  // Null without TLS.
+  bool has_begun_ = false;   // The first byte has arrived.
   bool has_head_ = false;
   short awaited_;
   std::chrono::milliseconds timeout_{0};

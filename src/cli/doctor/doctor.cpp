@@ -3,6 +3,7 @@
 
 #include "access/argon2.hpp"
 #include "access/digest.hpp"
+#include "base/c_ptr.hpp"
 #include "base/version.hpp"
 #include "bridge/bridge_files.hpp"
 #include "broker/telemetry/problems.hpp"
@@ -24,7 +25,6 @@
 #include <ctime>
 #include <filesystem>
 #include <fstream>
-#include <memory>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -71,7 +71,7 @@ std::vector<std::string> addresses_of(const std::string& host) {
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
   if (::getaddrinfo(host.c_str(), nullptr, &hints, &list) != 0) return all;
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(list, ::freeaddrinfo);
+  const CPtr<addrinfo, ::freeaddrinfo> owner(list);
   for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
     std::array<char, NI_MAXHOST> text{};
     if (::getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0,

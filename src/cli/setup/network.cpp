@@ -1,12 +1,13 @@
 #include "cli/setup/network.hpp"
 
+#include "base/c_ptr.hpp"
+
 #include <algorithm>
 #include <array>
 #include <bit>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
-#include <memory>
 #include <optional>
 
 #include <arpa/inet.h>
@@ -66,7 +67,7 @@ Result<std::vector<NetworkAddress>> network_addresses() {
   if (::getifaddrs(&list) != 0)
     return failure(std::string("the addresses of this machine cannot be listed: ") +
                    std::strerror(errno));
-  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, ::freeifaddrs);
+  const CPtr<ifaddrs, ::freeifaddrs> owner(list);
   std::vector<NetworkAddress> all;
   for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next)
     if (auto address = address_of(*one)) all.push_back(std::move(*address));

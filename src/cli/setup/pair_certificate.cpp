@@ -3,6 +3,7 @@
 #include "base/c_ptr.hpp"
 #include "base/time.hpp"
 #include "config/ip_network.hpp"
+#include "config/tls/bio.hpp"
 
 #include <algorithm>
 #include <array>
@@ -33,21 +34,16 @@ constexpr std::size_t kHostNameSizeMax = 253;
 
 using Key = CPtr<EVP_PKEY, EVP_PKEY_free>;
 using Certificate = CPtr<X509, X509_free>;
-using Buffer = CPtr<BIO, BIO_free_all>;
-
-Buffer buffer_of(const std::string& pem) {
-  return Buffer(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-}
 
 // Both return null for a text that they cannot parse, and never ask for a password.
 Certificate parse_certificate(const std::string& pem) {
   char password = '\0';
-  return Certificate(PEM_read_bio_X509(buffer_of(pem).get(), nullptr, nullptr, &password));
+  return Certificate(PEM_read_bio_X509(text_reader(pem).get(), nullptr, nullptr, &password));
 }
 
 Key parse_key(const std::string& pem) {
   char password = '\0';
-  return Key(PEM_read_bio_PrivateKey(buffer_of(pem).get(), nullptr, nullptr, &password));
+  return Key(PEM_read_bio_PrivateKey(text_reader(pem).get(), nullptr, nullptr, &password));
 }
 
 bool add(X509* certificate, X509* issuer, int kind, const std::string& value) {
@@ -79,18 +75,12 @@ bool fill(X509* certificate, X509* issuer, EVP_PKEY* key, const std::string& com
          add(certificate, issuer, NID_authority_key_identifier, "keyid");
 }
 
-std::string pem_text(const Buffer& buffer) {
-  char* bytes = nullptr;
-  const long size = BIO_get_mem_data(buffer.get(), &bytes);
-  return {bytes, static_cast<std::size_t>(size)};
-}
-
 Result<CertificatePair> with_key(std::string certificate, EVP_PKEY* key) {
-  const Buffer pem(BIO_new(BIO_s_mem()));
+  const Bio pem = text_writer();
   if (pem == nullptr ||
       PEM_write_bio_PKCS8PrivateKey(pem.get(), key, nullptr, nullptr, 0, nullptr, nullptr) != 1)
     return failure("OpenSSL cannot write a key.");
-  return CertificatePair{std::move(certificate), pem_text(pem)};
+  return CertificatePair{std::move(certificate), written_text(pem)};
 }
 
 // A host name may begin with "*.". Node names may contain '_'.
@@ -136,7 +126,7 @@ Result<std::string> issue(const CertificatePair& ca, EVP_PKEY* key,
     return failure("ca.crt has expired. Check the clock of this machine.");
   const Certificate certificate(X509_new());
   X509* const made = certificate.get();
-  const Buffer pem(BIO_new(BIO_s_mem()));
+  const Bio pem = text_writer();
   const bool fits = names.front().size() <= kCommonNameSizeMax;
   const bool done = made != nullptr && pem != nullptr && key != nullptr &&
                     fill(made, issuer.get(), key, fits ? names.front() : "tandemq") &&
@@ -148,7 +138,7 @@ Result<std::string> issue(const CertificatePair& ca, EVP_PKEY* key,
                     PEM_write_bio_X509(pem.get(), made) == 1 &&
                     PEM_write_bio_X509(pem.get(), issuer.get()) == 1;
   if (!done) return failure("OpenSSL cannot make a certificate for '" + names.front() + "'.");
-  return pem_text(pem);
+  return written_text(pem);
 }
 
 std::string address_text(bool is_v6, const unsigned char* bytes) {
@@ -163,7 +153,7 @@ Result<CertificatePair> make_pair_ca() {
   const Key key(EVP_EC_gen("P-256"));
   const Certificate certificate(X509_new());
   X509* const made = certificate.get();
-  const Buffer pem(BIO_new(BIO_s_mem()));
+  const Bio pem = text_writer();
   // Clients find a CA by its name, and one client may trust several pairs.
   std::uint32_t number = 0;
   const bool done = key != nullptr && made != nullptr && pem != nullptr &&
@@ -175,7 +165,7 @@ Result<CertificatePair> make_pair_ca() {
                     X509_sign(made, key.get(), EVP_sha256()) > 0 &&
                     PEM_write_bio_X509(pem.get(), made) == 1;
   if (!done) return failure("OpenSSL cannot make a certificate authority.");
-  return with_key(pem_text(pem), key.get());
+  return with_key(written_text(pem), key.get());
 }
 
 Result<CertificatePair> make_pair_certificate(const CertificatePair& ca,

@@ -263,7 +263,7 @@ Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port
   if (const int error = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &list);
       error != 0)
     return failure("'" + host + "' has no address: " + ::gai_strerror(error) + ".");
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(list, ::freeaddrinfo);
+  const CPtr<addrinfo, ::freeaddrinfo> owner(list);
   std::string why = "no answer";
   for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
     Descriptor socket(::socket(one->ai_family, one->ai_socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));

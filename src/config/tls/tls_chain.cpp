@@ -2,6 +2,7 @@
 
 #include "base/c_ptr.hpp"
 #include "config/text_files.hpp"
+#include "config/tls/bio.hpp"
 #include "os/files.hpp"
 
 #include <algorithm>
@@ -28,7 +29,7 @@ constexpr std::uintmax_t kNeighbourBytesMax = 1'048'576;
 
 std::vector<ChainCertificate> certificates_in(std::string_view pem) {
   std::vector<ChainCertificate> all;
-  const CPtr<BIO, BIO_free> bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  const Bio bio = text_reader(pem);
   while (X509* one = PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr)) all.emplace_back(one);
   ERR_clear_error();  // The end of the text is one.
   return all;
@@ -49,11 +50,9 @@ X509* find_authority(const std::vector<ChainCertificate>& among, X509* certifica
 }
 
 std::string pem_of(X509* certificate) {
-  const CPtr<BIO, BIO_free> bio(BIO_new(BIO_s_mem()));
+  const Bio bio = text_writer();
   PEM_write_bio_X509(bio.get(), certificate);
-  char* text = nullptr;
-  const long size = BIO_get_mem_data(bio.get(), &text);
-  return {text, static_cast<std::size_t>(size)};
+  return written_text(bio);
 }
 
 // The last certificate of the chain that the file holds; null: it holds none.

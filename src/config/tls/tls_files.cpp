@@ -1,6 +1,7 @@
 #include "config/tls/tls_files.hpp"
 
 #include "base/c_ptr.hpp"
+#include "config/tls/bio.hpp"
 
 #include <array>
 #include <ctime>
@@ -28,12 +29,10 @@ std::string openssl_text() {
   return text.data();
 }
 
-using PemReader = CPtr<BIO, BIO_free>;
-
 // `text` outlives the reader.
-PemReader pem_reader(const std::string& text) {
+Bio pem_reader(const std::string& text) {
   ERR_clear_error();
-  return PemReader(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+  return text_reader(text);
 }
 
 void free_pem_objects(STACK_OF(X509_INFO) * all) {
@@ -61,11 +60,9 @@ Result<void> use_each(const TlsFile& file, Object* X509_INFO::*kind, const char*
 }
 
 std::string text_of(const ASN1_TIME* time) {
-  const CPtr<BIO, BIO_free> memory(BIO_new(BIO_s_mem()));
+  const Bio memory = text_writer();
   ASN1_TIME_print(memory.get(), time);
-  char* text = nullptr;
-  const long size = BIO_get_mem_data(memory.get(), &text);
-  return {text, static_cast<std::size_t>(size)};
+  return written_text(memory);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include "base/c_ptr.hpp"
 #include "base/utf8.hpp"
+#include "config/tls/bio.hpp"
 
 #include <array>
 
@@ -42,12 +43,10 @@ std::string alternative_name(const X509* certificate) {
 }
 
 std::string whole_subject(const X509* certificate) {
-  const CPtr<BIO, BIO_free> bio(BIO_new(BIO_s_mem()));
+  const Bio bio = text_writer();
   if (X509_NAME_print_ex(bio.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253) < 0)
     return {};
-  char* text = nullptr;
-  const long size = BIO_get_mem_data(bio.get(), &text);
-  std::string subject(text, static_cast<std::size_t>(size));
+  std::string subject = written_text(bio);
   return is_mqtt_utf8(subject) ? subject : std::string();
 }
 

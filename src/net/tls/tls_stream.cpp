@@ -1,6 +1,7 @@
 #include "net/tls/tls_stream.hpp"
 
 #include "base/ensure.hpp"
+#include "config/tls/bio.hpp"
 #include "net/websocket/websocket_output.hpp"
 
 #include <algorithm>
@@ -103,15 +104,7 @@ TlsStream::~TlsStream() = default;
 
 struct TlsStream::Pipe {
   static int read(BIO* bio, char* to, int size) {
-    std::string_view& input = static_cast<TlsStream*>(BIO_get_data(bio))->input_;
-    BIO_clear_retry_flags(bio);
-    if (input.empty()) {
-      BIO_set_retry_read(bio);
-      return -1;
-    }
-    const std::size_t taken = input.copy(to, static_cast<std::size_t>(size));
-    input.remove_prefix(taken);
-    return static_cast<int>(taken);
+    return feed_bio(bio, static_cast<TlsStream*>(BIO_get_data(bio))->input_, to, size);
   }
 
   static int write(BIO* bio, const char* from, int size) {
@@ -121,8 +114,6 @@ struct TlsStream::Pipe {
     if (sent < 0 && is_later(errno)) BIO_set_retry_write(bio);
     return static_cast<int>(sent);
   }
-
-  static long control(BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1 : 0; }
 
   // OpenSSL forgets a certificate that it refuses, and the operator has to find the device.
   static int verified(int ok, X509_STORE_CTX* store) {
@@ -136,28 +127,12 @@ struct TlsStream::Pipe {
     static_cast<TlsStream*>(SSL_get_app_data(ssl))->refused_subject_ = subject.data();
     return ok;
   }
-
-  static const BIO_METHOD* method() {
-    static const std::unique_ptr<BIO_METHOD, void (*)(BIO_METHOD*)> made(
-        [] {
-          BIO_METHOD* one = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "client socket");
-          BIO_meth_set_read(one, read);
-          BIO_meth_set_write(one, write);
-          BIO_meth_set_ctrl(one, control);
-          return one;
-        }(),
-        BIO_meth_free);
-    return made.get();
-  }
 };
 
 void TlsStream::begin() {
   ssl_.reset(SSL_new(context_->native()));
-  BIO* const bio = BIO_new(Pipe::method());
-  ENSURE(ssl_ && bio != nullptr, "there is memory for a connection");
-  BIO_set_data(bio, this);
-  BIO_set_init(bio, 1);
-  SSL_set_bio(ssl_.get(), bio, bio);
+  static const BioMethod kMethod(Pipe::read, Pipe::write);
+  kMethod.attach(ssl_.get(), this);
   SSL_set_accept_state(ssl_.get());
   SSL_set_app_data(ssl_.get(), this);
   SSL_set_verify(ssl_.get(), SSL_get_verify_mode(ssl_.get()), Pipe::verified);
